@@ -30,6 +30,8 @@ export type App = {
   store: import("./state/store.js").Store;
   chat: Chat;
   saved: import("./state/saved.js").Saved;
+  session: import("./state/session.js").Session;
+  threads: import("./state/threads.js").Threads;
   inbox: import("./state/inbox.js").Inbox;
   linked: import("./state/linked.js").LinkedMessages;
   peopleFeed: import("./state/people-feed.js").PeopleFeed;

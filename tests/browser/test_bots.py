@@ -116,6 +116,7 @@ def test_a_slash_command_is_completed_and_answered_for_its_user_alone(page: Page
     open_room(page, "general")
     field, asides = page.locator("#message"), page.locator("#log .ephemeral")
     enter(page, "/shrug is no command")
+    page.get_by_role("button", name="Send as a message").click()
     expect(page.locator("#log [data-id]")).to_contain_text("/shrug is no command")
 
     field.press_sequentially("/de")

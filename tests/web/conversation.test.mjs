@@ -177,9 +177,9 @@ test("rooms are completed and linked, but not numbers, headings or parts of addr
   const rooms = new Map(Object.entries({ "ops-eu": {}, ops: {}, "ops room": {}, "ops-dm": { direct: [] }, 日本: {} }));
   assert.deepEqual(unfinished("@ben in #op"), { start: 8, sign: "#", query: "op" });
   for (const text of ["#", "# ", "#12", "a#op", "x.org/#op", "`#op"]) assert.equal(unfinished(text), null);
-  assert.deepEqual(suggestRooms("OP", rooms).map(({ text }) => text), ["#ops", "#ops-eu"]);
-  const linked = roomTags("#ops. (#ops-eu) #日本 #opsx #ops-us /#ops ##ops a#ops", rooms);
-  assert.deepEqual(linked.map(([, name]) => name), ["ops", "ops-eu", "日本"]);
+  assert.deepEqual(suggestRooms("OP", rooms).map(({ text }) => text), ["#ops", "#ops-eu", "#ops room"]);
+  const linked = roomTags("#ops. (#ops-eu) #日本 #opsx #ops-us /#ops ##ops a#ops #ops room is #ops rooms", rooms);
+  assert.deepEqual(linked.map(({ name }) => name), ["ops", "ops-eu", "日本", "ops room", "ops"]);
 });
 
 test("only the whole name of an emoji is replaced", () => {

@@ -19,7 +19,7 @@ test("each joined room, and the open one, is in exactly one section", () => {
       d2: { direct: ["ada", "bob"], lastID: 2 },
     }).map(([name, room]) => [name, { joined: true, unread: 1, ...room }]),
   );
-  const store = { rooms, room: "new", name: "ada", timeline: {} };
+  const store = { rooms, room: "new", name: "ada", timeline: {}, threadNews: new Map() };
   const expected = { starred: ["best"], rooms: ["new", "r9", "r10"], direct: ["d2", "d1"] };
   assert.deepEqual(sections(store, sorter(byName), false), expected);
   assert.equal(titleOf(store, "d1"), "bob, eve");

@@ -97,3 +97,12 @@ test("the worst input ends, and makes no more than a message can hold", () => {
   for (let node = parseHTML("<b>".repeat(9999)); node; node = node.children[0]) depth += 1;
   assert.equal(depth, 101);
 });
+
+test("clauses keep the labels by which a text refers to them", () => {
+  const item = (label, level, text, tag = "p") =>
+    `<${tag} style='mso-list:l0 level${level} lfo1'><span style='mso-list:Ignore'>${label}<span>&nbsp;</span></span>${text}</${tag}>`;
+  const word = item("4", 1, "Terms", "h1") + item("4.1", 1, "Pay") + item("(a)", 2, "samples") + item("iv.", 2, "repairs") + item("o", 2, "rest");
+  assert.equal(markdown(word), lines("# 4. Terms", "", "4.1 Pay", "  (a) samples", "  iv. repairs", "  - rest"));
+  const lists = '<ol type="A"><li>one</li><li>two</li></ol><ol start="14"><li style="list-style-type:lower-roman">three</li></ol>';
+  assert.equal(markdown(lists), lines("A. one", "B. two", "xiv. three"));
+});

@@ -14,9 +14,10 @@ export const fileSign = (name) => html`<span class="file-sign">${icon(name)}</sp
 
 export const fileButton = (sign, label, run) => iconButton({ sign, label, run });
 
-function statusOf({ Size }, { state, problem, progress }) {
+function statusOf({ Size, KeepsLocation }, { state, problem, progress, located, isUnreadable }) {
   if (state === "failed") return html`<span class="bad" role="alert">${errorText(problem)}</span>`;
-  if (state !== "sending") return sizeText(Size);
+  if (isUnreadable && !problem) return html`<span role="status">Others will see no picture, only a download</span>`;
+  if (state !== "sending") return sizeText(Size) + (located ? ` · ${KeepsLocation ? "with its location" : "location removed"}` : "");
   if (problem) return `${errorText(problem)} Trying again…`;
   return progress < 1 ? `${Math.floor(progress * 100)}% of ${sizeText(Size)}` : "Saving…";
 }

@@ -87,7 +87,12 @@ export class Tray {
       this.#focus();
     };
     const describe = () => this.#files.describe(file, upload.thumbnail, (Alt) => replace({ ...file, Alt }));
+    const toggle = () => replace(this.#files.unsent.add(upload.located, { ...file, KeepsLocation: !file.KeepsLocation }));
     return unsentCard(file, upload, html`
+      ${upload.located && html`
+        <button class="icon-button alt-text ${file.KeepsLocation && "given"}" type="button"
+          aria-pressed=${Boolean(file.KeepsLocation)} aria-label="GPS: keep the location in ${shownName(file)}"
+          title="Send the original, with its location" @click=${toggle}>GPS</button>`}
       ${upload.thumbnail && html`
         <button class="icon-button alt-text ${file.Alt && "given"}" type="button" aria-haspopup="dialog"
           aria-label="Alt text of ${shownName(file)}" title=${file.Alt ?? "Add a description"}

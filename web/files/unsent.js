@@ -1,7 +1,7 @@
 // The files of drafts and of the outbox: keeps their bytes, uploads them, and releases a post once its files are there.
 //
-// An unsent file is { Local: its ID in this browser, Name, Type, Size, Alt }. An outbox entry has them as `local`, and
-// is `waiting` until its `files` have hashes. The store's topic "uploads" tells of every change. No DOM.
+// An unsent file is { Local: its ID in this browser, Name, Type, Size, Alt, KeepsLocation }. An outbox entry has them as
+// `local`, and is `waiting` until its `files` have hashes. The store's topic "uploads" tells of every change. No DOM.
 
 import { names, read, write } from "../state/storage.js";
 import { Upload } from "./upload.js";
@@ -69,8 +69,8 @@ export class UnsentFiles {
   }
 
   // Begins to upload a File. The caller puts the result into a draft.
-  add(blob) {
-    const file = { Local: newID(), Name: blob.name, Type: blob.type, Size: blob.size };
+  add(blob, more = {}) {
+    const file = { Name: blob.name, Type: blob.type, Size: blob.size, ...more, Local: newID() };
     this.#unstoredBytes.add(file.Local);
     this.#blobs.put(file.Local, blob).then((stored) => this.#unstoredBytes.delete(stored));
     this.#uploads.set(file.Local, new Upload(file, blob, this.#io));
@@ -120,7 +120,7 @@ export class UnsentFiles {
       const uploads = local.map((file) => this.uploadOf(file));
       for (const upload of uploads) if (upload.state === "idle") upload.start();
       if (uploads.some((upload) => upload.state !== "done")) continue;
-      const files = local.map(({ Local, ...file }, n) => ({ ...file, ...uploads[n].size, ...uploads[n].hashes }));
+      const files = local.map(({ Local, KeepsLocation, ...file }, n) => ({ ...file, ...uploads[n].size, ...uploads[n].hashes }));
       this.#chat.amend(key, { files, waiting: false });
     }
     this.#store.changed("uploads");

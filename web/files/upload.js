@@ -2,6 +2,7 @@
 
 import { backoffMs } from "../raftchat-request.js";
 import { isCommonPicture } from "./kinds.js";
+import { isPhoto, withoutLocation } from "./location.js";
 
 const LOST = "This browser no longer has the file. Attach it again.";
 const RETRIES_MAX = 2; // each tries every node; then it waits for the user, or for a new connection
@@ -12,7 +13,9 @@ export class Upload {
   problem = null; // of the last attempt
   thumbnail = ""; // an object URL
   size = {}; // { Width, Height } of a picture or video
-  hashes = null; // { Hash, Preview } once it is done
+  located = null; // the Blob as it was attached, if it tells where it was taken
+  isUnreadable = false; // it is a picture, but only to programs other than this browser
+  hashes = null; // { Hash, Size, Preview } once it is done
   #name;
   #io;
   #prepared;
@@ -26,12 +29,17 @@ export class Upload {
   }
 
   async #prepare(file, bytes) {
-    const blob = await bytes;
-    if (!blob) {
+    const original = await bytes;
+    if (!original) {
       this.#set({ state: "failed", problem: new Error(LOST) });
       return {};
     }
+    const isPicture = isPhoto({ name: file.Name, type: original.type });
+    // If it cannot be read, its upload fails too, and says so.
+    const cleaned = isPicture ? await withoutLocation(original).catch(() => null) : null;
+    const blob = file.KeepsLocation ? original : (cleaned ?? original);
     const { preview, ...size } = await this.#io.examine(blob);
+    Object.assign(this, { located: cleaned && original, isUnreadable: isPicture && !size.Width });
     const shown = preview ?? (size.Width && isCommonPicture(file) && blob);
     this.#set({ size, thumbnail: shown ? URL.createObjectURL(shown) : "" });
     return { blob, preview };
@@ -70,7 +78,7 @@ export class Upload {
     // The small one goes first, so that its failure does not repeat the large one.
     const Preview = preview ? (await upload(preview, { name: "preview", signal })).Hash : undefined;
     const { Hash } = await upload(blob, { name: this.#name, onProgress, signal });
-    return { Hash, Preview };
+    return { Hash, Size: blob.size, Preview };
   }
 
   // Cancels the request, and forgets what the cluster has. `start` begins again.

@@ -1,12 +1,14 @@
 // Everything around the room or page that is shown: sidebar, header, their dialogs, notifications and focus.
 
 import { mountProfileForm } from "../people/profile-form.js";
+import { mountZoneOffer } from "../people/zone-offer.js";
 import { mountPush } from "../push/index.js";
 import { MENTIONS } from "../state/finder.js";
 import { errorText } from "../text/words.js";
 import { mountBrowse } from "./browse.js";
 import { mountCreate } from "./create.js";
 import { DirectDialog, openDirect } from "./direct.js";
+import { mountDrafts } from "./drafts.js";
 import { mountFocus } from "./focus.js";
 import { mountHeader } from "./header.js";
 import { mountInvite } from "./invite.js";
@@ -33,6 +35,8 @@ export function mountFrame(app) {
   app.showSwitcher = (query) => switcher.show(query);
   app.showMentions = () => switcher.show(`${MENTIONS} `);
   app.showSaved = () => saved.show();
+  app.showDrafts = mountDrafts(app);
+  app.zoneOffer = mountZoneOffer(app);
   app.newDirect = () => direct.show();
   app.openDirect = (users) => openDirect(app, users).catch((problem) => app.notice(errorText(problem)));
   mountTyping(app);

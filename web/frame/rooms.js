@@ -75,7 +75,7 @@ const isKept = (name, room) => room.joined && !isUnused(name, room) && (!room.ar
 // The names in each section of the sidebar. The open room is listed even if it is not joined.
 export function sections(store, sorted, byActivity) {
   const listed = new Set();
-  store.rooms.forEach((room, name) => (room.starred || isKept(name, room)) && listed.add(name));
+  store.rooms.forEach((room, name) => (room.starred || isKept(name, room) || store.threadNews.has(name)) && listed.add(name));
   if (store.room && !store.timeline.refused && !store.barred) listed.add(store.room);
   const found = { starred: [], rooms: [], direct: [] };
   for (const name of sorted(listed)) {

@@ -80,7 +80,7 @@ export function mountSidebar(app) {
   };
   // A folded section keeps its unread rooms, and the open one.
   const shorten = (id, length) => {
-    const stays = (name, n) => (n < length && !folded.has(id)) || name === store.room || isBold(roomOf(store, name));
+    const stays = (name, n) => (n < length && !folded.has(id)) || name === store.room || isBold(store, name);
     groups[id] = groups[id].filter(stays);
   };
 
@@ -112,7 +112,7 @@ export function mountSidebar(app) {
         ${newRoomsButton(app)}
       </nav>
       ${below.view(focus)}
-      ${app.push.offer()}
+      ${app.push.offer() || app.zoneOffer()}
       ${foot(app)}
     `;
     render(view, find("side"));
@@ -148,6 +148,7 @@ export function mountSidebar(app) {
   store.on("inbox", drawSoon);
   store.on("presence", drawSoon);
   store.on("push", drawSoon);
+  store.on("offers", drawSoon);
   store.on("page", drawSoon);
   store.on("identified", drawSoon);
   store.on("account", draw);
@@ -165,13 +166,13 @@ export function mountSidebar(app) {
     const at = names.indexOf(store.room);
     const others = [...names.slice(at + 1), ...names.slice(0, Math.max(at, 0))];
     if (event.key === "ArrowUp") others.reverse();
-    const next = others.find((name) => !event.shiftKey || isBold(roomOf(store, name)));
+    const next = others.find((name) => !event.shiftKey || isBold(store, name));
     if (next) goTo(store, next);
   }, true);
   draw();
 }
 
-const isBold = (room) => hasUnread(room) && !isMuted(room);
+const isBold = (store, name) => store.threadNews.has(name) || (hasUnread(roomOf(store, name)) && !isMuted(roomOf(store, name)));
 
 function inboxButton({ store }) {
   const count = store.inboxCount > 0 && badgeText(store.inboxCount);
@@ -184,6 +185,7 @@ const listButtons = (app) => html`
   ${inboxButton(app)}
   <button id="to-saved" type="button" aria-haspopup="dialog" @click=${app.showSaved}>
     ${icon("bookmark")}Saved</button>
+  <button id="to-drafts" type="button" aria-haspopup="dialog" @click=${app.showDrafts}>${icon("edit")}Drafts</button>
   <button id="to-people" type="button" aria-current=${app.store.shown === "people" ? "page" : null}
     @click=${() => showPage(app.store, "people")}>${icon("users")}People</button>`;
 
@@ -208,14 +210,16 @@ function row(store, name, isTabStop, openMenu, hasDraft) {
   const isCurrent = name === store.room && store.shown === "room";
   const partner = partnerOf(store, room);
   const isOnline = store.online.has(partner);
-  const count = room.direct && !isMuted(room) ? unread : mentions;
+  const inThreads = store.threadNews.get(name)?.length ?? 0;
+  const count = inThreads + (room.direct && !isMuted(room) ? unread : mentions);
   const isDraft = hasDraft && !isCurrent;
-  const looks = [isDraft, title, partner && people.revision, isOnline, room.archived];
+  const looks = [isDraft, inThreads, title, partner && people.revision, isOnline, room.archived];
   return memo([...looks, unread, some, mentions, notify, role, isCurrent, isTabStop], () => html`
     <li data-room=${name}>
-      <a href=${permalink(name)} class=${isBold(room) ? "has-unread" : isMuted(room) ? "muted" : ""} title=${title}
+      <a href=${permalink(name)} class=${isBold(store, name) ? "has-unread" : isMuted(room) ? "muted" : ""} title=${title}
         tabindex=${isTabStop ? 0 : -1} aria-current=${isCurrent ? "page" : null}
-        aria-label=${describe(title, room, isOnline) + (isDraft ? ", draft" : "")} data-unread=${unread}>
+        aria-label=${describe(title, room, isOnline) + (inThreads ? `, ${inThreads} in threads` : "") + (isDraft ? ", draft" : "")}
+        data-unread=${unread}>
         ${roomIconName(room) === "lock" ? LOCK : roomIcon(store, room)}
         <span class="name" dir="auto">${partner ? nameView(partner) : title}${statusView(people.get(partner))}</span>
         ${isDraft && icon("edit")}

@@ -6,7 +6,7 @@ import { avatar } from "../ui/avatar.js";
 import { iconButton } from "../ui/controls.js";
 import { soon } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
-import { isComposed } from "../ui/keys.js";
+import { isComposed, letterOf } from "../ui/keys.js";
 import { html, render } from "../ui/render.js";
 import { asCommand, chipText, termOf, unfinishedFilter } from "./chips.js";
 import { messageOption, personOption, roomOptions } from "./found.js";
@@ -65,7 +65,7 @@ export class Switcher {
   }
 
   #onShortcut(event) {
-    if (event.key?.toLowerCase() !== "k" || !(event.ctrlKey || event.metaKey) || event.shiftKey || event.altKey) return;
+    if (letterOf(event) !== "k" || !(event.ctrlKey || event.metaKey) || event.shiftKey || event.altKey) return;
     event.preventDefault();
     if (this.#dialog.open) this.#dialog.close();
     else if (!this.#app.store.barred && !document.querySelector("dialog[open]")) this.show();

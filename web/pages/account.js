@@ -7,6 +7,7 @@ import { showGrants } from "../people/grants.js";
 import { people } from "../state/people.js";
 import { OR } from "../sign-on/provider.js";
 import { logo, teamName } from "../team/brand.js";
+import { setupHint } from "../team/setup-hint.js";
 import { cleanName, NAME_MAX_BYTES } from "../text/names.js";
 import { byteLength } from "../text/units.js";
 import { endedText, errorText, FIRST_ADMIN, roleText } from "../text/words.js";
@@ -138,6 +139,7 @@ export class AccountPage {
     return html`
       <div class="entrance form" id="account-guest" ?hidden=${account}>${this.#guestView()}</div>
       ${account && this.#ownView(account)}
+      ${!this.#app.store.barred && setupHint(this.#app.store)}
     `;
   }
 

@@ -71,18 +71,36 @@ class LinkPage {
     if (hasMouse()) this.app.find(this.#form.id)?.elements[0].focus();
   }
 
+  // The setup link takes the account that is logged in.
+  get #promotes() {
+    return this.#kind === "setup" && this.app.store.account !== null && !this.#wantsAnother && !this.#attempted;
+  }
+
   async #submit(values) {
-    const given = { user: cleanName(values.user), password: values.password };
-    if (!given.user) return this.#form.reject({ user: "Enter a name." });
-    const errors = passwordMismatch(values);
-    if (errors) return this.#form.reject(errors);
     const [room = "general"] = this.#facts.Rooms;
-    if (!(await this.#form.run(() => this.#getIn(given, this.chosen?.(values))))) return false;
+    let getIn = () => this.#promote(this.chosen(values));
+    if (!this.#promotes) {
+      const given = { user: cleanName(values.user), password: values.password };
+      const errors = given.user ? passwordMismatch(values) : { user: "Enter a name." };
+      if (errors) return this.#form.reject(errors);
+      getIn = () => this.#getIn(given, this.chosen?.(values));
+    }
+    if (!(await this.#form.run(getIn))) return false;
     // The back button must not lead to a spent link.
     history.replaceState(null, "", permalink(room));
     dispatchEvent(new HashChangeEvent("hashchange"));
     this.arrived?.(values);
     return true;
+  }
+
+  // It can be repeated if a later step fails.
+  async #promote({ closed }) {
+    const { chat, store } = this.app;
+    await chat.team.setUp(this.#code).catch(async (problem) => {
+      if ((await chat.identify())?.Role !== "admin") throw problem;
+    });
+    await chat.identify();
+    if (closed) store.setTeam(await chat.team.setClosed(true));
   }
 
   async #getIn(given, chosen) {
@@ -129,13 +147,14 @@ class LinkPage {
     if (viaProvider && signOn.isOnly) return viaProvider;
     return html`
       ${viaProvider && [viaProvider, OR]}
-      <p class="help">${this.intro(this.#facts)}</p>
+      <p class="help">${this.intro(this.#facts, this.#promotes && account.User)}</p>
       ${form.view((values) => this.#submit(values), html`
-        ${this.fields.map((field) => form.field(field))}
+        ${(this.#promotes ? [TEAM] : this.fields).map((field) => form.field(field))}
         ${this.choices?.(this.#facts)}
         ${form.submitButton(this.action)}
         ${form.status()}
       `)}
+      ${this.#promotes && html`<button type="button" @click=${() => this.#showForm()}>Create another account</button>`}
       ${this.#kind === "invite" && other}`;
   }
 }
@@ -152,8 +171,9 @@ export class SetupPage extends LinkPage {
     return "Set up your team";
   }
 
-  intro() {
-    return "You become the administrator. Then you get a link to invite the others.";
+  intro(facts, user) {
+    const who = user ? html`Your account <bdi>${user}</bdi> becomes` : "You become";
+    return html`${who} the administrator. Then you get a link to invite the others.`;
   }
 
   choices({ MayClose }) {

@@ -169,7 +169,7 @@ export class MessageActions {
       this.canWrite && { label: "Quote", icon: "quote", run: () => this.quote(message) },
       { label: "Copy text", icon: "copy", run: () => this.#view.copy(message.Message) },
       { label: "Copy link", icon: "link", run: () => this.#view.copy(link) },
-      !ThreadOnly && { label: "Mark as unread", icon: "unread", run: () => this.#markUnread(room, message) },
+      (!ThreadOnly || this.hasAccount) && { label: "Mark as unread", icon: "unread", run: () => this.#markUnread(room, message) },
       "-",
       this.#rights(message).delete && { label: "Delete message", icon: "trash", danger: true, run: remove },
     ]);
@@ -180,8 +180,9 @@ export class MessageActions {
     this.#closeMenu = null;
   }
 
-  #markUnread(room, { ID }) {
-    this.#app.session.markUnread(room, ID).catch((problem) => this.#view.showError(errorText(problem)));
+  #markUnread(room, { ID, Thread, ThreadOnly }) {
+    const { session, threads } = this.#app;
+    (ThreadOnly ? threads.markUnread(room, Thread, ID) : session.markUnread(room, ID)).catch((problem) => this.#view.showError(errorText(problem)));
   }
 
   async #delete(room, message) {

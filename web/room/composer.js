@@ -3,9 +3,10 @@
 
 import { Tray } from "../files/tray.js";
 import { titleOf } from "../frame/rooms.js";
-import { readDraft, readEdit, readReply, writeDraft, writeEdit, writeReply } from "../state/drafts.js";
+import { readDraft, readEdit, writeDraft, writeEdit } from "../state/drafts.js";
 import { messageRights } from "../state/rights.js";
 import { postRefusal } from "../state/room-settings.js";
+import { StoredDraft } from "../state/stored-draft.js";
 import { cleanName, NAME_MAX_BYTES } from "../text/names.js";
 import { byteLength } from "../text/units.js";
 import { endedText, errorText } from "../text/words.js";
@@ -13,7 +14,9 @@ import { element, soon } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { isComposed } from "../ui/keys.js";
 import { html, render } from "../ui/render.js";
+import { mayPost, needsCheck, withNarrowMentions } from "../writing/before-sending.js";
 import { withClosedFence } from "../writing/code.js";
+import { Outsiders } from "../writing/outsiders.js";
 import { TEXT_MAX_BYTES, Writing } from "../writing/writing.js";
 import { Completion } from "./completion.js";
 import { quoted } from "./conversation.js";
@@ -31,12 +34,15 @@ export class Composer {
   #touch = matchMedia("(hover: none) and (pointer: coarse)");
   #lifetime = new AbortController();
   #editListeners = new Set();
+  #app;
   #store;
   #session;
   #ask;
   #commands;
   #completion;
   #writing;
+  #outsiders;
+  #stored = null;
   #timeline;
   #prefix;
   #cleanups;
@@ -50,11 +56,13 @@ export class Composer {
   #edit = null; // { id, text, original, hasFiles }; the field shows it instead of the draft
   #saving = null; // the edit that is on its way to the server
   #isCalling = false; // the draft may be a slash command, and is on its way
+  #sent = ""; // the last text that was sent from here
   #error = "";
   #persistTimer = 0;
 
   // Becomes the last child of `parent`. `prefix` keeps its element IDs and drafts apart from another composer's.
   constructor(parent, app, timeline, { prefix = "" } = {}) {
+    this.#app = app;
     this.#store = app.store;
     this.#session = app.session;
     this.#ask = app.ask;
@@ -72,6 +80,7 @@ export class Composer {
       showError: (text) => this.showError(text),
       sendFile: (file, rest) => this.#sendFile(file, rest),
     });
+    this.#outsiders = new Outsiders(app, { draw: () => this.#draw(), focus: () => this.focus(), showError: (text) => this.showError(text) });
     this.#timeline = timeline;
     this.#prefix = prefix;
     this.#form.id = `${prefix}composer`;
@@ -83,7 +92,7 @@ export class Composer {
   }
 
   destroy() {
-    this.#flush();
+    this.#persist();
     this.#lifetime.abort();
     for (const cleanup of this.#cleanups) cleanup();
     this.#form.remove();
@@ -190,10 +199,12 @@ export class Composer {
       this.#store.on("rooms", soon(draw)),
       this.#store.on("uploads", soon(draw)),
       this.#store.on("people", () => this.#completion.peopleChanged()),
+      this.#store.on("arrived", (arrival) => this.#dropIfSent(arrival)),
       ...["account", "user", "connection"].map((topic) => this.#store.on(topic, draw)),
     ];
     this.#touch.addEventListener("change", draw, { signal });
-    addEventListener("pagehide", () => this.#flush(), { signal });
+    addEventListener("pagehide", () => this.#persist(), { signal });
+    addEventListener("storage", ({ key }) => key?.endsWith(this.#place) && this.#storageChanged(), { signal });
     this.#form.addEventListener("submit", (event) => {
       event.preventDefault();
       if (!this.#touch.matches) this.focus();
@@ -210,12 +221,11 @@ export class Composer {
 
   #followPlace() {
     if (this.#owner === this.#store.owner && this.#room === this.#timeline.room) return;
-    this.#flush();
+    this.#persist();
     this.#owner = this.#store.owner;
     this.#room = this.#timeline.room;
-    this.#draft = readDraft(this.#owner, this.#place);
-    this.#reply = readReply(this.#owner, this.#place);
-    this.#edit = readEdit(this.#owner, this.#place);
+    this.#stored = new StoredDraft(this.#owner, this.#place);
+    ({ text: this.#draft, reply: this.#reply, edit: this.#edit } = this.#stored.known);
     this.#showText();
   }
 
@@ -223,15 +233,22 @@ export class Composer {
     clearTimeout(this.#persistTimer);
     this.#persistTimer = 0;
     if (!this.#room) return;
-    writeDraft(this.#owner, this.#place, this.#draft);
-    writeReply(this.#owner, this.#place, this.#reply);
-    writeEdit(this.#owner, this.#place, this.#edit);
+    this.#stored.save({ text: this.#draft, reply: this.#reply, edit: this.#edit });
     this.#store.changed("drafts");
   }
 
-  // Only after typing: an idle tab must not overwrite the draft of another.
-  #flush() {
-    if (this.#persistTimer) this.#persist();
+  #storageChanged() {
+    if (this.#persistTimer || this.#edit || !this.#stored?.follow()) return this.#persist();
+    this.#draft = this.#stored.known.text;
+    this.#showText();
+  }
+
+  // Another tab has shown this draft too, and sent it.
+  #dropIfSent({ room, message, own }) {
+    const isHere = room === this.#room && (this.#timeline.thread ? message.Thread === this.#timeline.thread : !message.ThreadOnly);
+    if (!own || !isHere || this.#edit || this.#draft !== message.Message || this.#draft === this.#sent) return;
+    this.#draft = "";
+    this.#showText();
   }
 
   // ---- drawing
@@ -280,7 +297,7 @@ export class Composer {
     const keepFocus = (event) => event.preventDefault();
     render(html`
       ${this.#notices()}
-      <div id="${prefix}hint" aria-live="polite">${!this.#refusal && writing.view(this.#text, state)}</div>
+      <div id="${prefix}hint" aria-live="polite">${!this.#refusal && (writing.view(this.#text, state) ?? this.#outsiders.view(this.#room))}</div>
       ${completion.view()}
       <div class="compose-box" ?hidden=${this.#refusal}>
         ${this.#reply && !this.#edit && this.#replyBar()}
@@ -432,21 +449,24 @@ export class Composer {
   }
 
   #submit() {
-    const text = withClosedFence(this.#text);
+    const text = withNarrowMentions(withClosedFence(this.#text));
     if (!this.#room || this.#refusal || byteLength(text) > TEXT_MAX_BYTES) return;
     if (this.#edit) this.#save();
-    else if (this.#commands.mayBeCall(text)) this.#call(text);
-    else if ((text.trim() || !this.tray.isEmpty) && (this.#store.account || this.#acceptGuestName())) this.#send(text);
+    else if ((!text.trim() && this.tray.isEmpty) || !(this.#store.account || this.#acceptGuestName())) return;
+    else if (needsCheck(this.#timeline, text)) this.#call(text);
+    else this.#send(text);
   }
 
-  // A text that turns out to be no command is posted. The draft stays until then, so a failure loses nothing.
+  // A text that turns out to be no command is posted, if the user agrees. The draft stays until then, so a failure loses nothing.
   async #call(text) {
     if (this.#isCalling) return;
     this.#isCalling = true;
     const [owner, place, draft] = [this.#owner, this.#place, this.#draft];
     const isHere = () => owner === this.#owner && place === this.#place && !this.#lifetime.signal.aborted;
     try {
-      const isCommand = await this.#commands.run(this.#timeline, text);
+      const isCommand = this.#commands.mayBeCall(text) && (await this.#commands.run(this.#timeline, text));
+      const isInRoom = !this.#timeline.thread || this.#isShared;
+      if (!isCommand && isHere() && !(await mayPost(this.#app, this.#timeline, text, isInRoom))) return;
       if (!isHere()) {
         if (isCommand && readDraft(owner, place) === draft) writeDraft(owner, place, "");
         return this.#store.changed("drafts");
@@ -478,10 +498,12 @@ export class Composer {
     const members = { ...this.#replyMembers(), ...this.tray.take() };
     if (this.#timeline.thread) members.threadOnly = !this.#isShared;
     this.#isShared = false;
+    this.#sent = text;
     this.#draft = "";
     this.#reply = null;
     this.#showText();
     this.#session.send(text.trim() && text, this.#room, members, this.#timeline);
+    this.#outsiders.check(this.#room, text);
   }
 
   // In a thread whose first message was deleted, a reply to its latest one stays in the thread.
@@ -510,7 +532,7 @@ export class Composer {
     if (!text.trim() && !this.#edit.hasFiles) return this.showError(EMPTY_EDIT);
     this.#saving = this.#edit;
     this.showError("");
-    const why = await this.#session.edit(this.#room, id, text);
+    const why = await this.#session.edit(this.#room, id, withNarrowMentions(text));
     this.#saving = null;
     // Meanwhile the user may have typed on, or gone to another room.
     const isSaved = (edit) => !why && edit?.id === id && edit.text === text;

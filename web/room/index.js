@@ -4,6 +4,7 @@ import { acceptDrops } from "../files/drop.js";
 import { titleOf } from "../frame/rooms.js";
 import { postRefusal } from "../state/room-settings.js";
 import { teamName } from "../team/brand.js";
+import { setupHint } from "../team/setup-hint.js";
 import { icon } from "../ui/icons.js";
 import { html, render } from "../ui/render.js";
 import { mountAnnouncer } from "./aloud.js";
@@ -43,6 +44,7 @@ function welcome(app) {
     <span class="emblem">${icon(role ? "lock" : "hash")}</span>
     <h2>Welcome to ${isFirst ? teamName(app.store) : html`#<bdi>${titleOf(app.store, room)}</bdi>`}</h2>
     <p>No messages yet.${!postRefusal(app.store, room, false) && " Write the first one below."}</p>
+    ${setupHint(app.store)}
     <div class="offers">
       <button class="yes" type="button" @click=${() => (role ? app.showMembers() : app.invite())}>
         ${icon("users")}<span>${{ member: "Show members", owner: "Add people" }[role] ?? "Invite people"}</span>

@@ -3,7 +3,7 @@
 import { placeOf, unexpectedHost, urlParts } from "../text/links.js";
 import { element, permalink } from "../ui/element.js";
 
-const AWAY = { target: "_blank", rel: "noopener noreferrer nofollow" };
+export const AWAY = { target: "_blank", rel: "noopener noreferrer nofollow" };
 
 /** @type {URL[] | undefined} */
 let pages;

@@ -3,6 +3,7 @@
 
 import { codeBlock } from "../code/block.js";
 import { addresses } from "../state/mentions.js";
+import { addressesIn } from "../text/addresses.js";
 import { withCards } from "../text/cards.js";
 import { inline as parseInline } from "../text/markdown-inline.js";
 import { people, shownName } from "../state/people.js";
@@ -10,17 +11,20 @@ import { blocks, isLong, parsed } from "../text/markdown.js";
 import { GROUPS, markMentions } from "../text/mentions.js";
 import { roomTags } from "../text/room-names.js";
 import { element, permalink } from "../ui/element.js";
-import { linkElement } from "./links.js";
+import { AWAY, linkElement } from "./links.js";
 
 const CODE_BLOCKS_MAX = 50; // in one message; further ones get no colours or buttons
 const SCROLLER = { tabindex: "0", role: "group" };
 const ONLY_EMOJI = /^(?:\p{Emoji_Presentation}|\p{Extended_Pictographic}[\ufe0f\p{EMod}]|[\u200d\ufe0f ]){1,16}$/u;
 
-function appendWithRooms(parent, text, { rooms }) {
+function appendWithLinks(parent, text, { rooms, isLabel }) {
+  const tags = (rooms ? roomTags(text, rooms) : []).map(({ at, name }) => ({ at, text: `#${name}`, name }));
   let end = 0;
-  for (const { 0: tag, 1: name, index } of rooms ? roomTags(text, rooms) : []) {
-    parent.append(text.slice(end, index), element("a", { className: "room-link", href: permalink(name) }, tag));
-    end = index + tag.length;
+  for (const { at, text: typed, name, href } of [...(isLabel ? [] : addressesIn(text)), ...tags].sort((a, b) => a.at - b.at)) {
+    if (at < end) continue;
+    const attributes = name ? { className: "room-link", href: permalink(name) } : { href, ...AWAY };
+    parent.append(text.slice(end, at), element("a", attributes, typed));
+    end = at + typed.length;
   }
   parent.append(text.slice(end));
 }
@@ -36,7 +40,7 @@ function mention({ text, name }, { me }) {
 function inlineElement(tag, attributes, parts, context) {
   const made = element(tag, attributes);
   for (const part of parts) {
-    if (typeof part === "string") appendWithRooms(made, part, context);
+    if (typeof part === "string") appendWithLinks(made, part, context);
     else made.appendChild(INLINE[part.kind](part, context));
   }
   return made;
@@ -97,7 +101,7 @@ function fields({ fields }, context) {
 }
 
 const isBare = ({ href, inline }) => inline.length === 1 && inline[0] === href;
-const link = (part) => linkElement(part.href, isBare(part) ? null : [...inlineElement("a", {}, part.inline, {}).childNodes]);
+const link = (part) => linkElement(part.href, isBare(part) ? null : [...inlineElement("a", {}, part.inline, { isLabel: true }).childNodes]);
 
 const INLINE = {
   strong: ({ inline }, context) => inlineElement("strong", {}, inline, context),
@@ -152,7 +156,7 @@ function lastLine(parent) {
 
 // A line with links, such as a topic; null if it has none.
 export function linkedText(text) {
-  const parts = text.includes("://") ? parseInline(text) : [];
+  const parts = /:\/\/|www\.|@/.test(text) ? parseInline(text) : [];
   const made = inlineElement("span", {}, parts, {});
   return made.querySelector("a") && made;
 }

@@ -2,7 +2,8 @@
 
 import { botTag, isByProgram } from "../bots/tag.js";
 import { filesView } from "../files/list.js";
-import { people, shownName } from "../state/people.js";
+import { authorName, people, shownName } from "../state/people.js";
+import { excerpt } from "../text/excerpt.js";
 import { linkCount } from "../text/room-names.js";
 import { errorText } from "../text/words.js";
 import { authorAvatar } from "../ui/avatar.js";
@@ -18,12 +19,16 @@ import { quickReactionsView } from "./quick-reactions.js";
 import { richText } from "./rich.js";
 
 const OPENS = { more: "menu", react: "dialog" };
+const LABEL_MAX = 1000; // characters
 const AUTHOR = ".message > .avatar, .message > .byline > strong";
 
 const keyOf = ({ key }) => key;
 const classes = (flags) => Object.keys(flags).filter((name) => flags[name]).join(" ");
 // Changes when a mention has to be drawn anew.
 const mentioned = (names = []) => String(names.map((name) => people.get(name) ? `@${shownName(name)}` : name));
+// Otherwise a screen reader names a row by all that it contains, and ends with its buttons.
+const spokenText = ({ Message, Files = [] }) =>
+  [excerpt({ Message: Message.slice(0, 2 * LABEL_MAX) }, LABEL_MAX), ...Files.map(({ Alt, Name }) => Alt || Name)].filter(Boolean).join(", ");
 const hookIcon = ({ Icon }) => html`<span class="avatar hook" data-initials=${Icon} aria-hidden="true"></span>`;
 
 // A grouped row shows only its time, in the margin. Screen readers still get the name.
@@ -93,7 +98,8 @@ function messageRow({ key, message, grouped, quotes }, context) {
       ${mayEdit && button("edit", "Edit this message")}`;
     return html`
       <li class=${classes({ message, grouped, marked, saved, "in-edit": editing, "in-use": inUse })}
-        data-key=${key} data-id=${ID} data-quotes=${quotes || null} tabindex="-1" @click=${onClick}>
+        data-key=${key} data-id=${ID} data-quotes=${quotes || null} tabindex="-1" @click=${onClick}
+        aria-label="${authorName(message)}, ${clockText(posted)}: ${spokenText(message)}">
         ${Pinned && pinView()}
         ${saved && grouped && savedView()}
         ${messageContent(message, time, grouped, context, quote, tabIndex, linked)}

@@ -17,6 +17,7 @@ const LISTS = { pins: { title: "Pinned messages", View: PinsView }, files: { tit
 class ThreadView {
   #timeline;
   #view;
+  #unsubscribe;
 
   constructor(parent, app, thread, target) {
     const prefix = "thread-";
@@ -27,6 +28,7 @@ class ThreadView {
     const empty = () => "The messages of this thread no longer exist.";
     const options = { prefix, label: "Replies", composer: this.composer, empty };
     this.#view = new RoomView(parent, app, this.#timeline, options);
+    this.#unsubscribe = app.store.on("thread-unread", (back) => back.thread === thread && this.#timeline.history.hold(back.readID));
   }
 
   show(id) {
@@ -34,6 +36,7 @@ class ThreadView {
   }
 
   destroy() {
+    this.#unsubscribe();
     this.#view.destroy();
     this.composer.destroy();
     this.#timeline.close();

@@ -22,7 +22,7 @@ const mayMention = (before) => markMentions(parsed(`${before.replace(OPEN_UNDERS
 
 // The unfinished mention, room or emoji at the end of `text`: { start, sign, query }, or null. Code has none.
 export function unfinished(text) {
-  const end = text.slice(-TYPED_MAX);
+  const end = text.slice(-TYPED_MAX).replaceAll("＠", "@");
   const typed = (EMOJI.exec(end) ?? ROOM.exec(end) ?? MENTION.exec(end))?.[0];
   if (!typed || text.match(/`+/g)?.length % 2) return null;
   const start = text.length - typed.length;

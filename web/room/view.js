@@ -1,10 +1,12 @@
 // Shows one Timeline: keeps the reader's place, loads more near either end, and reports what was read.
 
 import { attention } from "../state/attention.js";
+import { Unseen } from "../state/unseen.js";
 import { copyText } from "../ui/copy.js";
 import { element, soon } from "../ui/element.js";
 import { html, render } from "../ui/render.js";
 import { MessageActions } from "./actions.js";
+import { catchUpView } from "./catch-up.js";
 import { layOut, midnight } from "./layout.js";
 import { linksOf } from "./linked.js";
 import { onLongPress } from "./long-press.js";
@@ -15,6 +17,7 @@ const END_PX = 40; // this close to the end counts as the end
 const FAR_PX = 300; // from here on, a button leads back to the end
 const PRELOAD_PX = 900;
 const ROW_MIN_PX = 24; // no row is lower
+const GLIMPSE_PX = 20; // a row of which less is in view was not seen
 const LINKED_AHEAD = 10; // rows out of view whose links are read, so that their quotes push nothing aside later
 const TARGET_AT = 1 / 4; // of the view's height, from the top
 const MARKED_MS = 4000;
@@ -32,6 +35,7 @@ export class RoomView {
   #timeline;
   #options;
   #actions;
+  #unseen;
   #scroll;
   #rows; // a live collection
   #cleanups;
@@ -59,6 +63,7 @@ export class RoomView {
     this.#timeline = timeline;
     this.#options = { prefix: "", label: "Messages", empty: () => "No messages yet.", ...options };
     this.#actions = new MessageActions(app, timeline, this, options.composer);
+    this.#unseen = new Unseen(app, timeline);
     render(this.#view(), this.#root);
     parent.prepend(this.#root);
     this.#scroll = this.#root.querySelector(".scroll");
@@ -112,6 +117,7 @@ export class RoomView {
       this.#store.on("user", this.#drawSoon),
       this.#store.on("saved", this.#drawSoon),
       this.#store.on("threads", this.#drawSoon),
+      this.#store.on("inbox", this.#drawSoon),
       this.#store.on("team", this.#drawSoon),
       this.#store.on("ephemeral", this.#drawSoon),
       this.#store.on("linked", this.#drawSoon),
@@ -140,7 +146,9 @@ export class RoomView {
     const { name: me, rooms } = this.#store;
     const context = { app: this.#app, timeline, now, me, rooms, actions: this.#actions, ...singledOut };
     const notice = problem || (!days.length && (loading ? html`<span class="loading">Loading…</span>` : empty()));
+    const show = (id) => (id ? this.#actions.show(id) : timeline.history.load(0));
     return html`
+      ${window.messages.length > 0 && catchUpView(this.#app, timeline, this.#unseen.next, show)}
       <div class="scroll" id="${prefix}scroll" tabindex="0" role="region" aria-label=${label}
         @scroll=${() => this.#onScroll()} @keydown=${(event) => this.#onKey(event)}
         @focusin=${(event) => this.#onFocus(event)} @pointerover=${(event) => this.#onHover(event)}>
@@ -333,14 +341,22 @@ export class RoomView {
     return attention.isAttentive && !this.#isCovered && this.#store.shown === "room";
   }
 
-  // Everything up to the last row that ends in view counts as read.
+  // Everything up to the last row that ends in view counts as read, unless that would pass an unseen mention.
   #reportRead() {
     const { following, window } = this.#timeline;
     if (!this.#isSeen || !window.messages.length) return;
-    if (following && !window.hasNewer) return this.#timeline.read(window.last);
-    const count = Math.min(this.#rowsAbove(bottomOf(this.#scroll)), window.messages.length);
-    const id = Number(this.#rows[count - 1]?.dataset.id);
+    const bar = this.#root.querySelector(".catch-up");
+    const [top, bottom] = [bar ? bottomOf(bar) : topOf(this.#scroll), bottomOf(this.#scroll)];
+    const [first, count] = [this.#rowsAbove(top + GLIMPSE_PX), this.#rowsAbove(bottom)];
+    // A row may be higher than the view.
+    const isCut = this.#rows[count] && topOf(this.#rows[count]) < bottom - GLIMPSE_PX;
+    const idsIn = (end) => Array.prototype.slice.call(this.#rows, first, end).map(({ dataset }) => Number(dataset.id)).filter(Boolean);
+    const [shown, whole] = [idsIn(count + Number(Boolean(isCut))), idsIn(count)];
+    const reached = following && !window.hasNewer ? window.last : (whole.at(-1) ?? 0);
+    const before = JSON.stringify(this.#unseen.next);
+    const id = this.#unseen.look(shown[0] ?? Infinity, shown.at(-1) ?? 0, reached);
     if (id) this.#timeline.read(id);
+    if (JSON.stringify(this.#unseen.next) !== before) this.#drawSoon();
   }
 
   // ---- events
@@ -380,7 +396,7 @@ export class RoomView {
   #onRooms() {
     const { size } = this.#store.rooms;
     const isArchived = Boolean(this.#store.rooms.get(this.#timeline.room)?.archived);
-    if (!this.#rows.length || size !== this.#roomCount || isArchived !== this.#isArchived) this.#drawSoon();
+    if (!this.#rows.length || this.#unseen.next || size !== this.#roomCount || isArchived !== this.#isArchived) this.#drawSoon();
     [this.#roomCount, this.#isArchived] = [size, isArchived];
   }
 

@@ -6,7 +6,7 @@ import { people } from "./people.js";
 const FRESH_MS = 30_000;
 const KEPT_MAX = 50;
 const SHOWN_MAX = 8;
-const CALL = /^(\/[\p{L}\p{N}_-]+)(?:\s+([^]*))?$/u;
+export const CALL = /^(\/[\p{L}\p{N}_-]+)(?:\s+([^]*))?$/u;
 
 /** @typedef {{ Command: string, Bot: string }} Command */
 /**

@@ -9,8 +9,8 @@ const replyKey = (owner, room) => `reply.${owner}/${room}`;
 
 // Includes what was written as a guest before logging in.
 export function readDraft(owner, room) {
-  const keys = new Set([draftKey(owner, room), draftKey(0, room)]);
-  return [...keys].map((key) => read(key, "")).filter(Boolean).join("\n");
+  const [own, ofGuest] = [owner, 0].map((id) => read(draftKey(id, room), ""));
+  return `\n${own}\n`.includes(`\n${ofGuest}\n`) ? own : [own, ofGuest].filter(Boolean).join("\n");
 }
 
 export function writeDraft(owner, room, text) {

@@ -172,11 +172,12 @@ export class Engine {
     return identified.catch(() => (this.#isIdentified = false));
   }
 
-  // Guests can administer only on a node's own machine. Elsewhere that matters only to those who cannot get in.
+  // Guests can administer only on a node's own machine. Elsewhere that matters to those who cannot get in, and
+  // before setup, which names the team.
   async #findGuestAdmin() {
     const { chat, store } = this;
     const isNear = /^(localhost|127\..*|\[::1\])$/.test(this.#base.hostname);
-    const guestAdmin = !store.account && (isNear || store.barred) ? await guestAdminScope(chat) : "";
+    const guestAdmin = !store.account && (isNear || store.barred || !store.team.Name) ? await guestAdminScope(chat) : "";
     store.setGuestAdmin(store.account ? "" : guestAdmin);
   }
 }

@@ -313,7 +313,7 @@ export class History {
   read(id) {
     const { room, thread, readMark, window } = this.#timeline;
     // A thread leaves messages out, so it has a mark of its own.
-    if (thread && !this.#wanted) readMark?.read(Math.min(id, window.last), id >= window.last && !window.hasNewer);
+    if (thread && !this.#wanted && !this.#isHeld) readMark?.read(Math.min(id, window.last), id >= window.last && !window.hasNewer);
     if (thread) return;
     // Until the page is here, the view shows only what arrived meanwhile, which may follow many unread messages.
     if (this.#isHeld || this.#wanted) return;

@@ -59,6 +59,11 @@ export class Inbox {
     return this.#items.has(id);
   }
 
+  /** The unread ones, oldest first. @param {string} name */
+  messagesIn(name) {
+    return [...this.#items.values()].filter(({ room }) => room === name).map(({ message }) => message);
+  }
+
   /** Marks all rooms and threads as read. Throws Problem. @param {number} upTo A log index. */
   async markAllRead(upTo) {
     await this.#chat.markAllRead({ upTo });
@@ -114,13 +119,15 @@ export class Inbox {
   #followMarks() {
     const [store, chat] = [this.#store, this.#chat];
     store.on("threads", () => this.#update());
+    store.on("thread-unread", () => this.#want());
     store.on("rooms", () => this.#update());
     store.on("read", (/** @type {string} */ name) => {
       this.#readIDs.set(name, store.rooms.get(name).readID);
       this.#update();
     });
-    // Marking as unread and unmuting bring back what is not kept here.
-    chat.on("myroom", ({ Name, Notify }) => {
+    // Marking as unread, unmuting and joining bring back what is not kept here.
+    chat.on("myroom", ({ Name, Notify, Mentions }) => {
+      if (Mentions && Notify !== "nothing" && !this.messagesIn(Name).length) this.#want();
       const readID = store.rooms.get(Name)?.readID ?? 0;
       if (Notify === "nothing") this.#muted.add(Name);
       else if (this.#muted.delete(Name) || readID < (this.#readIDs.get(Name) ?? 0)) this.#want();
@@ -145,8 +152,14 @@ export class Inbox {
     const { account, rooms } = this.#store;
     const known = rooms.get(room);
     if (!account || message.ID < account.ID || message.User === account.User || known?.notify === "nothing") return false;
-    const isMeant = isFollowed || (!message.ThreadOnly && (isDirect(room, known) || isMentioned(/** @type {any} */ (message), account.User)));
+    const isMeant = isFollowed || (!message.ThreadOnly && this.#isAddressed(room, message));
     return isMeant && !this.#threads.isRead(room, message);
+  }
+
+  /** @param {string} room @param {Message} message */
+  #isAddressed(room, message) {
+    const known = this.#store.rooms.get(room);
+    return isDirect(room, known) || isMentioned(/** @type {any} */ (message), this.#store.name, false, known?.joined);
   }
 
   /** @param {boolean} [hasGrown] @param {(item: Item) => boolean} [isGone] */
@@ -163,7 +176,12 @@ export class Inbox {
     if (!hasGrown && items.size === before) return;
     if (this.#hasMore && items.size < Math.min(before, COUNT_MAX)) this.#want();
     store.inboxCount = Math.min(items.size, COUNT_MAX);
-    store.quietCount = [...items.values()].filter(({ message }) => message.ThreadOnly).length;
+    const quiet = [...items.values()].filter(({ message }) => message.ThreadOnly);
+    store.quietCount = quiet.length;
+    store.threadNews = new Map();
+    for (const { room, message } of quiet.filter((item) => this.#isAddressed(item.room, item.message))) {
+      store.threadNews.set(room, [...(store.threadNews.get(room) ?? []), message]);
+    }
     store.changed("inbox", gone);
   }
 

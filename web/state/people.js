@@ -68,6 +68,14 @@ export class People {
     return this.#rows.size;
   }
 
+  get names() {
+    return [...this.#rows.keys()];
+  }
+
+  get hasAdmin() {
+    return [...this.#rows.values()].some(({ person }) => person.Role === "admin");
+  }
+
   get hasBots() {
     return [...this.#rows.values()].some(({ person }) => person.Bot);
   }

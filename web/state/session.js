@@ -48,7 +48,7 @@ export class Session {
     const unread = (this.#unread = new Unread(store, chat, marks, {
       recount: (room) => recount.want(room),
       gone: (room) => this.roomRemoved(room),
-      movedBack: (room, readID) => this.#showing(room).forEach(({ history }) => history.hold(readID)),
+      movedBack: (room, readID) => this.#hold(room, readID),
     }));
     this.#list = new RoomList(store, chat, { read, unread, now });
     const recount = new Recount(store, chat, { read, unread, list: this.#list });
@@ -268,6 +268,8 @@ export class Session {
     const isNew = !store.rooms.has(room) && this.#list.isKnown && store.roomsAfter === null;
     const known = store.noteRoom(room);
     known.isNew ||= isNew;
+    // Nobody has joined a room before it exists.
+    if (isNew && this.#unread.isShared && !known.role) known.joined = false;
     if (message.ID > known.lastID) Object.assign(known, { lastID: message.ID, lastAt: message.PostedAt });
     const entry = [...store.outbox.values()].filter(({ waiting }) => !waiting).find(
       (each) => each.room === room && each.text === message.Message && each.user === message.User && !each.seen,
@@ -277,7 +279,7 @@ export class Session {
     // First, so that a listener that throws leaves no hole in the room.
     for (const { history } of this.#showing(room)) history.arrive(message, own);
     this.#recent.arrive(room, message);
-    const mentioned = !own && this.#unread.mentionsUser(message);
+    const mentioned = !own && this.#unread.mentionsUser(room, message);
     if (!this.#unread.arrived(room, message, { own, mentioned })) return;
     if (entry?.state === "sending") entry.seen = message.ID;
     store.changed("rooms");
@@ -405,8 +407,13 @@ export class Session {
 
   // Makes this message the first unread one. Throws Problem.
   markUnread(room, id) {
-    for (const { history } of this.#showing(room)) history.hold(id - 1);
+    this.#hold(room, id - 1);
     return this.#unread.set(room, { ReadID: id - 1, back: true });
+  }
+
+  // A thread has a mark of its own.
+  #hold(room, readID) {
+    for (const { history, thread } of this.#showing(room)) if (!thread) history.hold(readID);
   }
 
   async markRead(room) {

@@ -42,6 +42,7 @@ export class Store {
     this.outbox = new Map(); // key → unsent entry; its `seen` is the ID of a matching message in the stream
     this.inboxCount = 0; // unread messages that are meant for the account; at most 100
     this.quietCount = 0; // those of them that stay in their threads, which no room counts
+    this.threadNews = new Map(); // room → the mentions and direct messages among these, oldest first
     this.online = new Set(); // names
     this.typing = new Map(); // name → { room, timer }
     this.connection = { name: "connecting", node: null, retryAt: null };
@@ -68,6 +69,7 @@ export class Store {
   // - lost (room): it was deleted, or the user may no longer read it; saved, linked: see saved.js, linked.js
   // - inbox ([{ room, message }] that have left it): its unread messages have changed; threads: see threads.js
   // - thread ({ thread, id }): a link has led to a reply that only its thread shows
+  // - thread-unread ({ thread, readID }): its replies above that ID were marked as unread, here or elsewhere
   // - resolved (room): the open room exists under this similar name
   // - logout: the user logged out; chosen: the user chose a room or page, perhaps the current one
   on(topic, listener) {

@@ -14,7 +14,7 @@ const RETRY_MS = 5000;
 /**
  * @typedef {{ ID: number, User: string, PostedAt: string, Thread?: number, ThreadOnly?: boolean, Replies?: number }} Message
  * @typedef {import("../raftchat-calls.js").MyThread} MyThread
- * @typedef {{ following?: boolean, readID: number }} Place
+ * @typedef {{ following?: boolean, readID: number, isBack?: boolean }} Place `isBack`: it may lie below "all read".
  * @typedef {object} Known What the cluster said of a thread at a log index.
  * @property {MyThread} thread
  * @property {number} index
@@ -82,7 +82,8 @@ export class Threads {
       store.changed("threads");
     });
     chat.onFrame("threads", "MyThread", ({ MyThread: thread }) => {
-      const isNews = thread.ReadID > this.#readID(thread.ID);
+      if (thread.Back) return this.#goBack(thread.ID, thread.ReadID);
+      const isNews = thread.ReadID > this.readID(thread.ID);
       this.#note(thread.ID, thread.ReadID, thread.Following);
       this.#doubt((known) => isNews && known.thread.ID === thread.ID && this.#unreadOf(known) > 0);
     });
@@ -101,7 +102,7 @@ export class Threads {
 
   /** Whether a message was seen, in its room or in its thread. @param {string} room @param {Message} message */
   isRead(room, { ID, Thread = 0, ThreadOnly }) {
-    if (ThreadOnly) return ID <= this.#readID(Thread);
+    if (ThreadOnly) return ID <= this.readID(Thread);
     return ID <= Math.max(this.#places.get(Thread)?.readID ?? 0, this.#store.rooms.get(room)?.readID ?? 0);
   }
 
@@ -129,18 +130,33 @@ export class Threads {
   async start(room, root) {
     if (!this.#store.account) return null;
     const [thread] = (await this.#ask(room, [{ ID: root }])) ?? [];
-    return thread?.Unread ? Math.max(root, this.#readID(root)) : null;
+    return thread?.Unread ? Math.max(root, this.readID(root)) : null;
   }
 
   /** @param {string} room @param {number} root @param {number} id @param {boolean} isLast No reply follows it. */
   read(room, root, id, isLast) {
-    if (!this.#store.account || id <= Math.max(root, this.#readID(root))) return;
+    if (!this.#store.account || id <= Math.max(root, this.readID(root))) return;
     this.#note(root, id);
     const known = this.#known.get(root);
     if (known && isLast) known.thread = { ...known.thread, Unread: 0 };
     this.#unsent.set(root, { room, readID: id });
     this.#store.changed("threads");
     this.#send();
+  }
+
+  /** Makes this reply the first unread one. Throws Problem. @param {string} room @param {number} root @param {number} id */
+  async markUnread(room, root, id) {
+    this.#unsent.delete(root);
+    const { thread } = await this.#chat.setThread({ room, id: root, readId: id - 1, back: true });
+    this.#goBack(root, thread.ReadID);
+  }
+
+  /** @param {number} root @param {number} readID */
+  #goBack(root, readID) {
+    this.#unsent.delete(root);
+    remember(this.#places, root, { following: true, readID, isBack: true });
+    this.#store.changed("thread-unread", { thread: root, readID });
+    this.#doubt((known) => known.thread.ID === root);
   }
 
   /** Throws Problem. @param {string} room @param {number} root @param {boolean} following */
@@ -151,17 +167,19 @@ export class Threads {
   /** @param {number} upTo */
   allRead(upTo) {
     this.#readBefore = Math.max(this.#readBefore, upTo);
+    for (const place of this.#places.values()) place.isBack = false;
     this.#doubt((known) => this.#unreadOf(known) > 0);
   }
 
-  /** @param {number} root */
-  #readID(root) {
-    return Math.max(this.#readBefore, this.#places.get(root)?.readID ?? 0);
+  /** Replies above this ID are unread. @param {number} root */
+  readID(root) {
+    const { readID = 0, isBack = false } = this.#places.get(root) ?? {};
+    return isBack ? readID : Math.max(this.#readBefore, readID);
   }
 
   /** @param {Known} known */
   #unreadOf({ thread, index }) {
-    return this.#readID(thread.ID) >= index ? 0 : thread.Unread;
+    return this.readID(thread.ID) >= index ? 0 : thread.Unread;
   }
 
   /** @param {number} root */
@@ -172,7 +190,8 @@ export class Threads {
 
   /** @param {number} root @param {number} readID */
   #note(root, readID, following = this.follows(root)) {
-    remember(this.#places, root, { following, readID: Math.max(readID, this.#places.get(root)?.readID ?? 0) });
+    const before = this.#places.get(root);
+    remember(this.#places, root, { ...before, following, readID: Math.max(readID, before?.readID ?? 0) });
   }
 
   /** @param {(known: Known) => boolean} isStale */
@@ -226,8 +245,10 @@ export class Threads {
     const { ID, RoomName, ReadID, Following } = known.thread;
     const before = this.#known.get(ID);
     if (before && before.index > known.index) return;
+    // It was marked as unread elsewhere while the stream was down.
+    if (ReadID < this.readID(ID) && !this.#unsent.has(ID)) remember(this.#places, ID, { readID: ReadID, isBack: true });
     // A mark that is on its way has lowered the count already.
-    if (before && ReadID < this.#readID(ID)) known.thread = { ...known.thread, Unread: before.thread.Unread };
+    if (before && ReadID < this.readID(ID)) known.thread = { ...known.thread, Unread: before.thread.Unread };
     this.#note(ID, ReadID, Following);
     if (RoomName === this.#store.room) remember(this.#known, ID, known);
   }

@@ -14,6 +14,7 @@ export class Timeline {
   quotes = new Quotes(this);
   show = null; // where the view scrolls next: { id, mark } or "end"; the view clears it
   divider = null; // the line "New" goes after this ID, which may be 0; null: no line
+  hasUnseen = false; // something for the user is unread and was not on screen; the view sets it
   marks = []; // breaks in the history: { after: ID, text }
   following = true; // the view is at the end and stays there
   below = 0; // how many messages arrived below the view

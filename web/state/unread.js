@@ -94,8 +94,8 @@ export class Unread {
 
   // ---- the stream
 
-  mentionsUser(message) {
-    return isMentioned(message, this.#store.name, !this.isShared);
+  mentionsUser(name, message) {
+    return isMentioned(message, this.#store.name, !this.isShared, this.#store.rooms.get(name)?.joined);
   }
 
   // Returns whether the message is news. own: the user wrote it, here or elsewhere.
@@ -126,7 +126,7 @@ export class Unread {
       tally.later.delete(id);
       tally.total -= 1;
     } else if (tally.later.has(id)) {
-      tally.later.set(id, this.mentionsUser(message));
+      tally.later.set(id, this.mentionsUser(name, message));
     }
     if (tally.covers(id)) this.#recount(name);
     this.#show(name);
@@ -184,7 +184,7 @@ export class Unread {
       Object.assign(tally, { from: after, unchecked: page.index < tally.changedAt });
       tally.dropUpTo(page.index);
       const counted = page.messages.filter(({ User, ThreadOnly }) => User !== me && !ThreadOnly);
-      for (const each of counted) tally.add(each.ID, this.mentionsUser(each));
+      for (const each of counted) tally.add(each.ID, this.mentionsUser(name, each));
       if (tally.unchecked) this.#recount(name);
     }
     tally.partial = !page || page.hasNewer;

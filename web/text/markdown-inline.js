@@ -43,7 +43,7 @@ const WORD = /(?![\ufe00-\ufe0f])[\p{L}\p{N}\p{Mn}\p{Mc}]/u; // with vowel signs
 const UNSPACED_SCRIPT = /[\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}\p{sc=Hangul}\p{sc=Thai}]/u;
 
 // A URL without the punctuation after it. A closing parenthesis belongs to it only if it has the opening one.
-function trimURL(url) {
+export function trimURL(url) {
   let surplus = url.split(")").length - url.split("(").length;
   let end = url.length;
   while (url[end - 1] === ")" ? surplus-- > 0 : ".,;:!?]}*_~".includes(url[end - 1])) end -= 1;

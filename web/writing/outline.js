@@ -12,6 +12,7 @@
 /** @typedef {Marks & Place} Context */
 
 const NESTING_MAX = 5;
+const ROMAN_DIGITS = ["", "i", "ii", "iii", "iv", "v", "vi", "vii", "viii", "ix"];
 const SPAN_MAX = 20;
 const HREF = /^https?:\/\/[^\s<>]{1,2000}$/i;
 const BLOCK = /^(p|div|li|ul|ol|dl|dt|dd|tr|table|h[1-6]|pre|blockquote|hr|section|article|header|footer|figure|summary|caption)$/;
@@ -34,6 +35,21 @@ const below = (element, test) =>
 
 /** Word writes an item as a paragraph that begins with its own bullet or number. @param {Tag} element */
 const isWordMarker = (element) => styleOf(element).get("mso-list") === "ignore";
+
+/** Text refers to "4.1" or "(a)", so such a label stays. Word's bullets are signs, or an "o". @param {Tag} item */
+function wordLabel(item) {
+  const label = below(item, isWordMarker).map(textOf).join("").replace(/\s+/g, " ").trim();
+  const number = /^(\d{1,3})[.)]?$/.exec(label)?.[1];
+  return number ? `${number}. ` : /^[\p{L}\p{N}(§][\p{L}\p{N}()\][. -]{1,30}$/u.test(label) ? `${label} ` : "";
+}
+
+/** @param {number} number @param {string} type Of `<ol>`, or of `list-style-type`. */
+function listLabel(number, type) {
+  let label = String(number);
+  if (/^i$|roman/i.test(type) && number > 0 && number < 40) label = "x".repeat(number / 10) + ROMAN_DIGITS[number % 10];
+  if (/^a$|alpha|latin/i.test(type) && number > 0 && number <= 26) label = String.fromCharCode(96 + number);
+  return `${/^[AI]$|upper/.test(type) ? label.toUpperCase() : label}. `;
+}
 
 /** @param {Tag} element @param {Map<string, string>} style */
 function isHidden({ tag, attributes }, style) {
@@ -71,7 +87,7 @@ class Outline {
   #line = null;
   #marker = "";
   #gap = false;
-  /** @type {{ next: number | null }[]} The open lists. */
+  /** @type {{ next: number | null, type: string }[]} The open lists. */
   #lists = [];
 
   /** @param {Tag | string} node @param {Context} outer */
@@ -103,19 +119,21 @@ class Outline {
     const { tag, attributes, children } = element;
     const isList = tag === "ul" || tag === "ol";
     const wordLevel = /level(\d)/.exec(style.get("mso-list") ?? "")?.[1];
-    if (isList) this.#lists.push({ next: tag === "ol" ? parseInt(attributes.get("start") ?? "") || 1 : null });
+    const type = style.get("list-style-type") ?? attributes.get("type");
+    if (isList) this.#lists.push({ next: tag === "ol" ? parseInt(attributes.get("start") ?? "") || 1 : null, type: type ?? "" });
     if (tag === "li") {
       const list = this.#lists.at(-1);
       // Word for the web and Slack write nested lists one after the other, and name their levels.
       const level = attributes.get("data-aria-level") ?? attributes.get("aria-level");
       const named = Number(level ?? Number(attributes.get("data-stringify-indent")) + 1);
       context.indent = Math.min(Math.max(named || 1, this.#lists.length), NESTING_MAX);
-      this.#marker = list?.next ? `${list.next++}. ` : "- ";
+      this.#marker = list?.next ? listLabel(list.next++, type ?? list.type) : "- ";
       if (attributes.has("aria-checked")) this.#addBox(attributes.get("aria-checked") === "true");
-    } else if (wordLevel && !context.heading) {
-      const number = /^\s*\(?(\d{1,3})[.)]?\s*$/.exec(below(element, isWordMarker).map(textOf).join(""))?.[1];
+    } else if (wordLevel && context.heading) {
+      this.#addText(wordLabel(element), context);
+    } else if (wordLevel) {
       context.indent = Math.min(Number(wordLevel) || 1, NESTING_MAX);
-      this.#marker = number ? `${number}. ` : "- ";
+      this.#marker = wordLabel(element) || "- ";
     }
     for (const child of children) this.add(child, context);
     if (isList) this.#lists.pop();

@@ -5,7 +5,7 @@ import { namedEmoji } from "../room/suggestions.js";
 import { people, shownName } from "../state/people.js";
 import { byteLength, sizeText } from "../text/units.js";
 import { iconButton } from "../ui/controls.js";
-import { isMac } from "../ui/keys.js";
+import { isMac, letterOf } from "../ui/keys.js";
 import { html } from "../ui/render.js";
 import { codeAt, codeIn } from "./code.js";
 import { asBlock, asCode, continued, isURL, linked, toggled } from "./edits.js";
@@ -39,9 +39,6 @@ const converter = () => import("./pasted.js").catch(() => null);
 
 /** @param {string} value @param {Edit} edit */
 const edited = (value, { start, end, text }) => value.slice(0, start) + text + value.slice(end);
-
-/** On a Russian keyboard, Ctrl+B is Ctrl+И. @param {KeyboardEvent} event */
-const letterOf = ({ key, code }) => (/^\P{ASCII}$/u.test(key) ? code.replace("Key", "") : key).toLowerCase();
 
 /** What VS Code says of the copied text. @param {DataTransfer} data */
 const languageOf = (data) => /"mode":"([^"]*)"/.exec(data.getData("vscode-editor-data"))?.[1];

@@ -1,0 +1,45 @@
+// What happens to a text between the field and the room: wide signs, questions, addresses, and drafts of two tabs.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { people } from "../../web/state/people.js";
+import { merged } from "../../web/state/stored-draft.js";
+import { addressesIn } from "../../web/text/addresses.js";
+import { mayPost, needsCheck, withNarrowMentions } from "../../web/writing/before-sending.js";
+
+people.replace(["田中", ..."abcdefghijkl"].map((User, ID) => ({ ID, User })));
+
+test("a wide @ becomes a mention only where it names somebody", () => {
+  assert.equal(withNarrowMentions("＠田中さん、会議＠本社 `＠a` ＠here @a ＠a"), "@田中さん、会議＠本社 `＠a` @here @a @a");
+});
+
+test("the page asks before an unknown command, and before many are notified", async () => {
+  const questions = async (text, Count, { isInRoom = true, state = "live", hasUnseen = false } = {}) => {
+    const [asked, place] = [[], { room: "ops", thread: Number(!isInRoom), hasUnseen }];
+    const app = { ask: async (question) => !asked.push(question), chat: { roomPeople: async () => ({ Count }) }, store: { state, rooms: new Map() } };
+    assert.equal(await mayPost(app, place, text, isInRoom), !asked.length);
+    assert.ok(needsCheck(place, text) || !asked.length);
+    return asked.join();
+  };
+  assert.equal(await questions("/dm @a the offer"), "Send “/dm” as a message?");
+  assert.equal(await questions("@channel lunch", 11), "Notify 10 people?");
+  assert.equal(await questions("@here", 2, { state: "closed" }), "Notify everybody in this room?");
+  for (const [text, count] of [["/etc/hosts is wrong", 11], ["@all", 10], ["`@all` @a", 11]]) assert.equal(await questions(text, count), "");
+  assert.equal(await questions("@all", 11, { isInRoom: false }), "");
+  assert.equal(await questions("yes", 2, { isInRoom: false, hasUnseen: true }), "Reply before reading?");
+});
+
+test("addresses without a scheme are links", () => {
+  const hrefs = (text) => addressesIn(text).map(({ href }) => href);
+  assert.deepEqual(hrefs("(www.a.example/x_(y)), or a.b+c@mail.example."), ["https://www.a.example/x_(y)", "mailto:a.b+c@mail.example"]);
+  assert.deepEqual(hrefs("git@a.example:team/x.git logo@2x.png pkg@1.2.3 /var/www.a.example awww.so.cute www.x"), []);
+});
+
+test("a tab changes only its own lines of a draft", () => {
+  assert.equal(merged("theirs", "", "mine"), "theirs\nmine");
+  assert.equal(merged("one\nmine\ntwo", "mine", ""), "one\ntwo");
+  assert.equal(merged("banana\na", "a", "b"), "banana\nb");
+  assert.equal(merged("", "mine", "mine"), "mine");
+  assert.equal(merged("mine, continued there", "mine", "mine"), "mine, continued there");
+});

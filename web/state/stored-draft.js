@@ -1,0 +1,55 @@
+// One composer's share of what is stored for a room or thread. Tabs share the storage, so each changes only the lines
+// that it has read or written itself.
+
+import { readDraft, readEdit, readReply, writeDraft, writeEdit, writeReply } from "./drafts.js";
+
+/** @typedef {{ text: string, reply: object | null, edit: object | null }} Written */
+
+const EDGE = 12; // characters
+
+/** Where `text` stands as whole lines, or -1. @param {string} stored @param {string} text */
+const placeOf = (stored, text) => (text ? `\n${stored}\n`.indexOf(`\n${text}\n`) : -1);
+
+/** @param {string} stored @param {string} before @param {string} now */
+export function merged(stored, before, now) {
+  const at = placeOf(stored, before);
+  if (at < 0) return now === before && stored.includes(now) ? stored : [stored, now].filter(Boolean).join("\n");
+  const [above, below] = [stored.slice(0, Math.max(0, at - 1)), stored.slice(at + before.length + 1)];
+  return now === before ? stored : [above, now, below].filter(Boolean).join("\n");
+}
+
+export class StoredDraft {
+  #owner;
+  #place;
+  #isOwn = false; // it was typed here
+  /** @type {Written} As this composer last read or wrote it. */
+  known;
+
+  /** @param {number} owner An account's ID, or 0 for a guest. @param {string} place */
+  constructor(owner, place) {
+    this.#owner = owner;
+    this.#place = place;
+    this.known = { text: readDraft(owner, place), reply: readReply(owner, place), edit: readEdit(owner, place) };
+  }
+
+  /** Takes over another tab's changes to this text, unless they replace what was typed here. Returns whether it did. */
+  follow() {
+    const [{ text }, stored] = [this.known, readDraft(this.#owner, this.#place)];
+    const isContinued = stored.includes(text.slice(0, EDGE)) || stored.includes(text.slice(-EDGE));
+    if (!text || placeOf(stored, text) >= 0 || (this.#isOwn && !isContinued)) return false;
+    this.known = { ...this.known, text: stored };
+    this.#isOwn = false;
+    return true;
+  }
+
+  /** Also brings back text of this tab that another one has replaced. @param {Written} written */
+  save(written) {
+    const [owner, place, { text, reply, edit }] = [this.#owner, this.#place, this.known];
+    this.#isOwn ||= written.text !== text;
+    this.known = written;
+    const stored = readDraft(owner, place);
+    writeDraft(owner, place, this.#isOwn ? merged(stored, text, written.text) : stored);
+    writeReply(owner, place, written.reply === reply ? readReply(owner, place) : written.reply);
+    if (written.edit !== edit) writeEdit(owner, place, written.edit);
+  }
+}

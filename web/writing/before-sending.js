@@ -1,0 +1,61 @@
+// Asks before a text is posted that was probably meant otherwise, or that notifies many people.
+
+import { CALL } from "../state/commands.js";
+import { people } from "../state/people.js";
+import { parsed } from "../text/markdown.js";
+import { markMentions } from "../text/mentions.js";
+
+const MANY = 10; // people besides the writer
+const WIDE_AT = "＠";
+const WIDE_MAX = 20;
+
+/** The groups and accounts that a text mentions. @param {string} text */
+export const mentionedIn = (text) => (text.includes("@") ? markMentions(parsed(text), people.names) : []);
+
+/** Japanese keyboards type a wide @. It becomes an ordinary one where that makes a mention. @param {string} text */
+export function withNarrowMentions(text) {
+  const put = (/** @type {string} */ into, /** @type {number} */ at) => `${into.slice(0, at)}@${into.slice(at + 1)}`;
+  const places = [...text.matchAll(/＠/g)].slice(0, WIDE_MAX).map(({ index }) => index);
+  const silent = places.length ? text.replaceAll("@", WIDE_AT) : "";
+  return places.filter((at) => mentionedIn(put(silent, at)).length).reduce(put, text);
+}
+
+/** @param {string} text */
+const groupIn = (text) => people.size > MANY && mentionedIn(text).find((name) => name === "all" || name === "here");
+
+/** @typedef {{ room: string, thread: number, hasUnseen: boolean }} Place A timeline. */
+
+/** The cluster takes a reply as a sign that its thread was read. @param {Place} place */
+const readsUnseen = ({ thread, hasUnseen }) => thread > 0 && hasUnseen;
+
+/** False if `mayPost` would ask nothing. @param {Place} place @param {string} text */
+export const needsCheck = (place, text) => CALL.test(text) || readsUnseen(place) || Boolean(groupIn(text));
+
+/**
+ * Resolves to whether the text, which is no bot's command, is to be posted.
+ * @param {import("../app.js").App} app @param {Place} place @param {string} text
+ * @param {boolean} isInRoom It does not stay in a thread, where a group reaches only the followers.
+ */
+export async function mayPost(app, place, text, isInRoom) {
+  const [{ room }, command] = [place, CALL.exec(text)?.[1]];
+  if (command) {
+    const explain = "There is no such command here. Everybody in the room would see the whole text.";
+    const question = `Send “${command.slice(0, 40)}” as a message?`;
+    if (!(await app.ask(question, { explain, yes: "Send as a message", danger: true }))) return false;
+  }
+  if (!isInRoom && readsUnseen(place)) {
+    const explain = "This thread has something for you that you have not seen. Your reply marks it as read.";
+    if (!(await app.ask("Reply before reading?", { explain, yes: "Reply" }))) return false;
+  }
+  const group = isInRoom && !app.store.rooms.get(room)?.direct && groupIn(text);
+  return !group || mayNotify(app, room, group);
+}
+
+/** @param {import("../app.js").App} app @param {string} room @param {string} group */
+async function mayNotify({ ask, chat, store }, room, group) {
+  const counted = store.state === "live" ? await chat.roomPeople(room, { limit: 1 }).catch(() => null) : null;
+  if (counted && counted.Count - 1 < MANY) return true;
+  const who = counted ? `${(counted.Count - 1).toLocaleString()} people` : "everybody in this room";
+  const explain = `@${group} reaches all who have joined the room, in their inbox and on their phone.`;
+  return Boolean(await ask(`Notify ${who}?`, { explain, yes: "Send" }));
+}

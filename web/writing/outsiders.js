@@ -1,0 +1,78 @@
+// Tells the writer of a private message that it mentions people who cannot read it, and offers to add them.
+
+import { shownName } from "../state/people.js";
+import { errorText } from "../text/words.js";
+import { iconButton } from "../ui/controls.js";
+import { html } from "../ui/render.js";
+import { mentionedIn } from "./before-sending.js";
+
+const OFFERED_MAX = 3;
+const LIST = new Intl.ListFormat("en");
+
+export class Outsiders {
+  #app;
+  #host;
+  #room = "";
+  #writer = 0; // the account
+  /** @type {string[]} */
+  #users = [];
+
+  /**
+   * @param {import("../app.js").App} app
+   * @param {{ draw(): void, focus(): void, showError(text: string): void }} host The composer.
+   */
+  constructor(app, host) {
+    this.#app = app;
+    this.#host = host;
+  }
+
+  /** @param {string} room @param {string} text What was just sent there. */
+  async check(room, text) {
+    const { store, chat } = this.#app;
+    const named = store.rooms.get(room)?.role ? mentionedIn(text).filter((name) => !/^(all|here)$/.test(name)) : [];
+    const writer = store.owner;
+    /** @type {{ User: string }[] | null} */
+    const members = named.length ? await chat.members(room).catch(() => null) : null;
+    if (!members) return;
+    this.#writer = writer;
+    this.#show(room, named.filter((name) => !members.some(({ User }) => User === name)));
+  }
+
+  /** @param {string} room @param {string[]} users */
+  #show(room, users) {
+    [this.#room, this.#users] = [room, users];
+    this.#host.draw();
+  }
+
+  /** @param {string} room @param {string} user */
+  async #add(room, user) {
+    this.#host.focus();
+    try {
+      await this.#app.chat.addMember({ room, user });
+      if (room === this.#room) this.#show(room, this.#users.filter((each) => each !== user));
+    } catch (problem) {
+      this.#host.showError(errorText(problem));
+    }
+  }
+
+  /** @param {string} room The composer's. */
+  view(room) {
+    const { role, direct } = this.#app.store.rooms.get(room) ?? {};
+    const users = this.#users;
+    if (room !== this.#room || this.#writer !== this.#app.store.owner || !users.length || !role) return null;
+    const mayAdd = role === "owner" && !direct;
+    const advice = mayAdd ? "New members see all earlier messages." : !direct && "An owner of the room can add people.";
+    const offer = (/** @type {string} */ user) =>
+      html`<button type="button" @click=${() => this.#add(room, user)}>Add <bdi>${shownName(user)}</bdi></button>`;
+    const dismiss = () => {
+      this.#host.focus();
+      this.#show(room, []);
+    };
+    return html`<p class="hint">
+      <span><bdi>${LIST.format(users.map(shownName))}</bdi> cannot read this room, and ${users.length > 1 ? "were" : "was"}
+        not notified. ${advice}</span>
+      ${mayAdd && users.slice(0, OFFERED_MAX).map(offer)}
+      ${iconButton({ id: null, sign: "close", label: "Dismiss", run: dismiss })}
+    </p>`;
+  }
+}
