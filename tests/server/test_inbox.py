@@ -208,6 +208,8 @@ def test_inbox_and_badges_equal_a_plain_scan(office: Office, seed: int) -> None:
     direct = office.ask("POST", "/direct", zoe.token, {"Users": ["yan"]}).json()["Name"]
     talk, bob.lost = [Said(office.message, NAME, "zoe", set())], {NAME, direct}
     office.commit(raise_level(3 + seed % 2))
+    for room in "ab":  # Everybody joins the rooms that are older than their first mark.
+        office.create(room)
     for step in range(1, 181):
         act_at_random(office, choose, people, talk, ("a", "b", NAME, direct))
         if seed % 2 and step % 6 == 0:

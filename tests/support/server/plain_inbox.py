@@ -33,6 +33,8 @@ class Person:
     read: dict[str | int, int] = field(default_factory=dict)
     """By room or thread."""
     all_read: int = 0
+    rooms_of: dict[int, str] = field(default_factory=dict)
+    """By message, also if it was deleted."""
     marked_unread: set[int] = field(default_factory=set)
     """Threads, since everything was marked as read."""
     left: dict[str, int] = field(default_factory=dict)
@@ -55,11 +57,20 @@ class Person:
         return said.id <= max(all_read, in_room, self.read.get(said.root, 0))
 
 
+def _join(office: Office, one: Person, room: str) -> None:
+    assert office.ask("PUT", f"/me/rooms/{room}", one.token, {"Joined": True}).is_success
+    del one.left[room]
+
+
 def _talk(
     office: Office, choose: random.Random, people: list[Person], talk: list[Said], one: Person, room: str
 ) -> None:
     in_room = [said for said in talk if said.room == room]
+    one.left.pop(room, None)  # Writing joins the room.
     mentions = set(choose.sample([*(each.name for each in people), "all", *"12345678"], 2))
+    # Such a mention would join the room only once it is read, which this model does not know.
+    for each in (each for each in people if each.name in mentions and room in each.left):
+        _join(office, each, room)
     text, parent = " ".join(f"@{name}" for name in mentions), choose.choice([None, None, *in_room[-3:], *in_room[:1]])
     if parent is None:
         talk.append(Said(office.write(one.token, text, room), room, one.name, mentions))
@@ -82,6 +93,8 @@ def act_at_random(
     office: Office, choose: random.Random, people: list[Person], talk: list[Said], rooms: Sequence[str]
 ) -> None:
     """Somebody writes, reads, follows, deletes or mutes."""
+    for each in people:
+        each.rooms_of.update((said.id, said.room) for said in talk)
     one = choose.choice(people)
     room = choose.choice([room for room in rooms if room not in one.lost])
     said, act = choose.choice([said for said in talk if said.room == room][-6:] or [None]), choose.random()
@@ -122,12 +135,12 @@ def go_back_at_random(office: Office, choose: random.Random, people: list[Person
         one.read[said.root] = said.id - 1
         one.follows_after[said.root] = min(one.follows_after.get(said.root) or said.id, said.id - 1)
         one.marked_unread.add(said.root)
-    elif one.left.pop("a", None) is not None:
-        office.ask("PUT", "/me/rooms/a", one.token, {"Joined": True})
+    elif "a" in one.left:
+        _join(office, one, "a")
     elif ids := [said.id for said in talk if said.room == "a"]:
         office.ask("PUT", "/me/rooms/a", one.token, {"Joined": False})
         one.left["a"] = ids[-1]
-        one.follows_after.update((said.root, None) for said in talk if said.room == "a" and said.root)
+        one.follows_after.update((root, None) for root in list(one.follows_after) if one.rooms_of[root] == "a")
 
 
 def require_plain_scan(office: Office, one: Person, talk: list[Said]) -> None:
