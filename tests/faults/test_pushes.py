@@ -86,6 +86,10 @@ def pushed_to(phones: dict[str, Phone]) -> list[tuple[str, int]]:
 def make_rooms(office: Office, people: list[Person]) -> list[str]:
     """Two public rooms, a private one of six, and two direct ones."""
     first, closed = people[0].token, {"board": people[:6]}
+    for room in "ab":  # `@all` reaches those who have joined.
+        office.ask("PUT", f"/rooms/{room}", first, {"Create": True})
+        for one in people:
+            assert office.ask("PUT", f"/me/rooms/{room}", one.token, {"Joined": True}).is_success
     office.ask("PUT", "/rooms/board", first, {"Private": True})
     for one in people[1:6]:
         office.ask("PUT", f"/rooms/board/members/{one.name}", first, {})
