@@ -163,7 +163,6 @@ def test_a_plain_segment_whose_entries_the_others_have_compacted_is_rewritten(ne
 
 
 def wait_for_another_table(node: Node) -> None:
-    """A process that has just checked a page trusts it for a second. It then meets the damage at a later request."""
     wait_for("the repair", lambda: asked(node, "GET", "/rooms/talk") and "Replacing the snapshots" in node.said(), 60)
 
 
@@ -177,7 +176,6 @@ def test_a_follower_with_a_damaged_table_takes_the_table_of_another(new_cluster)
     leader, follower = cluster.leader(), cluster.followers()[0]
     segments = {path: path.stat().st_ino for path in live_segments(follower)}
     spoil_table(follower)
-    time.sleep(1.5)  # So that it is mostly the reaction that meets the damage.
     assert asked(leader, "PUT", f"/rooms/talk/messages/{number}/reactions/🎉", token).is_success
     wait_for_another_table(follower)
     read_until_repaired(follower, "talk", leader.history("talk"))
@@ -195,7 +193,6 @@ def test_two_damaged_tables_and_a_deleted_account(new_cluster):
     leader, (follower, intact) = cluster.leader(), cluster.followers()
     for node in (leader, follower):
         spoil_table(node)
-    time.sleep(1.5)
     assert asked(intact, "DELETE", "/users/ann").status_code in (200, 204, 404)
     expected = asked(intact, "GET", "/rooms/talk").json()
     for node in (leader, follower):

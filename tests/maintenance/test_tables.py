@@ -188,7 +188,6 @@ def test_damage_postpones_merges_and_compaction_and_is_not_blamed_on_a_segment(
     with damaged.open("r+b") as file:
         file.seek(4096)  # The first page is about the oldest messages, which no new entry needs.
         file.write(b"rot")
-    store.state.table.check_again()
     for _ in range(4):
         for _ in range(150):
             last = edit(store, say(store, "old", "z"), "new", "z")

@@ -125,15 +125,33 @@ def test_swapped_pages_are_refused():
         run.check(0, len(data))
 
 
-def test_damage_after_the_first_check_is_found_by_the_next():
-    data = bytearray(b"".join(filled(10)[0].file(0, 1, 1, 0)))
-    table = Table([Run(data, "some.table", 1)])
-    assert Keyspace(table, 1).count() == 10
-    data[4096:8192] = random.Random(1).randbytes(4096)
-    list(Keyspace(table, 1).scan(stop=(1,)))  # Wrong, but within the page.
-    table.check_again()
+def test_a_bit_that_flips_after_its_page_was_read_gives_no_wrong_row():
+    """A flip in a page's first key also misleads the search for other pages."""
+    chance, data = random.Random(1), bytearray(b"".join(filled(3000)[0].file(0, 1, 1, 0)))
+    rows, refused = Keyspace(Table([Run(data, "some.table", 1)]), 1), 0
+    assert rows.count() == 3000
+    for page in range(4096, len(data), 4096):
+        first_entry = page + int.from_bytes(data[page + 2 : page + 4], "little")
+        for offset in (page, page + 2, page + 4, *range(first_entry, first_entry + 9), page + chance.randrange(4096)):
+            data[offset] ^= (bit := 1 << chance.randrange(8))
+            for number in chance.sample(range(1, 2999), 40):
+                try:
+                    assert rows.get(number) == (number,)
+                    assert next(rows.scan(start=(number,))) == (number, number)
+                    assert next(rows.scan(stop=(number,), reverse=True)) == (number - 1, number - 1)
+                except CorruptLog as error:
+                    refused += error.offset == page
+            data[offset] ^= bit
+    assert refused > 100
+
+
+def test_a_bit_that_flips_while_a_merge_pauses_gets_no_new_checksum():
+    data = bytearray(b"".join(filled(10_000)[0].file(0, 1, 1, 0)))
+    pieces = Table([Run(data, "some.table", 1)]).file(0, 1, 1, 0)
+    written = len(next(pieces) + next(pieces))
+    data[written + 4080] ^= 1
     with pytest.raises(CorruptLog):
-        Keyspace(table, 1).count()
+        list(pieces)
 
 
 def test_malformed_packed_rows_are_refused():

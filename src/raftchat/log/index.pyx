@@ -15,6 +15,7 @@ from raftchat.log.record cimport HEADER_BYTES, hash_function
 from raftchat.log.segment cimport Segment as SegmentFile, open_file
 
 import os
+from time import monotonic
 
 from raftchat.log.header import LogError
 
@@ -52,12 +53,19 @@ cdef class Index(Postings):
         if not self.looked_at:
             with nogil:
                 self.valid = self.check_tables()
-            self.looked_at = True
+            self.looked_at, self.checked_s = True, monotonic()
             if self.valid:
+                free(self.checked)
                 self.checked = <uint8_t *>calloc(self.rooms // 8 + 1, 1)
                 if self.checked == NULL:
                     raise MemoryError
         return self.valid
+
+    cdef bint tables_still_valid(self, double max_age_s) except -1:
+        """`tables_valid`, but older checks count no more: the kernel may have read the file again since."""
+        if self.looked_at and monotonic() - self.checked_s >= max_age_s:
+            self.looked_at = False
+        return self.tables_valid()
 
     cdef bint check_tables(self) noexcept nogil:
         cdef const RoomEntry *last

@@ -27,6 +27,7 @@ Trim = namedtuple("Trim", "floor messages bytes first_id", module="raftchat._log
 cdef uint64_t NO_FLOOR = <uint64_t>-1
 cdef HashFunction hash_of = hash_function()
 cdef Py_ssize_t SLICE = 1024            # rooms between two releases of the GIL
+cdef double TRIM_MAX_AGE_S = 1          # One check of an index serves all rooms of a round.
 
 
 @cython.final
@@ -85,7 +86,7 @@ cdef inline const Record *post_at(
     """A post, checked; NULL and a fault if it is bad."""
     cdef size_t offset = <size_t>posting.offset << 3
     cdef const Record *record = <const Record *>(data + offset)
-    # The index was checked at its first use, but may have been corrupted on the disk since.
+    # The index was checked, but may have been corrupted on the disk since.
     fault[0] = HEADER_CUT
     if offset <= size:
         fault[0] = record_fault(record, size - offset, salt, base_index + posting.index, 0, 0)
@@ -145,7 +146,7 @@ cdef int count_live(Part part, Floors floors, uint64_t last_index, bint with_byt
     cdef bint believed
     while True:
         found.messages = found.bytes = 0
-        postings = part.postings(last_index)
+        postings = part.postings(last_index, 0)     # Segments are deleted by this count.
         with nogil:
             believed = count_rooms(
                 postings, part.segment, floors, last_index, part.last_index, with_bytes, &found, &offset, &fault
@@ -245,7 +246,7 @@ cdef object trim(
         last = min(part.last_index, last_index)
         if part.base_index > last_index:
             break
-        if last >= floor and part.look_up(PyBytes_AS_STRING(key), PyBytes_GET_SIZE(key), last, &posts):
+        if last >= floor and part.look_up(PyBytes_AS_STRING(key), PyBytes_GET_SIZE(key), last, &posts, TRIM_MAX_AGE_S):
             stays = first_kept(part, &posts, floor, last, &most, before_ms, below, &gone)
     return Trim(stays or last_index + 1, gone.messages, gone.bytes, stays)
 

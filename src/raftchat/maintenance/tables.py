@@ -136,7 +136,6 @@ class Tables:
 
     def round(self, table: Table, *, scarce: bool) -> None:
         """`scarce`: the disk is full, or nearly. A merge needs space before it frees any."""
-        table.check_again()
         self.due_ms = inf
         if scarce:
             if not self.reclaimable_bytes:

@@ -255,7 +255,6 @@ class WorkerServer:
     async def _adopt_table_files(self) -> None:
         """Free the memory of the changes that a new snapshot's files have."""
         state = self._replica.state
-        state.table.check_again()
         if not self._snapshots or not (state.table.memory_bytes or state.table.runs):
             return
         after = max(self._adopted_index, self._replica.snapshot_index)

@@ -17,7 +17,7 @@ cdef class Layer:
     cdef Py_ssize_t recent[256]         # by the first byte of a key: the page that was last found for one
 
     cdef const uint8_t *page(self, Py_ssize_t number) except NULL
-    cdef bint is_checked(self, Py_ssize_t number) noexcept
+    cdef const uint8_t *checked_page(self, Py_ssize_t number) except NULL
     cdef bint begins_above(self, Py_ssize_t page, const uint8_t *key, int size) except -1
     cdef int move(self, Position *at, Py_ssize_t page, int slot) except -1
     cdef int step(self, Position *at, int by) except -1
@@ -29,7 +29,6 @@ cdef class Layer:
 @cython.final
 cdef class Run(Layer):
     cdef const uint8_t[::1] data
-    cdef bytearray checked
     cdef uint64_t salt
     cdef readonly str path
     cdef readonly uint64_t last_index, time_ms, id

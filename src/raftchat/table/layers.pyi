@@ -18,7 +18,7 @@ class PageWriter:
 
 @final
 class Run(Layer):
-    """One file of a table. Each page is checked when it is first read, which raises `_log.CorruptLog`."""
+    """One file of a table. Each page is checked whenever it is read, which raises `_log.CorruptLog`."""
 
     def __init__(self, data: bytes | mmap, path: str, id: int) -> None:
         """`data` is not copied. Raises `_log.CorruptLog` unless the header is intact."""
@@ -39,6 +39,3 @@ class Run(Layer):
 
     def check(self, start_bytes: int, stop_bytes: int) -> None:
         """Check the pages in this part of the file now."""
-
-    def check_again(self) -> None:
-        """Forget which pages were checked: the kernel may have read them again since."""

@@ -38,23 +38,23 @@ cdef HashFunction _hash = hash_function()
 
 cdef class Layer:
     cdef const uint8_t *page(self, Py_ssize_t number) except NULL:
+        """It may be damaged."""
         raise NotImplementedError
 
-    cdef bint is_checked(self, Py_ssize_t number) noexcept:
-        """Whether the page exists, and is known to be intact."""
-        return number < self.pages
+    cdef const uint8_t *checked_page(self, Py_ssize_t number) except NULL:
+        return self.page(number)
 
     cdef int move(self, Position *at, Py_ssize_t page, int slot) except -1:
         """Go to a slot of a page. -1 is its last one."""
         at.page, at.slot, at.data = page, 0, NULL
         if 0 <= page < self.pages:
-            at.data = self.page(page)
+            at.data = self.checked_page(page)
             at.slot = count_of(at.data) - 1 if slot < 0 else slot
             read_entry(at.data, at.slot, self.stamp_bytes, &at.entry)
         return 0
 
     cdef int step(self, Position *at, int by) except -1:
-        """`by`: 1 or -1."""
+        """`by`: 1 or -1, or any number of slots within the page."""
         if at.data == NULL or not 0 <= at.slot + by < count_of(at.data):
             return self.move(at, at.page + by, 0 if by > 0 else -1)
         at.slot += by
@@ -67,20 +67,18 @@ cdef class Layer:
         return compare(entry.key, entry.key_size, key, size) > 0
 
     cdef int find(self, Position *at, const uint8_t *key, int size) except -1:
-        """Go to the last entry whose key is not above this one."""
+        """Go to the last entry whose key is not above this one.
+
+        The search reads pages unchecked. One that misleads it ends up beside the result, where it is checked.
+        """
         cdef Py_ssize_t low = 0, high = self.pages, middle, page
-        cdef const uint8_t *data
         cdef Entry entry
         # A command looks up near keys several times, and new keys mostly follow all others of their keyspace.
         cdef Py_ssize_t *recent = &self.recent[key[0] if size else 0]
         page = recent[0]
-        # A guess must not run into the damage of a page that the key does not need.
-        if self.is_checked(page):
-            if not self.begins_above(page, key, size):
-                if page + 1 == high or (self.is_checked(page + 1) and self.begins_above(page + 1, key, size)):
-                    low = high = page + 1
-            elif page == 0:
-                high = 0
+        if page < high and not self.begins_above(page, key, size):
+            if page + 1 == high or self.begins_above(page + 1, key, size):
+                low = high = page + 1
         # Otherwise all pages are searched, because the first steps of that are in the processor's cache.
         while low < high:
             middle = (low + high) // 2
@@ -88,19 +86,21 @@ cdef class Layer:
                 high = middle
             else:
                 low = middle + 1
-        recent[0] = page = max(0, low - 1)
-        if not low:
-            return self.move(at, -1, 0)
-        data = self.page(page)
-        low, high = 1, count_of(data)
-        while low < high:
-            middle = (low + high) // 2
-            read_entry(data, middle, self.stamp_bytes, &entry)
-            if compare(entry.key, entry.key_size, key, size) <= 0:
-                low = middle + 1
-            else:
-                high = middle
-        return self.move(at, page, low - 1)
+        recent[0], page = max(0, low - 1), low - 1
+        self.move(at, page, 0)
+        if at.data != NULL:
+            low, high = 1, count_of(at.data)
+            while low < high:
+                middle = (low + high) // 2
+                read_entry(at.data, middle, self.stamp_bytes, &entry)
+                if compare(entry.key, entry.key_size, key, size) <= 0:
+                    low = middle + 1
+                else:
+                    high = middle
+            self.step(at, low - 1)
+        if page + 1 < self.pages and (at.data == NULL or at.slot + 1 == count_of(at.data)):
+            self.checked_page(page + 1)
+        return 0
 
     cdef int seek(self, Position *at, const uint8_t *key, int size) except -1:
         """Go to the first entry that concerns this key or a higher one."""
@@ -155,27 +155,20 @@ cdef class Run(Layer):
         version, magic, self.last_index, self.time_ms = _HEADER.unpack_from(data)
         if self.salt != _hash(&data[0], CHECKED_BYTES) or (version, magic) != (VERSION, _MAGIC):
             raise CorruptLog(path, 0, "the header of the table is damaged")
-        self.check_again()
-
-    def check_again(self):
-        self.checked = bytearray(self.pages // 8 + 1)
 
     def check(self, Py_ssize_t start_bytes, Py_ssize_t stop_bytes):
         cdef Py_ssize_t number
         for number in range(max(1, start_bytes // PAGE_BYTES), min(stop_bytes // PAGE_BYTES, self.pages + 1)):
-            self.checked[(number - 1) >> 3] = 0
-            self.page(number - 1)
-
-    cdef bint is_checked(self, Py_ssize_t number) noexcept:
-        return number < self.pages and (<uint8_t *><char *>self.checked)[number >> 3] & 1 << (number & 7) != 0
+            self.checked_page(number - 1)
 
     cdef const uint8_t *page(self, Py_ssize_t number) except NULL:
-        cdef const uint8_t *data = &self.data[0] + (number + 1) * PAGE_BYTES
-        cdef uint8_t *checked = <uint8_t *><char *>self.checked + (number >> 3)
-        if not checked[0] & 1 << (number & 7):
-            if _hash(data, CHECKED_BYTES) + self.salt + number + 1 != _u64(data + CHECKED_BYTES):
-                raise CorruptLog(self.path, (number + 1) * PAGE_BYTES, "the checksum of a page does not match")
-            checked[0] |= 1 << (number & 7)
+        return &self.data[0] + (number + 1) * PAGE_BYTES
+
+    cdef const uint8_t *checked_page(self, Py_ssize_t number) except NULL:
+        """The result is not cached, because the kernel may read the page from the disk again at any time."""
+        cdef const uint8_t *data = self.page(number)
+        if _hash(data, CHECKED_BYTES) + self.salt + number + 1 != _u64(data + CHECKED_BYTES):
+            raise CorruptLog(self.path, (number + 1) * PAGE_BYTES, "the checksum of a page does not match")
         return data
 
 

@@ -48,7 +48,7 @@ cdef inline int count_of(const uint8_t *page) noexcept nogil:
 
 
 cdef inline void read_entry(const uint8_t *page, int slot, int stamp_bytes, Entry *entry) noexcept nogil:
-    """Stays within the page even if the kernel has read it again, damaged, since it was checked."""
+    """Stays within the page even if it is damaged."""
     cdef int start = min(u16(page + 2 + 2 * slot), CHECKED_BYTES)
     cdef int size = max(0, min(u16(page + 4 + 2 * slot), CHECKED_BYTES) - start - 2 - stamp_bytes)
     cdef int head = u16(page + start)

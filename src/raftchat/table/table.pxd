@@ -18,6 +18,7 @@ cdef class Cursor:
 
     cdef int seek(self, const uint8_t *start, int start_size, const uint8_t *stop, int stop_size) except -1
     cdef int seek_back(self, const uint8_t *start, int start_size, const uint8_t *stop, int stop_size) except -1
+    cdef int resume(self) except -1
     cdef bint next_entry(self) except -1
     cdef bint next(self) except -1
     cdef bint previous(self) except -1

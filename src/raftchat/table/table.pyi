@@ -42,9 +42,6 @@ class Table:
         That entry is applied, and is not below the one of the present files' snapshot. The rows stay the same.
         """
 
-    def check_again(self) -> None:
-        """`Run.check_again` of each file."""
-
     def copy(self) -> Table:
         """A table that stays as this one is now. It shares the memory of all that does not change."""
 

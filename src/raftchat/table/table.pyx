@@ -37,6 +37,14 @@ cdef class Cursor:
             (<Layer>self.layers[layer]).seek_below(&self.at[layer], stop, stop_size)
         return 0
 
+    cdef int resume(self) except -1:
+        """After a pause, check the pages in which the cursor stands again."""
+        cdef Py_ssize_t layer
+        for layer in range(len(self.layers)):
+            if self.at[layer].data != NULL:
+                (<Layer>self.layers[layer]).checked_page(self.at[layer].page)
+        return 0
+
     cdef bint next_entry(self) except -1:
         """Take the lowest entry of any kind, and pass what it overrides. Ranges may overlap what follows."""
         cdef Py_ssize_t layer, best = -1, count = len(self.layers)
@@ -133,10 +141,6 @@ cdef class Table:
         # snapshot can go: every later file is written from a state in which its row was removed already.
         self.memory.forget(stored, stored if self.runs else index)
 
-    def check_again(self):
-        for run in self.runs:
-            run.check_again()
-
     def copy(self):
         cdef Table made = Table()
         made.memory, made.index, made.writes = self.memory.copy(), self.index, self.writes
@@ -221,6 +225,7 @@ cdef class Table:
                 if len(piece) > 32 * STEP_ENTRIES:
                     yield bytes(piece)
                     piece = bytearray()
+                    cursor.resume()
         if piece:
             yield bytes(piece)
 
@@ -261,9 +266,7 @@ def _file(tuple layers, bint keeps_removals, bytes header):
     yield header
     while goes_on:
         # Damage must not get a valid checksum in the new file.
-        for layer in layers:
-            if type(layer) is Run:
-                layer.check_again()
+        merge.cursor.resume()
         goes_on = merge.step()
         pages = []
         for page in merge.pages(goes_on):
