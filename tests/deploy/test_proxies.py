@@ -22,7 +22,7 @@ from websockets.asyncio import client as async_client
 from websockets.exceptions import InvalidStatus
 from websockets.sync.client import connect
 
-from tests.support.certificates import Authority
+from tests.support.certificates import Authority, without_tls_13
 from tests.support.nodes.cluster import HOST, Cluster, free_port, raft_chat
 from tests.support.nodes.proxies import Site, nginx
 from tests.support.nodes.third_party import as_its_unit, require, running
@@ -197,7 +197,7 @@ def check_strangers(site: Site, browser: httpx2.Client) -> None:
     for node in site.cluster:
         node.get("/rooms")  # Waits until it knows the account.
     with pytest.raises(InvalidStatus):
-        connect(f"wss://localhost:{site.port}/ws", ssl=site.trust, origin="https://x").close()  # type: ignore[arg-type]
+        connect(f"wss://localhost:{site.port}/ws", ssl=without_tls_13(site.trust), origin="https://x").close()
     for path in ("/metrics", "/metrics/", "/%6detrics"):
         assert browser.get(path).status_code == 403
     plain = browser.get(f"http://localhost:{site.plain_port}/rooms")
@@ -213,7 +213,7 @@ def check_chatting(site: Site, browser: httpx2.Client, below: str) -> None:
     assert "secure" in login.headers["set-cookie"].lower()
     # Decoded, the path would match no route.
     assert browser.post(f"{base}rooms/a%2Fb", json={"Message": "m"}).status_code == 422
-    with connect(f"{base.replace('https', 'wss')}ws", ssl=site.trust, origin=site.url) as stream:  # type: ignore[arg-type]
+    with connect(f"{base.replace('https', 'wss')}ws", ssl=without_tls_13(site.trust), origin=site.url) as stream:
         for text in ("one", "two"):
             posted = browser.post(base + room, json={"Message": text}, headers={"Idempotency-Key": text + below})
             assert posted.status_code == 201

@@ -17,7 +17,7 @@ import pytest
 from trustme import KeyType
 from websockets.sync.client import connect
 
-from tests.support.certificates import Authority
+from tests.support.certificates import Authority, without_tls_13
 from tests.support.nodes.cluster import Cluster, Node, raft_chat
 from tests.support.waiting import wait_for
 
@@ -47,7 +47,7 @@ def test_https_serves_all_and_takes_new_certificates_while_it_runs(
         node.start()
         node.wait_ready()
         wss = node.url.replace("https:", "wss:") + "/ws"
-        with httpx2.Client(verify=trust) as old, connect(wss, ssl=trust) as stream:
+        with httpx2.Client(verify=trust) as old, connect(wss, ssl=without_tls_13(trust)) as stream:
             posted = old.post(f"{node.url}/rooms/general", json={"Message": "hello", "User": "u"})
             assert posted.status_code == 201
             while "RoomName" not in (frame := orjson.loads(stream.recv(10))):

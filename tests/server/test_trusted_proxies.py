@@ -24,7 +24,7 @@ from raftchat.server.fast_path import http_protocol
 from raftchat.server.http import host_and_tls
 from raftchat.server.http.rate_limits import Connections
 from raftchat.server.http.trusted_proxies import HOPS_MAX, TrustedProxies
-from tests.support.certificates import Authority
+from tests.support.certificates import Authority, without_tls_13
 from tests.support.plain import NO_TLS
 from tests.support.rest import bearer
 from tests.support.server.people import FAST, PASSWORD, member
@@ -218,7 +218,7 @@ def test_a_node_with_its_own_tls_knows_its_clients_too(tmp_path: Path) -> None:
     with running(tmp_path, config=config, tls=(str(own.cert), str(own.key))) as worker:
         place = f"localhost:{worker.port}"
         with (
-            connect(f"wss://{place}/ws", ssl=trust, additional_headers=named(ANN), proxy=None),
+            connect(f"wss://{place}/ws", ssl=without_tls_13(trust), additional_headers=named(ANN), proxy=None),
             httpx2.Client(base_url=f"https://{place}", verify=trust) as client,
         ):
             answers = [client.get("/audit", headers=headers) for headers in ({}, named(BEN), named(ANN))]

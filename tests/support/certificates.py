@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import datetime
+import ssl
 import subprocess
 from dataclasses import dataclass
 from pathlib import Path
@@ -52,6 +53,14 @@ class Authority:
         for number, pem in enumerate(issued.cert_chain_pems):
             pem.write_to_path(cert, append=number > 0)
         return Certificate(str(cert), str(key), str(self.path))
+
+
+def without_tls_13(trust: ssl.SSLContext) -> ssl.SSLContext:
+    """For `websockets.sync`, which reads and writes one TLS socket from two threads. With TLS 1.3, one opening
+    handshake in a thousand hangs on a busy machine, whatever the server."""
+    context = ssl.create_default_context(cadata=b"".join(trust.get_ca_certs(binary_form=True)))
+    context.maximum_version = ssl.TLSVersion.TLSv1_2
+    return context
 
 
 def plainly_issued(directory: Path, *names: str) -> Certificate:
