@@ -34,6 +34,7 @@ export type App = {
   threads: import("./state/threads.js").Threads;
   inbox: import("./state/inbox.js").Inbox;
   linked: import("./state/linked.js").LinkedMessages;
+  commands: import("./state/commands.js").Commands;
   peopleFeed: import("./state/people-feed.js").PeopleFeed;
   signOn: import("./sign-on/provider.js").SignOn;
   beside: import("./room/side.js").SideView;

@@ -130,7 +130,7 @@ def walk(browser: Browser, node: Node, screen: str, folder: Path) -> None:
         shoot(page, folder / f"login-{screen}")
         log_in(page, node, "ben")
         open_page(page, "inbox")
-        page.wait_for_selector("#inbox-page .result")
+        page.wait_for_selector("#inbox .thread-start")
         shoot(page, folder / f"inbox-{screen}")
         open_room(page, "engineering")
         page.wait_for_selector(".code-keyword")
@@ -154,11 +154,12 @@ def main(folder: Path, readme: bool) -> None:
     chromium = shutil.which("chromium-headless-shell") or shutil.which("chromium")
     if not chromium:
         raise click.ClickException("Chromium is needed: run scripts/prerequisites test.")
-    with Cluster(1) as cluster, sync_playwright() as playwright:
-        spend_a_morning(Team(cluster.start()[1]))
+    with sync_playwright() as playwright:
         browser = playwright.chromium.launch(executable_path=chromium, args=ARGUMENTS)
         for screen in SCREENS:
-            walk(browser, cluster[1], screen, folder)
+            with Cluster(1) as cluster:  # A walk reads the messages.
+                spend_a_morning(Team(cluster.start()[1]))
+                walk(browser, cluster[1], screen, folder)
     if readme:
         shutil.copy(folder / "thread-desktop-light.png", ROOT / "docs/web-client.png")
 

@@ -110,9 +110,9 @@ def test_the_inbox_lists_counts_and_marks_without_a_request_for_each_message(
     expect_inbox(page, 3)
 
     page.press("#to-inbox", "Enter")
-    texts = page.locator("#inbox p")
-    expect(texts).to_have_text(["@all lunch", "psst", "I am"])
-    expect(page.locator("#inbox .reason")).to_contain_text(["Mention", "Direct message", "Reply"])
+    texts = page.locator("#inbox .text")
+    expect(texts).to_have_text(["@all lunch", "psst", "Who is on call?", "I am"])
+    expect(page.locator("#inbox h2")).to_have_text(["ops", "Ben", "Thread in ops"])
     assert_accessible(page)
     page.locator("#inbox a").first.focus()
     for key in ("ArrowDown", "ArrowDown", "Enter"):
@@ -124,13 +124,14 @@ def test_the_inbox_lists_counts_and_marks_without_a_request_for_each_message(
     page.click("#follow")
     expect(page.locator("#follow")).to_have_text("Follow")
     page.click("#to-inbox")
+    page.click("#inbox-all")
     say("ops", "unheard", ReplyTo=asked, ThreadOnly=True)
     say("ops", "@Ada one more")
-    expect(texts).to_have_text(["@Ada one more", "@all lunch", "psst"])
+    expect(texts).to_have_text(["@all lunch", "@Ada one more", "psst"])
     page.click("#inbox-unread")
     expect(texts).to_have_text(["@Ada one more", "psst"])
     page.click("#inbox-read")
-    expect(page.get_by_text("Nothing unread")).to_be_visible()
+    expect(page.get_by_text("Nothing new for you")).to_be_visible()
     expect_inbox(page, 0)
     expect(page.locator("#rooms .has-unread")).to_have_count(0)
 
@@ -242,7 +243,7 @@ def test_beside_released_nodes_a_threads_reply_is_an_ordinary_one(
     page = as_ada(new_context().pages[0], new)
     # The inbox's code comes from the page's own node.
     page.click("#to-inbox")
-    expect(page.get_by_text("Nothing here yet")).to_be_visible()
+    expect(page.get_by_text("Nothing new for you")).to_be_visible()
     open_room(page, "general")
     choose(row(page, asked), "Reply in thread")
     field, room = page.locator("#thread-message"), page.locator("#log [data-id] .text")

@@ -8,38 +8,12 @@ from playwright.sync_api import expect
 
 from tests.browser.looks import AT_REST, assert_accessible
 from tests.browser.messages import Colleague, as_ada, choose, row
+from tests.browser.unread import WATCH, chatter, shown_ids, unread
 from tests.support.browser.page import create_room, enter, log_in, open_page, open_room, room_link, visit
 from tests.support.nodes.people import device, register, setup_link
-from tests.support.nodes.posting import post_all
 from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
-
-# Notes each row that gets on screen, without the page's own arithmetic.
-WATCH = """
-const look = () => {
-  for (const row of document.querySelectorAll(".scroll .message[data-id]")) {
-    const [box, view] = [row, row.closest(".scroll")].map((each) => each.getBoundingClientRect());
-    if (box.height && box.bottom > view.top && box.top < view.bottom) localStorage[`shown ${row.dataset.id}`] = 1;
-  }
-};
-new MutationObserver(look).observe(document, { subtree: true, childList: true, attributes: true });
-addEventListener("scroll", look, true);
-(function again() { look(); requestAnimationFrame(again); })();
-"""
-
-
-def unread(ada):
-    ids, path = [], "/me/inbox?unread=true&limit=100"
-    while path:
-        answer = ada("GET", path)
-        ids += [item["Post"]["ID"] for item in answer.json()]
-        path = answer.links.get("next", {}).get("url")
-    return ids
-
-
-def chatter(node, count):
-    post_all(node, [("general", "somebody", f"line {number}") for number in range(count)])
 
 
 @pytest.mark.parametrize("between", [40, pytest.param(300, marks=pytest.mark.deep)])
@@ -245,6 +219,9 @@ class Walk:
     def leave(self, page):
         self.random.choice((lambda: open_room(page, "elsewhere"), lambda: open_page(page, "inbox"), page.reload))()
 
+    def read_on(self, page):
+        page.keyboard.press("Alt+j")
+
     def write(self, page):
         if fields := page.locator("textarea:visible").all():
             self.words.append(word := f"({len(self.words)})")
@@ -256,7 +233,8 @@ class Walk:
 
     def step(self):
         page = self.random.choice(self.tabs)
-        self.random.choice((self.hear, self.jump, self.jump, self.scroll, self.leave, self.write, self.write))(page)
+        acts = self.hear, self.jump, self.jump, self.scroll, self.leave, self.read_on, self.write, self.write
+        self.random.choice(acts)(page)
         page.wait_for_selector('#state[data-state="live"]', state="attached")
         page.evaluate(AT_REST)
 
@@ -265,7 +243,7 @@ class Walk:
             page.reload()
         read, stored = set(self.mentions) - set(unread(self.ada)), self.tabs[0].evaluate("({ ...localStorage })")
         assert read
-        assert [each for each in read if f"shown {each}" not in stored] == []
+        assert read - shown_ids(self.tabs[0]) == set()
         sent = self.ada("GET", "/search?q=from:Ada&limit=100").text
         assert [word for word in self.words if word not in sent + str(stored)] == []
 

@@ -10,6 +10,7 @@ from zoneinfo import ZoneInfo
 import pytest
 
 from raftchat import _log
+from raftchat.chat.accounts.account_commands import register
 from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.messages.message import encode_post
 from raftchat.chat.state import ChatState
@@ -135,6 +136,14 @@ def test_operators(history: History) -> None:
     assert {query: history.find(query) for query in expected} == expected
     history.seal()
     assert {query: history.find(query) for query in expected} == expected
+
+
+def test_a_space_after_from_is_forgiven_only_before_an_account(history: History) -> None:
+    ada = history.state.accounts.by_id[history.commit(register("ada", "hash"))]
+    for spaced in ("from: ada x", "x -From: @ada", 'mentions: "ada"', "from: me"):
+        assert parse(spaced, history.state, ada) == parse(spaced.replace(": ", ":"), history.state, ada)
+    for pasted in ("From: zed", "from: -ada", '"from: ada"', "on: ada", "from: me"):
+        assert parse(pasted, history.state) == parse(pasted.replace(":", ""), history.state)
 
 
 @pytest.mark.parametrize(

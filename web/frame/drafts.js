@@ -4,24 +4,20 @@ import { Dialog } from "../dialogs/dialog.js";
 import { shownName } from "../files/kinds.js";
 import { allDrafts } from "../state/draft-marks.js";
 import { excerpt } from "../text/excerpt.js";
-import { permalink } from "../ui/element.js";
 import { html, keyed } from "../ui/render.js";
-import { roomIcon } from "./parts.js";
+import { goTo, roomIcon } from "./parts.js";
 import { roomOf, titleOf } from "./rooms.js";
 
 /** @typedef {import("../state/draft-marks.js").Draft} Draft */
 
 /** Returns the function that opens it. @param {import("../app.js").App} app */
-export function mountDrafts({ store, beside, find }) {
+export function mountDrafts(app) {
+  const { store } = app;
   const open = (/** @type {Draft} */ { room, thread }) => {
-    const arrive = () => (thread ? beside.open(thread) : find("message").focus());
     dialog.close();
-    if (location.hash === permalink(room)) {
-      store.changed("chosen");
-      return arrive();
-    }
-    addEventListener("hashchange", arrive, { once: true });
-    location.hash = permalink(room);
+    goTo(store, room);
+    if (thread) app.beside.open(thread);
+    else app.find("message").focus();
   };
   const row = (/** @type {Draft} */ draft) => html`<li>
     <button class="draft" type="button" @click=${() => open(draft)}>

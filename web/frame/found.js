@@ -10,6 +10,7 @@ import { briefText, fullText } from "../ui/element.js";
 import { guestTag } from "../ui/guest-tag.js";
 import { authorView, nameView } from "../ui/person-name.js";
 import { html } from "../ui/render.js";
+import { snippetView } from "./found-text.js";
 import { goTo, presenceAvatar, roomIcon } from "./parts.js";
 import { describe, isMuted, isUnused, matchRank, partnerOf, roomOf, titleOf } from "./rooms.js";
 
@@ -68,7 +69,7 @@ export function messageOption({ store }, result) {
       <small>${guestTag(Post)}<strong>${authorView(Post)}</strong>${isByProgram(Post) && " (bot)"} ·
         ${isToMe ? "to you" : html`${place}<bdi>${titleOf(store, RoomName)}</bdi>`} ·
         <time datetime=${Post.PostedAt} title=${fullText(posted)}>${briefText(posted)}</time></small>
-      <p dir="auto">${result.parts.map(({ text, marked }) => (marked ? html`<mark>${text}</mark>` : text))}</p>
+      <p dir="auto">${snippetView(result.parts)}</p>
       ${Post.Files?.length > 0 && html`<div class="found-files">${Post.Files.map(fileView)}</div>`}
     </div>`,
     run: () => goTo(store, RoomName, Post.ID),

@@ -42,6 +42,11 @@ export function goTo(store, name, id = 0) {
   store.changed("chosen");
 }
 
+export function goToThread({ store, beside }, name, root) {
+  if (store.shown !== "room" || store.room !== name) goTo(store, name);
+  beside.open(root);
+}
+
 // Returns a function that asks the server for rooms that are not loaded yet, once the typing pauses.
 export function roomSearch(session) {
   let timer = 0;

@@ -2,6 +2,7 @@
 
 import { Finder, HERE, MENTIONS } from "../state/finder.js";
 import { people } from "../state/people.js";
+import { withOtherForms } from "../text/word-forms.js";
 import { avatar } from "../ui/avatar.js";
 import { iconButton } from "../ui/controls.js";
 import { soon } from "../ui/element.js";
@@ -210,6 +211,14 @@ export class Switcher {
     </div>`;
   }
 
+  #formsNote() {
+    const { widened, results } = this.#finder;
+    const wider = results.length > 0 && withOtherForms(this.#text);
+    if (widened) return html`<p class="note command">No message has exactly that. These were found by <b>${widened}</b></p>`;
+    return wider && html`<p class="note command">Other forms of the words:
+      <button type="button" @click=${() => this.#setChips(this.#chips, wider)}>Search for ${wider}</button></p>`;
+  }
+
   #draw() {
     this.#unfinished = unfinishedFilter(this.#app.store, this.#text);
     const command = asCommand(this.#text);
@@ -235,6 +244,7 @@ export class Switcher {
       ${this.#filters()}
       ${command && html`<p class="note command">A minus leaves a word out.
         <button type="button" @click=${() => this.#setChips(this.#chips, command)}>Search for ${command}</button></p>`}
+      ${this.#formsNote()}
       <div id="switcher-found" role="listbox" aria-label="Results" ?hidden=${!any}
         @mousedown=${(event) => event.preventDefault()}>${groups.map(group)}</div>
       <p class="note" id="switcher-status" role="status">${this.#status}</p>

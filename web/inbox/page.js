@@ -1,103 +1,99 @@
-// The inbox: direct messages, mentions, and replies in followed threads, newest first. Rows are those of the search.
+// The inbox: direct messages, mentions, and replies in followed threads, as conversations. Looking marks nothing here.
 
-import { messageOption } from "../frame/found.js";
+import { NEXT_UNREAD_KEYS, nextPlace, goToNextUnread } from "../room/next-unread.js";
 import { coalesced } from "../state/coalesce.js";
 import { isUnsupported } from "../state/room-changes.js";
 import { errorText } from "../text/words.js";
-import { permalink, soon } from "../ui/element.js";
+import { soon } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { html, keyed } from "../ui/render.js";
+import { Card } from "./card.js";
+import { conversationsOf } from "./conversations.js";
+import { Listing } from "./listing.js";
 
-const PAGE = 30;
-const PAGE_MAX = 100;
+const STEP = 10; // conversations; each costs a request
 const PAUSE_MS = 1000; // between requests, however fast messages come
-const REASONS = { direct: "Direct message", mention: "Mention", reply: "Reply" };
 
-/**
- * @typedef {{ RoomName: string, Post: { ID: number }, Reason: keyof typeof REASONS, Read: boolean, parts?: unknown }} Item
- * @typedef {object} App
- * @property {import("../state/store.js").Store} store
- * @property {import("../app.js").Chat} chat
- * @property {import("../state/inbox.js").Inbox} inbox
- * @property {() => void} showMentions
- */
+/** @typedef {import("./conversations.js").Item} Item */
 
 export class InboxPage {
   #app;
   #draw;
-  /** @type {Item[] | null} Null until the first answer. */
-  #items = null;
-  /** @type {number | null} */
-  #next = null;
-  #index = 0; // of the log, when the newest items were read
-  #turn = 0; // rises when answers under way become worthless
-  #isShown = false;
-  #onlyUnread = false;
+  /** @type {Listing | null} Null while the page is hidden. */
+  #listing = null;
+  /** @type {Map<string, Card>} From top to bottom. A card keeps its place, because somebody may be typing in it. */
+  #cards = new Map();
+  #limit = STEP;
+  #waitingCount = 0; // conversations without a card
+  #isLoaded = false;
+  #onlyUnread = true;
   #error = "";
+  /** @type {{ text: string, undo?: () => Promise<unknown> } | null} */
+  #note = null;
   #refresh = coalesced(async () => {
-    if (this.#isShown) await this.#read();
+    if (this.#isLoaded) await this.#read((listing) => listing.refresh());
     await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
   });
+  /** @type {import("./card.js").Host} */
+  #host = {
+    isUnread: ({ Read, RoomName, Post }) => !Read && !this.#app.threads.isRead(RoomName, Post),
+    isComplete: () => !this.#listing?.next,
+    done: (card) => this.#done(card),
+    say: (text) => this.#say({ text }),
+  };
 
-  /** @param {App} app @param {() => void} draw */
+  /** @param {import("../app.js").App} app @param {() => void} draw */
   constructor(app, draw) {
     const { store, chat } = (this.#app = app);
     this.#draw = draw;
-    const drawSoon = soon(draw);
-    const refresh = () => this.#isShown && this.#refresh();
-    store.on("inbox", refresh);
-    chat.on("reset", () => this.#isShown && this.enter());
-    for (const topic of ["people", "rooms"]) store.on(topic, () => this.#isShown && drawSoon());
+    const updateSoon = soon(() => this.#listing && this.#update());
+    store.on("inbox", () => this.#listing && this.#refresh());
+    chat.on("reset", () => this.#listing && this.enter());
+    for (const topic of ["rooms", "threads"]) store.on(topic, () => this.#listing && updateSoon());
     store.on("amended", (/** @type {{ id: number, message: Item["Post"] | null }} */ { id, message }) => {
-      const item = this.#items?.find(({ Post }) => Post.ID === id);
-      if (item && message) Object.assign(item, { Post: message, parts: null });
-      if (item) this.#keep((each) => each !== item || message !== null);
+      const item = this.#listing?.items.get(id);
+      if (item && message) item.Post = message;
+      if (item) this.#drop((each) => each === item && !message);
     });
-    store.on("lost", (/** @type {string} */ room) => this.#keep(({ RoomName }) => RoomName !== room));
+    store.on("lost", (/** @type {string} */ room) => this.#drop(({ RoomName }) => RoomName === room));
   }
 
-  enter() {
-    this.#startOver(true);
-    this.#read();
+  async enter() {
+    const { store, chat, inbox } = this.#app;
+    this.leave();
+    this.#listing = new Listing(chat, this.#onlyUnread);
+    this.#draw();
+    if (!store.account) return;
+    await this.#read(async (listing) => {
+      await listing.refresh();
+      await listing.extend(STEP);
+    });
+    if (inbox.hasAfter(this.#listing?.index ?? Infinity)) this.#refresh();
   }
 
   leave() {
-    this.#startOver(false);
-  }
-
-  /** @param {boolean} isShown */
-  #startOver(isShown) {
-    this.#turn += 1;
-    [this.#isShown, this.#items, this.#next, this.#error] = [isShown, null, null, ""];
+    for (const card of this.#cards.values()) card.destroy();
+    this.#cards = new Map();
+    [this.#listing, this.#isLoaded, this.#limit, this.#error, this.#note] = [null, false, STEP, "", null];
     this.#draw();
   }
 
-  /** @param {(item: Item) => boolean} stays */
-  #keep(stays) {
-    this.#items &&= this.#items.filter(stays);
-    this.#draw();
+  /** @param {(item: Item) => boolean} isGone */
+  #drop(isGone) {
+    const items = this.#listing?.items;
+    if (!items) return;
+    for (const [id, item] of items) if (isGone(item)) items.delete(id);
+    this.#update();
   }
 
-  /** Reads the newest items again, or adds those before an ID. @param {number | null} [before] */
-  async #read(before = null) {
-    const { store, chat } = this.#app;
-    if (!store.account) return;
-    const turn = this.#turn;
-    const limit = before ? PAGE : Math.min(PAGE_MAX, Math.max(PAGE, this.#items?.length ?? 0));
-    try {
-      const { results, next, index } = await chat.inbox({ unread: this.#onlyUnread, limit, before });
-      if (turn !== this.#turn || (!before && index < this.#index && this.#items)) return;
-      const known = this.#items ?? [];
-      const newer = known.filter(({ Post }) => before && Post.ID >= before);
-      const older = known.filter(({ Post }) => next && Post.ID < next);
-      this.#items = [...newer, ...results, ...older];
-      if (!older.length) this.#next = next;
-      if (!before) this.#index = index;
-      this.#error = "";
-    } catch (problem) {
-      if (turn === this.#turn) this.#fail(problem);
-    }
-    this.#draw();
+  /** @param {(listing: Listing) => Promise<void>} read */
+  async #read(read) {
+    const listing = /** @type {Listing} */ (this.#listing);
+    const problem = await read(listing).catch((failure) => failure);
+    if (listing !== this.#listing) return;
+    [this.#isLoaded, this.#error] = [listing.index > 0, ""];
+    if (problem) this.#fail(problem);
+    this.#update();
   }
 
   /** @param {any} problem */
@@ -106,37 +102,82 @@ export class InboxPage {
     this.#draw();
   }
 
+  /** @param {Card} [finished] */
+  #update(finished) {
+    const before = this.#cards;
+    const isInUse = (/** @type {Card | undefined} */ card) => card !== finished && (card?.isAnswered || card?.root.matches(":focus-within"));
+    const listed = conversationsOf(this.#isLoaded && this.#listing ? this.#listing.items.values() : [])
+      .filter(({ key, items }) => !this.#onlyUnread || items.some(this.#host.isUnread) || isInUse(before.get(key)));
+    const shown = listed.filter(({ key }, n) => n < this.#limit || before.has(key));
+    const cards = new Map(shown.map((each) => [each.key, before.get(each.key) ?? new Card(this.#app, each, this.#host)]));
+    for (const conversation of shown) before.get(conversation.key)?.update(conversation);
+    for (const [key, card] of before) if (!cards.has(key)) card.destroy();
+    const above = [...cards].slice(0, Math.max(0, shown.findIndex(({ key }) => before.has(key))));
+    this.#cards = new Map([...above, ...[...before].filter(([key]) => cards.has(key)), ...cards]);
+    this.#waitingCount = listed.length - shown.length;
+    this.#draw();
+  }
+
+  /** @param {{ text: string, undo?: () => Promise<unknown> } | null} note */
+  #say(note) {
+    this.#note = note;
+    this.#draw();
+  }
+
+  /** @param {Card} card */
+  #done(card) {
+    const at = [...this.#cards.values()].indexOf(card);
+    card.isAnswered = false;
+    this.#note = { text: "Marked as read.", undo: card.markRead() };
+    this.#update(card);
+    const cards = [...this.#cards.values()];
+    cards[Math.min(at, cards.length - 1)]?.focus();
+  }
+
+  /** @param {() => Promise<unknown>} undo */
+  async #undo(undo) {
+    this.#say(null);
+    await undo().then(() => this.#refresh(), (problem) => this.#fail(problem));
+  }
+
   async #more() {
-    const at = this.#items?.length ?? 0;
-    await this.#read(this.#next);
-    links()[at]?.focus();
+    const at = this.#cards.size;
+    this.#limit = at + STEP;
+    await this.#read((listing) => listing.extend(this.#limit));
+    [...this.#cards.values()][at]?.focus();
   }
 
   // What has arrived since the list was read stays unread.
   async #markAllRead() {
     try {
-      await this.#app.inbox.markAllRead(this.#index);
-      this.enter();
+      await this.#app.inbox.markAllRead(this.#listing?.index ?? 0);
+      if (this.#listing) this.enter();
     } catch (problem) {
       this.#fail(problem);
     }
   }
 
-  /** @param {Item} item */
-  #row(item) {
-    const { RoomName, Post, Reason, Read } = item;
-    return html`<li class=${Read ? null : "is-unread"}>
-      <a class="result" href=${permalink(RoomName, Post.ID)}>
-        ${messageOption(this.#app, item).view}
-        <small class="reason">${!Read && html`<span class="hidden">Unread: </span>`}${REASONS[Reason]}</small>
-      </a>
-    </li>`;
+  /** @param {KeyboardEvent} event */
+  #onKey(event) {
+    const [step, target] = [{ ArrowDown: 1, ArrowUp: -1 }[event.key], /** @type {Element} */ (event.target)];
+    if (!step || event.altKey || !target.closest(".conversation > header")) return;
+    event.preventDefault();
+    const cards = [...this.#cards.values()];
+    cards[cards.findIndex(({ root }) => root.contains(target)) + step]?.focus();
   }
 
-  view() {
-    if (!this.#isShown) return null;
-    if (!this.#app.store.account) return html`<p class="help"><a href="#//account">Log in</a> to see your inbox.</p>`;
-    const items = this.#items ?? [];
+  #emptyView() {
+    const app = this.#app;
+    return html`<div class="empty">
+      <span class="emblem">${icon(this.#onlyUnread ? "check" : "inbox")}</span>
+      <h2>${this.#onlyUnread ? "Nothing new for you" : "Nothing here yet"}</h2>
+      <p>Direct messages, mentions and replies in the threads that you follow appear here.</p>
+      ${nextPlace(app) && html`<button type="button" aria-keyshortcuts="Alt+J" @click=${() => goToNextUnread(app)}>
+        Next unread room <kbd>${NEXT_UNREAD_KEYS}</kbd></button>`}
+    </div>`;
+  }
+
+  #headView() {
     const filter = (/** @type {string} */ id, /** @type {string} */ label, /** @type {boolean} */ onlyUnread) => {
       const choose = () => {
         this.#onlyUnread = onlyUnread;
@@ -145,40 +186,35 @@ export class InboxPage {
       return html`<button id=${id} type="button" aria-pressed=${onlyUnread === this.#onlyUnread}
         @click=${choose}>${label}</button>`;
     };
-    const none = html`<div class="empty">
-      <span class="emblem">${icon(this.#onlyUnread ? "check" : "inbox")}</span>
-      <h2>${this.#onlyUnread ? "Nothing unread" : "Nothing here yet"}</h2>
-      <p>Direct messages, mentions and replies in the threads that you follow appear here.</p>
+    return html`<div class="inbox-head">
+      <div role="group" aria-label="Show">${filter("inbox-unread", "Unread", true)}${filter("inbox-all", "All", false)}</div>
+      <button id="to-mentions" type="button" aria-haspopup="dialog" aria-label="Search mentions" title="Search mentions"
+        @click=${this.#app.showMentions}>${icon("at")}</button>
+      <button id="inbox-read" type="button" title="In all rooms and threads" aria-disabled=${!this.#isLoaded}
+        @click=${() => this.#isLoaded && this.#markAllRead()}>${icon("check")}Mark all as read</button>
     </div>`;
+  }
+
+  view() {
+    if (!this.#listing) return null;
+    if (!this.#app.store.account) return html`<p class="help"><a href="#//account">Log in</a> to see your inbox.</p>`;
+    const hasMore = this.#isLoaded && Boolean(this.#waitingCount || this.#listing.next);
+    const { text, undo } = this.#note ?? {};
     return html`
-      <div class="inbox-head">
-        <div role="group" aria-label="Show">${filter("inbox-all", "All", false)}${filter("inbox-unread", "Unread", true)}</div>
-        <button id="to-mentions" type="button" aria-haspopup="dialog" aria-label="Search mentions" title="Search mentions"
-          @click=${this.#app.showMentions}>${icon("at")}</button>
-        <button id="inbox-read" type="button" title="In all rooms and threads" aria-disabled=${!this.#items}
-          @click=${() => this.#items && this.#markAllRead()}>${icon("check")}Mark all as read</button>
-      </div>
+      ${this.#headView()}
       <div id="inbox-status" role="status">
         ${this.#error && html`<p class="status-line bad">
           ${this.#error} <button type="button" @click=${() => this.enter()}>Try again</button>
         </p>`}
-        ${!this.#items && !this.#error && html`<p class="help">Loading…</p>`}
-        ${this.#items?.length === 0 && !this.#next && none}
+        ${!this.#isLoaded && !this.#error && html`<p class="help">Loading…</p>`}
+        ${this.#isLoaded && !this.#cards.size && !hasMore && this.#emptyView()}
       </div>
-      <ul id="inbox" aria-label="Inbox" @keydown=${moveFocus}>
-        ${keyed(items, (/** @type {Item} */ { Post }) => Post.ID, this.#row.bind(this))}
+      <ul id="inbox" aria-label="Conversations" @keydown=${(/** @type {KeyboardEvent} */ event) => this.#onKey(event)}>
+        ${keyed([...this.#cards.values()], (/** @type {Card} */ card) => card, (/** @type {Card} */ { root }) => root)}
       </ul>
-      ${this.#next && html`<button id="inbox-more" type="button" @click=${() => this.#more()}>Show older messages</button>`}`;
+      ${hasMore && html`<button id="inbox-more" type="button" @click=${() => this.#more()}>Show older conversations</button>`}
+      <div id="inbox-note" role="status">${text && html`<p>
+        ${text}${undo && html`<button type="button" @click=${() => this.#undo(undo)}>Undo</button>`}
+      </p>`}</div>`;
   }
-}
-
-const links = () => [.../** @type {NodeListOf<HTMLElement>} */ (document.querySelectorAll("#inbox a"))];
-
-/** @param {KeyboardEvent} event */
-function moveFocus(event) {
-  const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
-  if (!step) return;
-  event.preventDefault();
-  const all = links();
-  all[all.findIndex((link) => link === event.target) + step]?.focus();
 }

@@ -4,6 +4,7 @@
 import { Tray } from "../files/tray.js";
 import { titleOf } from "../frame/rooms.js";
 import { readDraft, readEdit, writeDraft, writeEdit } from "../state/drafts.js";
+import { authorName } from "../state/people.js";
 import { messageRights } from "../state/rights.js";
 import { postRefusal } from "../state/room-settings.js";
 import { StoredDraft } from "../state/stored-draft.js";
@@ -45,11 +46,14 @@ export class Composer {
   #stored = null;
   #timeline;
   #prefix;
+  #answers;
+  #onSend;
   #cleanups;
   #field;
   #nameField;
   #owner = 0;
   #room = "";
+  #isInInbox = false;
   #draft = "";
   #reply = null; // { replyTo, thread }: what the draft answers
   #isShared = false; // a thread's reply also goes to the room
@@ -60,9 +64,12 @@ export class Composer {
   #error = "";
   #persistTimer = 0;
 
-  // Becomes the last child of `parent`. `prefix` keeps its element IDs and drafts apart from another composer's.
-  constructor(parent, app, timeline, { prefix = "" } = {}) {
+  // Becomes the last child of `parent`. `prefix` keeps its element IDs apart from another composer's.
+  // answers(): the message that a text replies to unless the user chooses one, or null. onSend(): a text is on its way.
+  constructor(parent, app, timeline, { prefix = "", answers = () => /** @type {any} */ (null), onSend = () => {} } = {}) {
     this.#app = app;
+    this.#answers = answers;
+    this.#onSend = onSend;
     this.#store = app.store;
     this.#session = app.session;
     this.#ask = app.ask;
@@ -196,6 +203,7 @@ export class Composer {
       this.#timeline.on(() => this.#timeline.thread && this.#timeline.quotes.want(this.#timeline.thread)),
       this.#timeline.on(() => this.#reply && draw()),
       this.#store.on("owner", follow),
+      this.#store.on("page", follow),
       this.#store.on("rooms", soon(draw)),
       this.#store.on("uploads", soon(draw)),
       this.#store.on("people", () => this.#completion.peopleChanged()),
@@ -216,12 +224,15 @@ export class Composer {
 
   // A room's name has no slash.
   get #place() {
-    return this.#prefix ? `${this.#room}//${this.#prefix}${this.#timeline.thread || ""}` : this.#room;
+    return this.#timeline.thread ? `${this.#room}//thread-${this.#timeline.thread}` : this.#room;
   }
 
   #followPlace() {
-    if (this.#owner === this.#store.owner && this.#room === this.#timeline.room) return;
+    // The inbox has composers of its own for the same drafts.
+    const isInInbox = this.#store.shown === "inbox";
+    if (this.#owner === this.#store.owner && this.#room === this.#timeline.room && isInInbox === this.#isInInbox) return;
     this.#persist();
+    this.#isInInbox = isInInbox;
     this.#owner = this.#store.owner;
     this.#room = this.#timeline.room;
     this.#stored = new StoredDraft(this.#owner, this.#place);
@@ -289,6 +300,8 @@ export class Composer {
     const { thread } = this.#timeline;
     const title = titleOf(store, this.#room);
     const sign = store.rooms.get(this.#room)?.direct ? "" : "#";
+    const parent = this.#answers();
+    const purpose = thread ? "Reply in thread" : parent && `Reply to ${authorName(parent)} in ${sign}${title}`;
     const completion = this.#completion;
     const writing = this.#writing;
     const state = { isEdit: Boolean(this.#edit), isTouch: this.#touch.matches, isCompleting: Boolean(completion.activeID) };
@@ -312,8 +325,8 @@ export class Composer {
           @change=${({ target }) => store.setUser(cleanName(target.value))} />
         ${!this.#edit && this.tray.button()}
         <textarea id="${prefix}message" name="message" rows="1" dir="auto"
-          placeholder=${thread ? "Reply in thread" : `Message ${sign}${title}`}
-          aria-label=${thread ? "Reply in thread" : `Message to ${title}`}
+          placeholder=${purpose ?? `Message ${sign}${title}`}
+          aria-label=${purpose ?? `Message to ${title}`}
           aria-describedby="${prefix}reply-to ${prefix}size" aria-invalid=${tooLong} aria-autocomplete="list"
           aria-controls=${completion.id} aria-activedescendant=${completion.activeID} @blur=${closeList} @click=${closeList}
           enterkeyhint=${this.#touch.matches ? "enter" : "send"} @input=${(event) => this.#onInput(event)}
@@ -504,11 +517,14 @@ export class Composer {
     this.#showText();
     this.#session.send(text.trim() && text, this.#room, members, this.#timeline);
     this.#outsiders.check(this.#room, text);
+    this.#onSend();
   }
 
   // In a thread whose first message was deleted, a reply to its latest one stays in the thread.
   #replyMembers() {
     const { thread, window, quotes } = this.#timeline;
+    const parent = this.#answers();
+    if (parent && !this.#reply) return { replyTo: parent.ID, thread: parent.Thread ?? parent.ID };
     if (!thread || (this.#reply && quotes.get(this.#reply.replyTo) !== null)) return this.#reply;
     const isHeadless = window.first > thread && (!window.hasOlder || quotes.get(thread) === null);
     return { replyTo: isHeadless ? window.last : thread, thread };

@@ -9,6 +9,7 @@ import { icon } from "../ui/icons.js";
 import { html, render } from "../ui/render.js";
 import { mountAnnouncer } from "./aloud.js";
 import { Composer } from "./composer.js";
+import { mountNextUnread } from "./next-unread.js";
 import { SideView } from "./side.js";
 import { RoomView } from "./view.js";
 
@@ -22,6 +23,7 @@ export function mountRoom(app) {
   app.beside = new SideView(page, app, view);
   const composerAt = (target) => (target.closest?.(".beside") && app.beside.composer) || composer;
   acceptDrops(app, composerAt);
+  mountNextUnread(app);
 }
 
 function welcome(app) {

@@ -3,19 +3,19 @@
 
 import { titleOf } from "../frame/rooms.js";
 import { errorText } from "../text/words.js";
-import { element, hasMouse } from "../ui/element.js";
+import { element, hasMouse, soon } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { isComposed } from "../ui/keys.js";
 import { html, render } from "../ui/render.js";
 import { Composer } from "./composer.js";
 import { LazyFilesView } from "./files.js";
 import { PinsView } from "./pins.js";
+import { threadTitle } from "./thread-title.js";
 import { RoomView } from "./view.js";
 
 const LISTS = { pins: { title: "Pinned messages", View: PinsView }, files: { title: "Files", View: LazyFilesView } };
 
 class ThreadView {
-  #timeline;
   #view;
   #unsubscribe;
 
@@ -23,23 +23,23 @@ class ThreadView {
     const prefix = "thread-";
     const { session, threads, store: { room } } = app;
     const readMark = { start: () => threads.start(room, thread), read: (...seen) => threads.read(room, thread, ...seen) };
-    this.#timeline = session.openTimeline(room, target, thread, readMark);
-    this.composer = new Composer(parent, app, this.#timeline, { prefix });
+    this.timeline = session.openTimeline(room, target, thread, readMark);
+    this.composer = new Composer(parent, app, this.timeline, { prefix });
     const empty = () => "The messages of this thread no longer exist.";
     const options = { prefix, label: "Replies", composer: this.composer, empty };
-    this.#view = new RoomView(parent, app, this.#timeline, options);
-    this.#unsubscribe = app.store.on("thread-unread", (back) => back.thread === thread && this.#timeline.history.hold(back.readID));
+    this.#view = new RoomView(parent, app, this.timeline, options);
+    this.#unsubscribe = app.store.on("thread-unread", (back) => back.thread === thread && this.timeline.history.hold(back.readID));
   }
 
   show(id) {
-    this.#timeline.history.load(id);
+    this.timeline.history.load(id);
   }
 
   destroy() {
     this.#unsubscribe();
     this.#view.destroy();
     this.composer.destroy();
-    this.#timeline.close();
+    this.timeline.close();
   }
 }
 
@@ -66,7 +66,7 @@ export class SideView {
     store.on("thread", ({ thread, id }) => this.open(thread, id));
     store.on("threads", () => this.shown && render(this.#view(), this.#root));
     store.on("page", () => this.#cover());
-    store.on("chosen", () => this.#covers && this.#forget());
+    store.on("chosen", () => this.covers && this.#forget());
     store.on("rooms", () => (store.barred || store.timeline.refused) && this.#forget());
   }
 
@@ -74,7 +74,11 @@ export class SideView {
     return this.#content?.composer;
   }
 
-  get #covers() {
+  get timeline() {
+    return this.#content?.timeline;
+  }
+
+  get covers() {
     return this.shown !== null && this.#narrow.matches;
   }
 
@@ -99,14 +103,14 @@ export class SideView {
   // Shows a message among the others of the room.
   showInRoom(id) {
     const { session, store } = this.#app;
-    if (this.#covers) this.close();
+    if (this.covers) this.close();
     session.open(store.room, id);
   }
 
   #cover() {
-    this.#page.classList.toggle("covered", this.#covers);
-    this.#app.find("head").classList.toggle("replaced", this.#covers && this.#app.store.shown === "room");
-    this.#roomView.setCovered(this.#covers);
+    this.#page.classList.toggle("covered", this.covers);
+    this.#app.find("head").classList.toggle("replaced", this.covers && this.#app.store.shown === "room");
+    this.#roomView.setCovered(this.covers);
   }
 
   #forget() {
@@ -130,6 +134,7 @@ export class SideView {
       render(this.#view(), root);
       const body = root.querySelector(".beside-body");
       this.#content = shown in LISTS ? new LISTS[shown].View(body, app) : new ThreadView(body, app, shown, target);
+      this.timeline?.on(soon(() => this.shown && render(this.#view(), root)));
     }
     this.#cover();
     if (!shown && hadFocus) (this.#opener?.isConnected ? this.#opener : app.find("scroll")).focus({ preventScroll: true });
@@ -139,8 +144,8 @@ export class SideView {
     const title = LISTS[this.shown]?.title ?? "Thread";
     return html`
       <div class="beside-head">
-        <h2 id="beside-title">${title}</h2>
-        <bdi class="beside-room">${titleOf(this.#app.store, this.#room)}</bdi>
+        ${this.shown in LISTS ? html`<h2 id="beside-title">${title}</h2>
+          <bdi class="beside-room">${titleOf(this.#app.store, this.#room)}</bdi>` : threadTitle(this.#app.store, this.timeline)}
         ${this.#followButton()}
         <button class="icon-button" id="beside-close" type="button" aria-label="Close ${title.toLowerCase()}"
           title="Close" aria-keyshortcuts="Escape" @click=${() => this.close()}>${icon("close")}</button>

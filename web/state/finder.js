@@ -1,6 +1,7 @@
 // Asks the server for the people and messages that fit a text, once the typing pauses. Does not know the document.
 
 import { cleanName } from "../text/names.js";
+import { withOtherForms } from "../text/word-forms.js";
 import { errorText } from "../text/words.js";
 import { findPeople } from "./lookups.js";
 
@@ -22,6 +23,7 @@ export class Finder {
   results = []; // { RoomName, Post, Marks }
   next = null; // where more results begin
   problem = "";
+  widened = ""; // the search for other forms of the words, if the results are its
   busy = false;
   #app;
   #changed;
@@ -40,7 +42,7 @@ export class Finder {
     clearTimeout(this.#timer);
     this.#turn += 1;
     [this.#text, this.#work] = [text, null];
-    Object.assign(this, { busy: text.trim() !== "", next: null, problem: "" });
+    Object.assign(this, { busy: text.trim() !== "", next: null, problem: "", widened: "" });
     if (this.busy) this.#timer = setTimeout(() => this.finish(), PAUSE_MS);
     else Object.assign(this, { people: [], results: [] });
   }
@@ -72,23 +74,31 @@ export class Finder {
 
   async #load(asked, earlier, { before = null, count = 0 } = {}) {
     const turn = this.#turn;
-    const page = this.#pages(before, count);
+    const page = this.#widening(before, count);
     const failed = (problem) => {
       // Older nodes take /search for the name of a room.
       const text = errorText(problem.status === 404 ? { code: "upgrade_pending" } : problem);
       return { results: count ? this.results : [], next: this.next, problem: text };
     };
-    const [people, { results, next, problem = "" }] = await Promise.all([asked, page.catch(failed)]);
+    const [people, { results, next, problem = "", widened = this.widened }] = await Promise.all([asked, page.catch(failed)]);
     if (turn !== this.#turn) return;
-    Object.assign(this, { people, results: [...earlier, ...results], next, problem, busy: false });
+    Object.assign(this, { people, results: [...earlier, ...results], next, problem, widened, busy: false });
     this.#changed();
   }
 
+  async #widening(before, count) {
+    const [turn, widened] = [this.#turn, withOtherForms(this.#text)];
+    const found = await this.#pages(this.widened || this.#text, before, count);
+    if (found.results.length || found.next || before || !widened || turn !== this.#turn) return found;
+    const others = await this.#pages(widened, before, count);
+    return others.results.length ? { ...others, widened } : found;
+  }
+
   // One page, and further ones until there are `count` results.
-  async #pages(before, count) {
+  async #pages(text, before, count) {
     const { store, chat } = this.#app;
     const turn = this.#turn;
-    const query = asQuery(this.#text).split(" ").map((term) => (term === HERE ? `in:${store.room}` : term)).join(" ");
+    const query = asQuery(text).split(" ").map((term) => (term === HERE ? `in:${store.room}` : term)).join(" ");
     const found = { results: [], next: before };
     do {
       const options = { limit: PAGE, before: found.next };

@@ -328,6 +328,10 @@ export class History {
     this.#timeline.changed();
   }
 
+  get isHeld() {
+    return this.#isHeld;
+  }
+
   release() {
     this.#isHeld = false;
   }

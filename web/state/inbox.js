@@ -59,6 +59,17 @@ export class Inbox {
     return this.#items.has(id);
   }
 
+  /** Whether one of them is newer than this log index. @param {number} index */
+  hasAfter(index) {
+    return [...this.#items.keys()].some((id) => id > index);
+  }
+
+  /** For each unread reply that stays in its thread, oldest first. */
+  get threads() {
+    const quiet = [...this.#items.values()].filter(({ message }) => message.ThreadOnly);
+    return quiet.map(({ room, message }) => ({ room, thread: message.Thread ?? 0 }));
+  }
+
   /** The unread ones, oldest first. @param {string} name */
   messagesIn(name) {
     return [...this.#items.values()].filter(({ room }) => room === name).map(({ message }) => message);

@@ -416,8 +416,8 @@ export class Session {
     for (const { history, thread } of this.#showing(room)) if (!thread) history.hold(readID);
   }
 
-  async markRead(room) {
-    this.#unread.read(room, this.#store.rooms.get(room)?.lastID ?? 0);
+  async markRead(room, upTo = this.#store.rooms.get(room)?.lastID ?? 0) {
+    this.#unread.read(room, upTo);
     for (const timeline of this.#showing(room)) {
       timeline.history.release();
       timeline.divider = null;

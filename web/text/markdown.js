@@ -190,16 +190,17 @@ export function blocks(text, tree = parsed(text)) {
   return [{ kind: "text", inline: [text.split(LINE_END).join("\n")] }];
 }
 
-function textOf(node) {
+function textOf(node, asCode, isInline = false) {
   if (typeof node === "string") return node;
+  if (node.kind === "code") return asCode(node.text, !isInline);
   const number = "number" in node ? `${node.number}. ` : "";
   const box = "checked" in node ? (node.checked ? "☑ " : "☐ ") : "";
   const separator = node.inline ? "" : node.cells ? ", " : "\n";
-  return node.text ?? number + box + childrenOf(node).map(textOf).join(separator);
+  return node.text ?? number + box + childrenOf(node).map((child) => textOf(child, asCode, Boolean(node.inline))).join(separator);
 }
 
-// The text without its marks, for notifications and screen readers.
-export const plainText = (text) => textOf({ blocks: blocks(text) });
+// The text without its marks, for notifications and screen readers. asCode(text, isBlock): what code becomes.
+export const plainText = (text, asCode = (code) => code) => textOf({ blocks: blocks(text) }, asCode);
 
 // Whether a message is long enough to be folded.
 export const isLong = (text) => text.length > 2500 || text.split(LINE_END, 26).length > 25;

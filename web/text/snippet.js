@@ -1,26 +1,47 @@
-// The part of a found message that a list shows: plain text around its first marked word.
+// The part of a found message that a list shows: the text around its first marked word. Only code keeps its looks.
 
 import { plainText } from "./markdown.js";
 
 const BEFORE = 40;
 const LENGTH = 200;
-const EDGE = "\ufdd0"; // a noncharacter, which carries the marks through the Markdown parser
+const LINES_MAX = 5;
+// Noncharacters, which carry the marks and the edges of code through the Markdown parser.
+const [EDGE, CODE, BLOCK] = "\ufdd0\ufdd1\ufdd2";
+const SIGNS = { [EDGE]: "marked", [CODE]: "code", [BLOCK]: "block" };
 
-// Returns [{ text, marked }]. Marks: [start, end] in code points of the Markdown source.
+// [{ text, marked, code, block }] for each character. Outside blocks, white space is one blank.
+function lettersOf(text) {
+  const [letters, looks] = [[], { marked: false, code: false, block: false }];
+  for (const letter of text) {
+    if (letter in SIGNS) looks[SIGNS[letter]] = !looks[SIGNS[letter]];
+    else if (looks.block || !/\s/.test(letter)) letters.push({ text: letter, ...looks });
+    else if (letters.at(-1)?.text !== " ") letters.push({ text: " ", ...looks });
+  }
+  return letters;
+}
+
+// Returns [{ text, marked, code, block }]. Marks: [start, end] in code points of the Markdown source.
 export function snippet({ Post: { Message }, Marks = [] }) {
-  const source = [...Message.replaceAll(EDGE, " ")];
+  const source = [...Message.replace(/[\ufdd0-\ufdd2]/g, " ")];
   for (const [start, end] of Marks) {
     source[start] = EDGE + source[start];
     source[end - 1] += EDGE;
   }
-  const plain = plainText(source.join(""));
+  const plain = plainText(source.join(""), (code, isBlock) => (isBlock ? BLOCK + code + BLOCK : CODE + code + CODE));
   // A match in a link's address is only in the source.
-  const text = plain.split(EDGE).length === 2 * Marks.length + 1 ? plain : source.join("");
-  const letters = [...text.replace(/\s+/g, " ")];
-  const first = letters.indexOf(EDGE);
+  const letters = lettersOf(plain.split(EDGE).length === 2 * Marks.length + 1 ? plain : source.join(""));
+  const first = Math.max(0, letters.findIndex(({ marked }) => marked));
   let from = Math.max(0, first - BEFORE);
-  if (from) from += letters.slice(from, first).indexOf(" ") + 1;
-  const cut = `${from ? "…" : ""}${letters.slice(from, from + LENGTH).join("")}`;
-  const parts = cut.split(EDGE).map((part, n) => ({ text: part, marked: n % 2 === 1 }));
-  return [...parts, { text: letters.length > from + LENGTH ? "…" : "", marked: false }].filter((part) => part.text);
+  const lineStart = letters.slice(0, first).findLastIndex(({ text }) => text === "\n") + 1;
+  if (lineStart && first - lineStart <= 2 * BEFORE) from = lineStart;
+  else if (from) from += letters.slice(from, first).findIndex(({ text }) => text === " ") + 1;
+  let lines = 1;
+  const end = letters.findIndex(({ text }, n) => n >= from && (n >= from + LENGTH || (text === "\n" && ++lines > LINES_MAX)));
+  const parts = from && from !== lineStart ? [{ ...letters[from], text: "…", marked: false }] : [];
+  for (const letter of letters.slice(from, end < 0 ? undefined : end)) {
+    const last = parts.at(-1);
+    if (last && Object.values(SIGNS).every((looks) => last[looks] === letter[looks])) last.text += letter.text;
+    else parts.push({ ...letter });
+  }
+  return end < 0 ? parts : [...parts, { ...letters[end - 1], text: "…", marked: false }];
 }

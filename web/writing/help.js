@@ -29,6 +29,7 @@ const KEYS = [
   ["Edit your last message", "↑"],
   ["Search", `${CTRL}+K`],
   ["Previous or next room", `${ALT}+↑ ${ALT}+↓`],
+  ["Read on: the next unread messages, thread or room", `${ALT}+J`],
   ["Next unread room", `${ALT}+Shift+↓`],
   ["This help", `${CTRL}+/`],
 ];

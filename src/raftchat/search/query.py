@@ -30,6 +30,7 @@ _QUOTES = '"“”„'
 # Chinese and Japanese keyboards type the signs in full width.
 _MINUS, _COLON, _STARS = "-\uff0d", ":\uff1a", ("*", "\uff0a")
 _VERSION = re.compile(r"[vV][0-9]+\.[0-9]")
+_SPACED = re.compile(rf"((?ai:from|mentions))[{_COLON}]")
 _PART = re.compile(
     rf"([{_MINUS}]?)(?:((?ai:from|in|before|after|on|has|mentions|thread))[{_COLON}])?"
     rf"(?:[{_QUOTES}]([^{_QUOTES}]*)[{_QUOTES}]?([{''.join(_STARS)}]?)|([^\s{_QUOTES}]+))"
@@ -98,7 +99,7 @@ def parse(text: str, state: ChatState, me: Account | None = None, zone: tzinfo =
     if len(parts) > PARTS_MAX:
         raise BadQuery(f"A search has at most {PARTS_MAX} words, phrases and operators.")
     parser = _Parser(state, me, zone)
-    for minus, operator, quoted, star, bare in parts:
+    for minus, operator, quoted, star, bare in _with_spaced_names(parts, state, me):
         if operator:
             parser.operator(operator.lower(), quoted or bare, negated=bool(minus))
         elif minus and bare.startswith("-"):
@@ -108,6 +109,20 @@ def parse(text: str, state: ChatState, me: Account | None = None, zone: tzinfo =
         else:
             parser.words(quoted + star or bare)
     return parser.finish()
+
+
+def _with_spaced_names(parts: list[tuple[str, ...]], state: ChatState, me: Account | None) -> list[tuple[str, ...]]:
+    """`from: ada` is `from:ada` if there is such an account. Otherwise it may be pasted from a mail."""
+    joined: list[tuple[str, ...]] = []
+    for part in parts:
+        minus, operator, quoted, _, bare = part
+        name = (quoted or bare).removeprefix("@")
+        spaced = _SPACED.fullmatch(joined[-1][4]) if joined and not (joined[-1][1] or minus or operator) else None
+        if spaced and ((me and name.lower() == "me") or state.accounts.resolve(name) is not None):
+            joined[-1] = joined[-1][0], spaced[1], *part[2:]
+        else:
+            joined.append(part)
+    return joined
 
 
 class _Parser:

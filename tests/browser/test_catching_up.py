@@ -1,0 +1,186 @@
+"""After a morning away: the inbox's conversations, the key that reads on, and finding what was said."""
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.browser.looks import AT_REST, assert_accessible
+from tests.browser.messages import Colleague, as_ada, choose
+from tests.browser.unread import WATCH, chatter, shown_ids, unread
+from tests.support.browser.page import open_page, open_room
+from tests.support.nodes.people import device, register
+from tests.support.waiting import wait_for
+
+pytestmark = [pytest.mark.browser, pytest.mark.process]
+
+
+class Morning:
+    """Ada is in another room."""
+
+    def __init__(self, context, node):
+        context.add_init_script(WATCH)
+        register(node, "Bob")
+        self.page = as_ada(context.pages[0], node)
+        self.ada, self.bob = device(node, "Ada"), device(node, "Bob")
+        self.direct = self.bob("POST", "/direct", Users=["Ada"]).json()["Name"]
+        self.question = self.ada("POST", "/rooms/general", Message="Who is on call?").json()["ID"]
+        open_room(self.page, "elsewhere")
+
+    def say(self, room, text, **members):
+        return self.bob("POST", f"/rooms/{room}", Message=text, **members).json()["ID"]
+
+    def reply(self, text):
+        return self.say("general", text, ReplyTo=self.question, ThreadOnly=True)
+
+    def card(self, title):
+        return self.page.locator(".conversation", has=self.page.get_by_role("heading", name=title, exact=True))
+
+    def last(self, room):
+        return self.ada("GET", f"/rooms/{room}").json()[-1]
+
+
+@pytest.fixture
+def morning(new_context, node):
+    return Morning(new_context(), node)
+
+
+def test_conversations_are_answered_in_place_and_leave_when_done(morning, node):
+    page, ada = morning.page, morning.ada
+    ada("POST", f"/rooms/{morning.direct}", Message="Lunch?")
+    lunch, replies = morning.say(morning.direct, "Yes"), [morning.reply(text) for text in ("I am", "**until** six")]
+    chatter(node, 3)
+    mention = morning.say("general", "@Ada look")
+    open_page(page, "inbox")
+    room, thread, direct = map(morning.card, ("general", "Thread in general", "Bob"))
+    texts = ["@Ada look", "Who is on call?", "I am", "until six", "Lunch?", "Yes"]
+    expect(page.locator("#inbox .text")).to_have_text(texts)
+    expect(thread.locator(".divider + .message")).to_contain_text("I am")
+    assert_accessible(page)
+    assert unread(ada) == [mention, *replies[::-1], lunch], "looking marks nothing"
+
+    thread.get_by_role("textbox").press_sequentially("Thanks\n")
+    expect(thread.locator("[data-id] .text").last).to_have_text("Thanks")
+    assert morning.last("general").items() >= {"Thread": morning.question, "ThreadOnly": True}.items()
+    room.get_by_role("textbox", name="Reply to Bob in #general").press_sequentially("Seen\n")
+    expect(room.locator("[data-id] .text")).to_have_text(["@Ada look", "Seen"])
+    assert morning.last("general")["ReplyTo"] == mention
+    wait_for("an answer reads", lambda: unread(ada) == [lunch])
+
+    # What arrives moves no conversation, and takes no keystroke.
+    direct.get_by_role("textbox").press_sequentially("At ")
+    later = morning.say(morning.direct, "When?")
+    expect(direct.locator(".text").last).to_have_text("When?")
+    page.keyboard.type("noon")
+    expect(direct.get_by_role("textbox")).to_have_value("At noon")
+    expect(page.locator("#inbox h2")).to_have_text(["general", "Thread in general", "Bob"])
+    for _ in range(3):
+        page.get_by_role("button", name="Done").first.press("Enter")
+    expect(page.get_by_text("Nothing new for you")).to_be_visible()
+    wait_for("all is read", lambda: not unread(ada))
+    page.get_by_role("button", name="Undo").click()
+    expect(direct.get_by_role("textbox")).to_have_value("At noon")
+    assert unread(ada) == [later, lunch]
+
+
+def test_the_inbox_and_the_open_room_share_one_draft(morning):
+    page = morning.page
+    open_room(page, "general")
+    page.fill("#message", "half a")
+    open_page(page, "inbox")
+    morning.say("general", "@Ada look")
+    field = morning.card("general").get_by_role("textbox")
+    expect(field).to_have_value("half a")
+    field.fill("a whole thought")
+    open_room(page, "general")
+    expect(page.locator("#message")).to_have_value("a whole thought")
+    page.reload()
+    expect(page.locator("#message")).to_have_value("a whole thought")
+
+
+def test_an_answer_leaves_a_folded_mention_unread(morning):
+    page, ada = morning.page, morning.ada
+    ids = [morning.say("general", f"@Ada {n}") for n in range(12)] + [morning.reply("@Ada too")]
+    ids += [morning.reply("more") for _ in range(10)]
+    open_page(page, "inbox")
+    room, thread = morning.card("general"), morning.card("Thread in general")
+    room.get_by_role("textbox").press_sequentially("Later\n")
+    expect(room.locator("[data-id] .text").last).to_have_text("Later")
+    thread.get_by_role("textbox").press_sequentially("Later\n")
+    expect(page.locator("#confirm")).to_contain_text("Reply before reading?")
+    page.click("#confirm-no")
+    assert unread(ada) == ids[::-1]
+    thread.get_by_role("button", name="Show 3 earlier").click()
+    expect(thread.locator(".text")).to_have_count(12)
+
+
+def test_messages_keep_their_actions_and_go_with_their_room(morning):
+    page, gone = morning.page, morning.reply("by mistake")
+    kept = morning.reply("I am")
+    morning.bob("PUT", "/rooms/deals", Private=True)
+    morning.bob("PUT", "/rooms/deals/members/Ada", Role="member")
+    morning.say("deals", "@Ada the offer")
+    open_page(page, "inbox")
+    texts, message = page.locator("#inbox .text"), page.locator(f'#inbox [data-id="{kept}"]')
+    expect(texts).to_have_count(4)
+    morning.bob("DELETE", f"/rooms/general/messages/{gone}")
+    morning.bob("DELETE", "/rooms/deals/members/Ada")
+    morning.bob("PUT", f"/rooms/general/messages/{kept}/reactions/👍")
+    expect(texts).to_have_text(["Who is on call?", "I am"])
+    message.locator(".reaction").click()
+    expect(message.locator(".reaction")).to_have_text("👍 2")
+    choose(message, "Show in room")
+    expect(page.locator(f'#log [data-id="{morning.question}"]')).to_be_in_viewport()
+
+
+@pytest.mark.deep
+def test_many_conversations_come_ten_at_a_time(morning):
+    page = morning.page
+    for n in range(12):
+        morning.say(f"room-{n}", "@Ada look")
+    for _ in range(120):
+        morning.say(morning.direct, "and")
+    open_page(page, "inbox")
+    expect(morning.card("Bob")).to_contain_text("120 new")
+    for shown in ("#inbox-unread", "#inbox-all"):
+        page.click(shown)
+        expect(page.locator(".conversation")).to_have_count(10)
+        page.click("#inbox-more")
+        expect(page.locator(".conversation")).to_have_count(13)
+        expect(page.locator("#inbox-more")).to_be_hidden()
+
+
+@pytest.mark.parametrize("width", [1280, pytest.param(800, marks=pytest.mark.deep)])
+def test_one_key_shows_everything_that_is_unread(morning, node, width):
+    page = morning.page
+    page.set_viewport_size({"width": width, "height": 700})
+    morning.ada("PUT", "/rooms/ops", Create=True)
+    morning.ada("PUT", "/me/rooms/ops", Joined=True)
+    ids = [morning.say("ops", text) for text in ("one", "a line\n" * 24, "two")]
+    ids += [morning.reply(f"reply {n}") for n in range(20)] + [morning.say(morning.direct, "psst")]
+    chatter(node, 130)
+    ids += [each["ID"] for each in node.history("general") if each["User"] == "somebody"]
+    expect(page.locator('[data-room="general"] a')).to_have_attribute("data-unread", "130")
+
+    def is_through():
+        page.keyboard.press("Alt+j")
+        page.evaluate(AT_REST)
+        return page.get_by_text("Nothing new for you").is_visible()
+
+    wait_for("the end", is_through, 45)
+    expect(page.locator("#rooms .has-unread")).to_have_count(0)
+    assert set(ids) - shown_ids(page) == set()
+
+
+def test_a_thread_is_named_by_its_question_and_results_keep_code(new_context, node):
+    bob, page = Colleague(node, "Bob"), as_ada(new_context().pages[0], node)
+    root = bob.say("Where is the **invoice**? Try `find`:\n```\nif lost:\n    invoice()\n```")
+    page.evaluate(f"location.hash = '#/general/{bob.say('Here', ReplyTo=root, ThreadOnly=True)}'")
+    expect(page.locator(".thread-title")).to_contain_text("Where is the invoice?")
+    expect(page.locator(".thread-title small")).to_have_text("Thread in #general · 1 reply")
+    page.click("#switch")
+    page.fill("#switcher-name", "invoices")
+    expect(page.locator("#switcher mark")).to_have_text(["invoice", "invoice"])
+    expect(page.locator("#switcher .command")).to_contain_text("found by invoice*")
+    assert page.locator("#switcher .result code").all_inner_texts() == ["find", "if lost:\n    invoice()"]
+    assert_accessible(page)
+    page.fill("#switcher-name", "from: bob here")
+    expect(page.locator("#switcher mark")).to_have_text(["Here"])

@@ -1,0 +1,64 @@
+// The inbox's items as far as they were read from the cluster, for as long as the page shows one filter.
+
+import { conversationsOf } from "./conversations.js";
+
+const PAGE = 100;
+const PAGES_MAX = 5; // at a time
+
+/** @typedef {import("./conversations.js").Item} Item */
+
+export class Listing {
+  /** @type {Map<number, Item>} */
+  items = new Map();
+  /** @type {number | null} Where older items begin. */
+  next = null;
+  index = 0; // of the log, when the newest items were read; 0: never
+  #chat;
+  #onlyUnread;
+
+  /** @param {import("../app.js").Chat} chat @param {boolean} onlyUnread */
+  constructor(chat, onlyUnread) {
+    this.#chat = chat;
+    this.#onlyUnread = onlyUnread;
+  }
+
+  /** Reads the newest items again. Throws Problem. */
+  async refresh() {
+    const { results, next, index } = await this.#page(null);
+    if (index < this.index) return;
+    // More than a page has come, so the older ones no longer adjoin.
+    if (!next || next > this.index) this.next = next;
+    this.index = index;
+    for (const [id, item] of this.items) {
+      if (id < (next ?? 0)) continue;
+      // It was read. The user may still be answering it.
+      if (this.#onlyUnread) item.Read = true;
+      else this.items.delete(id);
+    }
+    this.#add(results);
+  }
+
+  /**
+   * Reads older items until there are that many conversations. Unread ones are all wanted, as "Done" covers them.
+   * Throws Problem.
+   * @param {number} count
+   */
+  async extend(count) {
+    const isEnough = () => !this.#onlyUnread && conversationsOf(this.items.values()).length >= count;
+    for (let pages = 0; pages < PAGES_MAX && this.next && !isEnough(); pages++) {
+      const { results, next } = await this.#page(this.next);
+      this.#add(results);
+      this.next = next;
+    }
+  }
+
+  /** @param {number | null} before */
+  #page(before) {
+    return this.#chat.inbox({ unread: this.#onlyUnread, limit: PAGE, before });
+  }
+
+  /** @param {Item[]} items */
+  #add(items) {
+    for (const item of items) this.items.set(item.Post.ID, item);
+  }
+}
