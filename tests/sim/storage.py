@@ -46,6 +46,7 @@ class Storage:
         """What opening found."""
         self.history: list[tuple[int, Membership]] = []
         self.recovered_hard_state = HardState()
+        self._unwritten_commit = 0
         self.slowdown = 1.0
         """How much longer than usual a write takes."""
         self.busy = False
@@ -92,6 +93,11 @@ class Storage:
         self.history = [(index, Membership.decode(start.membership))]
         for entry in self.log.find_kind(KIND_MEMBERSHIP, index + 1):
             self.history.append((entry.index, Membership.decode(entry.value)))
+        if index < self._unwritten_commit:
+            # Only a snapshot had told that much, and it has rotted. The leader tells it again.
+            known = self.durable_hard_state
+            self.durable_hard_state = HardState(known.term, known.vote, min(known.commit, self._hard.commit))
+        self._unwritten_commit = index if index > self._hard.commit else 0
         # What a snapshot holds was committed.
         self.recovered_hard_state = HardState(self._hard.term, self._hard.vote, max(self._hard.commit, index))
         self.view = self.log.view
@@ -287,7 +293,7 @@ class Storage:
         if hard_state is None:
             return
         self._hard.write(hard_state.term, hard_state.vote, hard_state.commit)
-        self._written = hard_state
+        self._written, self._unwritten_commit = hard_state, 0
         for see in self._see.hard_state_written:
             see(self._node, hard_state)
         self.durable_hard_state = hard_state
