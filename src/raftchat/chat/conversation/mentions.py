@@ -28,6 +28,7 @@ _PATH_AFTER = re.compile("/(?! ?@)")
 _ONE_WORD = re.compile(r"[^\s/\\]+")
 _NEVER_IN_NAME = re.compile("[\n\u00ad\u061c\u200b\u200e\u200f\u202a-\u202e\u2060-\u2069]")
 _QUOTATION_MARKS = frozenset("\"'“”„‘’‚«»‹›「」『』")
+_VARIATION_SELECTORS = "".join(map(chr, range(0xFE00, 0xFE10)))
 _MARKS_MAX = 32
 """On one letter."""
 
@@ -111,7 +112,9 @@ def _typed_names(rest: str) -> Iterator[str]:
     for end in _END.finditer("".join(map(_kind, rest))):
         if end.start() > longest:
             return
-        yield rest[: end.start()]
+        # Names are compared without variation selectors, so a space before one would pass as the name's end.
+        if not (typed := rest[: end.start()]).rstrip(_VARIATION_SELECTORS)[-1:].isspace():
+            yield typed
 
 
 class Finder:
