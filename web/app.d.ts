@@ -39,6 +39,9 @@ export type App = {
   signOn: import("./sign-on/provider.js").SignOn;
   beside: import("./room/side.js").SideView;
   push: ReturnType<typeof import("./push/index.js").mountPush>;
+  notifier: import("./push/index.js").Notifier;
+  composer: import("./room/composer.js").Composer;
+  files: { avatars: Map<string, string> };
   find(id: string): HTMLElement;
   ask(question: string, options: object): Promise<unknown>;
   notice(text: string): void;

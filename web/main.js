@@ -7,6 +7,7 @@ import { keepPageFiles } from "./offline/index.js";
 import { mountPages } from "./pages/index.js";
 import { mountRoom } from "./room/index.js";
 import { followAddress } from "./route.js";
+import { followTheme } from "./settings/theme.js";
 import { SignOn } from "./sign-on/provider.js";
 import { attention } from "./state/attention.js";
 import { Engine } from "./state/engine.js";
@@ -14,6 +15,7 @@ import { mountBrand } from "./team/brand.js";
 
 const base = new URL("./", document.baseURI);
 const settings = JSON.parse(document.querySelector('meta[name="settings"]')?.content || "{}");
+followTheme();
 attention.watch(window);
 const engine = new Engine(base, window);
 const { store, session, chat, saved } = engine;

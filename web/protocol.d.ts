@@ -193,6 +193,7 @@ export type MyRoom = {
   Announcements?: boolean;
   Notes?: boolean;
   New?: boolean;
+  Closed?: boolean;
   Topic?: string;
   Private?: boolean;
   Role?: "owner" | "member" | null;

@@ -160,6 +160,11 @@ export class Calls {
     return this.#call("GET", `${roomPath(room)}/people`, undefined, { limit, after });
   }
 
+  /** Makes a colleague join a public room. @param {{ room: string, user: string }} person */
+  addPerson({ room, user }) {
+    return this.#call("PUT", `${roomPath(room)}/people/${part(user)}`);
+  }
+
   /** Removes a room and all its messages. @param {string} room @param {{ dryRun?: boolean }} [options] */
   deleteRoom(room, { dryRun } = {}) {
     return this.#call("DELETE", roomPath(room), undefined, { dry_run: dryRun });

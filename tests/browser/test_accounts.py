@@ -9,7 +9,7 @@ import pytest
 from playwright.sync_api import BrowserContext, Page, expect
 
 from tests.support.browser.fixtures import NewContext
-from tests.support.browser.page import enter, log_in, visit
+from tests.support.browser.page import enter, log_in, open_account, visit
 from tests.support.nodes.cluster import Cluster, Node
 from tests.support.nodes.people import PASSWORD, register, token_of
 from tests.support.plain import NO_TLS
@@ -24,7 +24,7 @@ def cookies(context: BrowserContext) -> list[dict[str, object]]:
 
 def test_one_registers_posts_under_the_name_logs_out_and_in(page: Page, node: Node) -> None:
     other = visit(page.context.new_page(), node)
-    page.click("#to-account")
+    open_account(page)
     expect(page.locator("#login [name=user]")).to_be_focused()
     page.click("#account-switch")
     form = page.locator("#register")
@@ -48,7 +48,7 @@ def test_one_registers_posts_under_the_name_logs_out_and_in(page: Page, node: No
     page.reload()
     expect(page.locator("#to-account")).to_have_text("Ada")
 
-    page.click("#to-account")
+    open_account(page)
     expect(page.locator("#account-facts")).to_contain_text("Member")
     page.get_by_role("button", name="Log out").click()
     for each in (page, other):
@@ -65,7 +65,7 @@ def test_one_registers_posts_under_the_name_logs_out_and_in(page: Page, node: No
 def test_a_token_is_made_for_a_program_and_revoked(page: Page, node: Node) -> None:
     register(node, "Ada")
     log_in(page, node, "Ada")
-    page.click("#to-account")
+    open_account(page)
     page.click("#to-make-token")
     form = page.locator("#make-token")
     form.get_by_label("What it is for").fill("the bot")
@@ -108,7 +108,7 @@ def test_what_is_not_allowed_is_explained(page: Page, node: Node) -> None:
     enter(page, "under a name that is another's", "Grace")
     expect(page.locator(".message[data-id]")).to_have_count(1)
 
-    page.click("#to-account")
+    open_account(page)
     page.locator("#login").get_by_label("Name").fill("Ada")
     page.locator("#login").get_by_label("Password").fill("not her password")
     page.locator("#login").get_by_label("Password").press("Enter")
@@ -129,7 +129,7 @@ def test_another_password_and_other_logins_end(new_context: NewContext, node: No
     token = token_of(node, "Ada")
     for each in (page, elsewhere):
         log_in(each, node, "Ada")
-    page.click("#to-account")
+    open_account(page)
     expect(page.locator("#own-sessions li")).to_have_count(3)
     expect(page.locator("#own-sessions li", has_text="This browser")).to_have_count(1)
     page.locator("#own-sessions li", has_text="python").get_by_role("button").click()
@@ -194,7 +194,7 @@ def test_what_somebody_wrote_who_has_logged_out_is_there_for_nobody_else_and_wai
     expect(page.locator(".pending.sending")).to_have_count(1)
 
     def log_out() -> None:
-        page.click("#to-account")
+        open_account(page)
         page.get_by_role("button", name="Log out").click()
 
     log_out()
@@ -290,11 +290,11 @@ def test_a_login_is_good_at_another_node_when_its_own_dies(new_context: NewConte
     expect(page.locator("#to-account")).to_have_text("Ada")
     wait_for("posted", lambda: others[0].texts("general") == ["before", "meanwhile"], 60)
     # There, too, one is who one is: what was listed meanwhile is seen, and one logs out and in.
-    page.click("#to-account")
+    open_account(page)
     expect(page.locator("#own-sessions li")).to_have_count(1)
     page.get_by_role("button", name="Log out").click()
     expect(page.locator("#to-account")).to_have_text("Log in")
-    page.click("#to-account")
+    open_account(page)
     page.locator("#login").get_by_label("Name").fill("Ada")
     page.locator("#login").get_by_label("Password").fill(PASSWORD)
     page.keyboard.press("Enter")
@@ -323,7 +323,7 @@ def test_a_page_that_was_loaded_again_is_logged_in_elsewhere_and_comes_back(
     expect(page.locator(".message[data-id] .byline strong")).to_have_text(["Ada"], timeout=30_000)
     expect(page.locator("#to-account")).to_have_text("Ada")
     wait_for("posted", lambda: others[0].texts("general") == ["while it is away"], 60)
-    page.click("#to-account")
+    open_account(page)
     expect(page.locator("#own-sessions li")).to_have_count(1)
     expect(page.locator("#own-sessions li")).to_contain_text("This browser")
     home.start()
@@ -342,7 +342,7 @@ def test_logging_out_elsewhere_ends_the_login_at_the_own_node(new_context: NewCo
         page.reload()
     home.kill()
     expect(page.locator("#state-text")).to_contain_text("on another node", timeout=30_000)
-    page.click("#to-account")
+    open_account(page)
     page.get_by_role("button", name="Log out").click()
     expect(page.locator("#to-account")).to_have_text("Log in")
     home.start()
@@ -359,7 +359,7 @@ def test_a_login_after_a_lost_connection_outlasts_a_reload(new_context: NewConte
     expect(page.locator("#state-text")).to_contain_text("on another node", timeout=60_000)
     home.start()
     home.wait_ready()
-    page.click("#to-account")
+    open_account(page)
     page.locator("#login").get_by_label("Name").fill("Ada")
     page.locator("#login").get_by_label("Password").fill(PASSWORD)
     page.keyboard.press("Enter")

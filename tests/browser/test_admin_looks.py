@@ -21,6 +21,14 @@ TOO_WIDE = """[...document.querySelectorAll("html, .sheet, .panel")]
 NAME_GAP = """(row) => row.querySelector("bdi").getBoundingClientRect().left
   - row.querySelector(".avatar").getBoundingClientRect().right"""
 
+SETTINGS = {
+    "profile": "#profile-facts",
+    "appearance": "[name=theme]",
+    "audit": "#audit li",
+    "retention": "#retention-fields:enabled",
+    "cluster": "#members li",
+}
+
 
 def screens(page: Page, node: Node) -> Iterator[str]:
     """Go to each screen, and yield a selector that matches once it is complete."""
@@ -58,8 +66,9 @@ def screens(page: Page, node: Node) -> Iterator[str]:
         page.keyboard.press("Escape")
     page.click("#to-add-user")
     yield "#add-user"
-    open_page(page, "cluster")
-    yield "#retention-fields:enabled"
+    for name, shown in SETTINGS.items():
+        open_page(page, name)
+        yield shown
     page.click("#to-add-member")
     yield "#add-member"
     open_page(page, "account")

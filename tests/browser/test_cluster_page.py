@@ -60,7 +60,7 @@ def test_members_are_shown_live_and_changed_after_a_question(new_context: NewCon
 def test_retention_is_tried_before_it_is_set(page: Page, node: Node) -> None:
     for n in range(5):
         node.must_post("ops", f"x {n}")
-    visit(page, node, "/#//cluster")
+    visit(page, node, "/#//retention")
     expect(page.locator("#retention [name=EmptyRoomAge]")).to_have_value("1")
     expect(page.locator("#retention [name=EmptyRoomAgeUnit]")).to_have_value("hours")
     page.fill("#retention [name=MaxMessages]", "2")
@@ -128,7 +128,7 @@ def test_a_deleted_room_leaves_open_tabs_and_is_restored(new_context, page, node
     expect(page.locator("#empty")).to_contain_text("This room does not exist")
     expect(other.locator("#log .text")).to_have_count(0)
     assert httpx2.post(f"{node.url}/rooms/old/trash").status_code == 204
-    open_page(page, "cluster")
+    open_page(page, "retention")
     page.get_by_role("button", name="Restore ops").click()
     expect(page.locator("#trash-status")).to_have_text("ops is back.")
     expect(other.locator("#log .text")).to_have_text(["in ops"])

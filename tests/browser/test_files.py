@@ -167,7 +167,7 @@ def test_avatar_logo_and_files_after_a_failover(new_context: NewContext, new_clu
     register(home, "Ada", Role="admin")
     page, guest = (new_context(arguments=ELSEWHERE).pages[0] for _ in range(2))
     log_in(page, home, "Ada")
-    open_page(page, "account")
+    open_page(page, "profile")
     with page.expect_response(DOWNLOADS) as avatar:
         choose(page, painted(page, "me.png", 300, 400), button="Add picture")
     assert avatar.value.ok
@@ -185,6 +185,6 @@ def test_avatar_logo_and_files_after_a_failover(new_context: NewContext, new_clu
     expect(picture).to_have_js_property("naturalWidth", 600, timeout=60_000)
     assert downloaded(page.get_by_role("link", name="notes.txt")) == ("notes.txt", b"some text")
     looks_right(page)
-    open_page(page, "account")
+    open_page(page, "profile")
     page.get_by_role("button", name="Remove picture").click()
     expect(page.locator("#account-facts .avatar")).to_have_css("background-image", "none")

@@ -8,7 +8,7 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from tests.support.browser.fixtures import NewContext
-from tests.support.browser.page import enter, open_page
+from tests.support.browser.page import enter, open_account, open_page
 from tests.support.nodes.cluster import Cluster, Node, command
 from tests.support.nodes.people import PASSWORD, register
 
@@ -45,7 +45,7 @@ def test_on_the_nodes_own_machine_the_first_administrator_is_made_in_the_page(
     open_page(page, "users")
     expect(page.locator("#users tr")).to_contain_text(["Administrator"])
     # From now on that is no way in any more.
-    page.click("#to-account")
+    open_account(page)
     page.get_by_role("button", name="Log out").click()
     expect(page.locator("#login")).to_be_visible()
     expect(page.locator("#account-switch")).to_be_hidden()

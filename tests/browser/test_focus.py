@@ -57,7 +57,7 @@ def test_after_each_change_of_what_is_shown_one_writes_on(page: Page, node: Node
     expect(page.locator("#message")).to_have_value("two")
     page.keyboard.press("Escape")
     writes_on(page)
-    page.click("#to-account")
+    open_account(page)
     page.get_by_role("button", name="Log out").click()
     expect(page.locator("#title")).to_have_text("ops")
     writes_on(page, "#user")
@@ -114,7 +114,7 @@ def test_what_is_typed_where_nothing_takes_it_is_in_the_message(page: Page, node
     expect(page.locator("#message")).to_have_value("")
     open_main_menu(page)
     page.keyboard.type("s")
-    expect(page.locator("#rooms-order")).to_be_focused()
+    expect(page.locator("#to-own-settings")).to_be_focused()
 
 
 def test_a_login_that_ends_elsewhere_takes_nothing_from_whoever_writes(page: Page, node: Node) -> None:

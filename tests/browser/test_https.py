@@ -14,7 +14,7 @@ from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 from playwright.sync_api import Page, expect
 
 from tests.support.browser.fixtures import NewContext
-from tests.support.browser.page import enter, log_in, open_main_menu
+from tests.support.browser.page import choose_settings, enter, log_in, open_account, open_main_menu
 from tests.support.certificates import Authority, Certificate
 from tests.support.nodes.cluster import Cluster, Node
 from tests.support.nodes.people import PASSWORD, register
@@ -94,18 +94,19 @@ def test_it_works_behind_a_proxy_that_speaks_https_and_puts_a_prefix_before_it(
         page.locator("#rooms a", has_text="ops").click()
         expect(page).to_have_url(f"{url}#/ops")
         open_main_menu(page)
-        page.click("#to-users")
+        page.click("#to-team-settings")
+        choose_settings(page, "Users")
         expect(page.locator("#users th")).to_contain_text(["root"])
-        open_main_menu(page)
-        page.click("#to-cluster")
+        choose_settings(page, "Cluster")
         expect(page.locator("#members li")).to_have_count(1)
+        choose_settings(page, "Retention")
         page.click("#retention-remove")
         page.click("#confirm-yes")
         expect(page.locator("#retention-status")).to_have_text("The default now applies.")
         page.reload()
         expect(page.locator("#to-account")).to_have_text("root")
         wait_for("posted", lambda: node.texts("general") == ["from behind", "live"], 60)
-        page.click("#to-account")
+        open_account(page)
         page.get_by_role("button", name="Log out").click()
         wait_for("logged out", lambda: cookie_names(page) == {}, 60)
         assert outside == []

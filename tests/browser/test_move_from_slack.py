@@ -62,7 +62,7 @@ def test_a_colleague_finds_her_name_and_history_by_the_guide_alone(new_context: 
 
         ada = open_link(new_context().pages[0], admin["Link"])
         open_main_menu(ada)
-        expect(ada.locator("#to-users")).to_be_visible()
+        expect(ada.locator("#to-team-settings")).to_be_visible()
 
         maren = open_link(new_context().pages[0], colleague["Link"])
         expect(maren.locator("#to-account")).to_contain_text("Maren Holt")

@@ -9,7 +9,7 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from tests.browser.dialogs import act
-from tests.support.browser.page import create_room, enter, log_in, open_page, visit
+from tests.support.browser.page import create_room, enter, log_in, open_account, open_page, visit
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import register, token_of
 from tests.support.plain import NO_TLS
@@ -102,9 +102,9 @@ def test_users_are_found_by_whatever_looks_like_their_names(page: Page, node: No
         page.keyboard.press("Enter")
         expect(page.locator("#users th")).to_have_text(["Jos\u00e9 Pe\u00f1a"])
         page.go_back()
-    page.click("#to-account")
+    open_account(page)
     page.get_by_role("button", name="Log out").click()
-    page.click("#to-account")
+    open_account(page)
     page.locator("#login").get_by_label("Name").fill("\u200bjose\u0301 pen\u0303a\u00a0")
     page.locator("#login").get_by_label("Password").fill("correct horse")
     page.keyboard.press("Enter")

@@ -36,6 +36,7 @@ def set_up_the_team(browser: Browser, node: Node) -> None:
 
 def log_out_and_in(browser: Browser, node: Node) -> None:
     browser.click("#to-account")
+    browser.click(".settings-nav a", "Account")
     browser.click("#account-page button", "Log out")
     browser.see("#login")
     assert browser.errors() == []

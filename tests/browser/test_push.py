@@ -14,7 +14,7 @@ from playwright.sync_api import Page, Response, expect
 
 from tests.browser import axe
 from tests.support.browser.fixtures import NewContext
-from tests.support.browser.page import enter, log_in, open_main_menu, open_page, open_room, show_sidebar
+from tests.support.browser.page import enter, log_in, open_page, open_room, show_sidebar
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import PASSWORD, ask, register, token_of
 from tests.support.stand_ins.push_service import Phone, PushService
@@ -98,9 +98,9 @@ def test_a_subscription_follows_the_key_and_belongs_to_one_account(
     register(node, "Ben", token=ada)
     page = browser_of(new_context, Phone(service))
     log_in(page, node, "Ada")
-    open_main_menu(page)
+    open_page(page, "notifications")
     with page.expect_response(is_subscription):
-        page.click("#notify")
+        page.click("#push-toggle")
     key = page.evaluate("localStorage.key_")
     page.evaluate("localStorage.key_ = '[4, 1]'")
     with page.expect_response(is_subscription):
@@ -137,9 +137,9 @@ def test_an_ended_subscription_is_replaced_and_an_ended_login_is_told(
     ada, page = token_of(node, "Ada"), browser_of(new_context, Phone(service))
     log_in(page, node, "Ada")
     ask(node, ada, "PUT", "/team/profile", {"Closed": is_closed})
-    open_main_menu(page)
+    open_page(page, "notifications")
     with page.expect_response(is_subscription) as added:
-        page.click("#notify")
+        page.click("#push-toggle")
     service.refuse(410)
     ask(node, ada, "POST", f"/me/devices/{added.value.json()['ID']}/test")
     with page.expect_response(is_subscription):
@@ -223,5 +223,5 @@ def test_an_iphone_and_plain_http_are_told_what_they_need(new_context: NewContex
     # Browsers trust loopback, but not a name for it.
     page = new_context(arguments=["--host-resolver-rules=MAP chat.test 127.0.0.1"]).pages[0]
     page.goto(node.url.replace("127.0.0.1", "chat.test"))
-    open_main_menu(page)
-    expect(page.locator("#notify")).to_have_text("Notifications need HTTPS")
+    open_page(page, "notifications")
+    expect(page.locator("#notify-about")).to_have_text("Notifications need HTTPS.")

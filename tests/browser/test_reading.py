@@ -12,7 +12,7 @@ import pytest
 from playwright.sync_api import Page, Route, WebSocketRoute, expect
 
 from tests.support.browser.fixtures import NewContext
-from tests.support.browser.page import enter, open_account, open_main_menu, open_room, room_link, visit
+from tests.support.browser.page import enter, open_account, open_page, open_room, room_link, visit
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.posting import post_all
 from tests.support.waiting import wait_for
@@ -382,13 +382,13 @@ def test_of_tabs_that_nobody_looks_at_one_tells(new_context: NewContext, node: N
     context = new_context()
     context.add_init_script(HIDDEN)
     first = visit(context.pages[0], node)
-    open_main_menu(first)
+    open_page(first, "notifications")
     first.click("#notify")
     second = visit(context.new_page(), node)
     for page in (first, second):
-        open_main_menu(page)
-        expect(page.locator("#notify")).to_have_attribute("aria-checked", "true")
-        page.keyboard.press("Escape")
+        open_page(page, "notifications")
+        expect(page.locator("#notify")).to_have_text("Turn off")
+        open_room(page, "general")
     assert node.post("ops", "@all wake up", user="Grace").status_code == 201
     for page in (first, second):
         expect(room_link(page, "ops")).to_have_attribute("data-unread", "1")

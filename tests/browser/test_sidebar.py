@@ -8,6 +8,7 @@ from playwright.sync_api import Locator, Page, expect
 from tests.browser.notifications import NOTIFICATIONS, press
 from tests.support.browser.page import (
     choose_for_room,
+    choose_settings,
     create_room,
     log_in,
     open_main_menu,
@@ -46,7 +47,10 @@ def test_the_rooms_are_one_tab_stop_and_work_by_keyboard(page: Page, node: Node)
         press(page, key)
         expect(page.locator("#title")).to_have_text(room)
     open_main_menu(page)
-    page.click("#rooms-order")
+    page.click("#to-own-settings")
+    choose_settings(page, "Appearance")
+    page.get_by_label("By activity").check()
+    open_room(page, "hiring")
     page.reload()
     expect(page.locator("#rooms .name")).to_have_text(["ops", "hiring", "general", "design"])
 
@@ -143,10 +147,10 @@ def test_the_main_menu_offers_administration_to_administrators_only(page: Page, 
     register(node, "root", Role="admin")
     register(node, "Ada")
     expect(page.locator("#state")).to_have_class("hidden")
-    for user, pages in (("root", ["Cluster", "Users"]), ("Ada", [])):
+    for user, pages in (("root", ["Team settings"]), ("Ada", [])):
         log_in(page, node, user)
         open_main_menu(page)
-        assert sorted(page.locator("#to-cluster, #to-users").all_inner_texts()) == pages
+        assert page.locator("#to-team-settings").all_inner_texts() == pages
         page.click("#to-invite")
         expect(page.locator("#new-invite-address" if pages else "#invite-address")).to_have_value(f"{node.url}/")
         expect(page.get_by_role("button", name="Create link")).to_be_visible(visible=bool(pages))

@@ -8,7 +8,7 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from tests.support.browser.fixtures import NewContext
-from tests.support.browser.page import enter, log_in, visit
+from tests.support.browser.page import enter, log_in, open_account, visit
 from tests.support.nodes.cluster import Cluster
 from tests.support.nodes.people import register
 
@@ -31,7 +31,7 @@ def test_one_is_logged_in_at_both_and_logs_out_of_each(
         enter(page, "as myself")
         expect(page.locator(".message[data-id] .byline strong")).to_have_text([user])
     first, second = pages
-    second.click("#to-account")
+    open_account(second)
     second.get_by_role("button", name="Log out").click()
     expect(second.locator("#to-account")).to_have_text("Log in")
     first.reload()

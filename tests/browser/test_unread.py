@@ -85,7 +85,7 @@ def test_old_and_unsent_marks_reach_the_cluster_and_a_new_role_shows(new_context
     node.must_post("ops", "follows the role on the stream")
     wait_unread(other, 1)
     open_main_menu(other)
-    expect(other.locator("#to-users")).to_be_visible()
+    expect(other.locator("#to-team-settings")).to_be_visible()
 
 
 def test_a_dead_connection_shows_after_twelve_seconds(new_context: NewContext, node: Node) -> None:

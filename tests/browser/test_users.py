@@ -9,7 +9,7 @@ from playwright.sync_api import Page, expect
 from tests.browser.dialogs import act, add_learner, answer, press
 from tests.browser.hostile_texts import ATTACKS
 from tests.support.browser.fixtures import NewContext
-from tests.support.browser.page import enter, log_in, open_page, visit
+from tests.support.browser.page import choose_settings, enter, log_in, open_account, open_page, visit
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import PASSWORD, register, token_of
 from tests.support.plain import NO_TLS
@@ -50,12 +50,14 @@ def test_the_first_administrator_is_made_here_and_then_it_is_for_administrators(
     expect(page.locator("#members li")).to_have_count(1)
 
     # What an administrator changes there comes with the cookie, and is taken.
+    choose_settings(page, "Retention")
     page.fill("#retention [name=MaxMessages]", "5")
     press(page.get_by_role("button", name="Preview"))
     expect(page.locator("#retention-goes")).to_contain_text("Nothing would be deleted now.")
     press(page.get_by_role("button", name="Save", exact=True))
     answer(page, "Save")
     expect(page.locator("#retention-status")).to_have_text("Saved.")
+    choose_settings(page, "Cluster")
     add_learner(page, 2)
     expect(page.locator("#members li")).to_have_count(2, timeout=15_000)
     act(page, "node 2", "Remove")
@@ -64,7 +66,7 @@ def test_the_first_administrator_is_made_here_and_then_it_is_for_administrators(
 
     # Somebody who is no administrator is told so.
     register(node, "Ada")
-    press(page.locator("#to-account"))
+    open_account(page)
     press(page.get_by_role("button", name="Log out"))
     expect(page.locator("#to-account")).to_have_text("Log in")
     log_in(page, node, "Ada")
@@ -209,7 +211,7 @@ def test_nothing_in_the_name_of_an_account_or_a_program_runs(new_context: NewCon
 
     own = visit(new_context().pages[0], node)
     log_in(own, node, names[0])
-    own.click("#to-account")
+    open_account(own)
     expect(own.locator("#account-facts")).to_contain_text(names[0])
     expect(own.locator("#own-sessions .label").first).to_have_text(ATTACKS[0])
     own.goto(f"{node.url}/#/general")

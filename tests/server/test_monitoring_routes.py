@@ -363,6 +363,7 @@ def test_what_routes_answer_is_documented(shared: Worker) -> None:
         ("/direct", "post"): [("/direct", b"{", 401)],
         ("/rooms/{room}/settings", "get"): [("/rooms/a/settings", b"", 200)],
         ("/rooms/{room}/settings", "put"): [("/rooms/a/settings", b"{", 400)],
+        ("/rooms/{room}/people/{user}", "put"): [("/rooms/a/people/zoe", b"", 401)],
         ("/rooms/{room}/people", "get"): [("/rooms/a/people", b"", 401)],
         ("/rooms/{room}/topic", "get"): [("/rooms/a/topic", b"", 200)],
         ("/rooms/{room}/topic", "put"): [("/rooms/a/topic", b"{", 401)],

@@ -228,6 +228,40 @@ def test_a_public_room_tells_who_joined_it(office: Office) -> None:
     refused(office.ask("GET", "/rooms/hall/people"), "login_required", 401)
 
 
+def test_anybody_adds_a_colleague_to_a_public_room(office: Office) -> None:
+    def add(user: str, room: str = "hall", token: str = office.bob) -> Any:
+        return office.ask("PUT", f"/rooms/{room}/people/{user}", token)
+
+    office.set("hall", Joined=False, Starred=True)
+    assert add("yan").json()["code"] == "upgrade_pending"
+    office.commit(raise_level(4))
+    office.commit(disable(office.account("zoe"), ADMIN))
+    for user in ("nobody", "zoe"):
+        refused(add(user), "account_not_found", 404)
+    refused(add("yan", token=""), "login_required", 401)
+    refused(add("bob", NAME), "room_not_found", 404)
+    refused(add("bob", NAME, office.yan), "room_private", 403)
+    assert not office.mine("Joined")["hall"]
+    assert [add("yan").status_code for _ in range(2)] == [204, 204]
+    assert office.mine("Joined")["hall"] is office.mine("Starred")["hall"] is True
+    office.set("hall", Joined=False)
+    office.commit(ChangeSettings(archived=True).command(b"hall"))
+    refused(add("yan"), "room_archived", 403)
+
+
+def test_a_direct_room_is_closed_for_one_person_until_its_next_message(office: Office) -> None:
+    room = office.ask("POST", "/direct", office.zoe, {"Users": ["yan"]}).json()["Name"]
+
+    def is_closed(token: str) -> bool:
+        return any(each.get("Closed") for each in office.ask("GET", "/me/rooms", token).json())
+
+    office.post(office.zoe, "hello", room)
+    office.set(room, Joined=False)
+    assert (is_closed(office.yan), is_closed(office.zoe)) == (True, False)
+    office.post(office.zoe, "again", room)
+    assert not is_closed(office.yan)
+
+
 def test_a_room_is_new_to_the_others_until_they_decide_or_it_ages(
     office: Office, monkeypatch: pytest.MonkeyPatch
 ) -> None:

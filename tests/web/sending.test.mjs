@@ -7,6 +7,7 @@ import { people } from "../../web/state/people.js";
 import { merged } from "../../web/state/stored-draft.js";
 import { addressesIn } from "../../web/text/addresses.js";
 import { mayPost, needsCheck, withNarrowMentions } from "../../web/writing/before-sending.js";
+import { asLink, prefixed } from "../../web/writing/edits.js";
 
 people.replace(["田中", ..."abcdefghijkl"].map((User, ID) => ({ ID, User })));
 
@@ -42,4 +43,16 @@ test("a tab changes only its own lines of a draft", () => {
   assert.equal(merged("banana\na", "a", "b"), "banana\nb");
   assert.equal(merged("", "mine", "mine"), "mine");
   assert.equal(merged("mine, continued there", "mine", "mine"), "mine, continued there");
+});
+
+test("the buttons for links, lists and quotes keep the text", () => {
+  const edited = (edit, value, selectionStart, selectionEnd, ...more) => {
+    const { start, end, text, select: [from, to] } = edit({ value, selectionStart, selectionEnd }, ...more);
+    return `${value.slice(0, start)}${text.slice(0, from)}«${text.slice(from, to)}»${text.slice(to)}${value.slice(end)}`;
+  };
+  assert.equal(edited(asLink, "see here", 4, 8), "see [here](«https://»)");
+  assert.equal(edited(asLink, "https://a.example", 0, 17), "[«»](https://a.example)");
+  assert.equal(edited(prefixed, "a\nbb\n- c\nd", 3, 9, "- "), "a\n«- bb\n- c»\nd");
+  assert.equal(edited(prefixed, "> a\nb", 3, 3, "> "), "a«»\nb");
+  assert.equal(edited(prefixed, "\nb", 0, 0, "> "), "> «»\nb");
 });

@@ -172,7 +172,7 @@ export class BotsPage {
           these three variables, and at least Bolt 1.31 for Python or 5.2 for JavaScript. The first token also works
           with this chat's own API.
         </p>
-        <textarea id="bot-tokens-value" aria-label="Variables" rows="8" readonly spellcheck="false" dir="ltr"
+        <textarea id="bot-tokens-value" aria-label="Variables" rows="8" data-secret readonly spellcheck="false" dir="ltr"
           .value=${variables}></textarea>
         <div class="buttons trailing">
           <button class="yes" id="bot-tokens-copy" type="button"

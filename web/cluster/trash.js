@@ -24,7 +24,7 @@ export class TrashSection {
 
   async load() {
     const load = ++this.#loads;
-    // The page reports a node that does not answer, and refreshes this list with the rest.
+    // The page reports a node that does not answer.
     const rooms = await this.#app.chat.trash().catch(() => this.#rooms);
     if (load !== this.#loads) return;
     this.#rooms = rooms;

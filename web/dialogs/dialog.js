@@ -3,6 +3,7 @@
 import { isRendered } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { html, render } from "../ui/render.js";
+import { closeOnClickBeside } from "./closing.js";
 
 const isUsable = (element) => isRendered(element) && !element.matches(":disabled");
 
@@ -22,6 +23,7 @@ export class Dialog {
     if (aboutID) element.setAttribute("aria-describedby", aboutID);
     // The event comes late: the dialog may be open again by then.
     element.addEventListener("close", () => element.open || this.close());
+    closeOnClickBeside(element, () => this.close());
     document.body.append(element);
   }
 

@@ -1,4 +1,4 @@
-// Who has joined a public room.
+// Who has joined a public room, and adding others to it.
 
 import { people } from "../state/people.js";
 import { roomLabel } from "../state/room-settings.js";
@@ -8,6 +8,7 @@ import { avatar } from "../ui/avatar.js";
 import { searchField } from "../ui/controls.js";
 import { nameView } from "../ui/person-name.js";
 import { html, keyed } from "../ui/render.js";
+import { AddingPeople } from "./adding-people.js";
 import { Dialog } from "./dialog.js";
 
 const LOADED_MAX = 10_000;
@@ -35,6 +36,7 @@ export function mountJoined({ store, chat }) {
     const count = `${found.length.toLocaleString()} ${found.length === 1 ? "person" : "people"}`;
     return html`
       ${dialog.heading(html`People in <bdi>${roomLabel(store, room)}</bdi>`)}
+      ${!store.rooms.get(room)?.archived && adding.view(room)}
       <section>
         <div class="section-head">
           <h3 aria-live="polite">${users ? count : problem || "Loading…"}</h3>
@@ -45,13 +47,12 @@ export function mountJoined({ store, chat }) {
       </section>`;
   };
   const dialog = new Dialog({ name: "joined", aboutID: null, view });
+  const adding = new AddingPeople(chat, { draw: () => dialog.draw(), has: (user) => Boolean(users?.includes(user)), added: load });
   const follow = () => (store.shown !== "room" || store.room !== room || !store.account) && dialog.close();
   for (const topic of ["room", "page", "account"]) store.on(topic, follow);
 
-  return async () => {
-    const asked = store.room;
-    [room, query, problem, users] = [asked, "", "", null];
-    dialog.show();
+  async function load() {
+    const asked = room;
     try {
       const { Users } = await chat.roomPeople(asked, { limit: LOADED_MAX });
       if (asked === room) users = Users.sort((a, b) => byName(people.parts(a).name, people.parts(b).name));
@@ -59,5 +60,12 @@ export function mountJoined({ store, chat }) {
       if (asked === room) problem = errorText(error);
     }
     dialog.draw();
+  }
+
+  return () => {
+    [room, query, problem, users] = [store.room, "", "", null];
+    adding.reset();
+    dialog.show();
+    load();
   };
 }

@@ -1,5 +1,6 @@
 // The dialog that lists all rooms, to open, join or leave them.
 
+import { closeButton } from "../dialogs/closing.js";
 import { noteRoomsSeen, unseenRooms } from "../state/room-settings.js";
 import { cleanName, lookalikeKey } from "../text/names.js";
 import { errorText } from "../text/words.js";
@@ -78,8 +79,8 @@ export function mountBrowse(app) {
       </div>
       <div class="acts">
         <button type="button" @click=${create}>Create a room</button>
-        <button type="button" @click=${close}>Close</button>
       </div>
+      ${closeButton(dialog)}
     `;
     render(view, dialog);
   }

@@ -1,5 +1,6 @@
 // The dialog that creates a room, public or private.
 
+import { closeButton } from "../dialogs/closing.js";
 import { asciiPunctuated, cleanName } from "../text/names.js";
 import { errorText } from "../text/words.js";
 import { icon } from "../ui/icons.js";
@@ -76,7 +77,7 @@ export function mountCreate({ store, session, chat, find }) {
           Open ${similar}</button>`}
         <button class="yes" type="submit" ?hidden=${similar}>${busy ? "Creating…" : "Create room"}</button>
       </div>
-    </form>`;
+    </form>${closeButton(dialog)}`;
     render(view, dialog);
   }
 

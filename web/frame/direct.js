@@ -1,5 +1,6 @@
 // Opens direct messages, and has the dialog that chooses their people.
 
+import { closeButton } from "../dialogs/closing.js";
 import { coalesced } from "../state/coalesce.js";
 import { findPeople } from "../state/lookups.js";
 import { people, shownName } from "../state/people.js";
@@ -159,7 +160,7 @@ export class DirectDialog {
         <button type="button" @click=${() => this.#dialog.close()}>Cancel</button>
         <button class="yes" type="submit">Open conversation</button>
       </div>
-    </form>`;
+    </form>${closeButton(this.#dialog)}`;
     render(view, this.#dialog);
   }
 }

@@ -1,6 +1,7 @@
 // The header above a room or page, and the title of the tab.
 
 import { PAGES } from "../pages/index.js";
+import { partnerView } from "../people/partner.js";
 import { filesButton } from "../room/files.js";
 import { pinsButton } from "../room/pins.js";
 import { linkedText } from "../room/rich.js";
@@ -19,6 +20,7 @@ import { badgeText, partnerOf, roomOf, titleOf } from "./rooms.js";
 import { tabDrawer, urgentCount } from "./tab.js";
 
 const TICK_MS = 500;
+const CLOCK_MS = 20_000; // a direct room shows the other person's time
 
 export function mountHeader(app) {
   const { store, chat, find } = app;
@@ -26,6 +28,7 @@ export function mountHeader(app) {
   const report = connectionReporter(store);
   const memberCount = memberCounter(app, draw);
   const drawTab = tabDrawer(store);
+  const narrow = matchMedia("(max-width: 720px)"); // there the room's own menu button has no space
   let timer = 0;
 
   const connection = () => {
@@ -42,7 +45,7 @@ export function mountHeader(app) {
   };
   const openMenu = (event) => showRoomMenu(app, event.currentTarget, store.room);
   const settings = { id: "to-settings", sign: "gear", label: "Room settings", run: () => app.showSettings() };
-  const options = { label: "Conversation options", opens: "menu", run: openMenu };
+  const options = { label: "Options", opens: "menu", run: openMenu };
 
   function draw() {
     const hidden = store.shown !== "room";
@@ -65,6 +68,7 @@ export function mountHeader(app) {
           @click=${() => app.showJoined()}>${icon("users")}</button>
       </div>
       ${!hidden && room.topic && memo([room.topic, store.account, room.archived], () => topicView(app, room.topic))}
+      ${!room.topic && partnerView(people.get(partner))}
       ${connection()}
       <button class="switch" id="switch" type="button" aria-label="Search" aria-haspopup="dialog"
         aria-keyshortcuts="Control+K Meta+K" ?hidden=${store.barred} @click=${() => app.showSwitcher()}>
@@ -72,7 +76,7 @@ export function mountHeader(app) {
       </button>
       ${pinsButton(app)}
       ${filesButton(app)}
-      ${iconButton({ ...settings, opens: "dialog", hidden, ...(room.direct && options) })}
+      ${iconButton({ ...settings, opens: "dialog", hidden, ...((room.direct || narrow.matches) && options) })}
     `;
     render(view, find("head"));
     if (title) drawTab(`${title} · ${teamName(store)}`);
@@ -80,7 +84,9 @@ export function mountHeader(app) {
   }
 
   for (const topic of ["room", "page", "connection", "team"]) store.on(topic, draw);
-  for (const topic of ["rooms", "inbox", "presence"]) store.on(topic, soon(draw));
+  for (const topic of ["rooms", "inbox", "presence", "people"]) store.on(topic, soon(draw));
+  narrow.addEventListener("change", draw);
+  setInterval(draw, CLOCK_MS);
   draw();
 }
 

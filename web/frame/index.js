@@ -1,6 +1,7 @@
 // Everything around the room or page that is shown: sidebar, header, their dialogs, notifications and focus.
 
 import { mountProfileForm } from "../people/profile-form.js";
+import { mountWelcome } from "../people/welcome.js";
 import { mountZoneOffer } from "../people/zone-offer.js";
 import { mountPush } from "../push/index.js";
 import { MENTIONS } from "../state/finder.js";
@@ -36,6 +37,7 @@ export function mountFrame(app) {
   app.showMentions = () => switcher.show(`${MENTIONS} `);
   app.showSaved = () => saved.show();
   app.showDrafts = mountDrafts(app);
+  app.welcome = mountWelcome(app);
   app.zoneOffer = mountZoneOffer(app);
   app.newDirect = () => direct.show();
   app.openDirect = (users) => openDirect(app, users).catch((problem) => app.notice(errorText(problem)));

@@ -1,9 +1,10 @@
 // The dialog that tells how others get in: the address of this page, and how accounts are made here.
 
+import { closeButton } from "../dialogs/closing.js";
+import { mayAdminister } from "../settings/navigation.js";
 import { localAdvice, LOOPBACK, NewInvite } from "../team/new-invite.js";
 import { copy } from "../ui/copy.js";
 import { html, render } from "../ui/render.js";
-import { mayAdminister } from "./menus.js";
 import { addDialog } from "./parts.js";
 
 const ACCOUNTS = {
@@ -33,10 +34,8 @@ export function mountInvite(app) {
         This address works only on this computer. ${localAdvice(hostname)}
       </p>
       <p>${ACCOUNTS[store.auth]}</p>
-      <div class="acts">
-        ${makesAccounts && html`<a class="button" href="#//users" @click=${close}>Create accounts</a>`}
-        <button type="button" @click=${close}>Close</button>
-      </div>
+      ${makesAccounts && html`<div class="acts"><a class="button" href="#//users" @click=${close}>Create accounts</a></div>`}
+      ${closeButton(dialog)}
     `;
     render(view, dialog);
     dialog.showModal();

@@ -2,7 +2,7 @@
 
 import { logOut } from "../pages/account.js";
 import { PAGES } from "../pages/index.js";
-import { read, write } from "../state/storage.js";
+import { pagesIn, PLACES } from "../settings/navigation.js";
 import { byName } from "../text/names.js";
 import { errorText } from "../text/words.js";
 import { showMenu } from "../ui/menu.js";
@@ -16,15 +16,6 @@ const LEVELS = [
 ];
 // Every direct message counts as a mention.
 const DIRECT_LEVELS = [["mentions", "All messages", "bell"], LEVELS.at(-1)];
-const NOTIFIER_LABELS = {
-  blocked: "Notifications are blocked by the browser",
-  unavailable: "No notifications in this browser",
-  insecure: "Notifications need HTTPS",
-  uninstalled: "Notifications need “Add to Home Screen”",
-};
-
-export const mayAdminister = ({ account, guestAdmin }) =>
-  account ? account.Role === "admin" : guestAdmin === "here";
 
 // Resolves to whether the work succeeded, and shows the reason if not.
 async function attempt(app, work) {
@@ -81,13 +72,14 @@ export function showRoomMenu(app, opener, name) {
   const membership = room.joined
     ? { label: "Leave room", icon: "leave", danger: true, run: () => leave(app, name) }
     : { label: "Join room", icon: "plus", run: setting({ Joined: true }) };
-  const items = store.rooms.has(name) ? [...personal, ...(room.direct ? [] : [people, settings, membership])] : [settings];
+  const close = room.direct && !hasUnread(room) && { label: "Close conversation", icon: "close", run: () => leave(app, name) };
+  const items = store.rooms.has(name) ? [...personal, ...(room.direct ? [close] : [people, settings, membership])] : [settings];
   showMenu(opener, [{ heading: titleOf(store, name) }, ...items]);
 }
 
 async function leave(app, name) {
   const { store, chat, ask } = app;
-  if (roomOf(store, name).role) {
+  if (roomOf(store, name).role && !roomOf(store, name).direct) {
     const explain = "This room is private. You cannot read it again until an owner adds you.";
     const question = `Leave ${titleOf(store, name)}?`;
     if (!(await ask(question, { explain, yes: "Leave", danger: true })) || !store.account) return;
@@ -96,47 +88,24 @@ async function leave(app, name) {
     return;
   }
   if (store.room !== name || store.shown !== "room") return;
-  const [next] = [...store.rooms.keys()].filter((other) => other !== name && roomOf(store, other).joined).sort(byName);
+  const [next] = [...store.rooms.keys()].filter((other) => other !== name && roomOf(store, other).joined && !roomOf(store, other).direct).sort(byName);
   if (next) goTo(store, next);
 }
 
 export function showMainMenu(app, opener) {
-  const { store, notifier } = app;
-  const links = (admin) =>
-    [...PAGES]
-      .filter(([, page]) => Boolean(page.admin) === admin && !page.unlisted && (store.account || !page.own))
-      .map(([name, page]) => ({
-        label: page.title,
-        icon: page.icon ?? "gear",
-        href: `#//${name}`,
-        id: name === "account" ? null : `to-${name}`, // #to-account is in the sidebar
-      }));
-  const byActivity = read("rooms.order", "name") === "activity";
-  const sort = () => {
-    write("rooms.order", byActivity ? "name" : "activity");
-    store.changed("rooms");
+  const { store } = app;
+  const settings = (place, icon) => {
+    const [[first] = []] = pagesIn(store, PAGES, place);
+    return first && { label: PLACES[place], icon, href: `#//${first}`, id: `to-${place}-settings` };
   };
-  const state = notifier.state();
-  const forReaders = [
-    { label: "Invite people", icon: "plus", id: "to-invite", run: app.invite },
-    {
-      label: NOTIFIER_LABELS[state] ?? "Notifications",
-      icon: "bell",
-      id: "notify",
-      checked: state === "on",
-      disabled: state in NOTIFIER_LABELS,
-      run: notifier.toggle,
-    },
-    { label: "Sort rooms by activity", icon: "sort", id: "rooms-order", checked: byActivity, run: sort },
-  ];
   showMenu(opener, [
     store.other && store.state === "live" && { heading: `Connected to ${store.connection.node.host}` },
-    ...links(false),
+    !store.account && { label: "Log in", icon: "user", href: "#//account" },
+    settings("own", "user"),
+    settings("team", "gear"),
     // Not last: on a phone that row lies over the opener, where a double tap would hit it.
     store.account && { label: "Log out", icon: "leave", run: () => attempt(app, logOut(app)) },
     "-",
-    ...(store.barred ? [] : forReaders),
-    "-",
-    ...(mayAdminister(store) && !store.barred ? [{ heading: "Administration" }, ...links(true)] : []),
+    !store.barred && { label: "Invite people", icon: "plus", id: "to-invite", run: app.invite },
   ]);
 }

@@ -1,5 +1,6 @@
 // What the parts of the frame share.
 
+import { closeOnClickBeside } from "../dialogs/closing.js";
 import { cleanName } from "../text/names.js";
 import { avatar } from "../ui/avatar.js";
 import { element, permalink } from "../ui/element.js";
@@ -19,12 +20,7 @@ export const roomIcon = (store, room) =>
 // Adds an empty dialog to the document. A click beside it closes it, and so does losing the right to read.
 export function addDialog(store, id, label) {
   const dialog = document.body.appendChild(element("dialog", { id, className: "frame-dialog", "aria-label": label }));
-  let pressedBeside = false;
-  dialog.addEventListener("pointerdown", ({ clientX: x, clientY: y }) => {
-    const { left, right, top, bottom } = dialog.getBoundingClientRect();
-    pressedBeside = x < left || x > right || y < top || y > bottom;
-  });
-  dialog.addEventListener("click", ({ target }) => pressedBeside && target === dialog && dialog.close());
+  closeOnClickBeside(dialog, () => dialog.close());
   // The names of private rooms must not stay in the document after a logout. Emptying it whenever it closes would
   // make Chromium lose the caret of the field that gets the focus back.
   store.on("account", () => {

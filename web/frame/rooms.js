@@ -70,7 +70,7 @@ export function titleSorter(store) {
 }
 
 // An archive stays until its last messages are read.
-const isKept = (name, room) => room.joined && !isUnused(name, room) && (!room.archived || hasUnread(room));
+const isKept = (name, room) => room.joined && !isUnused(name, room) && (!(room.archived || room.closed) || hasUnread(room));
 
 // The names in each section of the sidebar. The open room is listed even if it is not joined.
 export function sections(store, sorted, byActivity) {

@@ -112,7 +112,7 @@ export function mountSidebar(app) {
         ${newRoomsButton(app)}
       </nav>
       ${below.view(focus)}
-      ${app.push.offer() || app.zoneOffer()}
+      ${app.push.offer() || app.zoneOffer() || app.welcome()}
       ${foot(app)}
     `;
     render(view, find("side"));
@@ -239,9 +239,10 @@ function foot(app) {
   const run = (event) => showMainMenu(app, event.currentTarget);
   const nobody = app.store.isUnidentified && !app.store.barred ? "Connecting…" : "Log in";
   const { quiet } = app.push;
+  const page = account ? "profile" : "account";
   const quietTimes = quiet.summary && html`<small class="quiet">${quiet.summary}</small>`;
   return html`<div class="foot">
-    <a class="me" id="to-account" href="#//account" aria-current=${shown === "account" ? "page" : null}>
+    <a class="me" id="to-account" href="#//${page}" aria-current=${shown === page ? "page" : null}>
       ${account ? avatar(account.User) : icon("user")}
       <span dir="auto">${account ? nameView(account.User) : nobody}${quietTimes}</span>
     </a>

@@ -2,7 +2,6 @@
 
 import { FormDialog } from "../dialogs/form-dialog.js";
 import { NewToken } from "../dialogs/token.js";
-import { pictureButtons } from "../files/picture-buttons.js";
 import { showGrants } from "../people/grants.js";
 import { people } from "../state/people.js";
 import { OR } from "../sign-on/provider.js";
@@ -32,7 +31,7 @@ const OWN_NAME = { ...NAME, autocomplete: "username" };
 const PASSWORD = { type: "password", autocomplete: "current-password", codes: /^login_failed/ };
 
 function backToRoom(store) {
-  if (store.page === "account") location.hash = permalink(store.room || "general");
+  if (store.page === "account" || store.page === "profile") location.hash = permalink(store.room || "general");
 }
 
 // Asks first if messages are unsent. Rejects with a Problem.
@@ -211,8 +210,6 @@ export class AccountPage {
   }
 
   #ownView({ User, Role, CreatedAt }) {
-    const { chat, files } = this.#app;
-    const picture = { noun: "picture", isSet: files.avatars.has(User), crop: true, save: (blob) => chat.setAvatar(blob) };
     const handle = people.get(User)?.DisplayName && html`<bdi>@${User}</bdi> · `;
     return html`<div id="account-own">
       <div class="section-head">
@@ -224,9 +221,6 @@ export class AccountPage {
           </div>
         </div>
         <div class="buttons">
-          <button id="to-edit-profile" type="button" aria-haspopup="dialog"
-            @click=${() => this.#app.editProfile()}>Edit profile</button>
-          ${pictureButtons(this.#profile, picture)}
           <button id="to-change-password" type="button" aria-haspopup="dialog" ?hidden=${this.#own?.HasPassword === false}
             @click=${() => this.#password.show()}>Change password</button>
           <button id="logout" type="button"

@@ -1,19 +1,15 @@
-// The cluster, for administrators: its health, its nodes, and the retention limits for all rooms.
+// The cluster, for administrators: its health and its nodes.
 
 import { AddingSection } from "../cluster/adding.js";
 import { healthView } from "../cluster/health.js";
 import { serverCard } from "../cluster/servers.js";
-import { TrashSection } from "../cluster/trash.js";
 import { FormDialog } from "../dialogs/form-dialog.js";
-import { retentionCalls } from "../state/lookups.js";
 import { isRefusal } from "../state/rights.js";
-import { CLUSTER_LIMITS } from "../text/policy.js";
 import { countText, numberText, sizeText } from "../text/units.js";
 import { errorText } from "../text/words.js";
 import { checkbox, refusalView, rowMenu } from "../ui/controls.js";
 import { Form } from "../ui/form.js";
 import { icon } from "../ui/icons.js";
-import { PolicyForm } from "../ui/policy-form.js";
 import { html, keyed } from "../ui/render.js";
 
 const REFRESH_MS = 2000;
@@ -106,25 +102,13 @@ export class ClusterPage {
   #timer = 0;
   #form;
   #adding;
-  #policy;
-  #trash;
   #joining;
 
   constructor(app, draw) {
     this.#app = app;
     this.#draw = draw;
     this.#form = new Form("cluster", draw);
-    this.#trash = new TrashSection(app, draw);
     this.#joining = new AddingSection(app, draw);
-    this.#policy = new PolicyForm({
-      id: "retention",
-      limits: CLUSTER_LIMITS,
-      api: retentionCalls(app.chat),
-      subject: () => "all rooms",
-      aboutDefault: "Messages will be kept forever, except in rooms with their own limits.",
-      ask: app.ask,
-      draw,
-    });
     this.#adding = new FormDialog({
       name: "add-member",
       title: "Add a node",
@@ -151,8 +135,6 @@ export class ClusterPage {
     this.#turn += 1;
     this.#found = {};
     this.#adding.discard();
-    this.#policy.show(null);
-    this.#trash.reset();
     this.#joining.reset();
     this.#form.reset();
   }
@@ -171,8 +153,6 @@ export class ClusterPage {
       this.#found = found;
       this.#draw();
       if (found.problem && isRefusal(found.problem)) return;
-      if (!found.problem && !this.#policy.loaded) this.#policy.load();
-      if (!found.problem && found.health && found.status.Leader) this.#trash.load();
     }
     this.#timer = setTimeout(() => this.#refresh(), REFRESH_MS);
   }
@@ -231,12 +211,6 @@ export class ClusterPage {
         </ul>
       </section>
       ${this.#found.health && this.#joining.view()}
-      <section>
-        <h2>Message history</h2>
-        <p class="help">The limits count all rooms together. Beyond them, the oldest messages or rooms are deleted.</p>
-        ${this.#policy.view()}
-      </section>
-      ${this.#found.health && this.#trash.view()}
     </div>`;
   }
 }

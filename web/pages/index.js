@@ -1,9 +1,12 @@
-// The pages that are not rooms. A row here gives a page its address (#//NAME), title, menu entry and element.
+// The pages that are not rooms. A row here gives a page its address (#//NAME), title and element.
 //
 // A page is a class. `new Page(app, draw)` keeps its state and calls `draw()` after changing it; `view()` returns its
 // template. `enter()` and `leave()` are called when it appears and disappears, and both when the account changes.
 
 import { PeoplePage } from "../people/page.js";
+import { navigationView } from "../settings/navigation.js";
+import { ProfilePage } from "../settings/profile-page.js";
+import { RetentionPage } from "../settings/retention-page.js";
 import { lazyPage } from "../ui/lazy-page.js";
 import { html, render } from "../ui/render.js";
 import { AccountPage } from "./account.js";
@@ -19,23 +22,28 @@ const OutcomePage = lazyPage(async () => (await import("../sign-on/outcome-page.
 const NotificationsPage = lazyPage(async () => (await import("../push/settings-page.js")).NotificationsPage);
 const PushesPage = lazyPage(async () => (await import("../push/admin-page.js")).PushesPage);
 const BotsPage = lazyPage(async () => (await import("../bots/page.js")).BotsPage);
+const AppearancePage = lazyPage(async () => (await import("../settings/appearance-page.js")).AppearancePage);
+const AuditPage = lazyPage(async () => (await import("../settings/audit-page.js")).AuditPage);
 
-// icon: of the menu entry, a gear by default. admin: the entry is for administrators. unlisted: there is no entry.
-// own: the entry is for accounts.
+// place: the settings whose navigation lists it, with that icon. needsAccount: not for guests.
 export const PAGES = new Map([
-  ["account", { title: "Account", icon: "user", Page: AccountPage }],
-  ["notifications", { title: "Devices and quiet hours", icon: "moon", Page: NotificationsPage, own: true }],
-  ["setup", { title: "Setup", Page: SetupPage, unlisted: true }],
-  ["invite", { title: "Invitation", Page: InvitePage, unlisted: true }],
-  ["reset", { title: "Your account", Page: ResetPage, unlisted: true }],
-  ["sign-on", { title: "Single sign-on", Page: OutcomePage, unlisted: true }],
-  ["inbox", { title: "Inbox", Page: InboxPage, unlisted: true }],
-  ["people", { title: "People", Page: PeoplePage, unlisted: true }],
-  ["team", { title: "Team", Page: TeamPage, admin: true }],
-  ["users", { title: "Users", icon: "users", Page: UsersPage, admin: true }],
-  ["bots", { title: "Bots", icon: "bot", Page: BotsPage, admin: true, own: true }],
-  ["pushes", { title: "Pushes", icon: "bell", Page: PushesPage, admin: true, own: true }],
-  ["cluster", { title: "Cluster", icon: "server", Page: ClusterPage, admin: true }],
+  ["profile", { title: "Profile", icon: "user", Page: ProfilePage, place: "own", needsAccount: true }],
+  ["notifications", { title: "Notifications", icon: "bell", Page: NotificationsPage, place: "own" }],
+  ["appearance", { title: "Appearance", icon: "eye", Page: AppearancePage, place: "own" }],
+  ["account", { title: "Account", icon: "lock", Page: AccountPage, place: "own", needsAccount: true }],
+  ["setup", { title: "Setup", Page: SetupPage }],
+  ["invite", { title: "Invitation", Page: InvitePage }],
+  ["reset", { title: "Your account", Page: ResetPage }],
+  ["sign-on", { title: "Single sign-on", Page: OutcomePage }],
+  ["inbox", { title: "Inbox", Page: InboxPage }],
+  ["people", { title: "People", Page: PeoplePage }],
+  ["team", { title: "Team", icon: "gear", Page: TeamPage, place: "team" }],
+  ["users", { title: "Users", icon: "users", Page: UsersPage, place: "team" }],
+  ["bots", { title: "Bots", icon: "bot", Page: BotsPage, place: "team", needsAccount: true }],
+  ["retention", { title: "Retention", icon: "archive", Page: RetentionPage, place: "team" }],
+  ["pushes", { title: "Push services", icon: "bell", Page: PushesPage, place: "team", needsAccount: true }],
+  ["audit", { title: "Audit log", icon: "file", Page: AuditPage, place: "team" }],
+  ["cluster", { title: "Cluster", icon: "server", Page: ClusterPage, place: "team" }],
 ]);
 
 export function mountPages(app) {
@@ -52,7 +60,7 @@ function mountPage(app, name, Page) {
   const element = app.find(`${name}-page`);
   const draw = () => {
     const focused = element.querySelector(":focus");
-    render(html`<div class="sheet-body">${page.view()}</div>`, element);
+    render(html`${store.shown === name && navigationView(store, PAGES)}<div class="sheet-body">${page.view()}</div>`, element);
     if (focused && !focused.isConnected) element.focus({ preventScroll: true });
   };
   const page = new Page(app, draw);
@@ -60,9 +68,9 @@ function mountPage(app, name, Page) {
   store.on("page", () => {
     const before = viewer;
     viewer = store.shown === name ? `${store.account?.ID} ${store.account?.Role}` : "";
-    if (viewer === before) return;
-    if (before) page.leave();
-    if (viewer) page.enter();
+    if (viewer !== before && before) page.leave();
+    if (viewer !== before && viewer) page.enter();
+    if (PAGES.get(name).place && (viewer || before)) draw();
   });
   draw();
 }

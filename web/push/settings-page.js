@@ -1,5 +1,6 @@
 // The page on which people choose when and where they are notified: this browser, quiet hours, and their devices.
 
+import { pageNotificationsView } from "../settings/page-notifications.js";
 import { deviceText, errorText } from "../text/words.js";
 import { momentText } from "../ui/element.js";
 import { Form } from "../ui/form.js";
@@ -68,9 +69,13 @@ export class NotificationsPage {
   }
 
   view() {
-    if (!this.#app.store.account) return html`<p class="help"><a href="#//account">Log in</a> to choose these.</p>`;
+    if (!this.#app.store.account) {
+      return html`${pageNotificationsView(this.#app, this.#draw)}
+        <p class="help"><a href="#//account">Log in</a> for pushes and quiet hours.</p>`;
+    }
     return html`
       ${this.#hereView()}
+      ${(obstacle() || !this.#isTeamOn) && pageNotificationsView(this.#app, this.#draw)}
       <section>${this.#quietView()}</section>
       <section>
         <h2>Devices</h2>

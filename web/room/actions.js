@@ -167,6 +167,7 @@ export class MessageActions {
       "-",
       this.mayEdit(message) && { label: "Edit message", icon: "edit", run: () => this.edit(message) },
       this.canWrite && { label: "Quote", icon: "quote", run: () => this.quote(message) },
+      { label: "Forward", icon: "forward", run: () => this.#forward(room, message) },
       { label: "Copy text", icon: "copy", run: () => this.#view.copy(message.Message) },
       { label: "Copy link", icon: "link", run: () => this.#view.copy(link) },
       (!ThreadOnly || this.hasAccount) && { label: "Mark as unread", icon: "unread", run: () => this.#markUnread(room, message) },
@@ -178,6 +179,12 @@ export class MessageActions {
   closeMenu() {
     this.#closeMenu?.();
     this.#closeMenu = null;
+  }
+
+  async #forward(room, message) {
+    const loaded = await import("./forward.js").catch(() => null);
+    if (loaded) loaded.showForward(this.#app, room, message);
+    else this.#view.showError("This could not be loaded. Reload the page to try again.");
   }
 
   #markUnread(room, { ID, Thread, ThreadOnly }) {

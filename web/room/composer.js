@@ -18,6 +18,7 @@ import { html, render } from "../ui/render.js";
 import { mayPost, needsCheck, withNarrowMentions } from "../writing/before-sending.js";
 import { withClosedFence } from "../writing/code.js";
 import { Outsiders } from "../writing/outsiders.js";
+import { Toolbar } from "../writing/toolbar.js";
 import { TEXT_MAX_BYTES, Writing } from "../writing/writing.js";
 import { Completion } from "./completion.js";
 import { quoted } from "./conversation.js";
@@ -43,6 +44,7 @@ export class Composer {
   #completion;
   #writing;
   #outsiders;
+  #toolbar;
   #stored = null;
   #timeline;
   #prefix;
@@ -87,6 +89,7 @@ export class Composer {
       showError: (text) => this.showError(text),
       sendFile: (file, rest) => this.#sendFile(file, rest),
     });
+    this.#toolbar = new Toolbar(app.store, this.#writing, () => this.#draw());
     this.#outsiders = new Outsiders(app, { draw: () => this.#draw(), focus: () => this.focus(), showError: (text) => this.showError(text) });
     this.#timeline = timeline;
     this.#prefix = prefix;
@@ -320,6 +323,7 @@ export class Composer {
             @click=${() => this.endEdit()}>Cancel</button>
         </p>
         ${!this.#edit && this.tray.view()}
+        ${this.#toolbar.view(this.#text)}
         <input class="guest-name" id="${prefix}user" name="user" maxlength=${NAME_MAX_BYTES} dir="auto"
           aria-label="Your name" placeholder="Your name" .value=${store.user} ?hidden=${!isGuest}
           @change=${({ target }) => store.setUser(cleanName(target.value))} />
@@ -332,10 +336,7 @@ export class Composer {
           enterkeyhint=${this.#touch.matches ? "enter" : "send"} @input=${(event) => this.#onInput(event)}
           @beforeinput=${(event) => writing.beforeInput(event)} @compositionend=${(event) => writing.input(event)}
           @keydown=${(event) => this.#onKey(event)} @paste=${(event) => this.#onPaste(event)}></textarea>
-        <button class="icon-button" id="${prefix}format" type="button" aria-label="Formatting and shortcuts"
-          title="Formatting and shortcuts" aria-haspopup="dialog" @click=${() => writing.showHelp()}>
-          ${icon("format")}
-        </button>
+        ${this.#toolbar.button(`${prefix}format`)}
         <button class="icon-button" id="${prefix}emoji" type="button" aria-label="Insert emoji" title="Insert emoji"
           aria-haspopup="dialog" @click=${({ currentTarget }) => this.#insertEmoji(currentTarget)}>
           ${icon("smile")}

@@ -2,6 +2,7 @@
 
 import { acceptDrops } from "../files/drop.js";
 import { titleOf } from "../frame/rooms.js";
+import { people } from "../state/people.js";
 import { postRefusal } from "../state/room-settings.js";
 import { teamName } from "../team/brand.js";
 import { setupHint } from "../team/setup-hint.js";
@@ -16,7 +17,7 @@ import { RoomView } from "./view.js";
 export function mountRoom(app) {
   const { store, find } = app;
   const page = find("room-page");
-  const composer = new Composer(page, app, store.timeline);
+  const composer = (app.composer = new Composer(page, app, store.timeline));
   const view = new RoomView(page, app, store.timeline, { composer, empty: () => welcome(app) });
   render(html`<div class="hidden" id="aloud" aria-live="polite" aria-relevant="additions"></div>`, page);
   mountAnnouncer(store, find, () => app.beside.shown);
@@ -42,14 +43,15 @@ function welcome(app) {
       <p>Nobody else can join it. Write the first message below.</p>`;
   }
   const isFirst = !rooms.size || (rooms.size === 1 && room === "general" && rooms.has(room));
+  const mayAdd = !isFirst && rooms.has(room) && app.store.account && people.size > 1;
   return html`
     <span class="emblem">${icon(role ? "lock" : "hash")}</span>
     <h2>Welcome to ${isFirst ? teamName(app.store) : html`#<bdi>${titleOf(app.store, room)}</bdi>`}</h2>
     <p>No messages yet.${!postRefusal(app.store, room, false) && " Write the first one below."}</p>
     ${setupHint(app.store)}
     <div class="offers">
-      <button class="yes" type="button" @click=${() => (role ? app.showMembers() : app.invite())}>
-        ${icon("users")}<span>${{ member: "Show members", owner: "Add people" }[role] ?? "Invite people"}</span>
+      <button class="yes" type="button" @click=${() => (role ? app.showMembers() : mayAdd ? app.showJoined() : app.invite())}>
+        ${icon("users")}<span>${role === "member" ? "Show members" : role || mayAdd ? "Add people" : "Invite people"}</span>
       </button>
       <button type="button" @click=${() => app.createRoom()}>${icon("plus")}<span>Create a room</span></button>
     </div>`;

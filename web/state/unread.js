@@ -80,6 +80,7 @@ export class Unread {
       starred: chosen.Starred ?? false,
       notify: chosen.Notify ?? "mentions",
       direct: chosen.Direct ?? null,
+      closed: Boolean(chosen.Direct) && (chosen.Joined === false || (chosen.Closed === true && room.lastID <= chosen.LastID)),
     };
     const changed = Object.keys(derived).some((key) => derived[key] !== room[key]);
     const before = room.readID;

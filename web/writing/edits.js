@@ -72,6 +72,24 @@ export function asCode(field) {
   return code.includes("\n") ? asBlock(value, { start, end, text: `\`\`\`\n${code}\n\`\`\`` }) : toggled(field, "`");
 }
 
+/** Selects what is left to type: the address, or else the words. @param {Field} field @returns {Edit} */
+export function asLink({ value, selectionStart: start, selectionEnd: end }) {
+  const selected = value.slice(start, end);
+  if (isURL(selected)) return { start, end, text: linkTo(selected, ""), select: [1, 1] };
+  const text = `[${selected}](https://)`;
+  return { start, end, text, select: selected ? [selected.length + 3, text.length - 1] : [1, 1] };
+}
+
+/** Puts a sign before each selected line, or takes it away. @param {Field} field @param {string} sign @returns {Edit} */
+export function prefixed({ value, selectionStart, selectionEnd }, sign) {
+  const start = value.slice(0, selectionStart).lastIndexOf("\n") + 1;
+  const end = `${value}\n`.indexOf("\n", Math.max(selectionStart, selectionEnd - 1));
+  const lines = value.slice(start, end).split("\n");
+  const isMarked = lines.every((line) => line.startsWith(sign));
+  const text = lines.map((line) => (isMarked ? line.slice(sign.length) : line.startsWith(sign) ? line : sign + line)).join("\n");
+  return { start, end, text, select: [selectionStart === selectionEnd ? text.length : 0, text.length] };
+}
+
 /** The edit, with lines of its own. @param {string} value @param {Edit} edit @returns {Edit} */
 export function asBlock(value, { start, end, text }) {
   const before = start && value[start - 1] !== "\n" ? "\n" : "";

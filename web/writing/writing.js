@@ -82,13 +82,18 @@ export class Writing {
     else this.#host.showError("The help could not be loaded. Reload the page to try again.");
   }
 
+  /** @param {(field: HTMLTextAreaElement) => Edit} edit */
+  format(edit) {
+    this.#apply(edit(this.#host.field()));
+  }
+
   /** Returns whether the key was a shortcut. @param {KeyboardEvent} event */
   press(event) {
     // On a Mac, Ctrl+B and Ctrl+E move the caret. Windows reports AltGr as Ctrl and Alt.
     const letter = (isMac() ? event.metaKey : event.ctrlKey) && !event.altKey ? letterOf(event) : "";
     this.#wantsPlain = event.shiftKey && (event.ctrlKey || event.metaKey) && event.code === "KeyV";
     const shortcut = !event.shiftKey && SHORTCUTS.get(letter);
-    if (shortcut) this.#apply(shortcut(this.#host.field()));
+    if (shortcut) this.format(shortcut);
     else if (letter === "/") this.showHelp();
     else return (letter === "z" || letter === "y") && this.#travel(letter === "y" || event.shiftKey);
     return true;

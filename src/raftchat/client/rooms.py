@@ -106,6 +106,10 @@ class RoomCalls(Connection):
             if not page["Users"] or len(names) >= page["Count"]:
                 return tuple(names)
 
+    async def add_person(self, room: str, user: str) -> None:
+        """Make a colleague join a public room. `add_member` is for private ones."""
+        await self._request("PUT", f"{room_path(room)}/people/{segment(user)}")
+
     async def set_private(self, room: str, private: bool = True) -> None:
         """Make a room private and become its owner, or make an empty room public again."""
         await self._request("PUT", room_path(room), json={"Private": private})

@@ -258,6 +258,7 @@ class SyncClient:
     set_topic = _call(Client.set_topic)
     room_settings = _call(Client.room_settings)
     set_room_settings = _call(Client.set_room_settings)
+    add_person = _call(Client.add_person)
     room_people = _call(Client.room_people)
     set_private = _call(Client.set_private)
     members = _call(Client.members)

@@ -53,19 +53,30 @@ def open_main_menu(page: Page) -> None:
 
 
 def open_page(page: Page, name: str) -> None:
-    """Go to "account", "cluster" or "users" by the address: the menu offers the last two to administrators only."""
+    """Go to a page such as "users" by its address, also if the navigation does not offer it to this user."""
     page.evaluate("name => { location.hash = `#//${name}`; }", name)
     expect(page.locator(f"#{name}-page")).to_be_visible()
+
+
+def choose_settings(page: Page, title: str) -> None:
+    """In the navigation of the settings that are open."""
+    page.locator(".settings-nav").get_by_role("link", name=title, exact=True).click()
+    expect(page.locator("#title")).to_have_text(title)
 
 
 def open_account(page: Page) -> None:
     """By the sidebar's link. The browser tells the page later, so an immediate step back could overtake it."""
     page.click("#to-account")
+    expect(page.locator("#account-page:visible, #profile-page:visible")).to_have_count(1)
+    if page.is_visible("#profile-page"):
+        choose_settings(page, "Account")
     expect(page.locator("#account-page")).to_be_visible()
 
 
 def open_settings(page: Page) -> None:
     page.click("#to-settings")
+    if page.get_attribute("#to-settings", "aria-haspopup") == "menu":
+        page.get_by_role("menuitem", name="Room settings").click()
 
 
 def choose_for_room(page: Page, room: str, label: str) -> None:

@@ -45,6 +45,7 @@ KIND_MARKS = 25
 KIND_CREATE_ROOM = 26
 LEVEL = 2
 """The feature level of both kinds."""
+ADDING_LEVEL = 4
 
 RECORDS_MAX = 250_000
 """Of all accounts together. Like `OWN_RECORDS_MAX`, it holds only below feature level 3."""
@@ -70,6 +71,8 @@ class Mark(Value):
     """ID of a message by or for the account. It joins the room, unless it left after that message."""
     posting: bool = False
     """A post follows, so the room need not exist yet."""
+    added_by: int = 0
+    """The colleague who adds the account to the room, and whose session `session` is. From `ADDING_LEVEL` on."""
 
     @property
     def only_reads(self) -> bool:
@@ -136,7 +139,7 @@ class Left(NamedTuple):
 class MyRooms(TablePart, RecordRows):
     """An account has joined every room that is older than its first record, until it leaves it.
 
-    A bot has joined the later ones too: its program does not browse rooms, and nobody can add it to a public one.
+    A bot has joined the later ones too: its program does not browse rooms.
     """
 
     member = "MyRooms"
@@ -190,7 +193,8 @@ class MyRooms(TablePart, RecordRows):
         for mark in parse_marks(entry.key, entry.value):
             key = mark.room.encode()
             sees = state.may_read(mark.account, key) and (mark.posting or state.is_listed(key))
-            if sees and not state.accounts.session_ended((mark.account, mark.session), entry.time_ms):
+            has_ended = state.accounts.session_ended((mark.added_by or mark.account, mark.session), entry.time_ms)
+            if sees and not has_ended and mark.account in state.accounts.by_id:
                 room = state.room(key)
                 has_joined = self.apply(entry.index, mark, 0 if room is None else room.last_id)
                 if mark.account in state.bots.by_id:

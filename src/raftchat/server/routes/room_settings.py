@@ -1,4 +1,4 @@
-"""`/rooms/{room}/settings`: a room's title, archive and announcements. `/rooms/{room}/people`: who joined it."""
+"""`/rooms/{room}/settings`: a room's title, archive and announcements. `/rooms/{room}/people`: who is in it."""
 
 from __future__ import annotations
 
@@ -9,17 +9,19 @@ from msgspec import UNSET, UnsetType
 from starlette.requests import Request
 from starlette.responses import Response
 
+from raftchat.chat.rooms.my_rooms import ADDING_LEVEL, Mark, set_marks
 from raftchat.chat.rooms.settings import LEVEL, TITLE_MAX_CHARACTERS, ChangeSettings, Settings, checked_title
 from raftchat.server.access.administration import room_manager
-from raftchat.server.access.commits import commit_account_change
+from raftchat.server.access.commits import commit_account_change, commit_change
 from raftchat.server.access.identity import caller_of, require_current
-from raftchat.server.access.respond import json_response
-from raftchat.server.access.rights import require_room
+from raftchat.server.access.respond import json_response, no_content
+from raftchat.server.access.rights import require_room, require_unarchived
 from raftchat.server.actions.reach import reach_room
 from raftchat.server.actions.writing import admit
 from raftchat.server.http import api
 from raftchat.server.http.body import read_shape
 from raftchat.server.http.problems import Problem
+from raftchat.server.http.query import user_of_segment
 from raftchat.server.http.shape import Rule, Shape, given
 from raftchat.server.routes.request import own_session, query_of, room_of
 from raftchat.server.services.services import Services
@@ -144,3 +146,32 @@ async def _get_people(services: Services, request: Request) -> Response:
     await reach_room(services, caller_of(request.scope), key, query)
     names = [account.name for account in people_in(services, key)]
     return json_response(services, RoomPeople(len(names), nsmallest(limit, (name for name in names if name > after))))
+
+
+@api.Route(
+    "PUT /rooms/{room}/people/{user}",
+    "addRoomPerson",
+    "Add a colleague to a public room",
+    answers=api.COMMITTED,
+    errors=(400, 401, 403, 404, 409, 422, 429, 503, 507),
+    description=(
+        "For accounts. The colleague joins the room as if by choice, and can leave it. Private rooms have"
+        " `/rooms/{room}/members` instead (403 `room_private`). It counts for `--post-rate`."
+    ),
+)
+async def _add_person(services: Services, request: Request) -> Response:
+    session, caller, key = own_session(request), caller_of(request.scope), room_of(services, request)
+    admit(services, caller)
+    await reach_room(services, caller, key, level=ADDING_LEVEL)
+    state = services.replica.state
+    if key in state.access.rooms:
+        raise Problem("room_private", "This room is private. Its owners add members.")
+    require_unarchived(services, key)
+    account = state.accounts.resolve(user_of_segment(request.path_params["user"]))
+    if account is None or account.disabled:
+        raise Problem("account_not_found")
+    if not state.my_rooms.record(account.id, key).joined:
+        mark = Mark(account.id, session.id, key.decode(), joined=True, added_by=session.account.id)
+        await commit_change(services, set_marks([mark]))
+        require_current(services, session)
+    return no_content(services)

@@ -59,6 +59,10 @@ def details_shape(config: Config, more: Json) -> Json:
             "description": f"In your own list, `true` for {NEW_DAYS} days after somebody else began the room, unless"
             " you joined or left it.",
         },
+        Closed={
+            "type": "boolean",
+            "description": "In your own list, `true` for a direct room from your `Joined: false` to its next message.",
+        },
         Topic={"type": "string", "description": "Only if the room has one, and you may read it."},
         Direct={"type": ["array", "null"], "items": {"type": "string"}, "description": "The people of a direct room."},
         Private={"type": "boolean", "description": "`true` for a private room."},

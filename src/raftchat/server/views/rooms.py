@@ -103,6 +103,8 @@ async def my_room_json(
         return None
     if not record.changed_at and not record.joined and is_recent(services, key):
         shown["New"] = True
+    if key in state.directs.people and not record.joined and record.left_at > room.last_id:
+        shown["Closed"] = True
     invited = unread.last_personal > record.left_at
     return shown | {
         "Joined": record.joined or invited or key in state.access.rooms,

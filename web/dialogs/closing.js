@@ -1,0 +1,25 @@
+// Every dialog closes by Escape, by the cross at its top, and by a click beside it.
+
+import { iconButton } from "../ui/controls.js";
+import { html } from "../ui/render.js";
+
+/** It comes last, so that a dialog starts at its first field. @param {HTMLDialogElement} dialog */
+export const closeButton = (dialog) =>
+  html`<span class="corner">${iconButton({ id: null, sign: "close", label: "Close", run: () => dialog.close() })}</span>`;
+
+/**
+ * A stray click must not discard what was typed into a form, nor a secret that is shown only once.
+ * @param {HTMLDialogElement} dialog @param {() => void} close
+ */
+export function closeOnClickBeside(dialog, close) {
+  let [isPressedBeside, isEdited] = [false, false];
+  dialog.addEventListener("input", ({ target }) => (isEdited ||= /** @type {Element} */ (target).closest("form") !== null));
+  dialog.addEventListener("close", () => (isEdited = false));
+  dialog.addEventListener("pointerdown", ({ clientX: x, clientY: y }) => {
+    const { left, right, top, bottom } = dialog.getBoundingClientRect();
+    isPressedBeside = x < left || x > right || y < top || y > bottom;
+  });
+  dialog.addEventListener("click", ({ target }) => {
+    if (isPressedBeside && target === dialog && !isEdited && !dialog.querySelector("[data-secret]")) close();
+  });
+}

@@ -1,0 +1,38 @@
+// Welcomes a newcomer, and asks for the name and the picture by which colleagues know them.
+
+import { people } from "../state/people.js";
+import { read, write } from "../state/storage.js";
+import { teamName } from "../team/brand.js";
+import { html } from "../ui/render.js";
+
+const NEW_MS = 7 * 86_400_000;
+
+/** Returns the view. @param {import("../app.js").App} app */
+export function mountWelcome({ store, files, find }) {
+  let missing = "";
+  const answered = () => `welcome.answered.${store.account?.ID}`;
+  const look = () => {
+    const { account } = store;
+    const person = account && Date.now() - Date.parse(account.CreatedAt) < NEW_MS && !read(answered(), false) && people.get(account.User);
+    const lacks = person ? [!person.DisplayName && "your name", !files.avatars.has(account.User) && "a picture"] : [];
+    const before = missing;
+    missing = lacks.filter(Boolean).join(" and ");
+    if (missing !== before) store.changed("offers");
+  };
+  const dismiss = () => {
+    write(answered(), true);
+    find("to-account").focus();
+    look();
+  };
+  for (const topic of ["people", "account", "team"]) store.on(topic, look);
+
+  return () => missing && html`
+    <section class="offer" id="welcome" aria-labelledby="welcome-title">
+      <h2 id="welcome-title">Welcome to <bdi>${teamName(store)}</bdi></h2>
+      <p>Add ${missing}, so that the others know you.</p>
+      <div class="buttons">
+        <a class="button yes" href="#//profile">Your profile</a>
+        <button type="button" @click=${dismiss}>Not now</button>
+      </div>
+    </section>`;
+}

@@ -1,0 +1,77 @@
+// "Forward": chooses a room or a person, and puts the message into the draft there. It is loaded when it is first used.
+
+import { Dialog } from "../dialogs/dialog.js";
+import { personOption, roomOptions } from "../frame/found.js";
+import { roomOf } from "../frame/rooms.js";
+import { authorName, people } from "../state/people.js";
+import { postRefusal } from "../state/room-settings.js";
+import { excerpt } from "../text/excerpt.js";
+import { searchField } from "../ui/controls.js";
+import { permalink } from "../ui/element.js";
+import { html, keyed } from "../ui/render.js";
+
+const PEOPLE_MAX = 5;
+
+/** @typedef {import("../app.js").App} App */
+/** @typedef {{ key: string, label?: string, partner?: string, view: unknown, run(): unknown }} Option */
+
+/** @type {{ app: App, room: string, message: any, query: string }} */
+let asked;
+/** @type {(() => void) | undefined} */
+let unsubscribe;
+
+/** A link shows its message only to those who may read it, and would name a private room. */
+function forwardedText() {
+  const { app, room, message } = asked;
+  if (!roomOf(app.store, room).role) return `${new URL(permalink(room, message.ID), location.href).href} `;
+  const lines = [`${authorName(message)}:`, message.Message.trimEnd() || excerpt(message, Infinity)];
+  return `${lines.join("\n").replace(/^/gm, "> ")}\n\n`;
+}
+
+/** @param {Option} option */
+async function choose({ run }) {
+  const [{ app }, text] = [asked, forwardedText()];
+  let hasArrived = false;
+  const stop = app.store.on("chosen", () => (hasArrived = true));
+  dialog.close();
+  await run();
+  stop();
+  // A direct room that could not be opened has said so.
+  if (hasArrived) app.composer.append(text);
+}
+
+/** @returns {Option[]} */
+function options() {
+  const { app, query } = asked;
+  const rooms = roomOptions(app, query).filter(({ key }) => !postRefusal(app.store, key.replace("room ", ""), false));
+  const isNew = (/** @type {string} */ user) => user !== app.store.name && !rooms.some(({ partner }) => partner === user);
+  const users = query && app.store.mayDirect ? people.find(query, { limit: PEOPLE_MAX }).map(({ User }) => User) : [];
+  return [...rooms, ...users.filter(isNew).map((user) => personOption(app, user))];
+}
+
+function view() {
+  const found = options();
+  const search = (/** @type {string} */ text) => {
+    asked.query = text;
+    dialog.draw();
+  };
+  const row = (/** @type {Option} */ option) =>
+    html`<li><button class="draft" type="button" @click=${() => choose(option)}><strong>${option.view}</strong></button></li>`;
+  const how = roomOf(asked.app.store, asked.room).role ? "This conversation is private. Its text is copied, without files." : "";
+  return html`
+    ${dialog.heading("Forward")}
+    <p class="help" id="forward-about">“<bdi>${excerpt(asked.message, 80)}</bdi>” ${how} You can add a comment before you send it.</p>
+    ${searchField("find-target", "Find a room or person", asked.query, search)}
+    <ul class="drafts">${keyed(found, (/** @type {Option} */ { key }) => key, row)}</ul>
+    <p class="help" role="status">${!found.length && "Nothing found."}</p>`;
+}
+
+/** @type {Dialog} */
+const dialog = new Dialog({ name: "forward", aboutID: "forward-about", view, closed: () => unsubscribe?.() });
+
+/** @param {App} app @param {string} room @param {object} message */
+export function showForward(app, room, message) {
+  asked = { app, room, message, query: "" };
+  unsubscribe = app.store.on("account", () => app.store.barred && dialog.close());
+  dialog.show("input");
+}

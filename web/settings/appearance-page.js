@@ -1,0 +1,48 @@
+// How the chat looks in this browser.
+
+import { read, write } from "../state/storage.js";
+import { html } from "../ui/render.js";
+import { chooseTheme, chosenTheme } from "./theme.js";
+
+export class AppearancePage {
+  #store;
+  #draw;
+
+  /** @param {import("../app.js").App} app @param {() => void} draw */
+  constructor({ store }, draw) {
+    this.#store = store;
+    this.#draw = draw;
+  }
+
+  enter() {
+    this.#draw();
+  }
+
+  leave() {}
+
+  /** @param {string} name @param {string} title @param {Record<string, string>} labels @param {string} chosen @param {(value: any) => void} choose */
+  #choice(name, title, labels, chosen, choose) {
+    const option = (/** @type {[string, string]} */ [value, label]) => {
+      const change = () => {
+        choose(value);
+        this.#draw();
+      };
+      return html`<label class="form-check">
+        <input type="radio" name=${name} .checked=${value === chosen} @change=${change} />${label}</label>`;
+    };
+    return html`<section role="radiogroup" aria-labelledby="${name}-title">
+      <h2 id="${name}-title">${title}</h2>${Object.entries(labels).map(option)}
+    </section>`;
+  }
+
+  view() {
+    const sort = (/** @type {string} */ order) => {
+      write("rooms.order", order);
+      this.#store.changed("rooms");
+    };
+    return html`
+      <p class="help">These apply to this browser.</p>
+      ${this.#choice("theme", "Theme", { system: "As the system", light: "Light", dark: "Dark" }, chosenTheme(), chooseTheme)}
+      ${this.#choice("order", "Order of rooms", { name: "By name", activity: "By activity" }, read("rooms.order", "name"), sort)}`;
+  }
+}

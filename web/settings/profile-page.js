@@ -1,0 +1,58 @@
+// One's own profile: what colleagues see.
+
+import { pictureButtons } from "../files/picture-buttons.js";
+import { people } from "../state/people.js";
+import { localTime } from "../text/profile.js";
+import { roleText } from "../text/words.js";
+import { avatar } from "../ui/avatar.js";
+import { dateText } from "../ui/element.js";
+import { Form } from "../ui/form.js";
+import { nameView } from "../ui/person-name.js";
+import { html } from "../ui/render.js";
+
+export class ProfilePage {
+  #app;
+  #form;
+
+  /** @param {import("../app.js").App} app @param {() => void} draw */
+  constructor(app, draw) {
+    this.#app = app;
+    this.#form = new Form("picture", draw);
+    for (const topic of ["people", "team"]) app.store.on(topic, () => app.store.shown === "profile" && draw());
+  }
+
+  enter() {
+    this.#form.reset();
+  }
+
+  leave() {
+    this.#form.reset();
+  }
+
+  view() {
+    const { store, chat, files, editProfile } = this.#app;
+    if (!store.account) return html`<p class="help"><a href="#//account">Log in</a> to see your profile.</p>`;
+    const { User, Role, CreatedAt } = store.account;
+    const { DisplayName, Title, Status, TimeZone } = people.get(User) ?? {};
+    const save = (/** @type {Blob | null} */ blob) => chat.setAvatar(blob);
+    const facts = [["Display name", DisplayName], ["Title", Title], ["Status", Status], ["Local time", localTime(TimeZone)]];
+    return html`
+      <div class="section-head">
+        <div class="who profile" id="profile-facts">
+          ${avatar(User)}
+          <div>
+            <h2>${nameView(User)}</h2>
+            <p class="help"><bdi>@${User}</bdi> · ${roleText(Role)} · joined ${dateText(new Date(CreatedAt))}</p>
+          </div>
+        </div>
+        <div class="buttons">
+          <button class="yes" id="to-edit-profile" type="button" aria-haspopup="dialog" @click=${editProfile}>Edit profile</button>
+          ${pictureButtons(this.#form, { noun: "picture", isSet: files.avatars.has(User), crop: true, save })}
+        </div>
+      </div>
+      ${this.#form.status()}
+      <dl class="details">
+        ${facts.map(([name, value]) => html`<dt>${name}</dt><dd><bdi class=${value ? null : "help"}>${value || "Not set"}</bdi></dd>`)}
+      </dl>`;
+  }
+}
