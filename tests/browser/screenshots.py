@@ -1,4 +1,4 @@
-"""Takes screenshots of a made-up team: a busy room, a thread, the inbox, the search and the login.
+"""Takes screenshots of a made-up team: a busy room, a thread, the inbox, the search, settings and the login.
 
     .venv/bin/python -m tests.browser.screenshots FOLDER [--readme]
 
@@ -129,6 +129,7 @@ def walk(browser: Browser, node: Node, screen: str, folder: Path) -> None:
         page.wait_for_selector("#login")
         shoot(page, folder / f"login-{screen}")
         log_in(page, node, "ben")
+        page.locator("#welcome button").dispatch_event("click")
         open_page(page, "inbox")
         page.wait_for_selector("#inbox .thread-start")
         shoot(page, folder / f"inbox-{screen}")
@@ -145,6 +146,14 @@ def walk(browser: Browser, node: Node, screen: str, folder: Path) -> None:
         page.fill("#switcher-name", "export")
         page.wait_for_selector("#switcher .result")
         shoot(page, folder / f"search-{screen}")
+        page.keyboard.press("Escape")
+        page.click("#format")
+        page.fill("#message", "The **export** runs at noon:\n- split by customer\n- `retry` twice")
+        page.get_by_role("button", name="Preview").click()
+        shoot(page, folder / f"writing-{screen}")
+        for name in ("profile", "appearance", "team", "audit"):
+            open_page(page, name)
+            shoot(page, folder / f"{name}-{screen}")
 
 
 @click.command(help=__doc__)

@@ -60,8 +60,11 @@ def test_conversations_are_answered_in_place_and_leave_when_done(morning, node):
     thread.get_by_role("textbox").press_sequentially("Thanks\n")
     expect(thread.locator("[data-id] .text").last).to_have_text("Thanks")
     assert morning.last("general").items() >= {"Thread": morning.question, "ThreadOnly": True}.items()
-    room.get_by_role("textbox", name="Reply to Bob in #general").press_sequentially("Seen\n")
-    expect(room.locator("[data-id] .text")).to_have_text(["@Ada look", "Seen"])
+    room.get_by_role("textbox", name="Reply to Bob in #general").press_sequentially("Se")
+    morning.say("general", "@Ada and this")
+    expect(room).to_contain_text("2 new")
+    page.keyboard.type("en\n")
+    expect(room.locator("[data-id] .text")).to_have_text(["@Ada look", "@Ada and this", "Seen"])
     assert morning.last("general")["ReplyTo"] == mention
     wait_for("an answer reads", lambda: unread(ada) == [lunch])
 
@@ -148,6 +151,19 @@ def test_many_conversations_come_ten_at_a_time(morning):
         expect(page.locator("#inbox-more")).to_be_hidden()
 
 
+@pytest.mark.deep
+def test_an_answer_reads_also_where_older_items_are_not_loaded(morning):
+    for n in range(110):
+        morning.say(f"room-{n % 11}", "@Ada look")
+    morning.ada("POST", "/me/read")
+    morning.say(morning.direct, "Lunch?")
+    open_page(morning.page, "inbox")
+    morning.page.click("#inbox-all")
+    expect(morning.page.locator(".conversation")).to_have_count(10)
+    morning.card("Bob").get_by_role("textbox").press_sequentially("Yes\n")
+    wait_for("it is read", lambda: not unread(morning.ada))
+
+
 @pytest.mark.parametrize("width", [1280, pytest.param(800, marks=pytest.mark.deep)])
 def test_one_key_shows_everything_that_is_unread(morning, node, width):
     page = morning.page
@@ -156,7 +172,9 @@ def test_one_key_shows_everything_that_is_unread(morning, node, width):
     morning.ada("PUT", "/me/rooms/ops", Joined=True)
     ids = [morning.say("ops", text) for text in ("one", "a line\n" * 24, "two")]
     ids += [morning.reply(f"reply {n}") for n in range(20)] + [morning.say(morning.direct, "psst")]
-    chatter(node, 130)
+    chatter(node, 100)
+    ids.append(morning.say("general", "@Ada look"))
+    chatter(node, 29)
     ids += [each["ID"] for each in node.history("general") if each["User"] == "somebody"]
     expect(page.locator('[data-room="general"] a')).to_have_attribute("data-unread", "130")
 

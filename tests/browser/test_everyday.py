@@ -145,6 +145,11 @@ def test_a_message_is_forwarded_as_a_link_and_from_a_private_room_as_text(page, 
     page.locator("#forward-dialog").get_by_role("button", name="Bob").click()
     expect(page.locator("#title")).to_have_text("Bob")
     expect(page.locator("#message")).to_have_value("> Ada:\n> @Bob\n> 90k\n\n")
+    open_room(page, "deals")
+    choose(page.locator("#log [data-id]"), "Forward")
+    expect(page.locator("#forward-about")).to_contain_text("90k")
+    device(node, "Ada")("DELETE", "/rooms/deals")
+    expect(page.locator("#forward-dialog")).to_be_empty()
 
 
 def test_dialogs_close_in_one_way(page, node):

@@ -16,6 +16,7 @@ from raftchat.chat import commands
 from raftchat.chat.accounts.account_commands import Role, disable, set_role
 from raftchat.chat.conversation.commands import react
 from raftchat.chat.feature_level import raise_level
+from raftchat.chat.rooms.my_rooms import Mark, set_marks
 from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.rooms.topics import set_topic
 from raftchat.chat.state import ChatState
@@ -247,6 +248,16 @@ def test_anybody_adds_a_colleague_to_a_public_room(office: Office) -> None:
     office.set("hall", Joined=False)
     office.commit(ChangeSettings(archived=True).command(b"hall"))
     refused(add("yan"), "room_archived", 403)
+
+
+def test_adding_has_no_effect_once_the_colleague_or_the_session_is_gone(office: Office) -> None:
+    office.commit(raise_level(4))
+    office.set("hall", Joined=False)
+    (bob, yan), rooms = map(office.account, ("bob", "yan")), office.state.my_rooms
+    session = office.ask("GET", "/me/sessions", office.bob).json()[0]["ID"]
+    for account, in_session in ((999, session), (yan, 998)):
+        office.commit(set_marks([Mark(account, in_session, "hall", joined=True, added_by=bob)]))
+    assert (rooms.stored(999, b"hall"), rooms.record(yan, b"hall").joined) == (None, False)
 
 
 def test_a_direct_room_is_closed_for_one_person_until_its_next_message(office: Office) -> None:

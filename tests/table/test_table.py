@@ -154,6 +154,14 @@ def test_a_bit_that_flips_while_a_merge_pauses_gets_no_new_checksum():
         list(pieces)
 
 
+def test_a_bit_that_flips_while_packing_pauses_is_found():
+    data = bytearray(b"".join(filled(40_000)[0].file(0, 1, 1, 0)))
+    pieces = Table([Run(data, "some.table", 1)]).packed(whole=True)
+    data[data.index(next(pieces)[-7:])] ^= 1
+    with pytest.raises(CorruptLog):
+        list(pieces)
+
+
 def test_malformed_packed_rows_are_refused():
     data = b"".join(filled(3)[0].packed(whole=True))
     for bad in (data[:-1], data + data, data + b"\0", b"\xff\x7f\0\0" + bytes(40_000)):

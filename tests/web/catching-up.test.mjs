@@ -41,15 +41,25 @@ test("a listing misses nothing, however much comes between two readings", async 
   }
 });
 
+test("an answer under way brings back no deleted message, and none of a lost room", async () => {
+  const listing = new Listing({ inbox: async () => ({ results: [item(1, "a"), item(2, "lost"), item(3, "unlisted")], index: 3 }) }, true);
+  listing.keepRooms(new Map([["a"], ["lost"]]));
+  const reading = listing.refresh();
+  listing.amend(1, null);
+  await reading;
+  listing.keepRooms(new Map([["a"]]));
+  assert.deepEqual([...listing.items.keys()], [3]);
+});
+
 test("other forms of a word share its beginning", () => {
   assert.equal(withOtherForms("Invoices policies boxes stopped deploying "), "invoice* polic* box* stop* deploy*");
   assert.equal(withOtherForms('from:james "two words" -cats logs'), 'from:james "two words" -cats log*');
-  for (const text of ["status", "class", "is", "string", "red", "day", "größes", "invoices*"]) assert.equal(withOtherForms(text), "");
+  for (const text of ["status", "class", "is", "string", "red", "day", "größes", "invoices*", "from: james", "-mentions: emily"]) assert.equal(withOtherForms(text), "");
 });
 
 test("a snippet keeps the lines of code around its match", () => {
   const Message = `intro\n\`\`\`\n${"  before\n".repeat(9)}  if hit:\n${"    after\n".repeat(9)}\`\`\``;
   const parts = snippet({ Post: { Message }, Marks: [[Message.indexOf("hit"), Message.indexOf("hit") + 3]] });
-  assert.equal(parts.map(({ text }) => text).join(""), `  if hit:${"\n    after".repeat(4)}…`);
+  assert.equal(parts.map(({ text }) => text).join(""), `…\n  if hit:${"\n    after".repeat(4)}…`);
   assert.ok(parts.every(({ block }) => block));
 });

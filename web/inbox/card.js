@@ -104,14 +104,15 @@ export class Card {
     this.root.querySelector("a")?.focus();
   }
 
-  /** Returns the function that undoes it, which throws Problem. */
+  /** Returns the function that undoes it, which throws Problem. Undefined if nothing was unread. */
   markRead(last = this.#lastShownID) {
     const { store, session, threads } = this.#app;
     const { room, thread } = this.#conversation;
-    const first = thread ? (this.#unread[0]?.Post.ID ?? last) : roomOf(store, room).readID + 1;
+    const [unread] = this.#unread;
+    const first = thread ? unread?.Post.ID : roomOf(store, room).readID + 1;
     if (thread) threads.read(room, thread, last, false);
     else session.markRead(room, last);
-    return () => (thread ? threads.markUnread(room, thread, first) : session.markUnread(room, first));
+    return unread && (() => (thread ? threads.markUnread(room, thread, first) : session.markUnread(room, first)));
   }
 
   get #unread() {
@@ -198,14 +199,14 @@ export class Card {
 
   #head() {
     const { store } = this.#app;
-    const [{ room, thread, items }, unread] = [this.#conversation, this.#unread];
-    const mentions = (unread.length ? unread : items).some(({ Reason }) => Reason === "mention");
+    const [{ room, thread }, unread] = [this.#conversation, this.#unread];
+    const mentions = unread.some(({ Reason }) => Reason === "mention");
     const covers = this.#isWhole ? "Mark as read" : "Mark the room as read up to here";
     return html`<header>
       <h2 id=${this.#id}><a href=${permalink(room, (unread[0] ?? this.#lastItem).Post.ID)}>
         ${roomIcon(store, roomOf(store, room))}<span>${thread > 0 && "Thread in "}<bdi>${titleOf(store, room)}</bdi></span>
       </a></h2>
-      <small>${[unread.length && `${unread.length} new`, mentions && "mentions you"].filter(Boolean).join(" · ")}</small>
+      <small>${unread.length > 0 && `${unread.length} new`}${mentions && html`<span class="why"> · mentions you</span>`}</small>
       ${(unread.length > 0 || this.isAnswered) && html`
         <button class="done" type="button" title=${covers} aria-describedby=${this.#id}
           @click=${() => this.#host.done(this)}>${icon("check")}Done</button>`}

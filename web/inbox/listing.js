@@ -13,6 +13,10 @@ export class Listing {
   /** @type {number | null} Where older items begin. */
   next = null;
   index = 0; // of the log, when the newest items were read; 0: never
+  /** @type {Set<number>} An answer that is under way may still have them. */
+  #deleted = new Set();
+  /** @type {Set<string>} */
+  #seenRooms = new Set();
   #chat;
   #onlyUnread;
 
@@ -52,6 +56,21 @@ export class Listing {
     }
   }
 
+  /** Returns whether it is an item. @param {number} id @param {Item["Post"] | null} message Null: it was deleted. */
+  amend(id, message) {
+    const item = this.items.get(id);
+    if (!message) this.#deleted.add(id);
+    if (!message) this.items.delete(id);
+    else if (item) item.Post = message;
+    return Boolean(item);
+  }
+
+  /** Drops the items of rooms that the user has lost. The list may not have all rooms yet. @param {Map<string, unknown>} rooms */
+  keepRooms(rooms) {
+    for (const name of rooms.keys()) this.#seenRooms.add(name);
+    for (const [id, { RoomName }] of this.items) if (this.#seenRooms.has(RoomName) && !rooms.has(RoomName)) this.items.delete(id);
+  }
+
   /** @param {number | null} before */
   #page(before) {
     return this.#chat.inbox({ unread: this.#onlyUnread, limit: PAGE, before });
@@ -59,6 +78,6 @@ export class Listing {
 
   /** @param {Item[]} items */
   #add(items) {
-    for (const item of items) this.items.set(item.Post.ID, item);
+    for (const item of items) if (!this.#deleted.has(item.Post.ID)) this.items.set(item.Post.ID, item);
   }
 }

@@ -37,7 +37,7 @@ export class InboxPage {
   /** @type {import("./card.js").Host} */
   #host = {
     isUnread: ({ Read, RoomName, Post }) => !Read && !this.#app.threads.isRead(RoomName, Post),
-    isComplete: () => !this.#listing?.next,
+    isComplete: () => !this.#listing?.next || (!this.#onlyUnread && !this.#app.inbox.mayHaveBefore(this.#listing.next)),
     done: (card) => this.#done(card),
     say: (text) => this.#say({ text }),
   };
@@ -51,11 +51,8 @@ export class InboxPage {
     chat.on("reset", () => this.#listing && this.enter());
     for (const topic of ["rooms", "threads"]) store.on(topic, () => this.#listing && updateSoon());
     store.on("amended", (/** @type {{ id: number, message: Item["Post"] | null }} */ { id, message }) => {
-      const item = this.#listing?.items.get(id);
-      if (item && message) item.Post = message;
-      if (item) this.#drop((each) => each === item && !message);
+      if (this.#listing?.amend(id, message)) this.#update();
     });
-    store.on("lost", (/** @type {string} */ room) => this.#drop(({ RoomName }) => RoomName === room));
   }
 
   async enter() {
@@ -78,14 +75,6 @@ export class InboxPage {
     this.#draw();
   }
 
-  /** @param {(item: Item) => boolean} isGone */
-  #drop(isGone) {
-    const items = this.#listing?.items;
-    if (!items) return;
-    for (const [id, item] of items) if (isGone(item)) items.delete(id);
-    this.#update();
-  }
-
   /** @param {(listing: Listing) => Promise<void>} read */
   async #read(read) {
     const listing = /** @type {Listing} */ (this.#listing);
@@ -105,6 +94,7 @@ export class InboxPage {
   /** @param {Card} [finished] */
   #update(finished) {
     const before = this.#cards;
+    this.#listing?.keepRooms(this.#app.store.rooms);
     const isInUse = (/** @type {Card | undefined} */ card) => card !== finished && (card?.isAnswered || card?.root.matches(":focus-within"));
     const listed = conversationsOf(this.#isLoaded && this.#listing ? this.#listing.items.values() : [])
       .filter(({ key, items }) => !this.#onlyUnread || items.some(this.#host.isUnread) || isInUse(before.get(key)));

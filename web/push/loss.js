@@ -7,7 +7,7 @@ const TOLD = "push.told";
 export const LOSSES = {
   login: "Notifications ended with your login. Log in to get them again.",
   permission: "Notifications on this device have ended, because the browser no longer allows them for this site.",
-  device: "Notifications on this device have ended. Turn them on again in the ⚙ menu.",
+  device: "Notifications on this device have ended. Turn them on again in your settings.",
   team: "Pushes are off for the whole team. An administrator can turn them on.",
 };
 

@@ -73,9 +73,10 @@ export class NotificationsPage {
       return html`${pageNotificationsView(this.#app, this.#draw)}
         <p class="help"><a href="#//account">Log in</a> for pushes and quiet hours.</p>`;
     }
+    const { push, notifier } = this.#app;
     return html`
       ${this.#hereView()}
-      ${(obstacle() || !this.#isTeamOn) && pageNotificationsView(this.#app, this.#draw)}
+      ${(obstacle() || !this.#isTeamOn || (!push.device.isOn && notifier.state() === "on")) && pageNotificationsView(this.#app, this.#draw)}
       <section>${this.#quietView()}</section>
       <section>
         <h2>Devices</h2>

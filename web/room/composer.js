@@ -125,6 +125,13 @@ export class Composer {
     this.#field.scrollTop = this.#field.scrollHeight;
   }
 
+  // Like `append`, but never to an edit.
+  async appendToDraft(text) {
+    if (!(await this.#mayLeaveEdit())) return;
+    if (this.#edit) this.endEdit();
+    this.append(text);
+  }
+
   // Adds a word at the end of what is written.
   insert(text) {
     const { length } = this.#field.value;
@@ -303,7 +310,7 @@ export class Composer {
     const { thread } = this.#timeline;
     const title = titleOf(store, this.#room);
     const sign = store.rooms.get(this.#room)?.direct ? "" : "#";
-    const parent = this.#answers();
+    const parent = this.#defaultReply && !this.#reply ? this.#answers() : null;
     const purpose = thread ? "Reply in thread" : parent && `Reply to ${authorName(parent)} in ${sign}${title}`;
     const completion = this.#completion;
     const writing = this.#writing;
@@ -375,7 +382,7 @@ export class Composer {
 
   // An edit that was begun stays in sight, so that its text is not lost.
   get #refusal() {
-    return this.#edit ? "" : postRefusal(this.#store, this.#room, Boolean(this.#reply || this.#timeline.thread));
+    return this.#edit ? "" : postRefusal(this.#store, this.#room, Boolean(this.#reply || this.#defaultReply || this.#timeline.thread));
   }
 
   #notices() {
@@ -402,13 +409,25 @@ export class Composer {
 
   #onInput(event = {}) {
     if (this.#edit) this.#edit = { ...this.#edit, text: this.#field.value };
-    else this.#draft = this.#field.value;
+    else this.#setDraft(this.#field.value);
     this.#persistTimer ||= setTimeout(() => this.#persist(), PERSIST_AFTER_MS);
     if (!this.#edit && this.#draft) this.#store.changed("typed", this.#room);
     this.#completion.update(this.#text.slice(0, this.#field.selectionEnd), !this.#edit);
     this.showError("");
     this.#resize();
     this.#writing.input(event);
+  }
+
+  // What a text answers is settled when it is begun: a newer message must not take its place.
+  #setDraft(text) {
+    if (this.#answers() && !text) this.#reply = null;
+    else this.#reply ??= this.#defaultReply;
+    this.#draft = text;
+  }
+
+  get #defaultReply() {
+    const parent = !this.#draft && this.#answers();
+    return parent ? { replyTo: parent.ID, thread: parent.Thread ?? parent.ID } : null;
   }
 
   #onKey(event) {
@@ -524,9 +543,7 @@ export class Composer {
   // In a thread whose first message was deleted, a reply to its latest one stays in the thread.
   #replyMembers() {
     const { thread, window, quotes } = this.#timeline;
-    const parent = this.#answers();
-    if (parent && !this.#reply) return { replyTo: parent.ID, thread: parent.Thread ?? parent.ID };
-    if (!thread || (this.#reply && quotes.get(this.#reply.replyTo) !== null)) return this.#reply;
+    if (!thread || (this.#reply && quotes.get(this.#reply.replyTo) !== null)) return this.#reply ?? this.#defaultReply;
     const isHeadless = window.first > thread && (!window.hasOlder || quotes.get(thread) === null);
     return { replyTo: isHeadless ? window.last : thread, thread };
   }

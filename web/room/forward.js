@@ -2,7 +2,7 @@
 
 import { Dialog } from "../dialogs/dialog.js";
 import { personOption, roomOptions } from "../frame/found.js";
-import { roomOf } from "../frame/rooms.js";
+import { partnerOf, roomOf } from "../frame/rooms.js";
 import { authorName, people } from "../state/people.js";
 import { postRefusal } from "../state/room-settings.js";
 import { excerpt } from "../text/excerpt.js";
@@ -13,12 +13,12 @@ import { html, keyed } from "../ui/render.js";
 const PEOPLE_MAX = 5;
 
 /** @typedef {import("../app.js").App} App */
-/** @typedef {{ key: string, label?: string, partner?: string, view: unknown, run(): unknown }} Option */
+/** @typedef {{ key: string, view: unknown, run(): unknown, isReached(): boolean }} Option */
 
 /** @type {{ app: App, room: string, message: any, query: string }} */
 let asked;
-/** @type {(() => void) | undefined} */
-let unsubscribe;
+/** @type {(() => void)[]} */
+let cleanups = [];
 
 /** A link shows its message only to those who may read it, and would name a private room. */
 function forwardedText() {
@@ -29,24 +29,26 @@ function forwardedText() {
 }
 
 /** @param {Option} option */
-async function choose({ run }) {
+async function choose({ run, isReached }) {
   const [{ app }, text] = [asked, forwardedText()];
-  let hasArrived = false;
-  const stop = app.store.on("chosen", () => (hasArrived = true));
   dialog.close();
   await run();
-  stop();
   // A direct room that could not be opened has said so.
-  if (hasArrived) app.composer.append(text);
+  if (isReached()) app.composer.appendToDraft(text);
 }
 
 /** @returns {Option[]} */
 function options() {
   const { app, query } = asked;
-  const rooms = roomOptions(app, query).filter(({ key }) => !postRefusal(app.store, key.replace("room ", ""), false));
-  const isNew = (/** @type {string} */ user) => user !== app.store.name && !rooms.some(({ partner }) => partner === user);
-  const users = query && app.store.mayDirect ? people.find(query, { limit: PEOPLE_MAX }).map(({ User }) => User) : [];
-  return [...rooms, ...users.filter(isNew).map((user) => personOption(app, user))];
+  const { store } = app;
+  const rooms = roomOptions(app, query)
+    .map((option) => ({ ...option, name: option.key.replace("room ", "") }))
+    .filter(({ name }) => !postRefusal(store, name, false))
+    .map((option) => ({ ...option, isReached: () => store.room === option.name }));
+  const isNew = (/** @type {string} */ user) => user !== store.name && !rooms.some(({ partner }) => partner === user);
+  const users = query && store.mayDirect ? people.find(query, { limit: PEOPLE_MAX }).map(({ User }) => User) : [];
+  const person = (/** @type {string} */ user) => ({ ...personOption(app, user), isReached: () => partnerOf(store, roomOf(store, store.room)) === user });
+  return [...rooms, ...users.filter(isNew).map(person)];
 }
 
 function view() {
@@ -67,11 +69,14 @@ function view() {
 }
 
 /** @type {Dialog} */
-const dialog = new Dialog({ name: "forward", aboutID: "forward-about", view, closed: () => unsubscribe?.() });
+const dialog = new Dialog({ name: "forward", aboutID: "forward-about", view, closed: () => cleanups.forEach((cleanup) => cleanup()) });
 
 /** @param {App} app @param {string} room @param {object} message */
 export function showForward(app, room, message) {
   asked = { app, room, message, query: "" };
-  unsubscribe = app.store.on("account", () => app.store.barred && dialog.close());
+  const { store } = app;
+  const [reader, known] = [store.account?.ID, store.rooms.get(room)];
+  const follow = () => (store.barred || store.account?.ID !== reader || store.rooms.get(room) !== known) && dialog.close();
+  cleanups = ["account", "rooms"].map((topic) => store.on(topic, follow));
   dialog.show("input");
 }

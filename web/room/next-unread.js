@@ -71,6 +71,7 @@ export function mountNextUnread(app) {
     if (letterOf(event) !== "j" || !event.altKey || event.ctrlKey || event.metaKey || event.shiftKey) return;
     if (app.store.barred || document.querySelector("dialog[open]")) return;
     event.preventDefault();
-    goToNextUnread(app);
+    // A held key would read everything unseen.
+    if (!event.repeat) goToNextUnread(app);
   });
 }

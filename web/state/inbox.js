@@ -64,6 +64,11 @@ export class Inbox {
     return [...this.#items.keys()].some((id) => id > index);
   }
 
+  /** Whether an unread one may have a lower ID. @param {number} id */
+  mayHaveBefore(id) {
+    return this.#hasMore || [...this.#items.keys()].some((each) => each < id);
+  }
+
   /** For each unread reply that stays in its thread, oldest first. */
   get threads() {
     const quiet = [...this.#items.values()].filter(({ message }) => message.ThreadOnly);

@@ -37,7 +37,7 @@ export function snippet({ Post: { Message }, Marks = [] }) {
   else if (from) from += letters.slice(from, first).findIndex(({ text }) => text === " ") + 1;
   let lines = 1;
   const end = letters.findIndex(({ text }, n) => n >= from && (n >= from + LENGTH || (text === "\n" && ++lines > LINES_MAX)));
-  const parts = from && from !== lineStart ? [{ ...letters[from], text: "…", marked: false }] : [];
+  const parts = from ? [{ ...letters[from], text: from === lineStart ? "…\n" : "…", marked: false }] : [];
   for (const letter of letters.slice(from, end < 0 ? undefined : end)) {
     const last = parts.at(-1);
     if (last && Object.values(SIGNS).every((looks) => last[looks] === letter[looks])) last.text += letter.text;

@@ -2,7 +2,7 @@
 
 const STEM_MIN = 3;
 // Phrases, operators and excluded words are passed over.
-const PART = /["“”„][^"“”„]*["“”„]?|\S+/g;
+const PART = /["“”„][^"“”„]*["“”„]?|\S*[:：]\s+[^\s"]+|\S+/g;
 /** @type {[RegExp, string][]} The first that fits counts. */
 const ENDINGS = [
   [/(?<=[^aeiou])(ies|ied|y)$/, ""],
