@@ -101,6 +101,7 @@ def test_a_message_is_deleted_after_a_question(new_context: NewContext, node: No
         "Reply in thread",
         "Reply in room",
         "Quote",
+        "Forward",
         "Copy text",
         "Copy link",
         "Mark as unread",

@@ -43,7 +43,7 @@ def test_after_each_change_of_what_is_shown_one_writes_on(page: Page, node: Node
         lambda: create_room(page, "new"),
         lambda: (page.click("#to-browse"), page.click('#browse-rooms a[href="#/ops"]')),
         lambda: (page.keyboard.press("Control+k"), page.keyboard.type("ops"), page.keyboard.press("Enter")),
-        lambda: (open_account(page), page.go_back()),
+        lambda: (page.click("#to-account"), expect(page.locator("#profile-page")).to_be_visible(), page.go_back()),
     ):
         choose()
         writes_on(page)
@@ -168,6 +168,7 @@ def test_on_a_phone_no_keyboard_opens_by_itself(new_context: NewContext, node: N
     expect(page.locator(".message[data-id] .text")).to_have_text(["hello", "one", "two"])
     has_no_keyboard()
     page.tap("#to-settings")
+    page.get_by_role("menuitem", name="Room settings").tap()
     page.tap("#settings-close")
     expect(page.locator("#settings-dialog")).to_be_hidden()
     has_no_keyboard()

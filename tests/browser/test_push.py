@@ -140,6 +140,7 @@ def test_an_ended_subscription_is_replaced_and_an_ended_login_is_told(
     open_page(page, "notifications")
     with page.expect_response(is_subscription) as added:
         page.click("#push-toggle")
+    expect(page.locator("#devices li")).to_have_count(1)
     service.refuse(410)
     ask(node, ada, "POST", f"/me/devices/{added.value.json()['ID']}/test")
     with page.expect_response(is_subscription):

@@ -30,8 +30,9 @@ export class AppearancePage {
       return html`<label class="form-check">
         <input type="radio" name=${name} .checked=${value === chosen} @change=${change} />${label}</label>`;
     };
-    return html`<section role="radiogroup" aria-labelledby="${name}-title">
-      <h2 id="${name}-title">${title}</h2>${Object.entries(labels).map(option)}
+    return html`<section>
+      <h2 id="${name}-title">${title}</h2>
+      <div role="radiogroup" aria-labelledby="${name}-title">${Object.entries(labels).map(option)}</div>
     </section>`;
   }
 

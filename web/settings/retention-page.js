@@ -12,6 +12,7 @@ import { html } from "../ui/render.js";
 const RETRY_MS = 2000;
 
 export class RetentionPage {
+  #store;
   #chat;
   #draw;
   #policy;
@@ -22,6 +23,7 @@ export class RetentionPage {
 
   /** @param {import("../app.js").App} app @param {() => void} draw */
   constructor(app, draw) {
+    this.#store = app.store;
     this.#chat = app.chat;
     this.#draw = draw;
     this.#trash = new TrashSection(app, draw);
@@ -55,6 +57,7 @@ export class RetentionPage {
   }
 
   view() {
+    if (this.#store.shown !== "retention") return null;
     if (this.#problem && isRefusal(this.#problem)) return refusalView("retention", this.#problem);
     return html`
       <p class="status-line bad" role="status">${this.#problem && errorText(this.#problem)}</p>
