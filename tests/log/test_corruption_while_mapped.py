@@ -18,7 +18,6 @@ from typing import Any
 import pytest
 
 from raftchat import _log
-from raftchat.log import index
 
 ROOM = b"room"
 POSTS = 70
@@ -139,19 +138,18 @@ def test_an_index_that_rots_after_it_was_believed(fast_directory: Path, beyond_p
 
 
 @pytest.mark.parametrize(
-    ("later_s", "question"),
+    ("expires", "question"),
     [
-        (0, lambda reader: reader.live_bytes({ROOM: 2}, 1, POSTS)),
-        (0, lambda reader: reader.nth_oldest({ROOM: 2}, POSTS, messages=5, bytes=0)),
-        (2, lambda reader: reader.trim(ROOM, 0, POSTS, messages=5, bytes=0, before_ms=0, below=0)),
-        (601, lambda reader: list(reader.below(ROOM, POSTS, POSTS, 0))),
+        (False, lambda reader: reader.live_bytes({ROOM: 2}, 1, POSTS)),
+        (False, lambda reader: reader.nth_oldest({ROOM: 2}, POSTS, messages=5, bytes=0)),
+        (True, lambda reader: reader.trim(ROOM, 0, POSTS, messages=5, bytes=0, before_ms=0, below=0)),
+        (True, lambda reader: list(reader.below(ROOM, POSTS, POSTS, 0))),
     ],
 )
 @pytest.mark.parametrize("part", ["key", "postings"])
-def test_an_index_is_not_believed_for_ever(fast_directory: Path, monkeypatch, later_s, question, part) -> None:
+def test_an_index_is_not_believed_for_ever(fast_directory: Path, expires, question, part) -> None:
     """With a flipped key, compaction found nothing alive in the segment."""
-    segment, clock = filled(fast_directory), itertools.count(step=0.001)
-    monkeypatch.setattr(index, "monotonic", lambda: next(clock))
+    segment = filled(fast_directory)
     reader = _log.LogReader(str(fast_directory))
     reader.add_segment(segment.sequence, segment.base_index)
     reader.add_segment(segment.sequence + 1, segment.last_index + 1)
@@ -160,7 +158,8 @@ def test_an_index_is_not_believed_for_ever(fast_directory: Path, monkeypatch, la
     with Path(segment.path).with_suffix(".idx").open("r+b") as file:
         data = file.read()
         flip(file.fileno(), data.index(ROOM) if part == "key" else len(data) - 8 * (POSTS // 2), 6)
-    clock = itertools.count(next(clock) + later_s, 0.001)
+    if expires:
+        reader.expire_checks()
     assert question(reader) == expected
     assert reader.bad_indexes() == [segment.sequence]
 

@@ -625,6 +625,20 @@ def test_an_index_that_a_worker_found_rotten_is_made_again(store: Store, caplog:
     assert store.owner.indexed_segments == [2, 1, 1], "once is enough"
 
 
+def test_retention_does_not_go_by_an_index_that_has_rotted_since_its_first_use(store: Store) -> None:
+    ids = store.post("talk", 10)
+    store.fill()
+    store.rounds()
+    assert store.page("talk") == ids
+    with (store.path / "log" / store.names(".idx")[0]).open("r+b") as file:
+        file.seek(file.read().index(b"talk"))
+        file.write(b"u")
+    ids += store.post("talk", 10)
+    set_policy(store, Policy(max_messages=15), b"talk")
+    store.rounds(4, ms=1000)
+    assert store.page("talk") == ids[-15:]
+
+
 def test_large_files_are_unlinked_one_after_the_other(tmp_path: Path) -> None:
     """To free a gigabyte at once held up posts for a quarter of a second."""
     store = open_store(tmp_path, small_config(unlink_rate_max_bytes_per_s=8 * 1024))

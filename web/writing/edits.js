@@ -76,7 +76,7 @@ export function asCode(field) {
 export function asLink({ value, selectionStart: start, selectionEnd: end }) {
   const selected = value.slice(start, end);
   if (isURL(selected)) return { start, end, text: linkTo(selected, ""), select: [1, 1] };
-  const text = `[${selected}](https://)`;
+  const text = linkTo("https://", selected);
   return { start, end, text, select: selected ? [selected.length + 3, text.length - 1] : [1, 1] };
 }
 

@@ -59,11 +59,9 @@ cdef class Index(Postings):
     cdef size_t tables_end
     cdef bint looked_at                 # the tables were checked ...
     cdef bint valid                     # ... and are right
-    cdef double checked_s               # when, by the monotonic clock
     cdef uint8_t *checked               # one bit per room: its postings were checked
 
     cdef bint tables_valid(self) except -1
-    cdef bint tables_still_valid(self, double max_age_s) except -1
     cdef bint check_tables(self) noexcept nogil
     cdef const char *key_of(self, uint32_t number) noexcept nogil
 

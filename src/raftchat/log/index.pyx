@@ -7,7 +7,7 @@ bad index.
 cimport cython
 from cpython.bytes cimport PyBytes_AS_STRING
 from libc.stdlib cimport calloc, free, malloc
-from libc.string cimport memcmp, memcpy
+from libc.string cimport memcmp, memcpy, memset
 
 from raftchat.log.mapping cimport map_file
 from raftchat.log.postings cimport NOT_THERE, ROTTEN, STEP, Posting, Posts
@@ -15,7 +15,6 @@ from raftchat.log.record cimport HEADER_BYTES, hash_function
 from raftchat.log.segment cimport Segment as SegmentFile, open_file
 
 import os
-from time import monotonic
 
 from raftchat.log.header import LogError
 
@@ -49,23 +48,18 @@ cdef class Index(Postings):
         free(self.checked)
 
     cdef bint tables_valid(self) except -1:
-        """Whether header and tables are intact. The first call reads them."""
+        """Whether header and tables are intact. They are read unless `looked_at` is set."""
         if not self.looked_at:
             with nogil:
                 self.valid = self.check_tables()
-            self.looked_at, self.checked_s = True, monotonic()
-            if self.valid:
-                free(self.checked)
+            self.looked_at = True
+            if self.checked != NULL:
+                memset(self.checked, 0, self.rooms // 8 + 1)
+            elif self.valid:
                 self.checked = <uint8_t *>calloc(self.rooms // 8 + 1, 1)
                 if self.checked == NULL:
                     raise MemoryError
         return self.valid
-
-    cdef bint tables_still_valid(self, double max_age_s) except -1:
-        """`tables_valid`, but older checks count no more: the kernel may have read the file again since."""
-        if self.looked_at and monotonic() - self.checked_s >= max_age_s:
-            self.looked_at = False
-        return self.tables_valid()
 
     cdef bint check_tables(self) noexcept nogil:
         cdef const RoomEntry *last

@@ -27,7 +27,6 @@ Trim = namedtuple("Trim", "floor messages bytes first_id", module="raftchat._log
 cdef uint64_t NO_FLOOR = <uint64_t>-1
 cdef HashFunction hash_of = hash_function()
 cdef Py_ssize_t SLICE = 1024            # rooms between two releases of the GIL
-cdef double TRIM_MAX_AGE_S = 1          # One check of an index serves all rooms of a round.
 
 
 @cython.final
@@ -144,9 +143,10 @@ cdef int count_live(Part part, Floors floors, uint64_t last_index, bint with_byt
     cdef size_t offset = 0
     cdef Fault fault = FINE
     cdef bint believed
+    part.expire_check()                 # Segments are deleted by this count.
     while True:
         found.messages = found.bytes = 0
-        postings = part.postings(last_index, 0)     # Segments are deleted by this count.
+        postings = part.postings(last_index)
         with nogil:
             believed = count_rooms(
                 postings, part.segment, floors, last_index, part.last_index, with_bytes, &found, &offset, &fault
@@ -246,7 +246,7 @@ cdef object trim(
         last = min(part.last_index, last_index)
         if part.base_index > last_index:
             break
-        if last >= floor and part.look_up(PyBytes_AS_STRING(key), PyBytes_GET_SIZE(key), last, &posts, TRIM_MAX_AGE_S):
+        if last >= floor and part.look_up(PyBytes_AS_STRING(key), PyBytes_GET_SIZE(key), last, &posts):
             stays = first_kept(part, &posts, floor, last, &most, before_ms, below, &gone)
     return Trim(stays or last_index + 1, gone.messages, gone.bytes, stays)
 

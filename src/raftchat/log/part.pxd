@@ -24,10 +24,9 @@ cdef class Part:
     cdef int64_t prev_sequence(self) noexcept
     cdef bint use_index(self) except -1
     cdef int reject_index(self) except -1
-    cdef Postings postings(self, uint64_t last_index, double max_age_s)
-    cdef bint look_up(
-        self, const char *key, size_t key_size, uint64_t last_index, Posts *posts, double max_age_s=*
-    ) except -1
+    cdef void expire_check(self) noexcept
+    cdef Postings postings(self, uint64_t last_index)
+    cdef bint look_up(self, const char *key, size_t key_size, uint64_t last_index, Posts *posts) except -1
     cdef uint64_t above_base(self, uint64_t index) noexcept
 
 

@@ -14,9 +14,6 @@ from raftchat.log.segment cimport open_segment
 
 import contextlib
 
-cdef enum:
-    READING_MAX_AGE_S = 600             # A check reads the entries of all rooms, which one page cannot afford each time.
-
 
 cdef Part open_part(str directory, object sequence, uint64_t base_index, object revision):
     """A missing file is no error until it is read. Raises OSError, CorruptLog, ForeignFile, NewerFormat."""
@@ -39,12 +36,11 @@ cdef class Part:
         cdef Index index = self.index
         if self.segment is None:
             raise FileNotFoundError(2, "the segment is gone", self.path)
-        if index is not None and not self.lent:
-            if index.tables_valid():
-                self.segment.lend_steps(index, index.steps, index.step_count, index.last_index)
-                self.lent = True
-            else:
-                self.reject_index()
+        if index is not None and not index.tables_valid():
+            self.reject_index()
+        elif index is not None and not self.lent:
+            self.segment.lend_steps(index, index.steps, index.step_count, index.last_index)
+            self.lent = True
         return self.segment
 
     cdef int64_t prev_sequence(self) noexcept:
@@ -68,13 +64,13 @@ cdef class Part:
         self.bad_index = True
         return 0
 
-    cdef Postings postings(self, uint64_t last_index, double max_age_s):
-        """Postings that reach at least to `last_index`. Raises CorruptLog, FileNotFoundError.
+    cdef void expire_check(self) noexcept:
+        """The index is checked again at its next use."""
+        if self.index is not None:
+            self.index.looked_at = False
 
-        `max_age_s`: how long ago the index file may have been checked.
-        """
-        if self.index is not None and not self.index.tables_still_valid(max_age_s):
-            self.reject_index()
+    cdef Postings postings(self, uint64_t last_index):
+        """Postings that reach at least to `last_index`. Raises CorruptLog, FileNotFoundError."""
         cdef Segment segment = self.file()
         if self.index is not None:
             return self.index
@@ -83,14 +79,12 @@ cdef class Part:
         collect_up_to(self.in_memory, segment, last_index)
         return self.in_memory
 
-    cdef bint look_up(
-        self, const char *key, size_t key_size, uint64_t last_index, Posts *posts, double max_age_s=READING_MAX_AGE_S
-    ) except -1:
+    cdef bint look_up(self, const char *key, size_t key_size, uint64_t last_index, Posts *posts) except -1:
         """Where the posts of a room lie, at least those up to that entry. False: there are none."""
         cdef Postings postings
         cdef int number
         while True:
-            postings = self.postings(last_index, max_age_s)
+            postings = self.postings(last_index)
             number = postings.find(key, key_size)
             if number == NOT_THERE:
                 return False

@@ -80,6 +80,12 @@ cdef class LogReader:
         cdef Part part
         return [part.sequence for part in self.parts.known if part.bad_index]
 
+    def expire_checks(self):
+        """Check each index again at its next use: the kernel may have read it from the disk again since."""
+        cdef Part part
+        for part in self.parts.known:
+            part.expire_check()
+
     def mapped(self, uint64_t last_index):
         """The segments with entries up to `last_index`, oldest first, except those that were gone when added."""
         cdef Part part

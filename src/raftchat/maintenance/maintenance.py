@@ -42,6 +42,8 @@ from raftchat.maintenance.tables import Tables
 
 log = logging.getLogger(__name__)
 
+_INDEX_CHECK_MS = 1000
+
 SLICE_ENTRIES = 4096
 PROGRESS_INTERVAL_MS = 5_000
 
@@ -113,6 +115,7 @@ class Maintenance:
         self._again_ms = math.inf
         """When the next round is due on a full disk, where each step enables the next."""
         self._was_scarce = False
+        self._checks_expire_ms = 0.0
         self._full_retry_ms = config.full_disk_retry_ms
         self._unlink_ms = -math.inf
         """Earliest time of the next unlink."""
@@ -156,6 +159,7 @@ class Maintenance:
         self._drop_incoming(INDEX_MAX if full else view.commit_index)
         self._feature_level.round(view, self.state)
         self.counters.level = self.state.level
+        self._expire_checks()
         self._retention.round(view, self.state, crowded=not scarce and self._tables.is_crowded(self.state))
         with self._retries.reading_table("leftovers"):
             self._leftovers.round(view, self.state)
@@ -316,6 +320,12 @@ class Maintenance:
                     "messages": self.state.rooms.message_count,
                 },
             )
+
+    def _expire_checks(self) -> None:
+        """Retention removes messages by what the indexes say. Rounds can follow each other at once."""
+        if (now_ms := self._clock.monotonic_ms()) >= self._checks_expire_ms:
+            self._checks_expire_ms = now_ms + _INDEX_CHECK_MS
+            self._reader.expire_checks()
 
     def _usable_snapshots(self) -> list[StoredSnapshot]:
         """The two newest snapshots, ascending, with their references loaded. Schedules older ones for deletion."""

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import itertools
 import logging
 import os
 import socket
@@ -62,6 +63,8 @@ from raftchat.server.websocket.frames import HeartbeatFrame
 log = logging.getLogger(__name__)
 
 _SWEEP_INTERVAL_S = 1.0
+_SWEEPS_PER_INDEX_CHECK = 600
+"""A check reads the entries of all rooms in a segment, which a page of messages cannot afford each time."""
 _OF_ONE_WORKER = (Purging, Refreshing, HealthWatch, TrashExpiry, Ordering, HttpPort)
 
 
@@ -240,8 +243,10 @@ class WorkerServer:
             feature.tick()
 
     async def _sweep(self) -> None:
-        while True:
+        for sweeps in itertools.count(1):
             await asyncio.sleep(_SWEEP_INTERVAL_S)
+            if sweeps % _SWEEPS_PER_INDEX_CHECK == 0:
+                self._replica.expire_checks()
             now_s = self._loop.time()
             for connection in list(self._server.server_state.connections):
                 if isinstance(connection, HttpProtocol):
