@@ -14,6 +14,7 @@ from raftchat import _log
 from raftchat.config import Config
 from raftchat.ipc import frames
 from raftchat.ipc.frames import Accepted, Refusal
+from tests.support.plain import NO_TLS
 from tests.support.rest import problem
 from tests.support.server.fake_raft import TIME_MS, FakeRaft, record
 from tests.support.server.worker import Worker, running
@@ -66,8 +67,14 @@ def test_what_curl_sends_is_parsed_whatever_its_content_type(worker: Worker) -> 
 
 
 def test_posts_of_one_turn_leave_in_one_frame(worker: Worker) -> None:
-    with ThreadPoolExecutor(32) as pool:
-        responses = list(pool.map(lambda n: worker.post("general", str(n)), range(400)))
+    def post_some(first: int) -> list[httpx2.Response]:
+        """With its own client: the pool of the oldest httpx2 closes connections that it has given to another thread."""
+        with httpx2.Client(base_url=worker.client.base_url, timeout=15, verify=NO_TLS) as client:
+            bodies = ({"Message": str(n), "User": "u"} for n in range(first, first + 10))
+            return [client.post("/rooms/general", json=body) for body in bodies]
+
+    with ThreadPoolExecutor(40) as pool:
+        responses = [response for some in pool.map(post_some, range(0, 400, 10)) for response in some]
     assert {response.status_code for response in responses} == {201}
     assert len({response.json()["ID"] for response in responses}) == 400
     assert sum(worker.raft.proposals) == 400
