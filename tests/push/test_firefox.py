@@ -123,5 +123,6 @@ def test_firefox_shows_a_mention_while_no_page_is_open_and_a_tap_opens_it(
         assert browser.run("return document.body.dataset.kept") == "yes"
 
         browser.click("#to-account")
+        browser.click('.settings-nav [data-page="account"]')
         browser.click("#logout")
         wait_for("Firefox has unsubscribed", lambda: not any(service.keys.values()), PATIENCE_S)
