@@ -20,7 +20,7 @@ import psutil
 from tests.support.nodes.cluster import Cluster, Node, new_key, raft_chat
 
 AVAILABLE = os.geteuid() == 0 and shutil.which("ip") is not None
-_NAME = re.compile(r"rc([0-9]+)(?:[nb][0-9]*)?")
+_NAME = re.compile(r"\brc([0-9]+)[nbv][0-9]*\b")
 _NOWHERE = "02:00:00:00:00:fe"
 PEER_PORT, PORT = 9021, 9121
 HOSTS_FILES = Path("/etc/netns")
@@ -34,12 +34,13 @@ def _ip(*arguments: str) -> None:
 
 def _names(*arguments: str) -> Iterator[str]:
     listed = subprocess.run(["ip", *arguments], capture_output=True, text=True, check=True).stdout
-    yield from re.findall(r"\brc[0-9]+(?:[nb][0-9]*)\b", listed)
+    yield from (found[0] for found in _NAME.finditer(listed))
 
 
 def _remove(of: int | None) -> None:
     """What that process has made; None: what was made by processes that are gone."""
-    for kind, listing in (("netns", ("netns", "list")), ("link", ("-o", "link", "show", "type", "bridge"))):
+    # Links go by name: those of a deleted namespace stay until its last connection has timed out.
+    for kind, listing in (("link", ("-o", "link", "show")), ("netns", ("netns", "list"))):
         for name in set(_names(*listing)):
             made_by = int(_NAME.fullmatch(name)[1])  # type: ignore[index]
             if made_by == of or (of is None and not psutil.pid_exists(made_by)):
