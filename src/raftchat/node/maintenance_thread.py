@@ -22,6 +22,7 @@ from raftchat.config import Config
 from raftchat.datadir.deallocation import STEP_BYTES, free_unused_tail, freed_in_steps
 from raftchat.datadir.identity import Identity
 from raftchat.datadir.mapping_limit import MappingMonitor
+from raftchat.ipc import heap
 from raftchat.ipc.event_loop import call_on_loop
 from raftchat.ipc.frames import Accepted, Refusal
 from raftchat.maintenance.deleted_files import DeletedFileWatch
@@ -30,7 +31,6 @@ from raftchat.maintenance.interfaces import Counters, InitialState, LogView, Seg
 from raftchat.maintenance.io_throttle import FlushTimes
 from raftchat.maintenance.maintenance import Maintenance
 from raftchat.maintenance.repairs import Repairs
-from raftchat.node import heap
 from raftchat.node.catch_up import better_below
 from raftchat.node.driver import Driver
 from raftchat.node.idempotency_keys import KeyTable

@@ -29,13 +29,12 @@ from raftchat.console import logs
 from raftchat.console.exits import CORRUPT, RUNTIME, NodeFailed
 from raftchat.datadir.identity import Identity
 from raftchat.datadir.ownership import join_instead, log_directory, snapshots_directory
-from raftchat.ipc import control
+from raftchat.ipc import control, heap
 from raftchat.ipc.child import ChildConfig, read_child_config
 from raftchat.ipc.event_loop import call_on_loop
 from raftchat.ipc.frames import Hello
 from raftchat.maintenance.io_throttle import FlushTimes, IoThrottle, transfer_throttle
 from raftchat.maintenance.slow_disk import SlowDisk
-from raftchat.node import heap
 from raftchat.node.catch_up import CatchUp, FailedTransfers, MemberDiskSpace, SnapshotFetcher
 from raftchat.node.disk import Disk
 from raftchat.node.driver import Driver
