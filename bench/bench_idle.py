@@ -1,4 +1,4 @@
-"""Measures the CPU time of an idle cluster beside one of the released version.
+"""Measures the CPU time of an idle cluster beside one of the released version, and with scheduled messages.
 
 Both idle in the same seconds: what a wake-up costs differs threefold between machines.
 """
@@ -6,13 +6,15 @@ Both idle in the same seconds: what a wake-up costs differs threefold between ma
 from __future__ import annotations
 
 import time
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
+import orjson
 from pytest_benchmark.fixture import BenchmarkFixture
 
 from bench.scenario import add_figure, run_once
 from tests import released
-from tests.support.nodes.cluster import Cluster
+from tests.support.nodes.cluster import Cluster, command
 from tests.support.waiting import wait_for
 
 
@@ -23,24 +25,57 @@ def spent_ns(cluster: Cluster) -> int:
     return sum(int(path.read_text().split()[0]) for path in threads)
 
 
+def idle_shares(benchmark: BenchmarkFixture, *clusters: Cluster, seconds: float = 5) -> list[float]:
+    """For each cluster, the share of a core that one node uses."""
+
+    def shares(seconds: float) -> list[float]:
+        before = [*map(spent_ns, clusters)]
+        time.sleep(seconds)
+        spent_s = [(spent_ns(each) - ns) / 1e9 / len(each.nodes) for each, ns in zip(clusters, before, strict=True)]
+        return [each / seconds for each in spent_s]
+
+    wait_for("start-up work has ended", lambda: max(shares(1)) < 0.05, 60)
+    return run_once(benchmark, shares, seconds)
+
+
 def test_an_idle_cluster_costs_about_as_much_as_one_of_the_released_program(benchmark: BenchmarkFixture) -> None:
     with Cluster(3) as ours, Cluster(3, command=released.LATEST.command()) as theirs:
         for cluster in (ours, theirs):
             cluster.start()[2].must_post("general", "hello")
-
-        def shares(seconds: float) -> list[float]:
-            before = spent_ns(ours), spent_ns(theirs)
-            time.sleep(seconds)
-            return [(spent_ns(each) - ns) / 3e9 / seconds for each, ns in zip((ours, theirs), before, strict=True)]
-
-        wait_for("start-up work has ended", lambda: max(shares(1)) < 0.05, 60)
-        own, reference = run_once(benchmark, shares, 5)
+        own, reference = idle_shares(benchmark, ours, theirs)
     add_figure(
         benchmark,
         "idle node",
         own * 100,
         "% of a core",
         reference=f"version {released.LATEST.version}",
+        ratio=own / reference,
+        floor="ratio <= 1.5",
+    )
+
+
+def import_scheduled(cluster: Cluster, path: Path, each: int) -> None:
+    """So many messages of each of 100 accounts wait for tomorrow."""
+    at = (datetime.now(UTC) + timedelta(days=1)).isoformat()
+    items = [{"ID": id, "Kind": "message", "At": at, "RoomName": "general", "Message": "x" * 100} for id in range(each)]
+    accounts = ({"Account": f"person{number}x", "Scheduled": items} for number in range(200, 300))
+    path.write_bytes(b"\n".join(map(orjson.dumps, [{"Export": 1}, *accounts, {"Room": "general"}])))
+    command("import", "jsonl", path, "--data-dir", cluster[1].data_dir, "--cluster", cluster.peers[0])
+    assert not (cluster[1].data_dir / "import-report.txt").read_text()
+
+
+def test_waiting_messages_cost_an_idle_node_nothing(benchmark: BenchmarkFixture, tmp_path: Path) -> None:
+    with Cluster(1) as waiting, Cluster(1) as empty:
+        for cluster, each in ((waiting, 1000), (empty, 0)):
+            import_scheduled(cluster, tmp_path / f"{each}.jsonl", each)
+            cluster.start()
+        own, reference = idle_shares(benchmark, waiting, empty, seconds=30)
+    add_figure(
+        benchmark,
+        "idle node with 100,000 scheduled messages",
+        own * 100,
+        "% of a core",
+        reference="without any",
         ratio=own / reference,
         floor="ratio <= 1.5",
     )

@@ -18,6 +18,10 @@ REFUSING = {
     "bots.bots.COMMANDS_MAX": "slash commands of one bot",
     "join_tokens.TOKENS_MAX": "join tokens of the last day; a further one ends the oldest",
     "team.invite.INVITES_MAX": "invites that are valid at a time",
+    "team.groups.GROUPS_MAX": "groups",
+    "team.groups.USERS_MAX": "people in one group",
+    "team.emoji.EMOJI_MAX": "emoji of the team",
+    "schedule.schedule.OWN_MAX": "scheduled messages and reminders of one account",
     "rooms.my_rooms.CREATED_MAX": "public rooms that were created in the web client or with `Create`",
     "rooms.access.MADE_MAX": "private rooms that one account made",
     "rooms.direct.OPENED_MAX": "direct rooms that one account opened",
@@ -47,6 +51,7 @@ NEWEST = {
     "files.tickets.TICKETS_MAX": "uploads through Slack's API that are not completed",
 }
 SIZES = {
+    "team.calls.TEMPLATE_MAX_CHARACTERS": "characters of the meeting service's URL",
     "rooms.settings.TITLE_MAX_CHARACTERS": "characters of a room's title",
     "rooms.topics.TOPIC_MAX_BYTES": "bytes of a topic",
     "accounts.profile_texts.DISPLAY_NAME_MAX": "characters of a display name",

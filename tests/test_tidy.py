@@ -104,13 +104,14 @@ MAY_IMPORT = {
     "server.websocket": BELOW_DRIVERS,
     "server.mcp": BELOW_DRIVERS,
     "server.health": BELOW_DRIVERS | {"server.hooks", "server.domain", "_log"},
+    "server.timer": BELOW_DRIVERS | {"datadir"},
     "server.domain": {"chat", "certificates", "text_files", "server.http", "server.services", "server.access"},
     "server.fast_path": BELOW_DRIVERS | {"log"},
     "server": {
         *("chat", "datadir", "ipc", "certificates", "_log", "console", "server.http", "server.services"),
         *("server.access", "server.routes", "server.websocket", "server.fast_path", "server.hooks"),
         *("server.slack", "server.monitoring", "server.outgoing", "server.push", "server.oidc", "search"),
-        *("server.files", "server.health", "server.domain"),
+        *("server.files", "server.health", "server.domain", "server.timer"),
     },
     "cli": {
         *("node", "supervisor", "backup", "datadir", "peers", "ipc", "chat", "certificates", "_log", "console"),

@@ -37,12 +37,24 @@ export type Feeds = {
   saved: {
     Saved: SavedFrame;
   };
+  calls: {
+    Calls: CallsFrame;
+  };
+  emoji: {
+    TeamEmoji: TeamEmojiFrame;
+  };
+  groups: {
+    Groups: GroupsFrame;
+  };
   me: {
     MyRoom: MyRoomFrame;
     Account: AccountFrame;
   };
   nodes: {
     Nodes: NodesFrame;
+  };
+  scheduled: {
+    Schedule: ScheduleFrame;
   };
 };
 
@@ -62,6 +74,14 @@ export type AllReadFrame = {
 
 export type AllReadMark = {
   UpTo: number;
+};
+
+export type CallsFrame = {
+  Calls: CallsState;
+};
+
+export type CallsState = {
+  On: boolean;
 };
 
 export type ChangedFrame = {
@@ -122,12 +142,20 @@ export type FrameProblem = {
   retryable: boolean;
 };
 
+export type GroupsFrame = {
+  Groups: ListVersion;
+};
+
 export type HeartbeatFrame = {
   Heartbeat: number;
 };
 
 export type HelloFrame = {
   Hello: StreamStart;
+};
+
+export type ListVersion = {
+  Version: string;
 };
 
 export type LoginFrame = {
@@ -162,6 +190,12 @@ export type Message = {
     Icon?: string;
     IconURL?: string;
   };
+  Scheduled?: number;
+  Reminder?: {
+    RoomName: string;
+    ID: number;
+  };
+  Call?: string;
   Guest?: boolean;
   Files?: File[];
   Pinned?: boolean;
@@ -217,6 +251,7 @@ export type OwnSettings = {
   QuietFrom?: string;
   QuietTo?: string;
   PausedUntil?: string | null;
+  QuietDays?: ("monday" | "tuesday" | "wednesday" | "thursday" | "friday" | "saturday" | "sunday")[];
 };
 
 export type OwnSettingsFrame = {
@@ -284,6 +319,7 @@ export type Profile = {
   DisplayName?: string;
   Title?: string;
   Status?: string;
+  StatusUntil?: string;
   TimeZone?: string;
   Email?: string;
   Disabled?: boolean;
@@ -344,6 +380,14 @@ export type SavedFrame = {
   Saved: SavedChange;
 };
 
+export type ScheduleChange = {
+  ID: number;
+};
+
+export type ScheduleFrame = {
+  Schedule: ScheduleChange;
+};
+
 export type Session = {
   ID: number;
   Kind: "api" | "login";
@@ -367,6 +411,10 @@ export type StreamStart = {
   Heartbeat?: number;
   Ready?: boolean;
   Compact?: boolean;
+};
+
+export type TeamEmojiFrame = {
+  TeamEmoji: ListVersion;
 };
 
 export type TeamFrame = {

@@ -94,7 +94,9 @@ def parse_batch(data: Buffer, segment_id: int, first_index: int) -> Batch:
     """Check records that a peer sent. Raises BadBatch unless whole, in order, of one term, and every checksum right."""
 
 def keyed(data: Buffer, meta_size_bytes: int) -> tuple[int, list[tuple[int, int, bytes]]]:
-    """How many records these are, and (index, time_ms, meta) of each post, edit and delete whose meta has that size.
+    """How many records these are, and (index, time_ms, meta) of those whose meta has that size.
+
+    Only posts, edits, deletes and commands about the schedule count.
 
     Index and time are 0 where they are unstamped. Checksums are not looked at. Raises BadBatch.
     """

@@ -3,7 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import replace
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
+from typing import Any
 
 import httpx2
 import pytest
@@ -12,6 +15,7 @@ from raftchat.client import SyncClient
 from tests.support.bots import MadeBot, make_bot
 from tests.support.nodes.aged import AUTHOR, FILE, PASSWORD, ROOM, TEXTS, age, compact
 from tests.support.nodes.cluster import Cluster, Node, command
+from tests.support.nodes.files import PNG
 from tests.support.server.socket_mode import Socket, gists
 from tests.support.stand_ins.hook_receiver import Receiver
 from tests.support.stand_ins.push_service import Phone, PushService
@@ -32,12 +36,15 @@ def test_features_work_on_an_aged_cluster(
             check_history(node)
     with subtests.test("pushes, hooks and bots"):
         check_backlogs(cluster)
+    with subtests.test("habits"):
+        habits = take_up_habits(cluster)
     for out, back in (["backup"], ["restore"]), (["export"], ["import", "jsonl"]):
         with subtests.test(out[0]):
             copy = new_cluster(1)
             command(*out, tmp_path / out[0], "--data-dir", cluster[1].data_dir)
             command(*back, tmp_path / out[0], "--data-dir", copy[1].data_dir, "--cluster", copy.peers[0])
             check_history(copy.start()[1])
+            check_habits(copy[1], habits)
 
 
 def check_history(node: Node) -> None:
@@ -74,6 +81,54 @@ def check_backlogs(cluster: Cluster) -> None:
     node.must_post("news", "last")
     with socket_of(bot, node) as socket:
         assert "message for the bot" in gists(socket.until("last"))
+
+
+def take_up_habits(cluster: Cluster) -> dict[str, Any]:
+    """They are compacted, and one node gets them with a snapshot. Returns `habits_of`."""
+    at = datetime.now(UTC).replace(microsecond=0) + timedelta(days=30)
+    with SyncClient(cluster[1].url) as chat:
+        chat.set_group("team", [AUTHOR])
+        chat.set_emoji("ship-it", PNG)
+        chat.set_call_service("https://meet.example.org/{id}")
+        chat.login(AUTHOR, PASSWORD)
+        first = chat.post("plans", "first").id
+        chat.react("plans", first, ":ship-it:")
+        chat.schedule("plans", "@team look", at, reply_to=first, files=[chat.upload(b"the plan", name="plan.txt")])
+        chat.save("plans", first, remind_at=at)
+        chat.remind("a note", at)
+        chat.set_profile(status="away", status_until=at)
+        chat.set_settings(quiet_days=["sunday"])
+    habits = habits_of(cluster[1])
+    compact(cluster, cluster[1].must_post("news", "after the habits"))
+    cluster.replace_disk(cluster[1])
+    assert habits_of(cluster[1]) == habits
+    return habits
+
+
+def habits_of(node: Node) -> dict[str, Any]:
+    """Without IDs, which an import changes."""
+    with SyncClient(node.url) as chat:
+        service = chat.call_service()
+        chat.login(AUTHOR, PASSWORD)
+        (first,) = chat.history("plans")
+        return {
+            "team": (chat.groups(), chat.emoji(), service, first.reactions),
+            "own": (chat.profile().status_until, chat.settings().quiet_days),
+            "scheduled": [
+                (replace(item, id=0, reply_to=0, saved_id=0), item.reply_to == first.id, item.saved_id == first.id)
+                for item in chat.scheduled()
+            ],
+        }
+
+
+def check_habits(node: Node, habits: dict[str, Any]) -> None:
+    assert habits_of(node) == habits
+    with SyncClient(node.url) as chat:
+        chat.login(AUTHOR, PASSWORD)
+        chat.change_scheduled(next(iter(chat.scheduled())).id, at="now")
+        (reply,) = wait_for("the reply", lambda: node.history("plans")[1:], 30)
+    assert (reply["Mentions"], node.get(f"/files/{reply['Files'][0]['Hash']}/a").content) == ([AUTHOR], b"the plan")
+    assert node.get(f"/files/{habits['team'][1]['ship-it']}/a").content == PNG
 
 
 def socket_of(bot: MadeBot, node: Node) -> Socket:

@@ -30,8 +30,14 @@ from raftchat.chat.rooms import direct, trash
 from raftchat.chat.rooms.my_rooms import Mark, set_marks
 from raftchat.chat.rooms.record_rows import NOTIFY
 from raftchat.chat.rooms.settings import ChangeSettings
+from raftchat.chat.schedule import commands as schedule
+from raftchat.chat.schedule.clock import Tick
+from raftchat.chat.schedule.rows import Item
 from raftchat.chat.state import COMMANDS
 from raftchat.chat.team import commands as team
+from raftchat.chat.team.calls import SetCalls
+from raftchat.chat.team.emoji import SetEmoji
+from raftchat.chat.team.groups import set_group
 from raftchat.config import Config
 from tests.chat.account_story import DAY_MS
 from tests.chat.random_story import ROOMS, TEXT, URL, Story
@@ -83,7 +89,8 @@ class FullStory(Story):
             groups += [self._people, self._attention, self._bots, self._push, self._reset_links]
             groups += [self._sign_on, self._bot_sockets] * 2
         if level >= 4:
-            groups += [self._health, self._trash, self._join_tokens, self._domain]
+            groups += [self._health, self._trash, self._join_tokens, self._domain, self._habits]
+            groups += [self._schedule] * 2
         found = [each for each in random.choice(groups)() if _level_for(each) <= level]
         if not found:
             return []
@@ -116,7 +123,8 @@ class FullStory(Story):
         state = self.state
         linked = [link.account for link in state.reset_links.links.values()]
         sender = [state.health.sender.id] if state.health.sender else []
-        return [*linked, *state.renewals.grants, *state.bot_places.by_bot, *state.push.of, *sender]
+        grouped = [id for group in state.groups.all() for id in group.accounts]
+        return [*linked, *state.renewals.grants, *state.bot_places.by_bot, *state.push.of, *sender, *grouped]
 
     def _message(self):
         """The ID of a recent post to the room, which may be gone. 0: there was none."""
@@ -294,6 +302,33 @@ class FullStory(Story):
             health.Announce(notice, TEXT, problems, pick((True, False))).command(),
             health.Delivered(notice or 1).command(),
             health.NoteBackup(pick((1, 2)), health.GoodBackup(now_ms, self.log.last_index)).command(),
+        ]
+
+    def _schedule(self):
+        pick, state, key, now_ms = self.random.choice, self.state, self.key, self.state.applied_time_ms
+        items = [item for account in state.accounts.by_id for item in state.schedule.rows.of_account(account)]
+        item, at_ms = pick(items or [Item(1, self.account, 0, key)]), now_ms + pick((0, 50, DAY_MS))
+        saved_id, saved_key = next(state.saved.below(self.account, self.log.last_index + 1), (1, key))
+        attached = pick(([], [attachment(pick("123") * 64, TEXT, 10)]))
+        content = schedule.Content(TEXT * pick((1, 99)), self._message(), pick((True, False)), attached)
+        return [
+            *(schedule.Add(self.account, at_ms, content).command(room) for room in (key, key, b"")),
+            schedule.Add(self.account, at_ms, schedule.Content(), saved_id).command(saved_key),
+            schedule.Change(item.account, item.id, pick((None, 0, at_ms)), pick((None, "x"))).command(pick((key, b""))),
+            schedule.Cancel(item.account, item.id).command(),
+            schedule.Fail(item.id, item.changed_at, "too_late").command(),
+            Command(KIND_POST, pick((key, item.key or key)), encode_post("u1", TEXT, {"Scheduled": item.id})),
+            Tick().command(),
+        ]
+
+    def _habits(self):
+        pick, name, now_ms = self.random.choice, self.random.choice(NAMES[-6:]), self.state.applied_time_ms
+        return [
+            set_group(name, pick((None, [], *[[self.account, self.other]] * 3))).command(),
+            SetEmoji(pick("ab"), pick((None, (pick("12") * 64, 10)))).command(),
+            SetCalls(pick(("", URL))).command(),
+            *[profiles.set_profile(self.account, status=pick((None, "", "a", "b")), status_until_ms=now_ms + 1)] * 2,
+            quiet.SetQuiet(self.account, quiet_days=pick((0, 96))).command(),
         ]
 
     def _join_tokens(self):

@@ -19,7 +19,7 @@ OBEYED = re.compile("[\x00-\x09\x0b-\x1f\x7f-\x9f\u200e\u200f\u2028-\u202e\u2066
 # What `GET /raft`, `/rooms`, `/users`, `/me/sessions` and a member of a room have, all in one.
 ANYTHING: dict[str, Any] = {
     **dict.fromkeys(("Name", "User", "Role", "Label", "Kind", "URL", "Waiting", "Since", "CreatedAt"), HOSTILE),
-    **dict.fromkeys(("ExpiresAt", "LastPostedAt", "Description", "CreatedBy"), HOSTILE),
+    **dict.fromkeys(("ExpiresAt", "LastPostedAt", "Description", "CreatedBy", "Hash"), HOSTILE),
     **dict.fromkeys(("ID", "Leader", "Term", "CommitIndex", "Messages", "Bytes", "Sessions"), 7),
     "Rooms": [HOSTILE],
     "StoppedBy": [],
@@ -43,6 +43,7 @@ ONE = [
     "token list",
     "room members",
     "bot list",
+    "emoji list",
 ]
 """Commands that are answered with a list."""
 ARGUMENTS = {
@@ -52,6 +53,8 @@ ARGUMENTS = {
     "member remove": ["4"],
     "member promote": ["4"],
     "member demote": ["4"],
+    "emoji add": [__file__],
+    "emoji remove": [HOSTILE],
     "token revoke": ["4"],
     "invite revoke": ["4"],
     **{f"bot {name}": [HOSTILE] for name in ("create", "new-tokens", "disable", "enable", "delete")},

@@ -55,6 +55,7 @@ ARGUMENTS: dict[str, list[Any]] = {
     "str": ["🙂"],
     "int": [7],
     "Iterable[int]": [[7]],
+    "Iterable[str] | None": [["x"], None],
     "bool": [True],
     "datetime": [datetime.now(UTC)],
     "File": [File("0" * 64, "a", "text/plain", 1)],

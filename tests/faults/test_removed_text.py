@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import contextlib
 import time
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
 from urllib.parse import quote
@@ -27,7 +28,7 @@ KEPT = {"keptword", "kepttopic", "keptfile"}
 REMOVED = {
     *("deletedword", "editedword", "draftword", "roomword", "roomtopic", "roomfile", "roombytes", "deletedfirst"),
     *("expiredword", "deletedexpired", "oldtopic", "deletedfile", "deletedbytes", "tokenlabel", "hookname", "🦓"),
-    *("uploadname", "uploadbytes", "oldstatus", "leavername"),
+    *("uploadname", "uploadbytes", "oldstatus", "leavername", "scheduledword", "noteword"),
 }
 
 
@@ -76,6 +77,9 @@ def store_and_remove(cluster: Cluster) -> None:
     do("POST", "/me/tokens", {"Label": "tokenlabel"}, leaving)
     do("PUT", "/me/profile", {"DisplayName": "leavername"}, leaving)
     do("PUT", "/me/profile", {"Status": "oldstatus"})
+    later = {"RoomName": "general", "At": (datetime.now(UTC) + timedelta(days=1)).isoformat()}
+    scheduled = do("POST", "/me/scheduled", {"Message": "scheduledword", **later}).json()["ID"]
+    do("POST", "/me/reminders", {"Message": "noteword", **later}, leaving)
     hook = do("POST", "/rooms/general/hooks", {"Label": "hookname"}).json()["ID"]
     fill()
     deleted += [say("general", "deletedword"), attach("general", "deleted")]
@@ -90,6 +94,7 @@ def store_and_remove(cluster: Cluster) -> None:
 
     for path in (*deleted, f"{kept}/reactions/{quote('🦓')}", f"/rooms/general/hooks/{hook}", "/users/yan"):
         do("DELETE", path)
+    do("DELETE", f"/me/scheduled/{scheduled}")
     do("DELETE", "/rooms/doomed")
     do("PATCH", edited, {"Message": "final"})
     do("PUT", "/me/profile", {"Status": ""})

@@ -50,8 +50,9 @@ def test_threads_reactions_pins_edits_and_deletions(tmp_path):
     root, _, orphan, _ = out.messages
     assert out.column("Message") == ["root", "typo", "orphan", "sibling"]
     assert out.column("Thread") == [None, root["ID"], None, orphan["ID"]]
-    assert (root["Pinned"], root["Reactions"]) == (True, [{"Emoji": "👍🏻", "Count": 2, "Users": ["yan", "gone"]}])
-    assert "reaction: custom emoji\t:our-logo: by zoe" in out.report
+    reactions = [(each["Emoji"], each["Users"]) for each in root["Reactions"]]
+    assert (root["Pinned"], reactions) == (True, [("👍🏻", ["yan", "gone"]), (":our-logo:", ["zoe"])])
+    assert "its reactions show its name\t:our-logo:" in out.report
 
 
 def test_private_conversations_stay_private(tmp_path):

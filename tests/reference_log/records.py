@@ -23,6 +23,7 @@ KIND_REMOVE_ROOM: Final = 18
 KIND_RETENTION: Final = 19
 KIND_EDIT: Final = 21
 KIND_DELETE: Final = 22
+KIND_SCHEDULE: Final = 61
 KIND_COMMAND_MIN: Final = 16
 
 INDEX_MAX: Final = 2**63 - 1
@@ -265,7 +266,9 @@ def check_unstamped(data: Buffer, record_size_max_bytes: int) -> int:
 
 
 def keyed(data: Buffer, meta_size_bytes: int) -> tuple[int, list[tuple[int, int, bytes]]]:
-    """How many records these are, and (index, time_ms, meta) of each post, edit and delete whose meta has that size.
+    """How many records these are, and (index, time_ms, meta) of those whose meta has that size.
+
+    Only posts, edits, deletes and commands about the schedule count.
 
     Index and time are 0 where they are unstamped. Checksums are not looked at. Raises BadBatch.
     """
@@ -274,7 +277,7 @@ def keyed(data: Buffer, meta_size_bytes: int) -> tuple[int, list[tuple[int, int,
     return len(records), [
         (header.index, header.time_ms, entry_at(data, offset, header).meta)
         for offset, header in records
-        if header.kind in (KIND_POST, KIND_EDIT, KIND_DELETE) and header.meta_size == meta_size_bytes
+        if header.kind in (KIND_POST, KIND_EDIT, KIND_DELETE, KIND_SCHEDULE) and header.meta_size == meta_size_bytes
     ]
 
 

@@ -42,6 +42,11 @@ BODIES: dict[tuple[str, str], Any] = {
     ("put", "/users/{user}/profile"): {"Title": "grün"},
     ("put", "/me/threads/{room}/{id}"): {"Following": True},
     ("post", "/rooms/{room}/commands"): {"Command": "/grün"},
+    ("post", "/me/scheduled"): {"Message": "grün", "RoomName": "a", "At": "2030-01-01T00:00Z"},
+    ("post", "/me/reminders"): {"Message": "grün", "At": "2030-01-01T00:00Z"},
+    ("patch", "/me/scheduled/{id}"): {"Message": "grün"},
+    ("put", "/team/groups/{name}"): {"Users": ["zoe"]},
+    ("put", "/team/calls"): {"URL": ""},
     ("put", "/me/activity"): {"Active": True},
     ("post", "/me/devices"): {"endpoint": "https://push.example.org/a", "keys": {"p256dh": POINT, "auth": "A" * 22}},
     ("put", "/team/push"): {"On": True},
@@ -76,8 +81,9 @@ REFUSED_LATER = {
     "/login/oidc": "sign_on_off",
     "/me/devices": "push_not_allowed",
     "/rooms/{room}/commands": "command_not_found",
+    "/me/scheduled/{id}": "scheduled_not_found",
 }
-"""These understand their body, but the house has no such link, provider, push service or command."""
+"""These understand their body, but the house has no such link, provider, push service, command or item."""
 
 
 class House:
@@ -85,7 +91,7 @@ class House:
 
     def __init__(self, worker: Worker) -> None:
         self.worker = worker
-        worker.call(lambda: worker.raft.append(worker.server._services.pack(*raise_level(3))))
+        worker.call(lambda: worker.raft.append(worker.server._services.pack(*raise_level(4))))
         link = invite("code", 86_400_000, 0, [], By(LOCAL_ADMIN, ""))
         worker.call(lambda: worker.raft.append(worker.server._services.pack(*link)))
         worker.call(worker.raft.commit)
@@ -102,7 +108,7 @@ class House:
         method, path = route
         room = "board" if "members" in path else "a"
         user = "robot" if "bots" in path else "zoe"
-        url = self.hook if "{secret}" in path else path.format(room=room, user=user, id=self.id)
+        url = self.hook if "{secret}" in path else path.format(room=room, user=user, id=self.id, name="ours")
         return self.worker.client.request(method, url, content=body, headers={**self.headers, **headers})
 
 
@@ -120,7 +126,8 @@ def test_every_route_that_takes_json_is_looked_at() -> None:
         for method, operation in item.items()
         if isinstance(operation, dict) and "application/json" in operation.get("requestBody", {}).get("content", {})
     }
-    assert set(BODIES) == with_json
+    # Releases ignored its body, so it reads only one that names `RemindAt`.
+    assert {*BODIES, ("put", "/me/saved/{room}/{id}")} == with_json
 
 
 def told(response: httpx2.Response, status: int, code: str) -> str:

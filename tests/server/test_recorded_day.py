@@ -28,6 +28,8 @@ from raftchat.chat.files.commands import set_picture
 from raftchat.chat.messages.saved import save
 from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.rooms.topics import set_topic
+from raftchat.chat.schedule.commands import Add, Content
+from raftchat.chat.team.emoji import SetEmoji
 from raftchat.config import Config
 from raftchat.ipc.frames import encode_signal
 from raftchat.server import server
@@ -174,6 +176,13 @@ def live(day: Day) -> None:
     day.open("restored", "bob", f"since={root}&epoch=2")
     day.open("stranger", "", "team=true")
     day.ask("ada", "PUT /team/profile", Closed=True)
+    day.lines.append(f"# state {day.worker.call(day.services.replica.state.state_hash)}")
+    day.open("habits", "ada", "scheduled=true&groups=true&emoji=true&calls=true")
+    day.commit(Add(day.account("ada"), 2**47, Content(TEXT)).command())
+    day.ask("ada", "PUT /team/groups/design", Users=["bob"])
+    day.ask("ada", "PUT /team/calls", URL="https://meet.example.org/{id}")
+    day.commit(SetEmoji("ship-it", ("b" * 64, 10)).command())
+    day.tick()
     day.lines.append(f"# state {day.worker.call(day.services.replica.state.state_hash)}")
 
 

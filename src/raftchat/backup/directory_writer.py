@@ -22,7 +22,6 @@ from raftchat.backup.segment_repair import Gap
 from raftchat.backup.spill import advance_spilling, settle, spill
 from raftchat.backup.table_repair import LostKeys
 from raftchat.chat.apply import apply_runs
-from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_POST
 from raftchat.chat.errors import NewerState
 from raftchat.chat.events import Restored
 from raftchat.chat.messages.keys import META_SIZE_BYTES, Keys
@@ -68,7 +67,7 @@ def _keys_of(reader: _log.LogReader, first_index: int, last_index: int) -> list[
     while first_index <= last_index:
         entries = reader.entries(first_index, last_index, _SLICE_BYTES)
         for entry in entries:
-            if entry.kind in (KIND_POST, KIND_EDIT, KIND_DELETE) and len(entry.meta) == META_SIZE_BYTES:
+            if len(entry.meta) == META_SIZE_BYTES:
                 keys.add(entry.index, entry.time_ms, entry.meta)
         first_index = entries[-1].index + 1
     return keys.encode(last_index)

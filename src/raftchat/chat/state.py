@@ -21,6 +21,7 @@ from raftchat.chat.accounts.purges import Purges
 from raftchat.chat.accounts.renewals import Renewals
 from raftchat.chat.accounts.reset_links import ResetLinks
 from raftchat.chat.accounts.sign_on import SignOn
+from raftchat.chat.accounts.status_ends import StatusEnds
 from raftchat.chat.attention.push import Push
 from raftchat.chat.attention.quiet import QuietTimes
 from raftchat.chat.attention.read_before import ReadBefore
@@ -54,6 +55,11 @@ from raftchat.chat.rooms.rooms import Rooms
 from raftchat.chat.rooms.settings import RoomSettings
 from raftchat.chat.rooms.topics import Topics
 from raftchat.chat.rooms.trash import Trash
+from raftchat.chat.schedule.clock import Clock
+from raftchat.chat.schedule.schedule import Schedule
+from raftchat.chat.team.calls import Calls
+from raftchat.chat.team.emoji import TeamEmoji
+from raftchat.chat.team.groups import Groups
 from raftchat.chat.team.team import Team
 from raftchat.table.layers import Run
 from raftchat.table.table import Table
@@ -103,6 +109,12 @@ class ChatState:
     trash: Trash
     join_tokens: JoinTokens
     domain: Domain
+    clock: Clock
+    schedule: Schedule
+    status_ends: StatusEnds
+    groups: Groups
+    emoji: TeamEmoji
+    calls: Calls
 
     def __init__(self) -> None:
         self.applied_index = 0

@@ -21,6 +21,7 @@ COMMANDS = {
     "certificate": "raftchat.cli.certificate",
     "import": "raftchat.cli.import_",
     "invite": "raftchat.cli.invite",
+    "emoji": "raftchat.cli.emoji",
     "export": "raftchat.cli.export",
     "hook": "raftchat.cli.hook",
     "key": "raftchat.cli.key",
@@ -41,7 +42,7 @@ COMMANDS = {
 }
 """Subcommand → its module, which defines the command under its own name."""
 COMMAND_GROUPS = {
-    "Chat": ("post", "tail", "search", "room"),
+    "Chat": ("post", "tail", "search", "room", "emoji"),
     "People and programs": ("invite", "user", "token", "hook", "bot"),
     "Nodes": ("serve", "status", "member", "service", "certificate", "key", "version"),
     "Data": ("backup", "restore", "verify", "trust", "import", "export"),

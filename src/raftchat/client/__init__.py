@@ -26,6 +26,7 @@ from raftchat.client.hooks import Delivery, Hook, HookPolicy
 from raftchat.client.inbox import InboxItem, MyThread
 from raftchat.client.people import Grant, SoleRoom, UserHook
 from raftchat.client.push import Device, PushAnswer, PushService, PushSettings
+from raftchat.client.schedule import Scheduled
 from raftchat.client.search import Found
 from raftchat.client.stream import Stream
 from raftchat.client.sync import SyncClient, SyncStream
@@ -114,6 +115,7 @@ __all__ = [
     "RoomPage",
     "RoomSettings",
     "Saved",
+    "Scheduled",
     "Session",
     "Settings",
     "SoleRoom",

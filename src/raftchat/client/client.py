@@ -10,12 +10,14 @@ from raftchat.client.bots import BotCalls
 from raftchat.client.cluster import ClusterCalls
 from raftchat.client.conversation import Conversation
 from raftchat.client.files import FileCalls, Files
+from raftchat.client.habits import HabitCalls
 from raftchat.client.hooks import HookCalls, Hooks
 from raftchat.client.inbox import InboxCalls
 from raftchat.client.messages import MessageCalls
 from raftchat.client.people import PeopleCalls
 from raftchat.client.push import PushCalls
 from raftchat.client.rooms import RoomCalls
+from raftchat.client.schedule import ScheduleCalls
 from raftchat.client.search import SearchCalls
 from raftchat.client.social import Social
 from raftchat.client.stream import Stream
@@ -27,6 +29,8 @@ class Client(
     MessageCalls,
     SearchCalls,
     InboxCalls,
+    ScheduleCalls,
+    HabitCalls,
     PushCalls,
     FileCalls,
     RoomCalls,

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator, Iterable, Mapping
+from collections.abc import AsyncIterator, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from typing import Any, Literal
 
 from raftchat.client.connection import Connection, only_given
 from raftchat.client.paths import segment
-from raftchat.client.types import Message, Settings, time_or_none
+from raftchat.client.types import Message, Settings, time_or_none, time_text
 
 _THREADS_MAX = 100
 """In one request."""
@@ -100,13 +100,16 @@ class InboxCalls(Connection):
         quiet_from: str | None = None,
         quiet_to: str | None = None,
         paused_until: datetime | Literal[""] | None = None,
+        quiet_days: Sequence[str] | None = None,
     ) -> Settings:
         """None leaves a value as it is, and an empty text removes it.
 
         `time_zone` is an IANA name, such as `Europe/Berlin`. Nothing rings from `quiet_from` to `quiet_to` of each day,
-        such as `19:00` and `08:00`, nor before `paused_until`.
+        such as `19:00` and `08:00`, nor before `paused_until`, nor on `quiet_days`, such as `saturday`.
         """
-        body = only_given({"TimeZone": time_zone, "QuietFrom": quiet_from, "QuietTo": quiet_to})
+        body = only_given(
+            {"TimeZone": time_zone, "QuietFrom": quiet_from, "QuietTo": quiet_to, "QuietDays": quiet_days}
+        )
         if paused_until is not None:
-            body["PausedUntil"] = paused_until.astimezone().isoformat() if paused_until else None
+            body["PausedUntil"] = time_text(paused_until) if paused_until else None
         return Settings.from_json((await self._request("PUT", "/me/settings", json=body)).json())

@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import functools
 import json
+import re
 from collections.abc import AsyncIterator, Callable, Sequence
 from datetime import datetime
 from typing import Any, TypeVar, cast, overload
 from urllib.parse import quote
 
 from raftchat.client.connection import Connection, only_given, read_params
+from raftchat.client.errors import Refused
 from raftchat.client.paths import message_path, room_path
 from raftchat.client.types import File, Message, Page, Posted
 
@@ -28,6 +30,9 @@ def _user_may_come_first(post: _F) -> _F:
         return await post(self, *given, **named)
 
     return cast("_F", either)
+
+
+_NO_EMOJI = "a reaction is an emoji, not its name, unless the team has an emoji of that name"
 
 
 class MessageCalls(Connection):
@@ -143,11 +148,20 @@ class MessageCalls(Connection):
         return number
 
     async def react(self, room: str, message_id: int, emoji: str, *, on: bool = True) -> None:
-        """Add your reaction, or take it back. `emoji`: the character itself; ValueError for ASCII such as `:+1:`."""
-        if emoji.isascii():  # With `..`, the request would delete the message.
-            raise ValueError("a reaction is an emoji, not its name")
+        """Add your reaction, or take it back. `emoji`: the character itself, or `:name:` for one of the team's.
+
+        Raises ValueError for other ASCII, such as `:+1:`.
+        """
+        # With `..`, the request would delete the message.
+        if emoji.isascii() and not re.fullmatch(":[a-z0-9][a-z0-9_+-]*:", emoji):
+            raise ValueError(_NO_EMOJI)
         path = f"{message_path(room, message_id)}/reactions/{quote(emoji, safe='')}"
-        await self._request("PUT" if on else "DELETE", path)
+        try:
+            await self._request("PUT" if on else "DELETE", path)
+        except Refused as refused:
+            if emoji.isascii() and refused.problem.code == "emoji_invalid":
+                raise ValueError(_NO_EMOJI) from None
+            raise
 
     async def unreact(self, room: str, message_id: int, emoji: str) -> None:
         await self.react(room, message_id, emoji, on=False)

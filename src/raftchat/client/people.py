@@ -10,7 +10,7 @@ from urllib.parse import quote
 
 from raftchat.client.connection import Connection, only_given
 from raftchat.client.paths import user_path
-from raftchat.client.types import Profile
+from raftchat.client.types import Profile, time_text
 
 
 @dataclass(frozen=True, slots=True)
@@ -70,11 +70,19 @@ class PeopleCalls(Connection):
         status: str | None = None,
         email: str | None = None,
         user: str | None = None,
+        status_until: datetime | None = None,
     ) -> Profile:
-        """None leaves a text as it is, and an empty one removes it. `user` and `email` are for administrators."""
+        """None leaves a text as it is, and an empty one removes it. `user` and `email` are for administrators.
+
+        Your own status is removed at `status_until`. A new one without that has no end.
+        """
+        if status_until is not None and user is not None:
+            raise ValueError("only your own status can have an end")
         if email is not None and user is None:
             raise ValueError("only an administrator sets an e-mail address: name the user")
         body = only_given({"DisplayName": display_name, "Title": title, "Status": status, "Email": email})
+        if status_until is not None:
+            body["StatusUntil"] = time_text(status_until)
         path = "/me/profile" if user is None else f"{user_path(user)}/profile"
         return Profile.from_json((await self._request("PUT", path, json=body)).json())
 

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from collections.abc import AsyncIterator, Mapping
 from dataclasses import dataclass
+from datetime import datetime
 from typing import Any
 
 from raftchat.client.connection import Connection, only_given
 from raftchat.client.paths import segment
-from raftchat.client.types import Message
+from raftchat.client.types import Message, time_text
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,9 +46,10 @@ class SearchCalls(Connection):
         """The IDs of a room's messages that are in `saved`, ascending."""
         return tuple(await self._get(f"/me/saved/{segment(room)}"))
 
-    async def save(self, room: str, message_id: int) -> None:
-        """Add a message to `saved`."""
-        await self._request("PUT", _saved_path(room, message_id))
+    async def save(self, room: str, message_id: int, *, remind_at: datetime | None = None) -> None:
+        """Add a message to `saved`. At `remind_at`, a direct message reminds you of it."""
+        body = None if remind_at is None else {"RemindAt": time_text(remind_at)}
+        await self._request("PUT", _saved_path(room, message_id), json=body)
 
     async def unsave(self, room: str, message_id: int) -> None:
         await self._request("DELETE", _saved_path(room, message_id))

@@ -69,6 +69,12 @@ class Message:
     """It was posted without a login, in a team that had an administrator. Then `user` proves nothing."""
     thread_only: bool = False
     """This reply stays in its thread: it does not make its room unread, and the web client shows it only there."""
+    scheduled: int | None = None
+    """The ID that it had in `Client.scheduled`."""
+    reminder: Mapping[str, Any] | None = field(default=None, hash=False)
+    """`RoomName` and `ID` of the saved message that it reminds of."""
+    call: str | None = None
+    """The URL of the meeting that it invites to."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Message:
@@ -86,6 +92,9 @@ class Message:
             hook=value.get("Hook"),
             guest=value.get("Guest", False),
             thread_only=value.get("ThreadOnly", False),
+            scheduled=value.get("Scheduled"),
+            reminder=value.get("Reminder"),
+            call=value.get("Call"),
             pinned=value.get("Pinned", False),
             replies=value.get("Replies", 0),
             last_reply_id=value.get("LastReplyID"),
@@ -102,6 +111,9 @@ class Message:
             "Mentions": list(self.mentions),
             "Files": [file.to_json() for file in self.files],
             "Hook": self.hook,
+            "Scheduled": self.scheduled,
+            "Reminder": self.reminder,
+            "Call": self.call,
             "Guest": self.guest,
             "Pinned": self.pinned,
             "Replies": self.replies,
@@ -114,6 +126,11 @@ class Message:
 
 def time_or_none(text: str | None) -> datetime | None:
     return datetime.fromisoformat(text) if text else None
+
+
+def time_text(at: datetime) -> str:
+    """For a request. A naive time is this machine's local time."""
+    return at.astimezone().isoformat()
 
 
 def _rfc3339(at: datetime) -> str:
@@ -381,10 +398,12 @@ class Settings:
     quiet_from: str
     quiet_to: str
     paused_until: datetime | None
+    quiet_days: tuple[str, ...] = ()
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Settings:
-        return cls(value["TimeZone"], value["QuietFrom"], value["QuietTo"], time_or_none(value["PausedUntil"]))
+        hours = value["QuietFrom"], value["QuietTo"]
+        return cls(value["TimeZone"], *hours, time_or_none(value["PausedUntil"]), tuple(value.get("QuietDays", ())))
 
 
 @dataclass(frozen=True, slots=True)
@@ -404,6 +423,7 @@ class Profile:
     ambiguous: bool
     """The name could pass for another's, or for a program's."""
     bot: bool = False
+    status_until: datetime | None = None
 
     @property
     def shown_name(self) -> str:
@@ -417,7 +437,8 @@ class Profile:
             return str(value.get(member, ""))
 
         texts = text("Role"), text("DisplayName"), text("Title"), text("Status"), text("TimeZone"), text("Email")
-        return cls(value.get("ID", 0), value["User"], *texts, "Disabled" in value, "Ambiguous" in value, "Bot" in value)
+        flags = "Disabled" in value, "Ambiguous" in value, "Bot" in value
+        return cls(value.get("ID", 0), value["User"], *texts, *flags, time_or_none(value.get("StatusUntil")))
 
 
 @dataclass(frozen=True, slots=True)

@@ -14,6 +14,7 @@ from raftchat.chat.conversation.mentions import EVERYBODY, MENTIONS_MAX, mention
 from raftchat.chat.events import MessageImported
 from raftchat.chat.files.attachments import ATTACHMENTS_MAX
 from raftchat.chat.messages.message import encode_post
+from raftchat.chat.team.emoji import name_in
 from raftchat.import_export.model import MALFORMED, MISSING_FILE, UNREADABLE, Message
 from raftchat.import_export.new_log import NewLog
 from raftchat.import_export.overlap import Copies, distinct
@@ -31,6 +32,9 @@ class History:
         self._log, self._roster, self._parents, self._lose = log, roster, parents, lose
         self._threads: dict[Ref, dict[str, int]] = {}
         """For each parent that is written: the members of a reply to it."""
+        self.own_emoji: set[str] = set()
+        """The names of the team's emoji in reactions."""
+        self._ids: dict[Ref, int] = {}
         self._last_commands: list[Command] = []
 
     def add_all(self, messages: Iterable[tuple[int, Message]], *, may_overlap: bool) -> None:
@@ -39,6 +43,10 @@ class History:
             self._add(copies)
         for command in self._last_commands:
             self._log.append(command)
+
+    def id_of(self, parent: Ref) -> int:
+        """The new ID of one of the `parents`. 0: it was not imported."""
+        return self._ids.get(parent, 0)
 
     def _place(self, source: int, message: Message) -> Hashable:
         account = self._roster.accounts.get((source, message.user))
@@ -126,6 +134,7 @@ class History:
         for source, copy in copies:
             if (own := (source, copy.room, copy.ref)) in self._parents:
                 self._threads[own] = {"ReplyTo": id, "Thread": first}
+                self._ids[own] = id
         return members
 
     def _mentions(self, source: int, key: bytes, message: Message) -> list[str]:
@@ -150,11 +159,12 @@ class History:
 
     def _react(self, source: int, key: bytes, id: int, emoji: str, name: str) -> str | None:
         """Returns why the reaction is lost, or None."""
-        if not is_emoji(emoji):
-            return "custom emoji"
+        if not (is_emoji(emoji) or name_in(emoji)):
+            return "custom emoji with an invalid name"
         if (account := self._roster.accounts.get((source, name))) is None:
             return "by somebody without an account"
         self._roster.admit(key, account.id)
+        self.own_emoji.update(filter(None, [name_in(emoji)]))
         return self._log.commit(react(key, id, account.id, usual_form(emoji)))
 
 

@@ -31,6 +31,7 @@ from raftchat.datadir.file_store import FileStore
 from raftchat.datadir.files import make_directory_durably
 from raftchat.datadir.segment_files import new_segment_id
 from raftchat.import_export.archive import DAMAGED, Archive
+from raftchat.import_export.habits import Habits
 from raftchat.import_export.history import WITHOUT_ROOM, History
 from raftchat.import_export.jsonl import JsonlReader
 from raftchat.import_export.mattermost import MattermostReader
@@ -144,11 +145,10 @@ def _import(plan: Plan, step: Step, on_found: Callable[[Counts], None], stack: E
             losses = _write_log(plan, staging, passwords, people_list, report, step, is_single=len(sources) == 1)
     with step(f"Writing {plan.data_dir}") as on_progress:
         state, new = _restore(plan, on_progress)
-    pictures = {digest for digest, _ in state.files.pictures.values()}
     identity.store(plan.data_dir, new)
     shutil.rmtree(work)
     for digest in store.hashes():
-        if digest not in pictures and digest not in state.files.references:
+        if not state.files.kept_until_ms(digest):
             store.remove(digest)
     listed = len(state.my_rooms.created) + len(state.access.rooms)
     locked_out = sum(not (each.password_hash or each.disabled or each.is_bot) for each in state.accounts.by_id.values())
@@ -241,6 +241,7 @@ def _write_log(
         history = History(new, roster, staging.parents(), lose)
         with step("Merging messages by time") as on_progress:
             history.add_all(_messages(staging, on_progress), may_overlap=not is_single)
+        Habits(new, staging, roster, history, lose).add_all()
         roster.finish(retention=is_single, closed=plan.closed)
     identity.store(str(work), identity.bootstrap(1, plan.urls, new.digest.hexdigest()))
     return losses

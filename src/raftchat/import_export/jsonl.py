@@ -3,24 +3,30 @@
 from __future__ import annotations
 
 import os
+import re
 from collections.abc import Iterable, Iterator
 from datetime import UTC, datetime, timedelta
 from typing import IO, Any
 
 from raftchat.chat.accounts.profiles import MEMBERS, Profile
 from raftchat.chat.addresses import URL_SIZE_MAX
+from raftchat.chat.attention.quiet import day_bits
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms.record_rows import NOTIFY
+from raftchat.chat.schedule.commands import FAILURE_PATTERN
 from raftchat.import_export.archive import Archive
 from raftchat.import_export.model import (
     MALFORMED,
     BadExport,
+    Emoji,
+    Group,
     Item,
     Member,
     Message,
     Part,
     Person,
     Room,
+    Scheduled,
     Team,
     profile_of,
     text,
@@ -57,7 +63,11 @@ class JsonlReader:
             if line["Export"] != VERSION:
                 raise BadExport(f"{self._name} has the format {line['Export']}: import it with a newer raft-chat")
             logo = _file(line["Logo"]) if line.get("Logo") else None
-            yield Team(text(line.get("Team")), logo, _retention(line, cluster=True), closed=bool(line.get("Closed")))
+            team = Team(text(line.get("Team")), logo, _retention(line, cluster=True), closed=bool(line.get("Closed")))
+            team.call_url = text(line.get("CallURL"))
+            yield team
+            yield from (Group(name, [*map(text, users)]) for name, users in (line.get("Groups") or {}).items())
+            yield from (Emoji(name, _file(picture)) for name, picture in (line.get("Emoji") or {}).items())
         elif "Account" in line:
             person = Person(text(line["Account"]), line.get("Role") == "admin", bool(line.get("Disabled")))
             person.password_hash = text(line.get("PasswordHash"))
@@ -68,9 +78,12 @@ class JsonlReader:
             if line.get("QuietFrom") or line.get("QuietTo"):
                 person.quiet_hours = [str(line.get(member)) for member in ("QuietFrom", "QuietTo")]
             person.paused_until_ms = _ms(line["PausedUntil"]) if line.get("PausedUntil") else 0
+            person.quiet_days = day_bits(line.get("QuietDays") or ())
+            person.status_until_ms = max(1, _ms(line["StatusUntil"])) if line.get("StatusUntil") else 0
             if "Bot" in line:
                 person.bot_commands = [text(name) for name in line["Bot"].get("Commands") or ()]
             yield person
+            yield from (_scheduled(person.name, each) for each in line.get("Scheduled") or ())
         elif "Room" in line and "Message" not in line and "Post" not in line:
             try:
                 yield from _room(line)
@@ -80,6 +93,19 @@ class JsonlReader:
             message = _message(text(line["RoomName"]), line.get("Post", line), number)
             yield from _room_of_message(message.room, line.get("Room") or {})
             yield message
+
+
+def _scheduled(user: str, given: dict[str, Any]) -> Scheduled:
+    at_ms, is_reminder = max(1, _ms(given["At"])), given["Kind"] == "reminder"
+    item = Scheduled(
+        int(given["ID"]), user, at_ms, text(given.get("Message")), is_reminder, text(given.get("RoomName"))
+    )
+    item.ref = str(given.get("SavedID") or given.get("ReplyTo") or "")
+    item.thread_only, item.files = bool(given.get("ThreadOnly")), [_file(one) for one in given.get("Files") or ()]
+    item.failure = text(given.get("Error"))
+    if not re.fullmatch(f"({FAILURE_PATTERN})?", item.failure):
+        raise ValueError("Error is not a code")
+    return item
 
 
 def _room_of_message(name: str, about: dict[str, Any]) -> Iterator[Item]:

@@ -34,6 +34,7 @@ class Team:
     """Everybody on its server could join it."""
     closed: bool = False
     """As `Closed` of `/team/profile`."""
+    call_url: str = ""
 
 
 @dataclass(slots=True)
@@ -55,6 +56,9 @@ class Person:
     bot_commands: list[str] | None = None
     """The slash commands of a bot. None for a person."""
     paused_until_ms: int = 0
+    quiet_days: int = 0
+    """As from `quiet.day_bits`."""
+    status_until_ms: int = 0
 
 
 @dataclass(slots=True)
@@ -122,6 +126,38 @@ class Message:
 
 
 @dataclass(slots=True)
+class Group:
+    name: str
+    users: list[str]
+
+
+@dataclass(slots=True)
+class Emoji:
+    name: str
+    picture: dict[str, Any] | None
+    """Like one of `Message.files`."""
+
+
+@dataclass(slots=True)
+class Scheduled:
+    """A scheduled message or a reminder."""
+
+    id: int
+    """In its export. It keeps equal ones apart."""
+    user: str
+    at_ms: int
+    text: str
+    is_reminder: bool
+    room: str = ""
+    """A room's `ref`."""
+    ref: str = ""
+    """Of the message that it replies to, or reminds of."""
+    thread_only: bool = False
+    files: list[dict[str, Any]] = field(default_factory=list)
+    failure: str = ""
+
+
+@dataclass(slots=True)
 class Alias:
     """The name of an author whom some messages give only by an ID."""
 
@@ -148,7 +184,7 @@ class Loss:
     where: str
 
 
-Item = Team | Person | Room | Member | Message | Alias | Deletion | Loss
+Item = Team | Person | Room | Member | Message | Group | Emoji | Scheduled | Alias | Deletion | Loss
 
 
 class Counts(NamedTuple):

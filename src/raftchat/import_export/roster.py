@@ -25,7 +25,6 @@ from raftchat.chat.attention import quiet
 from raftchat.chat.bots import bots
 from raftchat.chat.bots.command_names import is_command
 from raftchat.chat.errors import Refused
-from raftchat.chat.files.attachments import SIGNATURE_BYTES, picture_type
 from raftchat.chat.files.commands import LOGO, set_picture
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms import access_commands, direct, my_rooms, settings, topics
@@ -82,19 +81,21 @@ class Roster:
                 self._lose("name in several exports: one account reads all its private rooms", person.name)
             if (account := by_name.get(person.name) or self._register(person, hash_of)) is not None:
                 self.accounts[source, person.name] = by_name[person.name] = account
-                self._add_profile(account, profiles.Profile(**person.profile))
+                self._add_profile(account, person)
                 if person.sign_on:
                     self._add_sign_on(account, *person.sign_on)
                 if person.quiet_hours:
                     self._add_quiet_hours(account, *person.quiet_hours)
                 if person.paused_until_ms > self._state.quiet.of(account.id).paused_until_ms:
                     self._log.commit(quiet.SetQuiet(account.id, paused_until_ms=person.paused_until_ms).command())
+                if person.quiet_days and not self._state.quiet.of(account.id).quiet_days:
+                    self._log.commit(quiet.SetQuiet(account.id, quiet_days=person.quiet_days).command())
 
         # Bots of several exports are never merged, and a person keeps a name that a bot has too.
         for source, person in programs:
             if (source, person.name) not in self.accounts and (account := self._register(person, hash_of)) is not None:
                 self.accounts[source, person.name] = account
-                self._add_profile(account, profiles.Profile(**person.profile))
+                self._add_profile(account, person)
 
     def _add_quiet_hours(self, account: Account, begin: str, end: str) -> None:
         known = self._state.quiet.of(account.id)
@@ -110,15 +111,20 @@ class Roster:
         if not is_valid or self._log.commit(sign_on.Import(account.id, issuer, subject).command()):
             self._lose("single sign-on: invalid, or the account or the person has another", account.name)
 
-    def _add_profile(self, account: Account, given: profiles.Profile) -> None:
+    def _add_profile(self, account: Account, person: Person) -> None:
         """Of several exports, the first that has a text gives it."""
+        given = profiles.Profile(**person.profile)
         # Machines know different time zones, but must write the same log. So only its form is checked.
         zone = given.time_zone if _TIME_ZONE.fullmatch(given.time_zone) else ""
         fitted = profiles.fitted(given._replace(time_zone=""))._replace(time_zone=zone)
         known = self._state.profiles.of(account.id)
         texts = [old or new for old, new in zip(known, fitted, strict=True)]
         if texts != list(known):
-            self._log.commit(profiles.SetProfile(account.id, *(text or None for text in texts)).command())
+            name, title, status, email, new_zone = (
+                text if text not in ("", old) else None for old, text in zip(known, texts, strict=True)
+            )
+            until_ms = (status and person.status_until_ms) or None
+            self._log.commit(profiles.SetProfile(account.id, name, title, status, email, new_zone, until_ms).command())
         for member, wanted, text in zip(profiles.MEMBERS, given, texts, strict=True):
             if wanted.split() and wanted.split() != text.split():
                 self._lose(
@@ -172,9 +178,7 @@ class Roster:
     def _set_picture(self, owner: int, file: dict[str, Any] | None) -> None:
         if file is None:
             return
-        with open(self._staging.store.path(file["Hash"]), "rb") as stored:
-            is_picture = picture_type(stored.read(SIGNATURE_BYTES)) is not None
-        if not is_picture or self._log.commit(set_picture(owner, file["Hash"], file["Size"])):
+        if not self._staging.is_picture(file) or self._log.commit(set_picture(owner, file["Hash"], file["Size"])):
             self._lose("avatar or logo that is no picture", file["Name"])
 
     def author(self, source: int, name: str, *, is_program: bool) -> str:

@@ -17,7 +17,7 @@ from typing import Any, TypeVar
 import orjson
 
 from raftchat.chat.errors import Refused
-from raftchat.chat.files.attachments import attachment, chosen_by_client
+from raftchat.chat.files.attachments import SIGNATURE_BYTES, attachment, chosen_by_client, picture_type
 from raftchat.datadir.file_store import FileStore
 from raftchat.import_export.model import (
     DELETED,
@@ -25,16 +25,18 @@ from raftchat.import_export.model import (
     Alias,
     BadExport,
     Deletion,
+    Emoji,
     Item,
     Loss,
     Message,
     Person,
     Reader,
+    Scheduled,
     Team,
     printable,
 )
 
-LAYOUT = 4
+LAYOUT = 5
 """Of the file. An import that another version began starts again."""
 UNREADABLE_MAX = 50_000
 """Records of one export. With more it is something else, and naming each would take long."""
@@ -100,6 +102,11 @@ class Staging:
             item.avatar = self._picture(source, reader, item.avatar, f"the picture of {item.name}")
         elif isinstance(item, Team) and item.logo:
             item.logo = self._picture(source, reader, item.logo, "the logo")
+        elif isinstance(item, Emoji) and item.picture:
+            item.picture = self._picture(source, reader, item.picture, f"the emoji {item.name}")
+        elif isinstance(item, Scheduled):
+            item.files = [self._file(source, reader, file, f"{item.user}'s scheduled message") for file in item.files]
+            self._db.execute("INSERT OR IGNORE INTO parents VALUES (?, ?, ?)", (source, item.room, item.ref))
         row = type(item).__name__, source, orjson.dumps(item)
         self._db.execute("INSERT OR IGNORE INTO items VALUES (?, ?, ?)", row)
 
@@ -162,6 +169,10 @@ class Staging:
             self._db.execute("INSERT INTO files VALUES (?, ?, ?, ?, ?)", (*key, os.fsencode(path), *found))
         return found
 
+    def is_picture(self, file: dict[str, Any]) -> bool:
+        with open(self.store.path(file["Hash"]), "rb") as stored:
+            return picture_type(stored.read(SIGNATURE_BYTES)) is not None
+
     def finish(self) -> None:
         """Call it after the last `read`."""
         deleted = [(source, one.room, one.ref) for source, one in self.items(Deletion)]
@@ -201,7 +212,7 @@ class Staging:
         return self._db.execute(f"{query} INTERSECT {query} LIMIT 1", (*room, *other)).fetchone() is not None
 
     def parents(self) -> set[Ref]:
-        """The messages that have replies."""
+        """The messages that have replies, or that something scheduled refers to."""
         return set(self._db.execute("SELECT * FROM parents"))
 
     def totals(self) -> tuple[int, int, int]:

@@ -16,6 +16,7 @@ cdef enum:
     KIND_POST_ = 16
     KIND_EDIT_ = 21
     KIND_DELETE_ = 22
+    KIND_SCHEDULE_ = 61
     GIL_FREE_BYTES = 128 * 1024         # above this, other threads may run meanwhile
 
 cdef enum Fault:

@@ -245,7 +245,9 @@ def parse_batch(data, uint64_t segment_id, uint64_t first_index):
 
 
 def keyed(data, unsigned int meta_size_bytes):
-    """How many records these are, and (index, time_ms, meta) of each post, edit and delete whose meta has that size.
+    """How many records these are, and (index, time_ms, meta) of those whose meta has that size.
+
+    Only posts, edits, deletes and commands about the schedule count.
 
     Index and time are 0 where they are unstamped. Checksums are not looked at. Raises BadBatch.
     """
@@ -264,7 +266,10 @@ def keyed(data, unsigned int meta_size_bytes):
             fault = sizes_fault(record, size - offset)
             if fault != FINE:
                 raise BadBatch(f"record at byte {offset}: {REASONS[fault]}")
-            if record.meta_size == meta_size_bytes and record.kind in (KIND_POST_, KIND_EDIT_, KIND_DELETE_):
+            if (
+                record.meta_size == meta_size_bytes
+                and record.kind in (KIND_POST_, KIND_EDIT_, KIND_DELETE_, KIND_SCHEDULE_)
+            ):
                 meta = <const char *>record + HEADER_BYTES + record.key_size
                 found.append((record.index, record.time_ms, PyBytes_FromStringAndSize(meta, meta_size_bytes)))
             count += 1

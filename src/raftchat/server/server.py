@@ -24,6 +24,7 @@ from raftchat.datadir import table_files
 from raftchat.datadir.errors import CorruptFile
 from raftchat.datadir.ownership import snapshots_directory
 from raftchat.datadir.snapshot import newest_tables
+from raftchat.ipc import heap
 from raftchat.ipc.event_loop import serve_socket
 from raftchat.ipc.frames import Hello
 from raftchat.server.admission import Admissions
@@ -57,6 +58,7 @@ from raftchat.server.services.read_queue import ReadQueue
 from raftchat.server.services.services import Services
 from raftchat.server.services.signals import Signals
 from raftchat.server.services.visibility import RoomVisibility
+from raftchat.server.timer.timer import Timer
 from raftchat.server.trash_expiry import TrashExpiry
 from raftchat.server.websocket.frames import HeartbeatFrame
 
@@ -65,7 +67,9 @@ log = logging.getLogger(__name__)
 _SWEEP_INTERVAL_S = 1.0
 _SWEEPS_PER_INDEX_CHECK = 600
 """A check reads the entries of all rooms in a segment, which a page of messages cannot afford each time."""
-_OF_ONE_WORKER = (Purging, Refreshing, HealthWatch, TrashExpiry, Ordering, HttpPort)
+_SWEEPS_PER_TRIM = 10
+"""What a crowd of clients has used while it connected is returned to the system."""
+_OF_ONE_WORKER = (Purging, Refreshing, HealthWatch, TrashExpiry, Timer, Ordering, HttpPort)
 
 
 class WorkerServer:
@@ -247,6 +251,8 @@ class WorkerServer:
             await asyncio.sleep(_SWEEP_INTERVAL_S)
             if sweeps % _SWEEPS_PER_INDEX_CHECK == 0:
                 self._replica.expire_checks()
+            if sweeps % _SWEEPS_PER_TRIM == 0:
+                heap.trim()
             now_s = self._loop.time()
             for connection in list(self._server.server_state.connections):
                 if isinstance(connection, HttpProtocol):

@@ -254,6 +254,8 @@ class Accounts(Part):
         self.audit: deque[AuditRecord] = deque(maxlen=AUDIT_MAX)
         self.sessions: dict[bytes, Session] = {}
         """By the digest of the token. An expired one may still be here."""
+        self.reserved: frozenset[str] = frozenset()
+        """The guards of groups, which share their names with accounts. Set and stored by `team/groups.py`."""
         self._by_id: dict[int, Account] = {}
         self._by_skeleton: dict[str, Account] = {}
         self._typed: dict[str, list[Account]] = {}
@@ -298,6 +300,14 @@ class Accounts(Part):
         if not self._by_id:
             return None
         return next((account for guard in names.guards(name) for account in self._guarding(guard)), None)
+
+    def is_guarded(self, guard: str) -> bool:
+        """Whether an account or a group has this skeleton."""
+        return guard in self._by_skeleton or guard in self.reserved
+
+    def is_taken(self, name: str) -> bool:
+        """Whether a new account or group of this name could be mistaken for another. It must pass `check_user`."""
+        return self.guards(name) is not None or not self.reserved.isdisjoint(names.guards(name))
 
     def resolve(self, name: str) -> Account | None:
         """The account that a typed name (any text) means: `named`, else the only one that differs just in quotes and
@@ -440,7 +450,7 @@ class Accounts(Part):
         name = given.user
         if given.by is None and given.role is not Role.MEMBER:
             return "forbidden"
-        if any(guard in self._by_skeleton for guard in given.guards):
+        if any(map(self.is_guarded, given.guards)):
             return "name_taken"
         if len(self._by_id) >= ACCOUNTS_MAX:
             return "too_many_accounts"

@@ -6,7 +6,7 @@ The account's name stays the one that logs in, is mentioned and signs a message.
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, Annotated, Any, NamedTuple
 
 import msgspec
 
@@ -59,6 +59,8 @@ class SetProfile(Requested):
     status: Omittable[str] = None
     email: Omittable[str] = None
     time_zone: Omittable[str] = None
+    status_until_ms: Omittable[Annotated[int, msgspec.Meta(ge=0, lt=1 << 48)]] = None
+    """From `status_ends.LEVEL` on. 0: the status has no end, as a new one without this."""
 
 
 def set_profile(
@@ -69,6 +71,7 @@ def set_profile(
     status: str | None = None,
     email: str | None = None,
     time_zone: str | None = None,
+    status_until_ms: int | None = None,
 ) -> Command:
     """None leaves a text as it is, and an empty one removes it. The caller checks who may change this profile.
 
@@ -86,6 +89,7 @@ def set_profile(
         status and texts.checked(status, "Status", texts.STATUS_MAX),
         email,
         time_zone,
+        status_until_ms,
     ).command()
 
 
@@ -108,6 +112,13 @@ class ProfileChanged(NamedTuple):
     """An event: a text of an account's profile changed."""
 
     account: int
+
+
+class StatusSet(NamedTuple):
+    """An event: an account set its status, or the end of it."""
+
+    account: int
+    until_ms: int
 
 
 class Profiles(Part):
@@ -137,6 +148,8 @@ class Profiles(Part):
         if given.account not in state.accounts.by_id:
             return "account_not_found"
         self.change(given)
+        if given.status is not None or given.status_until_ms is not None:
+            state.tell(StatusSet(given.account, given.status_until_ms or 0))
         return None
 
     def change(self, given: SetProfile) -> None:

@@ -1,4 +1,4 @@
-"""When an account wants nothing to ring (kind 45): the same hours of each day, and a pause."""
+"""When an account wants nothing to ring (kind 45): the same hours of each day, whole days, and a pause."""
 
 from __future__ import annotations
 
@@ -29,22 +29,40 @@ if TYPE_CHECKING:
 
 KIND_QUIET = 45
 LEVEL = 3
+DAYS_LEVEL = 4
+DAYS = ("monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday")
 TIME_OF_DAY = "([01][0-9]|2[0-3]):[0-5][0-9]"
 _TimeOfDay = Annotated[str, msgspec.Meta(pattern=rf"\A({TIME_OF_DAY})?\Z")]
+_Days = Annotated[int, msgspec.Meta(ge=0, lt=1 << len(DAYS))]
+
+
+def day_bits(days: Iterable[str]) -> int:
+    """Raises ValueError for a name that is not in `DAYS`."""
+    return sum({1 << DAYS.index(day) for day in days})
 
 
 class Quiet(NamedTuple):
-    quiet_from: str = ""
+    quiet_from: _TimeOfDay = ""
     """Such as `19:00`, in the account's time zone. There are no quiet hours unless both ends are set."""
-    quiet_to: str = ""
+    quiet_to: _TimeOfDay = ""
     paused_until_ms: int = 0
+    quiet_days: _Days = 0
+    """As from `day_bits`."""
+
+    @property
+    def day_names(self) -> list[str]:
+        return [day for number, day in enumerate(DAYS) if self.quiet_days >> number & 1]
 
     def covers(self, time_ms: int, time_zone: str) -> bool:
         if time_ms < self.paused_until_ms:
             return True
-        if not (self.quiet_from and self.quiet_to):
+        has_hours = bool(self.quiet_from and self.quiet_to)
+        if not (has_hours or self.quiet_days):
             return False
-        now = datetime.fromtimestamp(time_ms / 1000, _zone(time_zone)).strftime("%H:%M")
+        local = datetime.fromtimestamp(time_ms / 1000, zone_named(time_zone))
+        if (is_quiet_day := DAYS[local.weekday()] in self.day_names) or not has_hours:
+            return is_quiet_day
+        now = local.strftime("%H:%M")
         if self.quiet_from <= self.quiet_to:
             return self.quiet_from <= now < self.quiet_to
         return not self.quiet_to <= now < self.quiet_from
@@ -53,7 +71,7 @@ class Quiet(NamedTuple):
 NEVER = Quiet()
 
 
-def _zone(name: str) -> tzinfo:
+def zone_named(name: str) -> tzinfo:
     """UTC without a name, and for one that this machine does not know."""
     # Imported late: it is rarely needed, and would delay every start.
     from zoneinfo import ZoneInfo
@@ -72,6 +90,8 @@ class SetQuiet(Requested):
     quiet_from: Omittable[_TimeOfDay] = None
     quiet_to: Omittable[_TimeOfDay] = None
     paused_until_ms: Omittable[Natural] = None
+    quiet_days: Omittable[_Days] = None
+    """From `DAYS_LEVEL` on."""
 
 
 def _looks_like_quiet(key_size: int, body: bytes) -> bool:
@@ -119,12 +139,16 @@ class QuietTimes(Part):
         quiet = self.of(exported.account)
         if exported.is_whole and quiet.quiet_from and quiet.quiet_to:
             exported.line.update(QuietFrom=quiet.quiet_from, QuietTo=quiet.quiet_to)
+        if exported.is_whole:
+            exported.line["QuietDays"] = quiet.day_names
         if exported.is_whole and quiet.paused_until_ms > state.applied_time_ms:
             exported.line["PausedUntil"] = rfc3339(quiet.paused_until_ms).decode()
 
     def to_json(self) -> Iterable[Any]:
-        return ((account, *self._of[account]) for account in in_order(self._of))
+        for account in in_order(self._of):
+            quiet = self._of[account]
+            yield account, *(quiet if quiet.quiet_days else quiet[:-1])  # Others keep the bytes that older nodes write.
 
     def load(self, value: Any, state: ChatState) -> None:
-        for account, *quiet in msgspec.convert(value, list[tuple[int, _TimeOfDay, _TimeOfDay, int]]):
-            self._of[account] = Quiet._make(quiet)
+        for account, *quiet in value:
+            self._of[msgspec.convert(account, int)] = msgspec.convert(quiet, Quiet)

@@ -66,6 +66,10 @@ _END = re.compile("(?<=[^ ])(?![ij]{0,4}(?:[me]|-?w)|j[^ ]|(?<=k)-?k)")
 """Matches kinds. `@yan.li`, `@all-hands`, `@रामू` and `@アンナ` do not end after `yan`, `all`, `राम` and `アン`."""
 
 
+def means_everybody(typed: str) -> bool:
+    return typed.lower() in _GROUPS
+
+
 def may_mention(text: str) -> bool:
     """False is certain, and cheap."""
     return "@" in text and _MAY_START.search(text) is not None

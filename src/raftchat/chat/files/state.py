@@ -63,11 +63,13 @@ class Files(TablePart):
         self.pictures: dict[int, tuple[str, int]] = {}
         """Account ID or LOGO → digest and size."""
         self.pictures_revision = 0
+        self._kept: Counter[str] = Counter()
+        """The files of pictures and scheduled messages. Their parts store them, and `keep` them when they load."""
         self._pictured: Counter[str] = Counter()
         self._picture_sizes: dict[str, int] = {}
 
     def __bool__(self) -> bool:
-        return bool(self.references or self.uploads or self.pictures)
+        return bool(self.references or self.uploads or self._kept)
 
     def _on_change(self, digest: str) -> None:
         if self.changed is not None:
@@ -80,22 +82,49 @@ class Files(TablePart):
         return self.pictures[LOGO][0] if LOGO in self.pictures else None
 
     def picture_size(self, digest: str) -> int | None:
-        """None unless the file is an avatar or the logo."""
+        """None unless the file is an avatar, an emoji or the logo."""
         return self._picture_sizes.get(digest)
 
     def shown(self) -> Iterator[str]:
-        """The files of messages and pictures, each once."""
+        """The files of messages, scheduled messages and pictures, each once."""
         yield from self.references.digests()
-        yield from sorted(digest for digest in self._pictured if digest not in self.references)
+        yield from sorted(digest for digest in self._kept if digest not in self.references)
 
     def outside_messages(self) -> Iterator[str]:
-        """The files of pictures and unposted uploads."""
-        yield from self._pictured
+        """The files of pictures, scheduled messages and unposted uploads."""
+        yield from self._kept
         yield from (digest for digest, _ in self.uploads.waiting)
 
     def kept_until_ms(self, digest: str) -> float:
         """The log time until which the bytes are needed: inf while they are shown, 0 if nothing refers to them."""
-        return inf if digest in self._pictured or digest in self.references else self.uploads.kept_until_ms(digest)
+        return inf if digest in self._kept or digest in self.references else self.uploads.kept_until_ms(digest)
+
+    def keep(self, digest: str) -> None:
+        """Keep a file outside messages, until as many calls of `release`."""
+        self._kept[digest] += 1
+        self._on_change(digest)
+
+    def release(self, digest: str) -> None:
+        self._kept[digest] -= 1
+        if not self._kept[digest]:
+            del self._kept[digest]
+        self._on_change(digest)
+
+    def keep_picture(self, digest: str, size_bytes: int) -> None:
+        """Like `keep`, for a file that every reader may download."""
+        self._pictured[digest] += 1
+        self._picture_sizes[digest] = size_bytes
+        self.keep(digest)
+
+    def release_picture(self, digest: str) -> None:
+        self._pictured[digest] -= 1
+        if not self._pictured[digest]:
+            del self._pictured[digest], self._picture_sizes[digest]
+        self.release(digest)
+
+    def end_upload(self, digest: str, account: int | None) -> None:
+        """The account has used the file. From now on its message keeps the bytes, so that they go with it."""
+        self.uploads.posted(digest, account if account and (digest, account) in self.uploads.waiting else GUESTS)
 
     def salvage(self, state: ChatState, remains: Remains) -> str:
         before, self.references = len(self.references), References(state.table, self._on_change)
@@ -116,8 +145,7 @@ class Files(TablePart):
         author = accounts.named(str(orjson.loads(b"{%b}" % entry.value).get("User")))
         for digest, size_bytes in sizes.items():
             self.references.add(entry.key, entry.index, digest, size_bytes)
-            owner = author.id if author is not None and (digest, author.id) in self.uploads.waiting else GUESTS
-            self.uploads.posted(digest, owner)
+            self.end_upload(digest, None if author is None else author.id)
         self._enforce(entry.key, state.policies)
 
     @on(PolicyChanged)
@@ -210,15 +238,10 @@ class Files(TablePart):
     def _set_picture(self, owner: int, picture: tuple[str, int] | None) -> None:
         self.pictures_revision += picture != self.pictures.get(owner)
         if (old := self.pictures.pop(owner, None)) is not None:
-            self._pictured[old[0]] -= 1
-            if not self._pictured[old[0]]:
-                del self._pictured[old[0]], self._picture_sizes[old[0]]
-            self._on_change(old[0])
+            self.release_picture(old[0])
         if picture is not None:
             self.pictures[owner] = picture
-            self._pictured[picture[0]] += 1
-            self._picture_sizes[picture[0]] = picture[1]
-            self._on_change(picture[0])
+            self.keep_picture(*picture)
 
     def to_json(self) -> dict[str, Any]:
         return self.summary() | {"References": self.references.to_json()}

@@ -23,6 +23,9 @@ MEMBERS: dict[str, type] = {
     "Mentions": list,
     "Files": list,
     "Hook": dict,
+    "Scheduled": int,
+    "Reminder": dict,
+    "Call": str,
     "Guest": bool,
     "EditedAt": str,
 }

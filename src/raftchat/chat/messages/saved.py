@@ -111,7 +111,8 @@ class Saved(TablePart):
             return "message_not_found"
         else:
             self._add(key, given.id, given.by)
-        self._journal.note(SavedChanged(given.by, key, given.id, given.on))
+        self._journal.note(changed := SavedChanged(given.by, key, given.id, given.on))
+        state.tell(changed)
         return None
 
     def _add(self, key: bytes, message_id: int, account: int) -> None:

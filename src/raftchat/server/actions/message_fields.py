@@ -8,12 +8,15 @@ from __future__ import annotations
 
 from typing import Any
 
+import orjson
+
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.attention.threads import LEVEL as THREADS_LEVEL
 from raftchat.chat.conversation.mentions import EVERYBODY, may_mention, mentions_in
 from raftchat.chat.conversation.store import LATE_REPLIES_LEVEL
 from raftchat.chat.messages.message import MEMBERS_LEVEL
 from raftchat.chat.state import ChatState
+from raftchat.chat.team.groups import Group
 from raftchat.server.actions.following import Following
 from raftchat.server.actions.reach import stored_message
 from raftchat.server.files.storing import named_files, names_files
@@ -21,6 +24,8 @@ from raftchat.server.http.problems import Problem, upgrade_pending
 from raftchat.server.services.search import reading
 from raftchat.server.services.services import Services
 
+MENTIONS_MAX_BYTES = 48 * 1024
+"""Groups add no names beyond this, so that the longest text still fits into a record."""
 _LEVEL_WAIT_MS = 300
 """A new cluster reaches its level within this time. During an upgrade the post goes without members, as it used to."""
 
@@ -79,16 +84,37 @@ def conversation_members(
 
 
 def mentions_of(state: ChatState, room: bytes, text: str, *, quotes_too: bool = False) -> list[str]:
-    """The `Mentions` of a text in this room."""
+    """The `Mentions` of a text in this room. A group stands for its people."""
+    accounts, groups = state.accounts, state.groups
     readers: set[str] = set(EVERYBODY)
+    named_groups: dict[str, Group] = {}
 
     def name_of(typed: str) -> str | None:
-        account = state.accounts.resolve(typed)
-        if account is None:
-            return None
-        if state.may_read(account.id, room):
-            readers.add(account.name)
-        return account.name
+        if (account := accounts.resolve(typed)) is not None:
+            if state.may_read(account.id, room):
+                readers.add(account.name)
+            return account.name
+        if groups and (group := groups.resolve(typed)) is not None:
+            named_groups[group.name] = group
+            return group.name
+        return None
 
-    found = mentions_in(text, name_of, state.accounts.begins_name, quotes_too=quotes_too)
-    return [name for name in found if name in readers]
+    def begins_name(typed: str) -> bool:
+        return accounts.begins_name(typed) or groups.begins_name(typed)
+
+    found = mentions_in(text, name_of, begins_name if groups else accounts.begins_name, quotes_too=quotes_too)
+    names = [name for name in found if name in readers]
+    if not named_groups:
+        return names
+    return _with_people(state, room, names, [named_groups[name] for name in found if name in named_groups])
+
+
+def _with_people(state: ChatState, room: bytes, names: list[str], groups: list[Group]) -> list[str]:
+    found, size_bytes = dict.fromkeys(names), len(orjson.dumps(names))
+    for id in dict.fromkeys(id for group in groups for id in group.accounts):
+        account = state.accounts.by_id[id]
+        if account.name not in found and not account.disabled and state.may_read(id, room):
+            if (size_bytes := size_bytes + len(orjson.dumps(account.name)) + 1) > MENTIONS_MAX_BYTES:
+                break
+            found[account.name] = None
+    return list(found)

@@ -17,7 +17,8 @@ from typing import Any
 
 import orjson
 
-from raftchat.chat.accounts.accounts import Session
+from raftchat.chat.accounts.account_commands import SessionKind
+from raftchat.chat.accounts.accounts import Account, Session
 from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.errors import Refused
 from raftchat.chat.messages.keys import key_after
@@ -93,7 +94,21 @@ def check(
 
     The writer's account joins the room. `members`: the result of `prepare_members`, if the body needs that.
     """
-    session = writer.session
+    value = _checked_value(services, writer.session, room, body, members, mentioning)
+    if writer.session is not None:
+        Joining.of(services).join_to_post(writer.session, room)
+    return value
+
+
+def check_as(services: Services, account: Account, room: bytes, body: dict[str, Any], members: Members) -> bytes:
+    """`check` for a post that the cluster makes in an account's name, whether or not that is logged in."""
+    unlimited = Session(0, account, b"", SessionKind.API, "", None, 0, 0)
+    return _checked_value(services, unlimited, room, body, members, None)
+
+
+def _checked_value(
+    services: Services, session: Session | None, room: bytes, body: Any, members: Members | None, mentioning: str | None
+) -> bytes:
     _require_right(services, session, room)
     if members is not None:
         members = {**conversation_members(services, room, body, mentioning), **members}
@@ -116,8 +131,6 @@ def check(
         as_first = {name: member for name, member in members.items() if name != "Thread"}
         if state.room_settings.post_refusal(state, room, user, as_first) is not None:
             value = post_value(body, services.config, {**members, "ThreadOnly": True})
-    if session is not None:
-        Joining.of(services).join_to_post(session, room)
     return value
 
 

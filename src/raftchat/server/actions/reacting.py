@@ -6,6 +6,7 @@ from raftchat.chat.accounts.account_commands import bind_to_session
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.commands import Command
 from raftchat.chat.conversation import commands
+from raftchat.chat.team.emoji import name_in
 from raftchat.ipc.outcome import Failure, Posted
 from raftchat.server.access.commits import outcome_of
 from raftchat.server.access.rights import require_room
@@ -13,17 +14,25 @@ from raftchat.server.actions.reach import find_message
 from raftchat.server.actions.writing import Writer, logged_in
 from raftchat.server.http.problems import Problem, failed_change, refused_command
 from raftchat.server.services.services import Services
-from raftchat.slack_text.emoji_names import usual_form
+from raftchat.slack_text.emoji_names import emoji_of, usual_form
 
 
 async def react(services: Services, writer: Writer, room: bytes, message_id: int, emoji: str, *, on: bool) -> bool:
     """Add the writer's reaction to a message, or take it back. False: it was so already. Raises Problem."""
     session = logged_in(writer)
     require_room(session, room)
-    if not commands.is_emoji(emoji):
-        raise Problem("emoji_invalid", "A reaction is one emoji: the character itself, not its name.")
+    if not (commands.is_emoji(emoji) or await _is_teams(services, emoji, may_be_removed=not on)):
+        raise Problem("emoji_invalid", "A reaction is one emoji: the character, or :name: for one of the team's.")
     command = commands.react(room, message_id, session.account.id, usual_form(emoji), on)
     return await _toggle(services, writer, session, command)
+
+
+async def _is_teams(services: Services, code: str, *, may_be_removed: bool) -> bool:
+    if (name := name_in(code)) is None or emoji_of(name) is not None:
+        return False
+    if not may_be_removed and name not in services.replica.state.emoji.by_name:
+        await services.wait_current()  # It may just have been added through another node.
+    return may_be_removed or name in services.replica.state.emoji.by_name
 
 
 async def pin(services: Services, writer: Writer, room: bytes, message_id: int, *, on: bool) -> bool:

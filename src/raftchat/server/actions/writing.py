@@ -7,14 +7,18 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+from raftchat.chat import values
+from raftchat.chat.accounts.account_commands import bind_to_session
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.commands import Command
 from raftchat.chat.messages.keys import digest_of, meta_of, other_form
 from raftchat.chat.messages.message import repeatable
+from raftchat.chat.state import COMMANDS
 from raftchat.ipc.outcome import Failure, Outcome
 from raftchat.server.access.caller import Caller
+from raftchat.server.access.commits import commit_account_change, outcome_of
 from raftchat.server.access.rights import login_required, require_writable
-from raftchat.server.http.problems import Problem, failed_post
+from raftchat.server.http.problems import Problem, failed_post, refused_command
 from raftchat.server.services.services import Services
 
 
@@ -46,6 +50,26 @@ def propose(services: Services, key: bytes | None, command: Command, decided: Ca
     else:
         meta = meta_of(key, command.key, repeatable(command.value))
         services.link.propose(services.pack(*command, meta), decided, digest_of(other_form(key)))
+
+
+async def commit_keyed(services: Services, session: Session, command: Command, key: bytes | None) -> int:
+    """`commit_account_change` with an idempotency key. A repeated request gets the first one's index or refusal."""
+    if key is None:
+        return await commit_account_change(services, session, command)
+    values.check(command)
+    await services.require_level(COMMANDS[command.kind].since_level)
+    # The key's digest leaves the session out: a client may repeat the request with its token for another node.
+    bound = bind_to_session(command, session.account.id, session.id)
+    record = services.pack(*bound, meta_of(key, command.key, command.value))
+    outcome = await outcome_of(
+        lambda each, decided: services.link.propose(each, decided, digest_of(other_form(key))), record
+    )
+    if isinstance(outcome, Failure):
+        raise failed_post(outcome, keyed=True)
+    await services.wait_applied(outcome.id)
+    if (refusal := services.replica.state.refusal(outcome.id)) is not None:
+        raise refused_command(refusal)
+    return outcome.id
 
 
 def failed(services: Services, failure: Failure, *, keyed: bool = False) -> Problem:

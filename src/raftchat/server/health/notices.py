@@ -4,16 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from functools import partial
-from itertools import chain, count
 
 from raftchat.chat.accounts.accounts import Account
-from raftchat.chat.accounts.names import guards
 from raftchat.chat.commands import KIND_POST, Command
-from raftchat.chat.health import CreateSender, OpenProblem
+from raftchat.chat.health import OpenProblem
 from raftchat.chat.messages.message import encode_post
-from raftchat.chat.rooms import direct
 from raftchat.ipc.outcome import Failure
-from raftchat.server.access.commits import commit_account_change, outcome_of
+from raftchat.server.access.commits import outcome_of
+from raftchat.server.actions.telling import SENDER, direct_room, sender_account
 from raftchat.server.actions.writing import propose
 from raftchat.server.health.checks import Finding, format_time
 from raftchat.server.health.report import Assessment
@@ -21,7 +19,6 @@ from raftchat.server.http.problems import failed_change
 from raftchat.server.services.services import Services
 from raftchat.slack_text.markdown import literal
 
-SENDER = "raft-chat"
 _TEXT_MAX_BYTES = 16_000
 _MORE = "The Cluster settings and `raft-chat status` show the rest."
 
@@ -54,7 +51,7 @@ def _as_text(detail: str) -> str:
 
 async def deliver(services: Services, text: str, label: str) -> None:
     """Post as the cluster's sender. A second call with the same `label` within a day posts nothing. Raises Problem."""
-    sender = await _sender(services)
+    sender = await sender_account(services)
     for admin in _administrators(services):
         await _post(services, {sender.id, admin.id}, encode_post(sender.name, text), label)
 
@@ -69,19 +66,8 @@ def _administrators(services: Services) -> list[Account]:
     return [account for account in services.replica.state.accounts.by_id.values() if account.is_admin]
 
 
-async def _sender(services: Services) -> Account:
-    state = services.replica.state
-    while state.health.sender is None:
-        names = chain([SENDER], (f"{SENDER} {number}" for number in count(2)))
-        name = next(name for name in names if state.accounts.guards(name) is None)
-        await commit_account_change(services, None, CreateSender(name, guards(name)).command())
-    return state.health.sender
-
-
 async def _post(services: Services, people: set[int], value: bytes, label: str) -> None:
-    state = services.replica.state
-    while (room := state.directs.key_of(people)) is None or state.access.is_vacant(room):
-        await commit_account_change(services, None, direct.open_direct(direct.new_key(services.random_bytes), people))
+    room = await direct_room(services, people)
     # All clients share the idempotency keys. The room's name is random, so nobody else can use this one up.
     key = b"%b/%b" % (room, label.encode())
     outcome = await outcome_of(partial(propose, services, key), Command(KIND_POST, room, value))

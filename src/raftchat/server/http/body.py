@@ -20,6 +20,7 @@ IS_UPLOAD = "raftchat.is_upload"
 TRANSPORT = "raftchat.transport"
 """Key in the scope: the connection, for a response that may have to be broken off."""
 _UPLOAD_PATHS = frozenset((b"files", b"me/avatar", b"team/logo"))
+_UPLOAD_PREFIXES = (b"/slack/upload/", b"/team/emoji/")
 _CODED_BY = frozenset((b"content-encoding", b"transfer-encoding"))
 _CODINGS = frozenset((b"br", b"compress", b"deflate", b"gzip", b"x-compress", b"x-gzip", b"zstd"))
 """Other values are ignored: many programs put a charset into Content-Encoding by mistake."""
@@ -70,7 +71,7 @@ async def read_body(scope: Scope, receive: Receive, size_max_bytes: int) -> byte
 def carries_files(url: bytes, headers: Headers) -> bool:
     """Whether a request is an upload, by its head alone: it may have been refused before any route saw it."""
     is_form = any(name == b"content-type" and value.lower().startswith(b"multipart/") for name, value in headers)
-    return is_form or url.partition(b"?")[0].strip(b"/") in _UPLOAD_PATHS or url.startswith(b"/slack/upload/")
+    return is_form or url.partition(b"?")[0].strip(b"/") in _UPLOAD_PATHS or url.startswith(_UPLOAD_PREFIXES)
 
 
 def require_unencoded(scope: Scope, name: bytes, value: bytes) -> None:

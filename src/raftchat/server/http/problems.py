@@ -231,7 +231,7 @@ KINDS = {
         "- your own rooms: `notify_invalid`, `read_id_invalid`, `notification_invalid`;\n"
         "- an account: `password_…` with `missing`, `wrong_type`, `too_short` or `too_long`; `newpassword_…`;\n"
         "- a profile and settings: `profile_character`, `profile_too_long`, `email_invalid`, `time_zone_unknown`,"
-        " `quiet_invalid`, `paused_until_invalid`;\n"
+        " `quiet_invalid`, `quiet_days_invalid`, `paused_until_invalid`;\n"
         "- a token: `label_…` with `too_long`, `control_character` or `invisible_character`; `rooms_…`,"
         " `expires_in_invalid`;\n"
         "- the team and invites: `name_…`, `setup_…`, `invite_…`, `uses_invalid`, `address_…`;\n"
@@ -247,7 +247,7 @@ KINDS = {
         " `empty`, `too_long`, `control_character`, `invisible_character`, `nul`, `slash`, `dot`, `space`,"
         " `mixed_scripts`.",
     ),
-    "emoji_invalid": Kind(422, False, "A reaction is not exactly one emoji."),
+    "emoji_invalid": Kind(422, False, "A reaction is neither exactly one emoji, nor `:name:` of one of the team's."),
     "file_unknown": Kind(422, False, "You neither uploaded this file within a day, nor may you read it: upload it."),
     "picture_invalid": Kind(422, False, "The body is not a PNG, JPEG, GIF or WebP."),
     "url_invalid": Kind(422, False, "The body is not the new member's peer URL, as `http://10.0.0.4:12379`."),

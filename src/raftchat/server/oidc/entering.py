@@ -89,7 +89,7 @@ async def _continue(services: Services, attempt: Attempt, arrival: sign_on.Arriv
 async def _register(services: Services, arrival: sign_on.Arrival, person: Person) -> bool:
     """Returns whether the name got a suffix."""
     for tried, name in enumerate(person.account_names()):
-        if services.replica.state.accounts.guards(name) is not None:
+        if services.replica.state.accounts.is_taken(name):
             continue
         try:
             command = sign_on.LogIn(arrival, sign_on.NewAccount(name, names.guards(name))).command()

@@ -35,10 +35,14 @@ def of_message(
     text = _MARKS.sub(r"\1", fields["Message"][: 10 * _BODY_MAX])
     text = " ".join(text.split()) or ", ".join(file["Name"] for file in fields.get("Files", ()))
     body = text if len(text) <= _BODY_MAX else text[:_BODY_MAX] + "…"
+    options = {}
+    if "Call" in fields and key in state.directs.people:
+        title, body, options = f"{author} is calling", "Open the chat to join.", {"requireInteraction": True}
     # A repeated push replaces the first by its tag, and so does the page's own notification.
     fragment = f"#/{quote(key, safe='')}/{message_id}"
     # The page withdraws read notifications by `data`, and Safari runs no service worker that would add it.
-    return _declared(title, body, device.page + fragment, f"message-{message_id}", badge, data={"fragment": fragment})
+    tag, data = f"message-{message_id}", {"fragment": fragment}
+    return _declared(title, body, device.page + fragment, tag, badge, data=data, **options)
 
 
 def of_test(state: ChatState, device: Device) -> bytes:

@@ -22,7 +22,8 @@ from raftchat.server.services.services import Services
 _EMOJI = api.path(
     "emoji",
     {"type": "string", "examples": ["👍"]},
-    "One emoji, percent-encoded UTF-8. Skin tones, flags and joined sequences count as one.",
+    "One emoji, percent-encoded UTF-8. Skin tones, flags and joined sequences count as one. One of the team's is"
+    " `:name:`.",
 )
 _ERRORS = (400, 401, 403, 409, 422, 429, 503, 507)
 _PUT_RULES = "For every account that may write in the room. Repeating it changes nothing. It counts for `--post-rate`."

@@ -7,6 +7,7 @@ A new member of `chat.message.MEMBERS` needs an entry in `served_schemas`, and i
 from __future__ import annotations
 
 from raftchat.chat.conversation.mentions import MENTIONS_MAX
+from raftchat.server.actions.message_fields import MENTIONS_MAX_BYTES
 from raftchat.server.files.shapes import GIVEN_FILES
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
@@ -26,6 +27,7 @@ def served_schemas() -> dict[str, Json]:
     mentions = (
         "`here`, `all`, and the accounts that could read the room, if the text has them after `@`, in any case, outside"
         f" code, links, quotes and paths. `@channel` and `@everyone` are `all`. The first {MENTIONS_MAX} `@` count."
+        f" A group adds its people, up to {MENTIONS_MAX_BYTES // 1024} KiB of names."
     )
     return {
         "EditedAt": api.TIME | {"description": "Only of a message that was edited: the time of the last edit."},
@@ -38,6 +40,10 @@ def served_schemas() -> dict[str, Json]:
         "Mentions": {"type": "array", "items": {"type": "string"}, "description": mentions},
         "Hook": api.shape({"ID": api.ID | {"minimum": 0}}, Icon={"type": "string"}, IconURL={"type": "string"})
         | {"description": "An incoming hook posted the message. `Icon` is an emoji. `ID` is 0 after an import."},
+        "Scheduled": api.ID | {"description": "The cluster posted it for this item of `/me/scheduled`."},
+        "Reminder": api.shape({"RoomName": {"type": "string"}, "ID": api.ID})
+        | {"description": "The saved message that this reminds of."},
+        "Call": {"type": "string", "description": "The URL of the meeting that it invites to. An edit removes it."},
         "Guest": {
             "type": "boolean",
             "description": "It was posted without a login, in a team that had an administrator. `User` proves nothing.",

@@ -120,7 +120,7 @@ async def _register(services: Services, request: Request) -> Response:
     by = _registrar(services, request, role)
     if by is None:
         services.post_limit.check(request.scope.get("client"), session_of(request.scope))
-    if services.replica.state.accounts.guards(name) is not None:
+    if services.replica.state.accounts.is_taken(name):
         raise name_taken(services, name)
     with _Registrations.of(services).limit.one(request.scope.get("client") if by is None else None):
         password_hash = await services.passwords.hash(password)

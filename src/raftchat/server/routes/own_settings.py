@@ -12,7 +12,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.accounts.profiles import set_profile
-from raftchat.chat.attention.quiet import TIME_OF_DAY, SetQuiet
+from raftchat.chat.attention.quiet import DAYS, DAYS_LEVEL, TIME_OF_DAY, SetQuiet, day_bits
 from raftchat.chat.commands import Command
 from raftchat.chat.errors import Refused
 from raftchat.config import Config
@@ -37,6 +37,11 @@ def _checked_time_of_day(text: str, config: Config) -> None:
         raise Refused("quiet_invalid", "QuietFrom and QuietTo must be times of day such as 19:00, or empty.")
 
 
+def _checked_days(days: list[str], config: Config) -> None:
+    if not set(days) <= set(DAYS):
+        raise Refused("quiet_days_invalid", "QuietDays must be names of days in lower case, such as saturday.")
+
+
 def _checked_time(text: str, config: Config) -> str:
     with suppress(ValueError, OverflowError):
         if (time := datetime.fromisoformat(text.upper())).tzinfo is not None:
@@ -57,6 +62,14 @@ class OwnSettings(Shape):
         str | UnsetType | None,
         Rule("Nothing rings before this time. null: no pause.", check=_checked_time, schema={"format": "date-time"}),
     ] = UNSET
+    quiet_days: Annotated[
+        list[str] | UnsetType,
+        Rule(
+            "Nothing rings on these days, in `TimeZone`. Answers leave it out if there are none.",
+            check=_checked_days,
+            schema={"items": {"enum": list(DAYS)}},
+        ),
+    ] = UNSET
 
 
 def _commands(account: int, new: OwnSettings) -> list[Command]:
@@ -64,8 +77,9 @@ def _commands(account: int, new: OwnSettings) -> list[Command]:
     until_ms = None if new.paused_until is UNSET else 0
     if isinstance(new.paused_until, str):
         until_ms = max(0, int(datetime.fromisoformat(new.paused_until).timestamp()) * 1000)
-    quiet = given(new.quiet_from), given(new.quiet_to), until_ms
-    commands = [] if quiet == (None, None, None) else [SetQuiet(account, *quiet).command()]
+    days = None if new.quiet_days is UNSET else day_bits(new.quiet_days)
+    quiet = given(new.quiet_from), given(new.quiet_to), until_ms, days
+    commands = [] if set(quiet) == {None} else [SetQuiet(account, *quiet).command()]
     try:
         return commands if new.time_zone is UNSET else [set_profile(account, time_zone=new.time_zone), *commands]
     except Refused as refused:
@@ -99,6 +113,8 @@ async def _put_settings(services: Services, request: Request) -> Response:
     require_all_rooms(session := own_session(request))
     admit(services, caller_of(request.scope))
     new = await read_shape(request, services.config, OwnSettings)
+    if new.quiet_days is not UNSET:
+        await services.require_level(DAYS_LEVEL)
     for command in _commands(session.account.id, new):
         await commit_account_change(services, session, command)
     return json_response(services, settings_json(services, session.account.id))

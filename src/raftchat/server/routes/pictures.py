@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+
 from starlette.requests import Request
 from starlette.responses import Response
 
@@ -32,7 +35,7 @@ _PUT_ERRORS = (400, 401, 403, 408, 409, 413, 415, 422, 429, 503, 507)
 _DELETE_ERRORS = (400, 401, 403, 409, 503, 507)
 
 
-def _formats(config: Config) -> str:
+def formats(config: Config) -> str:
     return f"Send a PNG, JPEG, GIF or WebP of at most {format_size(config.picture_max_bytes)}."
 
 
@@ -56,7 +59,7 @@ async def _get_pictures(services: Services, request: Request) -> Response:
     "Set the account's avatar",
     answers=_STORED,
     errors=_PUT_ERRORS,
-    description=lambda config: f"For every account. {_formats(config)}",
+    description=lambda config: f"For every account. {formats(config)}",
     body=RAW_BODY,
 )
 @api.Route(
@@ -117,7 +120,7 @@ async def _get_logo(services: Services, request: Request) -> Response:
     "Set the team's logo",
     answers=_STORED,
     errors=_PUT_ERRORS,
-    description=lambda config: f"{api.ADMINISTRATORS} {_formats(config)}",
+    description=lambda config: f"{api.ADMINISTRATORS} {formats(config)}",
     body=RAW_BODY,
     access=api.Access.GUESTS,
 )
@@ -141,19 +144,31 @@ async def _delete_logo(services: Services, request: Request) -> Response:
     return await _delete(services, request, LOGO)
 
 
-async def _put(services: Services, request: Request, owner: int, manager: Manager | None = None) -> Response:
+@asynccontextmanager
+async def stored_picture(
+    services: Services, request: Request, manager: Manager | None, audited: tuple[str, str]
+) -> AsyncIterator[tuple[str, int]]:
+    """Digest and size of the body, which a majority stores. Commit its command inside. Raises Problem.
+
+    `audited`: what the manager does, and to what.
+    """
     scope = request.scope
     async with receiving(services, scope, request.receive, services.config.picture_max_bytes) as upload:
         file = await upload.whole_body(UNNAMED)
         if picture_type(file.head) is None:
             raise Problem("picture_invalid")
         if manager is not None:
-            await manager.audit(services, "set logo", "")
+            await manager.audit(services, *audited)
         await store_on_majority(services, [file])
         if manager is not None:
             cluster_manager(services, caller_of(scope))  # The right may have ended meanwhile.
-        await commit_account_change(services, session_of(scope), set_picture(owner, file.digest, file.size_bytes))
-    return json_response(services, {"Hash": file.digest})
+        yield file.digest, file.size_bytes
+
+
+async def _put(services: Services, request: Request, owner: int, manager: Manager | None = None) -> Response:
+    async with stored_picture(services, request, manager, ("set logo", "")) as picture:
+        await commit_account_change(services, session_of(request.scope), set_picture(owner, *picture))
+    return json_response(services, {"Hash": picture[0]})
 
 
 async def _delete(services: Services, request: Request, owner: int) -> Response:

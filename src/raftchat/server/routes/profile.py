@@ -8,7 +8,8 @@ from msgspec import UNSET, UnsetType, structs
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.accounts.accounts import Account
+from raftchat.chat.accounts import status_ends
+from raftchat.chat.accounts.accounts import Account, Session
 from raftchat.chat.accounts.profile_texts import DISPLAY_NAME_MAX, EMAIL_MAX, EMAIL_PATTERN, STATUS_MAX, TITLE_MAX
 from raftchat.chat.accounts.profiles import LEVEL, set_profile
 from raftchat.chat.commands import Command
@@ -20,10 +21,11 @@ from raftchat.server.access.respond import json_response
 from raftchat.server.access.rights import require_all_rooms
 from raftchat.server.actions.writing import admit
 from raftchat.server.http import api
-from raftchat.server.http.body import read_shape
-from raftchat.server.http.problems import refused_body
-from raftchat.server.http.shape import Rule, Shape, given
-from raftchat.server.routes.request import own_session, settle_read
+from raftchat.server.http.body import read_object, read_shape
+from raftchat.server.http.problems import Problem, refused_body
+from raftchat.server.http.shape import Rule, Shape, given, parse
+from raftchat.server.http.times import FUTURE
+from raftchat.server.routes.request import own_session, own_time_ms, settle_read
 from raftchat.server.routes.user_admin import admin_and_account
 from raftchat.server.services.services import Services
 from raftchat.server.views.people import people_json
@@ -47,10 +49,18 @@ class NewProfileWithEmail(NewProfile):
     ] = UNSET
 
 
-def profile_command(account: Account, new: Shape) -> Command:
+class StatusEnd(Shape):
+    status_until: Annotated[
+        str | UnsetType | None,
+        Rule(f"Then the status is removed. {FUTURE} null, or a `Status` without this: it has no end."),
+    ] = UNSET
+
+
+def profile_command(account: Account, new: Shape, status_until_ms: int | None = None) -> Command:
     """`new` has some of a profile's fields. Raises Problem."""
     try:
-        return set_profile(account.id, **{name: given(text) for name, text in structs.asdict(new).items()})
+        texts = {name: given(text) for name, text in structs.asdict(new).items()}
+        return set_profile(account.id, **texts, status_until_ms=status_until_ms)
     except Refused as refused:
         raise refused_body(refused) from None
 
@@ -81,14 +91,28 @@ async def _get_own(services: Services, request: Request) -> Response:
     answers=api.answer(api.ref("Profile"), "Committed"),
     errors=(*_ERRORS, 429),
     description=f"{_PARTIAL} `User` stays the name that logs in, is mentioned and signs a message.",
-    body=api.json_body(NewProfile),
+    body=api.json_body(NewProfile, StatusEnd),
 )
 async def _put_own(services: Services, request: Request) -> Response:
     require_all_rooms(session := own_session(request))
     admit(services, caller_of(request.scope))
-    new = await read_shape(request, services.config, NewProfile)
-    await commit_account_change(services, session, profile_command(session.account, new))
+    body = await read_object(request, services.config)
+    new, end = parse(NewProfile, body, services.config), parse(StatusEnd, body, services.config)
+    command = profile_command(session.account, new, await _until_ms(services, session, end))
+    await commit_account_change(services, session, command)
     return json_response(services, _shown(services, session.account))
+
+
+async def _until_ms(services: Services, session: Session, end: StatusEnd) -> int | None:
+    if end.status_until is UNSET:
+        return None
+    if end.status_until is None:
+        return 0 if services.replica.state.level >= status_ends.LEVEL else None
+    until_ms = await own_time_ms(services, session, "StatusUntil", end.status_until)
+    if until_ms <= services.replica.log_time_ms:
+        raise Problem("time_in_past")
+    await services.require_level(status_ends.LEVEL)
+    return until_ms
 
 
 @api.Route(

@@ -12,6 +12,7 @@ from raftchat.server.access.identity import session_of
 from raftchat.server.access.rights import login_required, refuse_api_token
 from raftchat.server.http.body import ClientState, client_state
 from raftchat.server.http.query import Query
+from raftchat.server.http.times import time_ms_of
 from raftchat.server.services.services import Services
 
 
@@ -39,6 +40,14 @@ async def settle_read(services: Services, request: Request) -> None:
     """Wait until this worker may answer with the query's `consistency` and `min_index`. Raises Problem."""
     query = query_of(services, request)
     await services.wait_readable(query.local(), query.min_index())
+
+
+async def own_time_ms(services: Services, session: Session, member: str, text: str) -> int:
+    """A time in a body, which may be in the account's time zone. Raises Problem."""
+    await services.wait_current()
+    return time_ms_of(
+        member, text, services.replica.state.profiles.of(session.account.id).time_zone, services.time_ms()
+    )
 
 
 def client_of(request: Request) -> Callable[[], ClientState]:

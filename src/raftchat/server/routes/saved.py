@@ -3,26 +3,43 @@
 from __future__ import annotations
 
 from itertools import islice
+from typing import Annotated
 from urllib.parse import urlencode
 
 import orjson
+from msgspec import UNSET, UnsetType
 from starlette.requests import Request
 from starlette.responses import Response
 
+from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.messages.saved import LEVEL, save
+from raftchat.chat.schedule.commands import LEVEL as REMINDERS_LEVEL
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import caller_of, require_current
 from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.actions.reach import find_room, reach_message
+from raftchat.server.actions.scheduling import remind_of_saved, require_reminders
 from raftchat.server.actions.writing import admit
 from raftchat.server.http import api
+from raftchat.server.http.body import read_body
+from raftchat.server.http.json_body import json_of
+from raftchat.server.http.problems import Problem
 from raftchat.server.http.query import INDEX_MAX
+from raftchat.server.http.shape import Rule, Shape, parse
+from raftchat.server.http.times import FUTURE
 from raftchat.server.routes.message_by_id import MESSAGE_ID, message_in_path
-from raftchat.server.routes.request import own_session, query_of, room_of
+from raftchat.server.routes.request import own_session, own_time_ms, query_of, room_of
 from raftchat.server.services.search import reading
 from raftchat.server.services.services import Services
+from raftchat.units import rfc3339
 
 _ERRORS = (400, 401, 403, 409, 422, 429, 503, 507)
+
+
+class Saving(Shape):
+    remind_at: Annotated[
+        str | UnsetType | None, Rule(f"Then a direct message reminds you of it. {FUTURE} null removes the reminder.")
+    ] = UNSET
 
 
 @api.Route(
@@ -30,12 +47,13 @@ _ERRORS = (400, 401, 403, 409, 422, 429, 503, 507)
     "putSaved",
     "Save a message for later",
     answers=api.COMMITTED,
-    errors=(*_ERRORS, 404),
+    errors=(*_ERRORS, 404, 408, 413, 415),
     description=(
         "It stays on the list until it is removed, or the account may no longer read it. Repeating it changes nothing."
-        " It counts for `--post-rate`."
+        " It counts for `--post-rate`. The body is optional."
     ),
     parameters=[MESSAGE_ID],
+    body=api.json_body(Saving) | {"required": False},
 )
 @api.Route(
     "DELETE /me/saved/{room}/{id}",
@@ -50,13 +68,30 @@ async def _save(services: Services, request: Request) -> Response:
     session, on = own_session(request), request.method == "PUT"
     writer = admit(services, caller_of(request.scope))
     room, message_id = message_in_path(services, request)
+    remind_ms = await _remind_ms(services, request, session) if on else UNSET
     if on:
-        await reach_message(services, writer, room, message_id, level=LEVEL)
+        level = LEVEL if remind_ms in (UNSET, None) else REMINDERS_LEVEL
+        await reach_message(services, writer, room, message_id, level=level)
     else:
         await find_room(services, writer, room)
     if on != services.replica.state.saved.has(session.account.id, room, message_id):
         await commit_account_change(services, session, save(room, message_id, session.account.id, on=on))
+    if remind_ms is not UNSET:
+        await remind_of_saved(services, writer, room, message_id, remind_ms)
     return no_content(services)
+
+
+async def _remind_ms(services: Services, request: Request, session: Session) -> int | UnsetType | None:
+    body = await read_body(request.scope, request.receive, services.config.body_size_max_bytes)
+    # Releases ignored the body, so programs may send anything.
+    if b"RemindAt" not in body or type(decoded := json_of(body)) is not dict:
+        return UNSET
+    if not isinstance(text := parse(Saving, decoded, services.config).remind_at, str):
+        return text
+    require_reminders(services)
+    if (at_ms := await own_time_ms(services, session, "RemindAt", text)) <= services.replica.log_time_ms:
+        raise Problem("time_in_past")
+    return at_ms
 
 
 @api.Route(
@@ -64,7 +99,9 @@ async def _save(services: Services, request: Request) -> Response:
     "getSaved",
     "The account's saved messages",
     answers=api.answer(
-        {"type": "array", "items": api.ref("Found")}, "Newest first", headers=api.INDEX_HEADER | api.LINK_HEADER
+        api.array("Found"),
+        "Newest first",
+        headers=api.INDEX_HEADER | api.LINK_HEADER,
     ),
     errors=(400, 401, 503),
     description="The format is that of `/search`, with empty `Marks`.",
@@ -88,6 +125,9 @@ async def _get_saved(services: Services, request: Request) -> Response:
             {"RoomName": room.decode(), "Post": orjson.Fragment(replica.messages(room, [id])[1:-1]), "Marks": []}
             for id, room in found[:limit]
         ]
+    for row, (id, room) in zip(rows, found, strict=False):
+        if reminder := replica.state.schedule.rows.reminder_of(session.account.id, room, id):
+            row["RemindAt"] = rfc3339(reminder.at_ms).decode()
     headers = []
     if len(found) > limit:
         following = {"before": found[limit - 1][0], "limit": limit} | (

@@ -182,4 +182,7 @@ def _schemas(config: Config) -> Json:
         "maxItems": language.MARKS_MAX,
         "description": "Start and exclusive end of each matched part of the text, in code points.",
     }
-    return {"Found": api.shape({"RoomName": api.room_shape(config), "Post": api.ref("Message"), "Marks": marks})}
+    members = {"RoomName": api.room_shape(config), "Post": api.ref("Message"), "Marks": marks}
+    return {
+        "Found": api.shape(members, RemindAt=api.TIME | {"description": "Only in `/me/saved`, if it has a reminder."})
+    }

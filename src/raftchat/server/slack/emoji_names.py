@@ -7,6 +7,7 @@ from functools import cache, lru_cache
 
 import emoji
 
+from raftchat.chat.team.emoji import name_in
 from raftchat.slack_text.emoji_names import emoji_of, usual_form
 
 _TONE = re.compile("[\U0001f3fb-\U0001f3ff]")
@@ -65,6 +66,8 @@ def _different() -> dict[str | None, str]:
 @lru_cache(maxsize=4096)
 def emoji_name(char: str) -> str:
     """Such as `tada` or `+1::skin-tone-2`. One without a name stays a character, which `reactions.add` takes too."""
+    if (own := name_in(char)) is not None:
+        return own
     plain = usual_form(_TONE.sub("", char))
     tone = f"::skin-tone-{ord(found[0]) - 0x1F3FB + 2}" if (found := _TONE.search(char)) else ""
     flag = "flag-" + "".join(chr(ord(each) - ord("🇦") + ord("a")) for each in plain) if _FLAG.fullmatch(plain) else ""

@@ -89,13 +89,14 @@ def me_of(session: Session) -> Me:
     return Me.of(session.account, session=SessionShape.of(login, login))
 
 
-def settings_json(services: Services, account: int) -> dict[str, str | None]:
+def settings_json(services: Services, account: int) -> dict[str, str | list[str] | None]:
     """The answer of `GET /me/settings`."""
     state = services.replica.state
-    quiet_from, quiet_to, until_ms = state.quiet.of(account)
+    quiet_from, quiet_to, until_ms, _ = quiet = state.quiet.of(account)
     return {
         "TimeZone": state.profiles.of(account).time_zone,
         "QuietFrom": quiet_from,
         "QuietTo": quiet_to,
         "PausedUntil": rfc3339(until_ms).decode() if until_ms > services.time_ms() else None,
+        **({"QuietDays": quiet.day_names} if quiet.quiet_days else {}),
     }

@@ -11,7 +11,8 @@ import xxhash
 
 from raftchat.chat.accounts.accounts import Account, AccountChanged
 from raftchat.chat.accounts.namesakes import mistakable
-from raftchat.chat.accounts.profiles import Profile, ProfileChanged
+from raftchat.chat.accounts.profiles import ProfileChanged
+from raftchat.chat.state import ChatState
 from raftchat.server.services.applying.applied import Slice, Stage
 from raftchat.server.services.feature import Feature
 from raftchat.server.services.services import Services
@@ -22,12 +23,14 @@ LISTED_MAX = 50_000
 Row = dict[str, Any]
 
 
-def row_of(account: Account, profile: Profile, *, ambiguous: bool) -> Row:
+def row_of(state: ChatState, account: Account, *, ambiguous: bool) -> Row:
     """Without what is empty, and without the e-mail address."""
+    profile = state.profiles.of(account.id)
     optional = {
         "DisplayName": profile.display_name,
         "Title": profile.title,
         "Status": profile.status,
+        "StatusUntil": state.status_ends.text_of(account.id),
         "TimeZone": profile.time_zone,
         "Disabled": account.disabled,
         "Bot": account.is_bot,
@@ -63,11 +66,8 @@ class Directory(Feature):
     def rows(self, accounts: list[Account]) -> list[Row]:
         """Do not change them."""
         self.refresh()
-        profiles = self._replica.state.profiles
-        return [
-            self.by_name.get(each.name) or row_of(each, profiles.of(each.id), ambiguous=bool(profiles))
-            for each in accounts
-        ]
+        state = self._replica.state
+        return [self.by_name.get(each.name) or row_of(state, each, ambiguous=bool(state.profiles)) for each in accounts]
 
     def body(self, *, gzip: bool) -> bytes:
         """The answer of `GET /team/people`."""
@@ -89,12 +89,12 @@ class Directory(Feature):
             return
         self._is_stale, self._others = False, others
         state = self._replica.state
-        listed = [(each, state.profiles.of(each.id)) for each in islice(state.accounts.by_id.values(), LISTED_MAX)]
-        shown = {account.name: profile.display_name for account, profile in listed}
+        listed = list(islice(state.accounts.by_id.values(), LISTED_MAX))
+        shown = {account.name: state.profiles.of(account.id).display_name for account in listed}
         # An account that is not listed could have any name.
         is_whole = len(listed) == len(state.accounts)
         marked = mistakable(shown, others) if is_whole and state.profiles else {user for user in shown if shown[user]}
-        rows = {each.name: row_of(each, profile, ambiguous=each.name in marked) for each, profile in listed}
+        rows = {each.name: row_of(state, each, ambiguous=each.name in marked) for each in listed}
         before = self.by_name
         self.changed.update(user for user in rows.keys() | before.keys() if rows.get(user) != before.get(user))
         self.by_name, self.encoded = rows, orjson.dumps(list(rows.values()))

@@ -38,6 +38,7 @@ def _schemas(config: Config) -> Json:
         "DisplayName": member("string", "Show it in place of `User`, but not for a message with `Hook` or `Guest`."),
         "Title": member("string", "What the person does."),
         "Status": member("string", "A short note, perhaps after an emoji."),
+        "StatusUntil": api.TIME | {"description": "When the status ends."},
         "TimeZone": member("string", "An IANA name."),
         "Email": member("string", "Only for its owner and for administrators."),
         "Disabled": member("boolean", "The person has left."),

@@ -124,7 +124,7 @@ async def register_by_link(services: Services, scope: Scope, body: dict[str, Any
     invite = await require_valid(services, body)
     if invite is not None and body.get("Role") == Role.ADMIN:
         raise Problem("admin_only", "An invite creates a member. An administrator can change the role afterwards.")
-    if services.replica.state.accounts.guards(name) is not None:
+    if services.replica.state.accounts.is_taken(name):
         raise name_taken(services, name)
     closed = await closed_of(services, body) if invite is None else None
     password_hash, by = await services.passwords.hash(password), caller_of(scope).acting_as(LOOPBACK)

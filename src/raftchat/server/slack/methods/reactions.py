@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from raftchat.chat.team.emoji import is_name
 from raftchat.server.actions.reacting import pin, react
 from raftchat.server.slack.calls import Call, method
 from raftchat.server.slack.errors import SlackError
@@ -31,7 +32,8 @@ async def _remove_pin(call: Call) -> Json:
 
 async def _react(call: Call, *, on: bool) -> bool:
     name = call.text("name", required=True)
-    return await react(call.services, call.writer, *await _item(call), emoji_of(name) or name, on=on)
+    emoji = emoji_of(name) or (f":{name}:" if is_name(name) else name)
+    return await react(call.services, call.writer, *await _item(call), emoji, on=on)
 
 
 async def _item(call: Call) -> tuple[bytes, int]:

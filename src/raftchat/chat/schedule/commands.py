@@ -1,0 +1,66 @@
+"""The commands about scheduled messages and reminders (kind 61). Their key is the room, if they name one."""
+
+from __future__ import annotations
+
+from typing import Annotated, Any
+
+from msgspec import Meta, field
+
+from raftchat.chat.files.attachments import sizes_of
+from raftchat.chat.values import Natural, Omittable, Positive, Requested, Value
+
+KIND_SCHEDULE = 61
+LEVEL = 4
+FAILURE_PATTERN = "[a-z0-9_]{1,64}"
+NOW = 0
+"""As the time of a change: the time of its entry."""
+
+_Time = Annotated[int, Meta(ge=0, lt=1 << 48)]
+
+
+class Content(Value):
+    """What a post needs besides its room and its author. A reminder has only its text."""
+
+    message: str = ""
+    reply_to: Natural = 0
+    thread_only: bool = False
+    files: list[dict[str, Any]] = field(default_factory=list)
+
+    def __post_init__(self) -> None:
+        sizes_of(self.files)
+
+
+class ScheduleAct(Requested, tag_field="Act"):
+    kind, in_room = KIND_SCHEDULE, None
+
+
+class Add(ScheduleAct, tag="add"):
+    """Without a session, as in an import, the time may be past."""
+
+    by: Positive
+    at_ms: _Time
+    content: Content
+    saved_id: Natural = 0
+    """It is a reminder of this saved message, and replaces an earlier one. Without a room, it is a note."""
+
+
+class Change(ScheduleAct, tag="change"):
+    """With a room, the message goes there, and is no reply any more."""
+
+    by: Positive
+    id: Positive
+    at_ms: Omittable[_Time] = None
+    message: Omittable[str] = None
+
+
+class Cancel(ScheduleAct, tag="cancel"):
+    by: Positive
+    id: Positive
+
+
+class Fail(ScheduleAct, tag="fail"):
+    """The leader cannot post the message. Has no effect if its writer has changed it since."""
+
+    id: Positive
+    changed_at: Natural
+    code: Annotated[str, Meta(pattern=rf"\A{FAILURE_PATTERN}\Z")]

@@ -1,0 +1,255 @@
+"""Each account's scheduled messages and reminders. Only that account learns of them.
+
+The leader posts what is due (`server/timer/`). That post names its item in the field `Scheduled`, and applying the
+post removes the item, so no crash can come between the two. An item that is due by an entry's time refuses changes,
+because its post may be on its way.
+
+The limit below is not a setting: nodes with different values would diverge.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+import msgspec
+from msgspec.structs import replace
+
+from raftchat.chat.entries import Entry
+from raftchat.chat.events import (
+    AccountDeleted,
+    AccountExported,
+    MessageDeleted,
+    MessagesRemoved,
+    ReadersChanged,
+    Restored,
+    RoomRemoved,
+)
+from raftchat.chat.files.attachments import sizes_of
+from raftchat.chat.journal import Journal
+from raftchat.chat.keyspaces import Space
+from raftchat.chat.messages.saved import SavedChanged
+from raftchat.chat.part import TablePart, command, on
+from raftchat.chat.remains import Remains
+from raftchat.chat.rooms.rooms import RichPost
+from raftchat.chat.schedule.clock import TimePassed
+from raftchat.chat.schedule.commands import KIND_SCHEDULE, LEVEL, NOW, Add, Cancel, Change, Content, Fail, ScheduleAct
+from raftchat.chat.schedule.rows import Item, Rows
+from raftchat.chat.values import Digest, Natural, Positive
+from raftchat.table.table import Table
+from raftchat.units import rfc3339
+
+if TYPE_CHECKING:
+    from raftchat.chat.state import ChatState
+
+OWN_MAX = 10_000
+"""Scheduled messages and reminders of one account."""
+
+_STORED = tuple[list[tuple[Positive, Positive]], list[tuple[Positive, Positive, dict[Digest, Natural]]], bool, Natural]
+
+
+class ScheduleChanged(NamedTuple):
+    """An event: an item was added, changed or removed."""
+
+    account: int
+    id: int
+
+
+class Schedule(TablePart):
+    member = "Schedule"
+    spaces = range(40, 48)
+    # A reminder whose message is gone says so at its time.
+    unaffected_by = (MessageDeleted, MessagesRemoved)
+
+    def __init__(self, journal: Journal, table: Table) -> None:
+        super().__init__(journal, table)
+        self.rows = Rows(table)
+        self.is_just_restored = False
+        """No time has passed since a restore, which knows no time itself."""
+        self.restored_ms = 0
+        """The former cluster may have posted the messages before this time, or their writers may have deleted them."""
+        self._counts: Counter[int] = Counter()
+        self._files: dict[int, tuple[int, dict[str, int]]] = {}
+        """By the ID of an item with files: its account, and their sizes by digest."""
+
+    def __bool__(self) -> bool:
+        return bool(self._counts or self.is_just_restored or self.restored_ms)
+
+    def file_bytes(self, account: int) -> int:
+        return sum(sum(sizes.values()) for owner, sizes in self._files.values() if owner == account)
+
+    @command(KIND_SCHEDULE, since_level=LEVEL, may_change_rights=False, needs_space=True)
+    def _apply(self, state: ChatState, entry: Entry) -> str | None:
+        entry.key.decode()
+        given = ScheduleAct.parse(entry)
+        self._date_restore(state, TimePassed(entry.time_ms))
+        if isinstance(given, Fail):
+            item = self.rows.get(given.id)
+            if item and not item.is_reminder and item.changed_at == given.changed_at:
+                self._fail(item, given.code)
+            return None
+        assert isinstance(given, Add | Change | Cancel)
+        if given.by not in state.accounts.by_id or state.accounts.session_ended(given.session, entry.time_ms):
+            return "token_invalid"
+        if isinstance(given, Add):
+            return self._add(state, entry, given)
+        if (item := self.rows.get(given.id)) is None or item.account != given.by:
+            return "scheduled_not_found"
+        if item.due_ms <= entry.time_ms and not (item.failure and isinstance(given, Cancel)):
+            return "scheduled_due"
+        if isinstance(given, Change):
+            return self._change(entry, item, given)
+        self._remove(state, item)
+        return None
+
+    def _add(self, state: ChatState, entry: Entry, given: Add) -> str | None:
+        if given.session is not None and given.at_ms <= entry.time_ms:
+            return "time_in_past"
+        if given.saved_id and not state.saved.has(given.by, entry.key, given.saved_id):
+            return "message_not_found"
+        if given.saved_id and (earlier := self.rows.reminder_of(given.by, entry.key, given.saved_id)):
+            self._remove(state, earlier)
+        if self._counts[given.by] >= OWN_MAX:
+            return "too_many_scheduled"
+        self._store(state, Item(entry.index, given.by, given.at_ms, entry.key, given.saved_id), given.content)
+        for digest in sizes_of(given.content.files):
+            state.files.end_upload(digest, given.by)
+        return None
+
+    def _change(self, entry: Entry, item: Item, given: Change) -> str | None:
+        at_ms = item.at_ms if given.at_ms is None else given.at_ms
+        if at_ms <= entry.time_ms and given.at_ms != NOW:
+            return "time_in_past"
+        content, key = self.rows.content(item.id), item.key
+        if given.message is not None:
+            content = replace(content, message=given.message)
+        if entry.key and not item.is_reminder:
+            content, key = replace(content, reply_to=0, thread_only=False), entry.key
+        self.rows.put_content(item.id, content)
+        self._replace(item, Item(item.id, item.account, max(at_ms, entry.time_ms), key, item.saved_id, entry.index))
+        return None
+
+    def _fail(self, item: Item, code: str) -> None:
+        if not item.failure:
+            self._replace(item, item._replace(failure=code.encode()))
+
+    def _store(self, state: ChatState, item: Item, content: Content) -> None:
+        self.rows.put(item)
+        self.rows.put_content(item.id, content)
+        self._counts[item.account] += 1
+        if content.files:
+            self._keep_files(state, item.id, item.account, sizes_of(content.files))
+        self._note(item)
+
+    def _replace(self, old: Item, new: Item) -> None:
+        self.rows.remove(old)
+        self.rows.put(new)
+        self._note(new)
+
+    def _remove(self, state: ChatState, item: Item) -> None:
+        self.rows.remove(item)
+        self.rows.put_content(item.id, None)
+        self._counts[item.account] -= 1
+        if not self._counts[item.account]:
+            del self._counts[item.account]
+        self._release_files(state, item.id)
+        self._note(item)
+
+    def _note(self, item: Item) -> None:
+        self._journal.note(ScheduleChanged(item.account, item.id))
+
+    def _keep_files(self, state: ChatState, id: int, account: int, sizes: dict[str, int]) -> None:
+        self._files[id] = account, sizes
+        for digest in sizes:
+            state.files.keep(digest)
+
+    def _release_files(self, state: ChatState, id: int) -> None:
+        for digest in self._files.pop(id, (0, {}))[1]:
+            state.files.release(digest)
+
+    @on(RichPost)
+    def _follow_post(self, state: ChatState, post: RichPost) -> None:
+        if "Scheduled" not in post.members or (item := self.rows.get(post.members["Scheduled"])) is None:
+            return
+        if item.failure and post.entry.key != item.key:
+            self._replace(item, item._replace(is_told=1))
+        else:
+            self._remove(state, item)
+
+    @on(TimePassed)
+    def _date_restore(self, state: ChatState, passed: TimePassed) -> None:
+        if self.is_just_restored:
+            self.is_just_restored, self.restored_ms = False, passed.time_ms
+
+    @on(Restored)
+    def _note_restore(self, state: ChatState, restored: Restored) -> None:
+        self.is_just_restored = bool(self._counts)
+
+    @on(SavedChanged)
+    def _forget_reminder(self, state: ChatState, changed: SavedChanged) -> None:
+        if not changed.on and (item := self.rows.reminder_of(changed.account, changed.key, changed.id)):
+            self._remove(state, item)
+
+    @on(AccountDeleted)
+    def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:
+        for item in self.rows.of_account(deleted.account):
+            self._remove(state, item)
+
+    @on(RoomRemoved)
+    def _lose_room(self, state: ChatState, removed: RoomRemoved) -> None:
+        """A later room of this name has other readers."""
+        for item in () if removed.by_retention else self.rows.messages_for(removed.key):
+            self._fail(item, "room_not_found")
+
+    @on(ReadersChanged)
+    def _keep_private(self, state: ChatState, changed: ReadersChanged) -> None:
+        for item in self.rows.messages_for(changed.key) if changed.was_private and changed.members is None else ():
+            self._fail(item, "room_became_public")
+
+    @on(AccountExported)
+    def _export(self, state: ChatState, exported: AccountExported) -> None:
+        if not exported.is_whole:
+            return
+        lines = exported.line["Scheduled"] = []
+        for item in self.rows.of_account(exported.account):
+            lines.append(line := described(item, self.rows.content(item.id)))
+            for file in line.get("Files", ()):
+                for digest, path in (("Hash", "Path"), ("Preview", "PreviewPath")):
+                    if digest in file:
+                        file[path] = exported.copy_file(file[digest], f"{file['Name']} of scheduled message {item.id}")
+
+    def salvage(self, state: ChatState, remains: Remains) -> str:
+        before, left, self._counts = self._counts.total(), Rows(remains.table), Counter()
+        for id in list(self._files):
+            self._release_files(state, id)
+        for row in remains.rows(Space.SCHEDULED):
+            try:
+                content = left.content(row[0])
+            except ValueError:
+                continue
+            self._store(state, Item(*row), content)
+        lost = before - self._counts.total()
+        return f"{lost} scheduled messages and reminders" if lost else ""
+
+    def summary(self) -> Any:
+        files = [(id, *self._files[id]) for id in sorted(self._files)]
+        return sorted(self._counts.items()), files, self.is_just_restored, self.restored_ms
+
+    def load_summary(self, value: Any, state: ChatState) -> None:
+        counts, files, self.is_just_restored, self.restored_ms = msgspec.convert(value, _STORED)
+        self._counts = Counter(dict(counts))
+        for id, account, sizes in files:
+            self._keep_files(state, id, account, sizes)
+
+
+def described(item: Item, content: Content) -> dict[str, Any]:
+    """As it is served and exported, without what is empty."""
+    optional = {"RoomName": item.key.decode(), "SavedID": item.saved_id, "Error": item.failure.decode()}
+    return {
+        "ID": item.id,
+        "Kind": "reminder" if item.is_reminder else "message",
+        "At": rfc3339(item.at_ms).decode(),
+        "Message": "",
+        **msgspec.to_builtins(content),
+        **{name: value for name, value in optional.items() if value},
+    }

@@ -1,0 +1,102 @@
+"""The team's own emoji (kind 64): pictures that retention leaves alone. Texts and reactions have only `:name:`.
+
+The limit below is not a setting: nodes with different values would diverge.
+"""
+
+from __future__ import annotations
+
+import re
+from typing import TYPE_CHECKING, Annotated, Any, NamedTuple
+
+import msgspec
+
+from raftchat.chat.entries import Entry
+from raftchat.chat.events import (
+    AccountDeleted,
+    MessageDeleted,
+    MessagesRemoved,
+    ReadersChanged,
+    Restored,
+    RoomRemoved,
+    TeamExported,
+)
+from raftchat.chat.journal import Journal
+from raftchat.chat.part import Part, command, on
+from raftchat.chat.values import Digest, Natural, Omittable, Requested
+
+if TYPE_CHECKING:
+    from raftchat.chat.state import ChatState
+
+KIND_EMOJI = 64
+LEVEL = 4
+EMOJI_MAX = 10_000
+NAME_PATTERN = "[a-z0-9][a-z0-9_+-]{0,59}"
+
+_Name = Annotated[str, msgspec.Meta(pattern=rf"\A{NAME_PATTERN}\Z")]
+_Picture = tuple[Digest, Natural]
+
+
+def is_name(text: str) -> bool:
+    return re.fullmatch(NAME_PATTERN, text) is not None
+
+
+def name_in(code: str) -> str | None:
+    """The name in `:name:`. None for any other text."""
+    return code[1:-1] if code[:1] == code[-1:] == ":" and is_name(code[1:-1]) else None
+
+
+class SetEmoji(Requested):
+    """Without a picture, it removes the emoji."""
+
+    kind = KIND_EMOJI
+    name: _Name
+    picture: Omittable[_Picture] = None
+    """Digest and size."""
+
+
+class EmojiChanged(NamedTuple):
+    """An event."""
+
+
+class TeamEmoji(Part):
+    member = "TeamEmoji"
+    unaffected_by = (AccountDeleted, ReadersChanged, MessageDeleted, MessagesRemoved, RoomRemoved, Restored)
+
+    def __init__(self, journal: Journal) -> None:
+        super().__init__(journal)
+        self.by_name: dict[str, tuple[str, int]] = {}
+
+    def __bool__(self) -> bool:
+        return bool(self.by_name)
+
+    @command(KIND_EMOJI, since_level=LEVEL, may_change_rights=False, needs_space=True)
+    def _apply(self, state: ChatState, entry: Entry) -> str | None:
+        given = SetEmoji.parse(entry)
+        if state.accounts.session_ended(given.session, entry.time_ms):
+            return "token_invalid"
+        if given.picture and given.name not in self.by_name and len(self.by_name) >= EMOJI_MAX:
+            return "too_many_emoji"
+        self._set(state, given.name, given.picture)
+        return None
+
+    def _set(self, state: ChatState, name: str, picture: tuple[str, int] | None) -> None:
+        if (old := self.by_name.pop(name, None)) is not None:
+            state.files.release_picture(old[0])
+        if picture is not None:
+            self.by_name[name] = picture
+            state.files.keep_picture(*picture)
+        self._journal.note(EmojiChanged())
+
+    @on(TeamExported)
+    def _export(self, state: ChatState, exported: TeamExported) -> None:
+        exported.line["Emoji"] = {
+            name: {"Path": exported.copy_file(digest, f"the emoji {name}")}
+            for name, (digest, _) in sorted(self.by_name.items())
+        }
+
+    def to_json(self) -> Any:
+        return sorted(self.by_name.items())
+
+    def load(self, value: Any, state: ChatState) -> None:
+        for name, picture in msgspec.convert(value, list[tuple[_Name, _Picture]]):
+            self._set(state, name, picture)

@@ -1,0 +1,94 @@
+"""Writes an import's groups, emoji, meeting service, scheduled messages and reminders. They follow its messages."""
+
+from __future__ import annotations
+
+from raftchat.chat.accounts.names import check_account_name
+from raftchat.chat.conversation.mentions import means_everybody
+from raftchat.chat.errors import Refused
+from raftchat.chat.files.attachments import ATTACHMENTS_MAX
+from raftchat.chat.messages.message import checked_text
+from raftchat.chat.schedule.commands import Add, Content, Fail
+from raftchat.chat.team import calls, emoji, groups
+from raftchat.chat.text import room_key
+from raftchat.import_export.history import History
+from raftchat.import_export.model import Emoji, Group, Scheduled, Team
+from raftchat.import_export.new_log import NewLog
+from raftchat.import_export.roster import Lose, Roster
+from raftchat.import_export.staging import Staging
+from raftchat.slack_text.emoji_names import emoji_of
+from raftchat.units import rfc3339
+
+
+class Habits:
+    def __init__(self, log: NewLog, staging: Staging, roster: Roster, history: History, lose: Lose) -> None:
+        self._log, self._staging, self._roster, self._history, self._lose = log, staging, roster, history, lose
+
+    def add_all(self) -> None:
+        """Of several exports, the first that has a name keeps it."""
+        staging = self._staging
+        for source, group in staging.items(Group):
+            if why := self._add_group(source, group):
+                self._lose(f"group: {why}", group.name)
+        for _, one in staging.items(Emoji):
+            if why := self._add_emoji(one):
+                self._lose(f"emoji: {why}", one.name)
+        for name in sorted(self._history.own_emoji - self._log.state.emoji.by_name.keys()):
+            self._lose("picture of a custom emoji: its reactions show its name", f":{name}:")
+        for source, item in staging.items(Scheduled):
+            if why := self._add_scheduled(source, item):
+                self._lose(f"scheduled message or reminder: {why}", f"{item.user}, {rfc3339(item.at_ms).decode()}")
+        if template := next((team.call_url for _, team in staging.items(Team) if team.call_url), ""):
+            try:
+                self._log.append(calls.set_calls(template).command())
+            except Refused as refused:
+                self._lose(f"meeting service: {refused.code}", template)
+
+    def _add_group(self, source: int, group: Group) -> str | None:
+        """Returns why it is lost, as the others do."""
+        try:
+            check_account_name(group.name, self._log.config)
+        except Refused as refused:
+            return refused.code
+        if means_everybody(group.name) or self._log.state.accounts.is_taken(group.name):
+            return "name_taken"
+        accounts = {account.id for user in group.users if (account := self._roster.accounts.get((source, user)))}
+        if len(accounts) > groups.USERS_MAX:
+            return "too many people"
+        return self._log.commit(groups.set_group(group.name, accounts).command())
+
+    def _add_emoji(self, one: Emoji) -> str | None:
+        if one.picture is None:
+            return None  # The missing file is reported already.
+        if not emoji.is_name(one.name) or emoji_of(one.name) or one.name in self._log.state.emoji.by_name:
+            return "its name is invalid or taken"
+        if not self._staging.is_picture(one.picture):
+            return "it is no picture"
+        return self._log.commit(emoji.SetEmoji(one.name, (one.picture["Hash"], one.picture["Size"])).command())
+
+    def _add_scheduled(self, source: int, item: Scheduled) -> str | None:
+        if (account := self._roster.accounts.get((source, item.user))) is None:
+            return "account_not_found"
+        files = [{name: file[name] for name in file if name != "ID"} for file in item.files if "Missing" not in file]
+        try:
+            text = item.text and checked_text(item.text, self._log.config, {"Files": files})
+            is_note = item.is_reminder and not item.room
+            key = (
+                b"" if is_note else self._roster.keys.get((source, item.room)) or room_key(item.room, self._log.config)
+            )
+        except Refused as refused:
+            return refused.code
+        if len(files) < len(item.files) or len(files) > ATTACHMENTS_MAX:
+            return "its files are missing, or too many"
+        # A room that the export lacks was deleted, or had no message yet. Its name may mean another room now.
+        failure = item.failure or ("" if (source, item.room) in self._roster.keys else "room_not_found")
+        about = self._history.id_of((source, item.room, item.ref)) if item.ref else 0
+        if item.is_reminder:
+            if item.room and not about:
+                return "message_not_found"
+            return self._log.commit(Add(account.id, item.at_ms, Content(text), about).command(key))
+        failure = failure or ("message_not_found" if item.ref and not about else "")
+        content = Content(text, about, item.thread_only and about > 0, files)
+        refusal = self._log.commit(Add(account.id, item.at_ms, content).command(key))
+        if failure and not refusal:
+            self._log.append(Fail(self._log.last_index, 0, failure).command())
+        return refusal

@@ -1,0 +1,137 @@
+"""Scheduling messages and reminders, and changing them. `server/timer/` posts them."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import msgspec
+import orjson
+
+from raftchat.chat.errors import Refused
+from raftchat.chat.files.attachments import sizes_of
+from raftchat.chat.messages.message import checked_text
+from raftchat.chat.schedule.commands import LEVEL, Add, Cancel, Change, Content
+from raftchat.chat.schedule.rows import Item
+from raftchat.chat.schedule.schedule import OWN_MAX
+from raftchat.server.access.commits import commit_account_change
+from raftchat.server.access.identity import require_current
+from raftchat.server.access.rights import auth_open, require_all_rooms, require_room
+from raftchat.server.actions import posting
+from raftchat.server.actions.reach import stored_message
+from raftchat.server.actions.writing import Writer, commit_keyed, logged_in
+from raftchat.server.files.storing import require_file_limits
+from raftchat.server.http.problems import Kind, Problem, declare, refused_body
+from raftchat.server.services.services import Services
+
+NOTE_MAX_CHARACTERS = 4000
+
+declare("scheduled_not_found", Kind(404, False, "It is not scheduled: it was sent or deleted, or is not yours."))
+declare("scheduled_due", Kind(409, False, "Its time has come, and it is being sent."))
+declare("too_many_scheduled", Kind(409, False, f"This account has {OWN_MAX:,} scheduled messages and reminders."))
+
+
+async def schedule_message(
+    services: Services, writer: Writer, room: bytes, body: dict[str, Any], at_ms: int, key: bytes | None
+) -> int:
+    """Check a `NewMessage` as if it were posted now, and keep it. Returns its ID. Raises Problem."""
+    session = logged_in(writer)
+    await services.require_level(LEVEL)
+    fields = orjson.loads(b"{%b}" % await posting.prepare(services, writer, room, body))
+    content = Content(fields["Message"], fields.get("ReplyTo", 0), "ThreadOnly" in fields, fields.get("Files", []))
+    waiting_bytes = sum(sizes_of(content.files).values())
+    # Retention does not count these files yet.
+    if waiting_bytes and (
+        services.replica.state.schedule.file_bytes(session.account.id) + waiting_bytes
+        > max(services.config.unposted_max_bytes, waiting_bytes)
+    ):
+        raise Problem("too_many_uploads", "Your scheduled messages hold too many files. Send or delete some first.")
+    return await commit_keyed(services, session, Add(session.account.id, at_ms, content).command(room), key)
+
+
+async def remind_of_note(services: Services, writer: Writer, text: str, at_ms: int, key: bytes | None) -> int:
+    """Returns the reminder's ID. Raises Problem."""
+    require_all_rooms(session := logged_in(writer))
+    require_reminders(services)
+    command = Add(session.account.id, at_ms, Content(_checked_note(services, text))).command()
+    return await commit_keyed(services, session, command, key)
+
+
+def require_reminders(services: Services) -> None:
+    """They come as direct messages, which nobody can read with `--auth open`. Raises Problem."""
+    if services.auth == "open":
+        raise auth_open()
+
+
+async def remind_of_saved(services: Services, writer: Writer, room: bytes, message_id: int, at_ms: int | None) -> None:
+    """None removes the reminder. Raises Problem."""
+    session = logged_in(writer)
+    if at_ms is not None:
+        await commit_account_change(
+            services, session, Add(session.account.id, at_ms, Content(), message_id).command(room)
+        )
+    elif item := services.replica.state.schedule.rows.reminder_of(session.account.id, room, message_id):
+        await cancel(services, writer, item.id)
+
+
+async def change(
+    services: Services, writer: Writer, id: int, at_ms: int | None, text: str | None, room: bytes | None
+) -> None:
+    """None leaves a value as it is. Raises Problem."""
+    session, item = logged_in(writer), await _own_item(services, writer, id)
+    if item.is_reminder:
+        if room is not None:
+            raise Problem("room_invalid", "A reminder is not posted to a room.", kind="invalid_body")
+        text = None if text is None else _checked_note(services, text)
+    else:
+        content = services.replica.state.schedule.rows.content(id)
+        content = content if text is None else msgspec.structs.replace(content, message=text)
+        if room is not None:
+            require_room(session, room)
+            content = Content(content.message, files=content.files)
+        elif item.failure in (b"room_not_found", b"room_became_public"):
+            raise Problem("room_not_found", "The room that this was written for is gone. Choose a room for it.")
+        text = orjson.loads(b"{%b}" % post_value_of(services, item._replace(key=room or item.key), content))["Message"]
+    await commit_account_change(services, session, Change(item.account, id, at_ms, text).command(room or b""))
+
+
+async def cancel(services: Services, writer: Writer, id: int) -> None:
+    """Raises Problem."""
+    item = await _own_item(services, writer, id)
+    await commit_account_change(services, writer.session, Cancel(item.account, id).command())
+
+
+def may_see(rooms: frozenset[bytes] | None, item: Item) -> bool:
+    """Whether a token for these rooms has this item of its account."""
+    return rooms is None or item.key in rooms
+
+
+def post_value_of(services: Services, item: Item, content: Content) -> bytes:
+    """The record's value of a scheduled message, by the rights of this moment. Raises Problem."""
+    account = services.replica.state.accounts.by_id[item.account]
+    if account.disabled:
+        raise Problem("account_disabled")
+    if content.reply_to and stored_message(services, item.key, content.reply_to) is None:
+        # As an ordinary message, it would reach people for whom it was not meant.
+        raise Problem("message_not_found", "The message that this replies to is gone.")
+    require_file_limits(services, item.key, content.files)
+    members = {"Files": content.files, "Scheduled": item.id}
+    return posting.check_as(services, account, item.key, {"Message": "", **msgspec.to_builtins(content)}, members)
+
+
+async def _own_item(services: Services, writer: Writer, id: int) -> Item:
+    session = logged_in(writer)
+    await services.wait_current()
+    require_current(services, session)
+    item = services.replica.state.schedule.rows.get(id)
+    if item is None or item.account != session.account.id or not may_see(session.rooms, item):
+        raise Problem("scheduled_not_found")
+    return item
+
+
+def _checked_note(services: Services, text: str) -> str:
+    try:
+        if len(text) > NOTE_MAX_CHARACTERS:
+            raise Refused("message_too_long", f"A reminder has at most {NOTE_MAX_CHARACTERS:,} characters.")
+        return checked_text(text, services.config, None)
+    except Refused as refused:
+        raise refused_body(refused) from None

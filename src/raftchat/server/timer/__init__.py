@@ -1,0 +1,1 @@
+"""What the leader posts when its time has come: scheduled messages, reminders, and the notices of failures."""

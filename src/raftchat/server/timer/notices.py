@@ -1,0 +1,41 @@
+"""Writes the direct message for a reminder, or for a scheduled message that has failed."""
+
+from __future__ import annotations
+
+from typing import Any, NamedTuple
+
+from raftchat.chat.schedule.rows import Item
+from raftchat.chat.state import ChatState
+from raftchat.server.actions.reach import stored_message
+from raftchat.server.services.services import Services
+from raftchat.server.views.scheduled import reason_of
+from raftchat.slack_text.markdown import literal
+
+
+class Notice(NamedTuple):
+    text: str
+    members: dict[str, Any]
+
+
+def notice_of(services: Services, item: Item) -> Notice:
+    """A reminder, or the notice of a failure. Neither copies a message, which may be deleted later. Raises Problem."""
+    state, members = services.replica.state, {"Scheduled": item.id}
+    if item.failure:
+        advice = "It waits under “Scheduled”, where you can change or delete it."
+        return Notice(f"**Not sent:** your message for {_place(state, item)}. {reason_of(item)} {advice}", members)
+    note = state.schedule.rows.content(item.id).message
+    if not item.saved_id:
+        return Notice(f"⏰ **Reminder**\n{note}", members)
+    is_saved = state.saved.has(item.account, item.key, item.saved_id) and state.may_read(item.account, item.key)
+    if not is_saved or (message := stored_message(services, item.key, item.saved_id)) is None:
+        gone = "It was deleted, or you can no longer read it."
+        return Notice(f"⏰ **Reminder** of a message in {_place(state, item)}. {gone}\n{note}".rstrip(), members)
+    text = f"⏰ **Reminder** of a message by {literal(message.user)} in {_place(state, item)}\n{note}".rstrip()
+    return Notice(text, members | {"Reminder": {"RoomName": item.key.decode(), "ID": item.saved_id}})
+
+
+def _place(state: ChatState, item: Item) -> str:
+    if (names := state.directs.names(item.key, state.accounts)) is None:
+        return literal(f"#{item.key.decode()}")
+    others = [name for name in names if name != state.accounts.by_id[item.account].name]
+    return f"your conversation with {literal(', '.join(others))}" if others else "your notes"

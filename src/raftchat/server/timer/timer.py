@@ -1,0 +1,130 @@
+"""The leader's one timer. It posts scheduled messages and reminders, and lets statuses end.
+
+Only the log's time decides what is due: the timer commits a `Tick` first, so nothing is posted early, whatever this
+node's clock says. An idempotency key covers the moment in which a former leader's post is not applied here yet.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from functools import partial
+from itertools import islice
+
+from raftchat.chat.commands import KIND_POST, Command
+from raftchat.chat.messages.message import encode_post
+from raftchat.chat.schedule.clock import Tick
+from raftchat.chat.schedule.commands import Fail
+from raftchat.chat.schedule.rows import Item
+from raftchat.datadir.table_files import is_damage
+from raftchat.ipc.outcome import Failure
+from raftchat.server.access.commits import commit_change, outcome_of
+from raftchat.server.actions.scheduling import post_value_of
+from raftchat.server.actions.telling import direct_room, sender_account
+from raftchat.server.actions.writing import propose
+from raftchat.server.http.problems import Problem, failed_post
+from raftchat.server.services.services import Services
+from raftchat.server.timer.notices import notice_of
+from raftchat.server.views.scheduled import LATE_MAX_HOURS
+
+log = logging.getLogger(__name__)
+
+_LOOK_S = 1.0
+_BATCH = 100
+
+
+class Timer:
+    def __init__(self, services: Services) -> None:
+        self._services = services
+
+    async def run(self) -> None:
+        """For one worker of each node."""
+        failure = ""
+        while True:
+            wait_s = self._wait_s()
+            # What is due already could not be served, and is tried again at the usual pace.
+            await asyncio.sleep(wait_s if 0 < wait_s < _LOOK_S else _LOOK_S)
+            try:
+                await self.serve()
+                failure = ""
+            except Exception as error:
+                if is_damage(error):
+                    raise
+                if repr(error) != failure and isinstance(error, Problem):
+                    log.warning("Scheduled messages and reminders wait: %s", error.code)
+                elif repr(error) != failure:
+                    log.exception("Scheduled messages and reminders wait")
+                failure = repr(error)
+
+    def _now_ms(self) -> float:
+        # The estimate of the log's time stands still while the machine is suspended.
+        return max(self._services.replica.log_time_ms, self._services.time_ms())
+
+    def _wait_s(self) -> float:
+        """Until the next thing is due. Only a leader has any."""
+        services, state = self._services, self._services.replica.state
+        if not (services.replica.replayed and services.is_ready and services.link.leads):
+            return _LOOK_S
+        next_ms = 0 if state.schedule.is_just_restored else min(state.schedule.rows.next_ms, state.status_ends.next_ms)
+        return (next_ms - self._now_ms()) / 1000
+
+    async def serve(self) -> None:
+        """All that is due. Raises the first failure of a batch, once its other items are served."""
+        services = self._services
+        while self._wait_s() <= 0 and await services.keeps_up():
+            state = services.replica.state
+            if (
+                state.schedule.is_just_restored
+                or state.status_ends.next_ms <= self._now_ms()
+                or state.schedule.rows.next_ms > state.applied_time_ms
+            ):
+                await commit_change(services, Tick().command())
+            due = list(islice(state.schedule.rows.due(state.applied_time_ms), _BATCH))
+            for failure in filter(None, await asyncio.gather(*map(self._serve, due), return_exceptions=True)):
+                raise failure
+            if not any(state.schedule.rows.get(item.id) != item for item in due):
+                return
+
+    async def _serve(self, item: Item) -> None:
+        if not self._waits(item):
+            return
+        if item.is_reminder or item.failure:
+            await self._tell(item)
+        elif code := await self._post_message(item):
+            await commit_change(self._services, Fail(item.id, item.changed_at, code).command())
+
+    def _waits(self, item: Item) -> bool:
+        return self._services.replica.state.schedule.rows.get(item.id) == item
+
+    async def _post_message(self, item: Item) -> str:
+        """Returns the code of a final refusal, if there is one. Nothing waits before the post, so order is kept."""
+        state = self._services.replica.state
+        if item.at_ms < state.schedule.restored_ms:
+            return "restored"
+        if item.at_ms + LATE_MAX_HOURS * 3_600_000 < state.applied_time_ms:
+            return "too_late"
+        try:
+            await self._post(item, item.key, post_value_of(self._services, item, state.schedule.rows.content(item.id)))
+        except Problem as problem:
+            if problem.retryable or problem.code == "unreadable":
+                raise
+            return problem.code
+        # A former leader's post was refused when it was applied.
+        return "room_archived" if self._waits(item) else ""
+
+    async def _tell(self, item: Item) -> None:
+        sender = await sender_account(self._services)
+        room = await direct_room(self._services, {sender.id, item.account})
+        if self._waits(item):
+            await self._post(item, room, encode_post(sender.name, *notice_of(self._services, item)))
+
+    async def _post(self, item: Item, room: bytes, value: bytes) -> None:
+        """On return it is applied here. Raises Problem."""
+        services = self._services
+        # No client's key has a line feed.
+        key = b"scheduled\n%d\n%d\n%b" % (item.id, item.changed_at, item.failure)
+        outcome = await outcome_of(partial(propose, services, key), Command(KIND_POST, room, value))
+        if isinstance(outcome, Failure) and outcome is not Failure.KEY_REUSED:
+            raise failed_post(outcome, keyed=True)
+        if self._waits(item):
+            await (services.wait_current() if isinstance(outcome, Failure) else services.wait_applied(outcome.id))
