@@ -1,7 +1,7 @@
 // The calls of raftchat.js that are one request each and need none of the client's state. `RaftChat` inherits them.
 // They are named as in the Python client, resolve to the API's JSON, and throw Problem.
 
-import { Problem } from "./raftchat-request.js";
+import { Problem, randomKey } from "./raftchat-request.js";
 import { pageQuery, resultPage } from "./raftchat-search.js";
 
 /** @typedef {{ room: string, id: number }} MessageKey */
@@ -11,6 +11,10 @@ import { pageQuery, resultPage } from "./raftchat-search.js";
  */
 /** @typedef {{ ID: number, Name: string, Commands: string[], Disabled: boolean, HasTokens: boolean }} Bot */
 /** @typedef {{ Token: string, AppToken: string }} BotTokens */
+/**
+ * @typedef {{ ID: number, Kind: "message" | "reminder", At: string, Message: string, RoomName?: string, SavedID?: number,
+ *   ReplyTo?: number, ThreadOnly?: boolean, Files?: { Name: string }[], Error?: string, ErrorDetail?: string }} Scheduled
+ */
 /** @typedef {Record<string, string | number | boolean | undefined>} Query */
 
 const part = encodeURIComponent;
@@ -40,6 +44,83 @@ export class Calls {
     return /** @type {any} */ (this).request(path, given, options);
   }
 
+  /** Safe to repeat with the same key. @param {string} path @param {string} key @param {object} [body] */
+  async #postOnce(path, key, body) {
+    const options = { method: "POST", body: JSON.stringify(body), headers: { "Idempotency-Key": key } };
+    return (await /** @type {any} */ (this).request(path, {}, options)).json();
+  }
+
+  // ---- scheduled messages and reminders
+
+  /**
+   * @param {{ room: string, text: string, at: Date | string, replyTo?: number, threadOnly?: boolean, files?: object[],
+   *   key?: string }} message
+   * @returns {Promise<{ ID: number }>}
+   */
+  schedule({ room, text, at, replyTo, threadOnly, files, key = randomKey() }) {
+    const body = { RoomName: room, Message: text, At: at, ReplyTo: replyTo, ThreadOnly: threadOnly, Files: files };
+    return this.#postOnce("me/scheduled", key, body);
+  }
+
+  /** @param {{ text: string, at: Date | string, key?: string }} note @returns {Promise<{ ID: number }>} */
+  remind({ text, at, key = randomKey() }) {
+    return this.#postOnce("me/reminders", key, { Message: text, At: at });
+  }
+
+  /** All that wait or have failed. */
+  async scheduled() {
+    /** @type {Scheduled[]} */
+    const found = [];
+    for (let hasMore = true; hasMore; ) {
+      const response = await this.#response("GET", "me/scheduled", undefined, { after: found.at(-1)?.ID });
+      found.push(...(await response.json()));
+      hasMore = response.headers.has("Link");
+    }
+    return found;
+  }
+
+  /** What is missing stays. `at: null` is now. @param {{ id: number, text?: string, at?: Date | string | null, room?: string }} change */
+  changeScheduled({ id, text, at, room }) {
+    return this.#call("PATCH", `me/scheduled/${part(id)}`, { Message: text, At: at, RoomName: room });
+  }
+
+  /** @param {number} id */
+  deleteScheduled(id) {
+    return this.#call("DELETE", `me/scheduled/${part(id)}`);
+  }
+
+  // ---- groups, the team's emoji, and calls
+
+  /** @returns {Promise<{ Name: string, Users: string[] }[]>} */
+  groups() {
+    return this.#call("GET", "team/groups");
+  }
+
+  /** Null removes it. @param {string} name @param {string[] | null} users */
+  setGroup(name, users) {
+    return this.#call(users ? "PUT" : "DELETE", `team/groups/${part(name)}`, users ? { Users: users } : undefined);
+  }
+
+  /** @returns {Promise<{ Name: string, Hash: string }[]>} */
+  emoji() {
+    return this.#call("GET", "team/emoji");
+  }
+
+  /** @returns {Promise<{ URL: string }>} */
+  callService() {
+    return this.#call("GET", "team/calls");
+  }
+
+  /** @param {string} url With {id}. Empty: no calls. */
+  setCallService(url) {
+    return this.#call("PUT", "team/calls", { URL: url });
+  }
+
+  /** @param {string} room @returns {Promise<{ ID: number, URL: string }>} */
+  startCall(room) {
+    return this.#postOnce(`${roomPath(room)}/calls`, randomKey());
+  }
+
   // ---- slash commands
 
   /** @param {string} room @returns {Promise<{ Command: string, Bot: string }[]>} */
@@ -57,9 +138,9 @@ export class Calls {
 
   // ---- saved messages
 
-  /** @param {MessageKey} message */
-  save({ room, id }) {
-    return this.#call("PUT", `me/saved/${part(room)}/${part(id)}`);
+  /** `remindAt: null` removes its reminder. @param {MessageKey & { remindAt?: Date | string | null }} message */
+  save({ room, id, remindAt }) {
+    return this.#call("PUT", `me/saved/${part(room)}/${part(id)}`, remindAt === undefined ? undefined : { RemindAt: remindAt });
   }
 
   /** @param {MessageKey} message */
@@ -239,10 +320,11 @@ export class Calls {
 
   /**
    * A missing text stays, and an empty one is removed. `email` needs `user`.
-   * @param {{ displayName?: string, title?: string, status?: string, email?: string, user?: string }} profile
+   * @param {{ displayName?: string, title?: string, status?: string, statusUntil?: Date | string | null, email?: string,
+   *   user?: string }} profile
    */
-  setProfile({ displayName, title, status, email, user }) {
-    const body = { DisplayName: displayName, Title: title, Status: status, Email: email };
+  setProfile({ displayName, title, status, statusUntil, email, user }) {
+    const body = { DisplayName: displayName, Title: title, Status: status, StatusUntil: statusUntil, Email: email };
     return this.#call("PUT", `${accountPath(user)}/profile`, body);
   }
 
@@ -253,10 +335,11 @@ export class Calls {
 
   /**
    * What is missing stays. Quiet hours are times such as "19:00", or empty. `pausedUntil: null` ends a pause.
-   * @param {{ timeZone?: string, quietFrom?: string, quietTo?: string, pausedUntil?: Date | string | null }} settings
+   * @param {{ timeZone?: string, quietFrom?: string, quietTo?: string, quietDays?: string[],
+   *   pausedUntil?: Date | string | null }} settings
    */
-  setSettings({ timeZone, quietFrom, quietTo, pausedUntil }) {
-    const body = { TimeZone: timeZone, QuietFrom: quietFrom, QuietTo: quietTo, PausedUntil: pausedUntil };
+  setSettings({ timeZone, quietFrom, quietTo, quietDays, pausedUntil }) {
+    const body = { TimeZone: timeZone, QuietFrom: quietFrom, QuietTo: quietTo, QuietDays: quietDays, PausedUntil: pausedUntil };
     return this.#call("PUT", "me/settings", body);
   }
 

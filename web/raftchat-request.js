@@ -89,3 +89,6 @@ export async function ask(fetch, url, token, timeout, options = {}) {
   const detail = problem.detail ?? `The server answered ${response.status}.`;
   throw new Problem(detail, { ...problem, status: response.status, retryAfter: retryAfter(response.headers) });
 }
+
+export const randomKey = () =>
+  [...crypto.getRandomValues(new Uint8Array(16))].map((byte) => byte.toString(16).padStart(2, "0")).join("");

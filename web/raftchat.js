@@ -18,7 +18,7 @@ import { Hooks } from "./raftchat-hooks.js";
 import { NodeNames } from "./raftchat-names.js";
 import { PageToken } from "./raftchat-page-token.js";
 import { MemoryOutbox, Posts } from "./raftchat-posts.js";
-import { ask, backoffMs, Problem, requestURL } from "./raftchat-request.js";
+import { ask, backoffMs, Problem, randomKey, requestURL } from "./raftchat-request.js";
 import { markedParts, pageQuery, resultPage, searchQuery } from "./raftchat-search.js";
 import { Nodes, Stream } from "./raftchat-stream.js";
 import { TeamCalls } from "./raftchat-team.js";
@@ -30,9 +30,6 @@ const HOME_PATIENCE_MS = 20_000; // a node that starts again is back by then
 const HOME_ANSWER_MS = 3_000; // a user is waiting to log in
 const SHUNNED_MS = 60_000; // browsers keep dead connections to the shared name for about so long
 const POLICY_VIOLATION = 1008; // the token is missing or invalid
-
-const randomKey = () =>
-  [...crypto.getRandomValues(new Uint8Array(16))].map((byte) => byte.toString(16).padStart(2, "0")).join("");
 
 const indexOf = (response) => Number(response.headers.get("X-Raft-Index") ?? 0);
 
@@ -498,6 +495,11 @@ export class RaftChat extends Calls {
 
   setLogo(blob) {
     return this.#files.setPicture("team/logo", blob);
+  }
+
+  // Like `setLogo`, for the emoji :name:.
+  setEmoji(name, blob) {
+    return this.#files.setPicture(`team/emoji/${encodeURIComponent(name)}`, blob);
   }
 
   // ---- the team and hooks: raftchat-team.js and raftchat-hooks.js describe arguments and answers

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import shutil
 import time
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
 
@@ -21,7 +22,7 @@ from tests.browser.looks import AT_REST
 from tests.support.browser.fixtures import ARGUMENTS
 from tests.support.browser.page import log_in, open_page, open_room
 from tests.support.nodes.cluster import Cluster, Node
-from tests.support.nodes.people import register, token_of
+from tests.support.nodes.people import register, setup_link, token_of
 from tests.support.repository import ROOT
 
 SCREENS: dict[str, dict[str, Any]] = {
@@ -103,6 +104,17 @@ def spend_a_morning(team: Team) -> None:
         ask(user, "PUT", f"/rooms/engineering/messages/{patch}/reactions/{emoji}")
     say("carla", "engineering", f"Same cause as before: {team.node.url}/#/incidents/{cause}")
     say("mei", "design", "@ben the new export dialog is ready for a look.")
+    ask("ben", "PUT", "/team/groups/support", Users=["ben", "carla", "priya"])
+    ask("ben", "PUT", "/team/calls", URL="https://meet.example.org/{id}")
+    say("mei", "design", "@support shall we go through it together?")
+    ask("mei", "POST", "/rooms/design/calls")
+    ask(
+        "ben",
+        "POST",
+        "/me/reminders",
+        Message="Renew the domain",
+        At=(datetime.now(UTC) + timedelta(days=9)).isoformat(),
+    )
     say("dmitri", "incidents", "@here db1 has room again. The export had left its temporary files.")
     for user, text in (("carla", "Thanks, the customer is happy."), ("hiro", "Lunch at twelve?")):
         room = ask(user, "POST", "/direct", Users=["ben"])["Name"]
@@ -151,9 +163,39 @@ def walk(browser: Browser, node: Node, screen: str, folder: Path) -> None:
         page.fill("#message", "The **export** runs at noon:\n- split by customer\n- `retry` twice")
         page.get_by_role("button", name="Preview").click()
         shoot(page, folder / f"writing-{screen}")
-        for name in ("profile", "appearance", "team", "audit"):
+        walk_habits(page, folder, screen)
+        for name in ("profile", "notifications", "appearance", "team", "groups", "emoji", "calls", "audit"):
             open_page(page, name)
             shoot(page, folder / f"{name}-{screen}")
+
+
+def walk_habits(page: Page, folder: Path, screen: str) -> None:
+    page.click("#later")
+    page.wait_for_selector("#when")
+    shoot(page, folder / f"later-{screen}")
+    page.get_by_role("button", name="Tomorrow").click()
+    page.locator("#toast").get_by_role("button", name="Show").click()
+    page.wait_for_selector(".scheduled li")
+    shoot(page, folder / f"scheduled-{screen}")
+    page.keyboard.press("Escape")
+    open_page(page, "profile")
+    page.get_by_role("button", name="Set a status").click()
+    page.get_by_role("button", name="On holiday").click()
+    shoot(page, folder / f"status-{screen}")
+    page.keyboard.press("Escape")
+    open_room(page, "design")
+    shoot(page, folder / f"call-{screen}")
+
+
+def first_start(browser: Browser, node: Node, screen: str, folder: Path) -> None:
+    with browser.new_context(**SCREENS[screen]) as context:
+        page = context.new_page()
+        page.goto(node.url)
+        page.wait_for_selector(".empty")
+        shoot(page, folder / f"first-{screen}")
+        page.goto(setup_link(node))
+        page.wait_for_selector("#setup-page form")
+        shoot(page, folder / f"setup-{screen}")
 
 
 @click.command(help=__doc__)
@@ -167,7 +209,8 @@ def main(folder: Path, readme: bool) -> None:
         browser = playwright.chromium.launch(executable_path=chromium, args=ARGUMENTS)
         for screen in SCREENS:
             with Cluster(1) as cluster:  # A walk reads the messages.
-                spend_a_morning(Team(cluster.start()[1]))
+                first_start(browser, cluster.start()[1], screen, folder)
+                spend_a_morning(Team(cluster[1]))
                 walk(browser, cluster[1], screen, folder)
     if readme:
         shutil.copy(folder / "thread-desktop-light.png", ROOT / "docs/web-client.png")

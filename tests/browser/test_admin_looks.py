@@ -24,6 +24,9 @@ NAME_GAP = """(row) => row.querySelector("bdi").getBoundingClientRect().left
 SETTINGS = {
     "profile": "#profile-facts",
     "appearance": "[name=theme]",
+    "groups": "#add-group",
+    "emoji": "#add-emoji",
+    "calls": "#calls-url",
     "audit": "#audit li",
     "retention": "#retention-fields:enabled",
     "cluster": "#members li",

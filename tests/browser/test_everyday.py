@@ -33,7 +33,9 @@ def test_settings_are_in_two_places(page, node):
     expect(links).to_have_text(["Profile", "Notifications", "Appearance", "Account"])
     open_main_menu(page)
     page.get_by_role("menuitem", name="Team settings").click()
-    expect(links).to_have_text(["Team", "Users", "Bots", "Retention", "Push services", "Audit log", "Cluster"])
+    expect(links).to_have_text(
+        ["Team", "Users", "Groups", "Bots", "Emoji", "Calls", "Retention", "Push services", "Audit log", "Cluster"]
+    )
     choose_settings(page, "Audit log")
     expect(page.locator("#audit li").first).to_contain_text("root: ")
     page.get_by_label("Find a record").fill("no such thing")
@@ -155,7 +157,16 @@ def test_a_message_is_forwarded_as_a_link_and_from_a_private_room_as_text(page, 
 def test_dialogs_close_in_one_way(page, node):
     as_ada(page, node)
     shown = page.locator("dialog[open]")
-    for opener in ("#to-create", "#to-browse", "#to-direct", "#to-drafts", "#to-saved", "#switch", "#to-settings"):
+    for opener in (
+        "#to-create",
+        "#to-browse",
+        "#to-direct",
+        "#to-drafts",
+        "#to-saved",
+        "#to-scheduled",
+        "#switch",
+        "#to-settings",
+    ):
         for close in (lambda: shown.get_by_role("button", name="Close").click(), lambda: page.mouse.click(3, 3)):
             page.click(opener)
             expect(shown).to_have_count(1)

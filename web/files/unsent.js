@@ -117,13 +117,18 @@ export class UnsentFiles {
   #advance() {
     for (const { key, state, waiting, local } of this.#chat.entries) {
       if (state !== "sending" || !waiting) continue;
-      const uploads = local.map((file) => this.uploadOf(file));
-      for (const upload of uploads) if (upload.state === "idle") upload.start();
-      if (uploads.some((upload) => upload.state !== "done")) continue;
-      const files = local.map(({ Local, KeepsLocation, ...file }, n) => ({ ...file, ...uploads[n].size, ...uploads[n].hashes }));
-      this.#chat.amend(key, { files, waiting: false });
+      const files = this.uploaded(local);
+      if (files) this.#chat.amend(key, { files, waiting: false });
     }
     this.#store.changed("uploads");
+  }
+
+  // These unsent files as a post names them. Null until all are uploaded, which this begins.
+  uploaded(local) {
+    const uploads = local.map((file) => this.uploadOf(file));
+    for (const upload of uploads) if (upload.state === "idle") upload.start();
+    if (uploads.some((upload) => upload.state !== "done")) return null;
+    return local.map(({ Local, KeepsLocation, ...file }, n) => ({ ...file, ...uploads[n].size, ...uploads[n].hashes }));
   }
 
   // The IDs that a draft or an unsent message names, in any tab and of any account.

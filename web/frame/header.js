@@ -45,6 +45,7 @@ export function mountHeader(app) {
   };
   const openMenu = (event) => showRoomMenu(app, event.currentTarget, store.room);
   const settings = { id: "to-settings", sign: "gear", label: "Room settings", run: () => app.showSettings() };
+  const call = { id: "to-call", sign: "video", label: "Start a call", run: () => app.calls.start(store.room) };
   const options = { label: "Options", opens: "menu", run: openMenu };
 
   function draw() {
@@ -74,6 +75,7 @@ export function mountHeader(app) {
         aria-keyshortcuts="Control+K Meta+K" ?hidden=${store.barred} @click=${() => app.showSwitcher()}>
         ${icon("search")}<span>Search</span><kbd>${shortcut}</kbd>
       </button>
+      ${iconButton({ ...call, hidden: hidden || !app.calls.mayStart(store.room) })}
       ${pinsButton(app)}
       ${filesButton(app)}
       ${iconButton({ ...settings, opens: "dialog", hidden, ...((room.direct || narrow.matches) && options) })}

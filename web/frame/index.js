@@ -1,5 +1,6 @@
 // Everything around the room or page that is shown: sidebar, header, their dialogs, notifications and focus.
 
+import { mountCalls } from "../calls/index.js";
 import { mountProfileForm } from "../people/profile-form.js";
 import { mountWelcome } from "../people/welcome.js";
 import { mountZoneOffer } from "../people/zone-offer.js";
@@ -25,6 +26,7 @@ export function mountFrame(app) {
   app.notice = mountNotice(app);
   app.push = mountPush(app);
   app.notifier = app.push.switchWith(mountNotify(app));
+  app.calls = mountCalls(app);
   app.createRoom = mountCreate(app);
   app.browseRooms = mountBrowse(app);
   app.invite = mountInvite(app);

@@ -1,5 +1,6 @@
 // The menu of a room, and the main menu at the foot of the sidebar.
 
+import { later } from "../later/index.js";
 import { logOut } from "../pages/account.js";
 import { PAGES } from "../pages/index.js";
 import { pagesIn, PLACES } from "../settings/navigation.js";
@@ -51,6 +52,7 @@ export function showRoomMenu(app, opener, name) {
     { label: room.starred ? "Remove star" : "Star", icon: "star", run: setting({ Starred: !room.starred }) },
     hasUnread(room) && { label: "Mark as read", icon: "check", run: () => attempt(app, session.markRead(name)) },
     store.account && !room.archived && topic,
+    app.calls.mayStart(name) && { label: "Start a call", icon: "video", run: () => app.calls.start(name) },
     { label: "Files", icon: "file", run: openFiles },
     { label: "Jump to date", icon: "calendar", run: () => app.jumpToDate(name) },
     "-",
@@ -101,6 +103,7 @@ export function showMainMenu(app, opener) {
   showMenu(opener, [
     store.other && store.state === "live" && { heading: `Connected to ${store.connection.node.host}` },
     !store.account && { label: "Log in", icon: "user", href: "#//account" },
+    store.account && { label: "Set a status", icon: "smile", id: "to-status", run: () => later(app, ({ editStatus }) => editStatus(app)) },
     settings("own", "user"),
     settings("team", "gear"),
     // Not last: on a phone that row lies over the opener, where a double tap would hit it.

@@ -1,6 +1,7 @@
 // The sidebar: the rooms in their sections, and the row with the account. The rooms are one tab stop: Up, Down, Home
 // and End move among them, and Right opens a room's menu. Alt+Up and Alt+Down change rooms, with Shift to unread ones.
 
+import { later } from "../later/index.js";
 import { roomsWithDraft } from "../state/draft-marks.js";
 import { people } from "../state/people.js";
 import { unseenRooms } from "../state/room-settings.js";
@@ -186,6 +187,8 @@ const listButtons = (app) => html`
   <button id="to-saved" type="button" aria-haspopup="dialog" @click=${app.showSaved}>
     ${icon("bookmark")}Saved</button>
   <button id="to-drafts" type="button" aria-haspopup="dialog" @click=${app.showDrafts}>${icon("edit")}Drafts</button>
+  <button id="to-scheduled" type="button" aria-haspopup="dialog"
+    @click=${() => later(app, ({ showScheduled }) => showScheduled(app))}>${icon("clock")}Scheduled</button>
   <button id="to-people" type="button" aria-current=${app.store.shown === "people" ? "page" : null}
     @click=${() => showPage(app.store, "people")}>${icon("users")}People</button>`;
 

@@ -23,6 +23,9 @@ const NotificationsPage = lazyPage(async () => (await import("../push/settings-p
 const PushesPage = lazyPage(async () => (await import("../push/admin-page.js")).PushesPage);
 const BotsPage = lazyPage(async () => (await import("../bots/page.js")).BotsPage);
 const AppearancePage = lazyPage(async () => (await import("../settings/appearance-page.js")).AppearancePage);
+const GroupsPage = lazyPage(async () => (await import("../settings/groups-page.js")).GroupsPage);
+const EmojiPage = lazyPage(async () => (await import("../settings/emoji-page.js")).EmojiPage);
+const CallsPage = lazyPage(async () => (await import("../settings/calls-page.js")).CallsPage);
 const AuditPage = lazyPage(async () => (await import("../settings/audit-page.js")).AuditPage);
 
 // place: the settings whose navigation lists it, with that icon. needsAccount: not for guests.
@@ -39,7 +42,10 @@ export const PAGES = new Map([
   ["people", { title: "People", Page: PeoplePage }],
   ["team", { title: "Team", icon: "gear", Page: TeamPage, place: "team" }],
   ["users", { title: "Users", icon: "users", Page: UsersPage, place: "team" }],
+  ["groups", { title: "Groups", icon: "at", Page: GroupsPage, place: "team", needsAccount: true }],
   ["bots", { title: "Bots", icon: "bot", Page: BotsPage, place: "team", needsAccount: true }],
+  ["emoji", { title: "Emoji", icon: "smile", Page: EmojiPage, place: "team" }],
+  ["calls", { title: "Calls", icon: "video", Page: CallsPage, place: "team" }],
   ["retention", { title: "Retention", icon: "archive", Page: RetentionPage, place: "team" }],
   ["pushes", { title: "Push services", icon: "bell", Page: PushesPage, place: "team", needsAccount: true }],
   ["audit", { title: "Audit log", icon: "file", Page: AuditPage, place: "team" }],

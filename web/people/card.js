@@ -5,7 +5,7 @@ import { botTag } from "../bots/tag.js";
 import { presenceAvatar } from "../frame/parts.js";
 import { partnerOf, roomOf } from "../frame/rooms.js";
 import { people } from "../state/people.js";
-import { localTime } from "../text/profile.js";
+import { localTime, statusEnd } from "../text/profile.js";
 import { authorAvatar } from "../ui/avatar.js";
 import { element } from "../ui/element.js";
 import { place } from "../ui/menu.js";
@@ -89,7 +89,7 @@ export function showCard(app, opener, author, mention = null) {
     dialog.setAttribute("aria-label", `About ${person?.DisplayName || author.User}`);
     render(html`<div>
       <div class="about">${factsView(store, author)}</div>
-      ${person?.Status && !person.Disabled && html`<p class="status" dir="auto">${person.Status}</p>`}
+      ${person?.Status && !person.Disabled && html`<p class="status" dir="auto">${person.Status} <small>${statusEnd(person)}</small></p>`}
       <div class="buttons">${offers(app, author, mention).map(button)}</div>
     </div>`, dialog);
     if (dialog.open && opener.isConnected) place(dialog, opener);

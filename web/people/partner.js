@@ -1,6 +1,6 @@
 // What the header of a direct room says of the other person: their status, and the time where they are.
 
-import { localTime, statusEmoji } from "../text/profile.js";
+import { localTime, statusEmoji, statusEnd } from "../text/profile.js";
 import { html } from "../ui/render.js";
 
 /** @param {import("../state/people.js").Person | undefined} person */
@@ -10,7 +10,7 @@ export function partnerView(person) {
   const time = localTime(TimeZone);
   const isSameTime = time.startsWith(new Date().toLocaleTimeString(undefined, { timeStyle: "short" }));
   // The emoji stands beside the name.
-  const facts = [Status.slice(statusEmoji(Status).length).trim(), !isSameTime && time].filter(Boolean);
+  const facts = [Status.slice(statusEmoji(Status).length).trim(), statusEnd(person), !isSameTime && time].filter(Boolean);
   return facts.length > 0 && html`<span id="topic" title=${facts.join(" · ")}>
     ${facts.map((fact, n) => html`${n > 0 && " · "}<bdi>${fact}</bdi>`)}</span>`;
 }

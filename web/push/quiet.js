@@ -1,5 +1,6 @@
 // The account's quiet hours and its pause, as `GET /me/settings` has them, and the moon in the sidebar's foot.
 
+import { later } from "../later/index.js";
 import { read, write } from "../state/storage.js";
 import { errorText } from "../text/words.js";
 import { iconButton } from "../ui/controls.js";
@@ -53,10 +54,33 @@ export class Quiet {
     return until.getTime() > Date.now() ? until : null;
   }
 
-  /** Empty if there is neither a pause nor quiet hours. */
+  /** The day, such as "monday", and the time, such as "07:30", in the account's time zone. */
+  #local() {
+    const parts = { weekday: "long", hour: "2-digit", minute: "2-digit", hourCycle: "h23" };
+    const format = (/** @type {string} */ timeZone) => new Date().toLocaleString("en-GB", /** @type {any} */ ({ ...parts, timeZone }));
+    try {
+      return format(this.settings.TimeZone || "UTC").toLowerCase().split(/[, ]+/);
+    } catch {
+      return format("UTC").toLowerCase().split(/[, ]+/); // The browser does not know that zone.
+    }
+  }
+
+  get #isQuietDay() {
+    return Boolean(this.settings.QuietDays?.includes(/** @type {any} */ (this.#local()[0])));
+  }
+
+  /** By the rule of the server's chat/attention/quiet.py. */
+  isQuiet() {
+    const [{ QuietFrom: from, QuietTo: to }, now] = [this.settings, this.#local().at(-1) ?? ""];
+    const isInHours = from && to && (from <= to ? from <= now && now < to : now < to || from <= now);
+    return Boolean(this.pausedUntil || this.#isQuietDay || isInHours);
+  }
+
+  /** Empty if there is neither a pause nor quiet hours, and it is no quiet day. */
   get summary() {
     const { QuietFrom, QuietTo } = this.settings;
     if (this.pausedUntil) return `Paused until ${untilText(this.pausedUntil)}`;
+    if (this.#isQuietDay) return "Quiet today";
     return QuietFrom && QuietTo ? `Quiet ${QuietFrom} to ${QuietTo}`.replace(/ 0/g, " ") : "";
   }
 
@@ -87,6 +111,7 @@ export class Quiet {
         { label, icon: "moon", run: () => pause(new Date(Date.now() + minutes * 60_000)) }
       )),
       { label: `Until ${untilText(nextMorning())}`, icon: "moon", run: () => pause(nextMorning()) },
+      { label: "Until a date…", icon: "moon", run: () => later({ store: this.#store, notice }, ({ pauseUntil }) => pauseUntil((pausedUntil) => this.change({ pausedUntil }), notice)) },
       "-",
       { label: "Quiet hours", icon: "calendar", href: "#//notifications" },
     ], "Pause notifications");

@@ -6,6 +6,7 @@ import { momentText } from "../ui/element.js";
 import { Form } from "../ui/form.js";
 import { html, keyed } from "../ui/render.js";
 import { LOSSES } from "./loss.js";
+import { quietDaysView } from "./quiet-days.js";
 import { obstacle, OBSTACLES } from "./support.js";
 
 /**
@@ -25,6 +26,7 @@ export class NotificationsPage {
   #draw;
   #here;
   #hours;
+  #days;
   #list;
   /** @type {Listed[] | null} */
   #devices = null;
@@ -40,6 +42,7 @@ export class NotificationsPage {
     this.#draw = draw;
     this.#here = new Form("push-here", draw);
     this.#hours = new Form("quiet", draw);
+    this.#days = new Form("quiet-days", draw);
     this.#list = new Form("devices", draw);
     app.store.on("push", () => app.store.shown === "notifications" && draw());
   }
@@ -78,6 +81,7 @@ export class NotificationsPage {
       ${this.#hereView()}
       ${(obstacle() || !this.#isTeamOn || (!push.device.isOn && notifier.state() === "on")) && pageNotificationsView(this.#app, this.#draw)}
       <section>${this.#quietView()}</section>
+      <section>${quietDaysView(push.quiet, this.#days)}</section>
       <section>
         <h2>Devices</h2>
         <p class="help">Each gets pushes until its login ends.</p>

@@ -1,6 +1,7 @@
 // What the buttons and the menu of a message do.
 
 import { partnerOf, roomOf } from "../frame/rooms.js";
+import { later } from "../later/index.js";
 import { showCard } from "../people/card.js";
 import { authorName, people, shownName } from "../state/people.js";
 import { messageRights } from "../state/rights.js";
@@ -150,6 +151,7 @@ export class MessageActions {
     const link = new URL(permalink(room, ID), location.href).href;
     const isSaved = this.isSaved(message);
     const save = () => this.#setSaved(message, !isSaved);
+    const remind = () => later(this.#app, ({ remindOfMessage }) => remindOfMessage(this.#app, room, message));
     const remove = () => this.#delete(room, message);
     this.#closeMenu = showMenu(opener, [
       // A phone's sheet may cover the message.
@@ -162,6 +164,7 @@ export class MessageActions {
       thread && { label: "Show in room", icon: "hash", run: () => this.#app.beside.showInRoom(ThreadOnly ? Thread : ID) },
       this.mayReact && { label: Pinned ? "Unpin" : "Pin", icon: "pin", run: () => this.#togglePin(room, message) },
       this.hasAccount && { label: saveLabel(isSaved), icon: "bookmark", run: save },
+      this.hasAccount && { label: "Remind me", icon: "clock", run: remind },
       this.#directItem(message),
       this.hasAccount && { label: "About the author", icon: "user", run: () => this.author(message, opener) },
       "-",

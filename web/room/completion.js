@@ -1,5 +1,6 @@
 // The list above a composer that completes mentions, rooms, emoji and commands. The focus stays in the field.
 
+import { REMIND_OPTION } from "../later/index.js";
 import { coalesced } from "../state/coalesce.js";
 import { findPeople, roomMembers } from "../state/lookups.js";
 import { people, shownName } from "../state/people.js";
@@ -7,12 +8,13 @@ import { avatar } from "../ui/avatar.js";
 import { icon } from "../ui/icons.js";
 import { html } from "../ui/render.js";
 import { suggestEmoji, suggestPeople, suggestRooms, unfinished } from "./suggestions.js";
+import { emojiView } from "./team-emoji.js";
 
 const COMMAND = /^\/([\p{L}\p{N}_-]*)$/u;
 const KNOWN_MAX = 20; // of the directory's best matches
 
 const signOf = ({ emoji, sign, note, name, user }) =>
-  emoji ?? (!user && (sign || note) ? icon(sign ?? "users") : avatar(user ?? name));
+  emoji ? emojiView(emoji) : !user && (sign || note) ? icon(sign ?? "users") : avatar(user ?? name);
 
 export class Completion {
   #app;
@@ -134,6 +136,8 @@ export class Completion {
     const found = await this.#app.commands.beginning(this.#timeline.room, `/${typed.query}`);
     if (typed !== this.#typed) return;
     this.#options = found.map(({ Command, Bot }) => ({ text: Command, name: Command, user: Bot, note: shownName(Bot) }));
+    const mayRemind = this.#app.store.account && typed.query && REMIND_OPTION.text.startsWith(`/${typed.query}`);
+    if (mayRemind && !found.some(({ Command }) => Command === REMIND_OPTION.text)) this.#options.push(REMIND_OPTION);
     this.#draw();
   }
 

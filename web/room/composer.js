@@ -3,6 +3,7 @@
 
 import { Tray } from "../files/tray.js";
 import { titleOf } from "../frame/rooms.js";
+import { later, REMIND } from "../later/index.js";
 import { readDraft, readEdit, writeDraft, writeEdit } from "../state/drafts.js";
 import { authorName } from "../state/people.js";
 import { messageRights } from "../state/rights.js";
@@ -343,6 +344,9 @@ export class Composer {
           enterkeyhint=${this.#touch.matches ? "enter" : "send"} @input=${(event) => this.#onInput(event)}
           @beforeinput=${(event) => writing.beforeInput(event)} @compositionend=${(event) => writing.input(event)}
           @keydown=${(event) => this.#onKey(event)} @paste=${(event) => this.#onPaste(event)}></textarea>
+        <button class="icon-button" id="${prefix}later" type="button" aria-label="Send later" title="Send later"
+          aria-haspopup="dialog" ?hidden=${!store.account || this.#edit || tooLong || (!this.#draft.trim() && this.tray.isEmpty)}
+          @click=${() => this.#sendLater()}>${icon("clock")}</button>
         ${this.#toolbar.button(`${prefix}format`)}
         <button class="icon-button" id="${prefix}emoji" type="button" aria-label="Insert emoji" title="Insert emoji"
           aria-haspopup="dialog" @click=${({ currentTarget }) => this.#insertEmoji(currentTarget)}>
@@ -498,12 +502,12 @@ export class Composer {
     const isHere = () => owner === this.#owner && place === this.#place && !this.#lifetime.signal.aborted;
     try {
       const isCommand = this.#commands.mayBeCall(text) && (await this.#commands.run(this.#timeline, text));
+      // A bot that has this command keeps it.
+      const note = !isCommand && this.#store.account && REMIND.exec(text);
+      if (note) return later(this.#app, ({ remindOfNote }) => remindOfNote(this.#app, note[1] ?? "", this.#draftRemover(owner, place, draft)));
       const isInRoom = !this.#timeline.thread || this.#isShared;
       if (!isCommand && isHere() && !(await mayPost(this.#app, this.#timeline, text, isInRoom))) return;
-      if (!isHere()) {
-        if (isCommand && readDraft(owner, place) === draft) writeDraft(owner, place, "");
-        return this.#store.changed("drafts");
-      }
+      if (!isHere()) return isCommand && this.#draftRemover(owner, place, draft)();
       // Meanwhile the user may have typed on.
       const rest = this.#draft.startsWith(draft) ? this.#draft.slice(draft.length) : this.#draft;
       if (isCommand) this.#timeline.toEnd();
@@ -516,6 +520,35 @@ export class Composer {
     } finally {
       this.#isCalling = false;
     }
+  }
+
+  // The draft stays until the cluster has it.
+  async #sendLater() {
+    const [app, { unsent }, owner, place] = [this.#app, this.#app.files, this.#owner, this.#place];
+    const text = withNarrowMentions(withClosedFence(this.#draft));
+    const threadOnly = this.#timeline.thread ? !this.#isShared : this.#reply?.threadOnly;
+    const post = { room: this.#room, text: text.trim() && text, replyTo: this.#replyMembers()?.replyTo, threadOnly };
+    const [local, removeText] = [unsent.draft(place), this.#draftRemover(owner, place, this.#draft)];
+    if (needsCheck(this.#timeline, text) && !(await mayPost(app, this.#timeline, text, !threadOnly))) return;
+    const done = () => {
+      unsent.setDraft(place, unsent.draft(place).filter((file) => !local.some(({ Local }) => Local === file.Local)));
+      removeText();
+      this.#outsiders.check(post.room, text);
+    };
+    later(app, ({ sendLater }) => sendLater(app, post, { files: () => unsent.uploaded(local), done }));
+  }
+
+  // Returns a function that empties that draft, unless it was changed meanwhile.
+  #draftRemover(owner, place, draft) {
+    return () => {
+      if (owner !== this.#owner || place !== this.#place || this.#lifetime.signal.aborted) {
+        if (readDraft(owner, place) === draft) writeDraft(owner, place, "");
+        this.#store.changed("drafts");
+      } else if (this.#draft === draft) {
+        [this.#draft, this.#reply] = ["", null];
+        this.#showText();
+      }
+    };
   }
 
   // `rest` replaces the draft, unless the tray refuses the file.

@@ -10,6 +10,7 @@ import { icon } from "../ui/icons.js";
 import { authorView } from "../ui/person-name.js";
 import { html, keyed, memo } from "../ui/render.js";
 import { emojiName } from "./emoji.js";
+import { emojiView } from "./team-emoji.js";
 
 const QUOTE_MAX = 160; // characters
 const NAMED_MAX = 12;
@@ -51,7 +52,7 @@ export function reactionsView(message, me, actions, tabIndex) {
     return html`
       <button class="reaction" type="button" data-act="reaction" tabindex=${tabIndex} title=${text}
         aria-label="${Count}: ${text}" aria-pressed=${actions.hasReacted(message, Emoji)}
-        @click=${() => actions.toggleReaction(message, Emoji)}><span>${Emoji}</span> ${Count}</button>`;
+        @click=${() => actions.toggleReaction(message, Emoji)}><span>${emojiView(Emoji)}</span> ${Count}</button>`;
   };
   return html`
     <div class="reactions" role="group" aria-label="Reactions">

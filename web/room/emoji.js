@@ -4,6 +4,7 @@ import { read, write } from "../state/storage.js";
 import { isComposed } from "../ui/keys.js";
 import { html, memo, render } from "../ui/render.js";
 import { EMOJI_GROUPS, REGIONS } from "./emoji-list.js";
+import { emojiView, isTeamEmoji, teamEmojiItems } from "./team-emoji.js";
 
 const COLUMNS = 8; // as in messages.css
 const GAP_PX = 8;
@@ -13,7 +14,7 @@ const PASTED = /^\p{Extended_Pictographic}[\ufe0f\p{EMod}]?(\u200d\p{Extended_Pi
 const FLAG_LETTERS = 0x1f1e6 - "A".charCodeAt(0);
 
 const bare = (emoji) => emoji.replace(/[\ufe0f\p{EMod}]/gu, "");
-const recent = () => [...new Set([].concat(read("emoji", []), COMMON))].slice(0, COLUMNS);
+const recent = () => [...new Set([].concat(read("emoji", []), COMMON))].filter((each) => each[0] !== ":" || isTeamEmoji(each)).slice(0, COLUMNS);
 
 // The family and the wrestlers, among others, have no toned forms in fonts.
 export const toned = (emoji, tone = read("emoji.tone", "")) =>
@@ -58,12 +59,13 @@ export function findEmoji(query) {
     const spaced = `, ${name.replaceAll(",", " ,")} ,`;
     return [`, ${phrase} ,`, ` ${phrase} `, ` ${phrase}`].filter((part) => spaced.includes(part)).length;
   };
-  return all.filter(({ name }) => words.every((word) => name.includes(word))).sort((a, b) => rank(b) - rank(a));
+  return [...teamEmojiItems(), ...all].filter(({ name }) => words.every((word) => name.includes(word))).sort((a, b) => rank(b) - rank(a));
 }
 
 function groupsFor(query) {
   if (query.trim()) return [{ title: "Results", items: findEmoji(query) }].filter(({ items }) => items.length);
-  return [{ title: "Quick picks", items: recent().map(itemOf) }, ...catalogue().groups];
+  const team = { title: "Your team", items: teamEmojiItems() };
+  return [{ title: "Quick picks", items: recent().map(itemOf) }, ...(team.items.length ? [team] : []), ...catalogue().groups];
 }
 
 // The item that an arrow key leads to. The last line of a group may be short.
@@ -155,7 +157,7 @@ class EmojiPicker {
     const tone = this.#tone;
     const option = (item) => html`
       <span role="option" id=${item === selected ? id : null} aria-selected=${item === selected}
-        aria-label=${item.name} title=${item.name} @click=${() => this.#pick(item)}>${toned(item.emoji, tone)}</span>`;
+        aria-label=${item.name} title=${item.name} @click=${() => this.#pick(item)}>${emojiView(toned(item.emoji, tone))}</span>`;
     const stateOf = (items) => (items.includes(selected) ? selected : this.#drawn.has(items));
     const group = ({ title, items }) => memo([items, tone, stateOf(items)], () => html`
       <div role="group" aria-label=${title} .style=${`--lines: ${Math.ceil(items.length / COLUMNS)}`}>
@@ -163,7 +165,7 @@ class EmojiPicker {
       </div>`);
     const shortcut = (each) => html`
       <button type="button" aria-label=${each.title} title=${each.title} @click=${() => this.#jumpTo(each)}>
-        ${each.sign ?? each.items[0].emoji}
+        ${each.sign ?? emojiView(each.items[0].emoji)}
       </button>`;
     const toneOption = ([name, value]) => html`
       <option value=${value} aria-label=${name} ?selected=${value === tone}>${toned("✋", value)}</option>`;

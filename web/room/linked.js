@@ -27,7 +27,8 @@ const links = new WeakMap();
 export function linksOf(message) {
   let found = links.get(message);
   if (!found) {
-    found = [];
+    const { RoomName: room, ID: id } = message.Reminder ?? {};
+    found = id ? [{ room, id, href: permalink(room, id) }] : [];
     for (const href of message.Message.includes("#/") ? hrefsIn(blocks(message.Message)) : []) {
       const place = ownPlace(href);
       if (place?.id && place.id !== message.ID && !found.some(({ id }) => id === place.id)) found.push({ ...place, href });

@@ -3,6 +3,7 @@
 
 import { codeBlock } from "../code/block.js";
 import { addresses } from "../state/mentions.js";
+import { teamLists } from "../state/team-lists.js";
 import { addressesIn } from "../text/addresses.js";
 import { withCards } from "../text/cards.js";
 import { inline as parseInline } from "../text/markdown-inline.js";
@@ -12,6 +13,7 @@ import { GROUPS, markMentions } from "../text/mentions.js";
 import { roomTags } from "../text/room-names.js";
 import { element, permalink } from "../ui/element.js";
 import { AWAY, linkElement } from "./links.js";
+import { emojiPicture, teamEmojiIn } from "./team-emoji.js";
 
 const CODE_BLOCKS_MAX = 50; // in one message; further ones get no colours or buttons
 const SCROLLER = { tabindex: "0", role: "group" };
@@ -20,19 +22,19 @@ const ONLY_EMOJI = /^(?:\p{Emoji_Presentation}|\p{Extended_Pictographic}[\ufe0f\
 function appendWithLinks(parent, text, { rooms, isLabel }) {
   const tags = (rooms ? roomTags(text, rooms) : []).map(({ at, name }) => ({ at, text: `#${name}`, name }));
   let end = 0;
-  for (const { at, text: typed, name, href } of [...(isLabel ? [] : addressesIn(text)), ...tags].sort((a, b) => a.at - b.at)) {
+  for (const { at, text: typed, name, href } of [...(isLabel ? [] : addressesIn(text)), ...tags, ...teamEmojiIn(text)].sort((a, b) => a.at - b.at)) {
     if (at < end) continue;
     const attributes = name ? { className: "room-link", href: permalink(name) } : { href, ...AWAY };
-    parent.append(text.slice(end, at), element("a", attributes, typed));
+    parent.append(text.slice(end, at), name || href ? element("a", attributes, typed) : emojiPicture(typed));
     end = at + typed.length;
   }
   parent.append(text.slice(end));
 }
 
-function mention({ text, name }, { me }) {
-  const isMe = addresses(name, me);
+function mention({ text, name }, context) {
+  const [isMe, group] = [context.isMe(name), teamLists.groups.get(name)];
   const person = GROUPS.has(name) ? undefined : people.get(name);
-  const attributes = { className: isMe ? "mention me" : "mention", "data-user": person ? name : null };
+  const attributes = { className: isMe ? "mention me" : "mention", "data-user": person ? name : null, title: group?.map(shownName).join(", ") ?? null };
   const shown = person && shownName(name) !== name ? element("bdi", {}, `@${shownName(name)}`) : text;
   return element(isMe ? "mark" : "span", attributes, shown);
 }
@@ -166,13 +168,14 @@ export function linkedText(text) {
 // `quoted`: the links that are shown as quotes below. `edited`: when, in words.
 export function richText(text, { me = "", mentioned = [me], rooms = null, byProgram = false, quoted = [], edited = "" } = {}) {
   const tree = parsed(text);
-  const names = markMentions(tree, mentioned, byProgram);
+  const names = markMentions(tree, text.includes("@") ? [...mentioned, ...teamLists.groups.keys()] : mentioned, byProgram);
+  const isMe = (name) => addresses(name, me) || Boolean(mentioned.includes(me) && teamLists.groups.get(name)?.includes(me));
   const shown = blocks(text, tree);
   if (quoted.length) dropQuotedLinks(shown, quoted);
-  const content = drawBlocks(byProgram ? withCards(shown) : shown, { me, outline: [], rooms, codeBlocks: 0 });
-  const className = ONLY_EMOJI.test(text) ? "text only-emoji" : "text";
+  const content = drawBlocks(byProgram ? withCards(shown) : shown, { isMe, outline: [], rooms, codeBlocks: 0 });
+  const className = ONLY_EMOJI.test(teamEmojiIn(text).slice(0, 16).reduce((rest, code) => rest.replace(code.text, "🙂"), text)) ? "text only-emoji" : "text";
   const body = element("div", { className, dir: "auto" }, ...content);
-  if (names.some((name) => addresses(name, me))) body.classList.add("mentions-me");
+  if (names.some(isMe)) body.classList.add("mentions-me");
   const nodes = isLong(text) ? [body, foldButton(body)] : [body];
   if (!edited) return nodes;
   // The style sheet draws its word, so that it is not copied with the text.

@@ -1,8 +1,10 @@
 // Templates for the days and rows that layout.js produces. A row keeps its elements when its message changes.
 
 import { botTag, isByProgram } from "../bots/tag.js";
+import { callOf, callView } from "../calls/card.js";
 import { filesView } from "../files/list.js";
 import { authorName, people, shownName } from "../state/people.js";
+import { teamLists } from "../state/team-lists.js";
 import { excerpt } from "../text/excerpt.js";
 import { linkCount } from "../text/room-names.js";
 import { errorText } from "../text/words.js";
@@ -35,8 +37,8 @@ const hookIcon = ({ Icon }) => html`<span class="avatar hook" data-initials=${Ic
 export function messageContent(message, time, grouped, { me, rooms }, quote = null, tabIndex = 0, linked = []) {
   const { Message, Mentions, Hook, EditedAt } = message;
   const quoted = linked.map(({ href }) => href);
-  const byProgram = isByProgram(message);
-  const inputs = [Message, me, byProgram, mentioned(Mentions), linkCount(message, rooms), EditedAt, ...quoted];
+  const [byProgram, call] = [isByProgram(message), callOf(message)];
+  const inputs = [Message, me, byProgram, mentioned(Mentions), linkCount(message, rooms), EditedAt, teamLists.revision, ...quoted];
   const text = () => {
     const edited = EditedAt && fullText(new Date(EditedAt));
     return richText(Message, { me, mentioned: Mentions, rooms, byProgram, quoted, edited });
@@ -50,7 +52,7 @@ export function messageContent(message, time, grouped, { me, rooms }, quote = nu
       ${guestTag(message, grouped ? "hidden" : undefined)}${time}
     </p>
     ${quote}
-    <div class="body">${memo(inputs, text)}</div>
+    <div class="body">${call ? callView(call, tabIndex) : memo(inputs, text)}</div>
     ${linked.map((each) => linkedView(each, tabIndex))}
     ${filesView(message.Files, tabIndex)}`;
 }
@@ -72,7 +74,7 @@ function messageRow({ key, message, grouped, quotes }, context) {
   const linked = quotesOf(message, context.app);
   const summary = Replies > 0 && !thread ? context.app.threads.summary(message) : null;
   if (summary) looks.push(JSON.stringify(summary), context.now.getDate());
-  return memo([message, room, me, people.revision, parent, actions.mayReact, ...quoteInputs(linked), ...looks], () => {
+  return memo([message, room, me, people.revision, teamLists.revision, parent, actions.mayReact, ...quoteInputs(linked), ...looks], () => {
     const posted = new Date(PostedAt);
     const quote = quotes > 0 && quoteView(quotes, parent, actions, tabIndex);
     // A short cut for pointers. Keyboards and screen readers have the message's menu.

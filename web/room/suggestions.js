@@ -1,13 +1,16 @@
 // What the composer offers for "@", "#" and ":". Does not know the document.
 
 import { people } from "../state/people.js";
+import { teamLists } from "../state/team-lists.js";
 import { parsed } from "../text/markdown.js";
 import { GROUPS, markMentions } from "../text/mentions.js";
 import { lookalikeKey } from "../text/names.js";
 import { isTaggable } from "../text/room-names.js";
 import { allEmoji, findEmoji, toned } from "./emoji.js";
+import { isTeamEmoji } from "./team-emoji.js";
 
 const SHOWN_MAX = 8;
+const GROUPS_MAX = 3;
 // A name may have spaces. An emoji needs two letters, so that ":D" stays as it is.
 const MENTION = /@(?:[^\s@]+(?: [^\s@]+){0,2})?$/u;
 const EMOJI = /(?<!\S):(?:[a-z]{2}[\w-]*|[+-]1):?$/;
@@ -40,6 +43,8 @@ export function suggestPeople(query, names) {
   const byRank = (a, b) => rank(b) - rank(a);
   // Slack's words for @all are offered only to those who are typing them.
   const groups = EVERYONE.filter(({ User }) => User.startsWith(typed) && (GROUPS.get(User) === User || typed.length > 2));
+  const teams = [...teamLists.groups].filter(([User]) => lookalikeKey(User).startsWith(typed)).slice(0, GROUPS_MAX);
+  groups.unshift(...teams.map(([User, { length }]) => ({ User, note: `Group of ${length}` })));
   // Who is named like a group cannot be mentioned alone, so only the group's entry, with its note, is offered.
   const others = [...new Set(names)].filter((name) => !GROUPS.has(name.toLowerCase()) && !people.get(name)?.Disabled);
   const fitting = others.filter((name) => people.rank(name, query) < Infinity).map((User) => ({ User }));
@@ -75,7 +80,8 @@ export function suggestRooms(query, rooms) {
 // The emoji with exactly this name, as in "thumbs_up:", or null. A name can be written without its spaces.
 export function namedEmoji(query) {
   const joined = (name) => name.replace(/[ _:]/g, "");
-  const found = query.endsWith(":") && allEmoji().find(({ name }) => joined(name).split(",").includes(joined(query)));
+  const found = query.endsWith(":") && ![query, query.replaceAll("_", "-")].some((each) => isTeamEmoji(`:${each}`)) &&
+    allEmoji().find(({ name }) => joined(name).split(",").includes(joined(query)));
   return found ? toned(found.emoji) : null;
 }
 

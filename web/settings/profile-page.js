@@ -1,8 +1,9 @@
 // One's own profile: what colleagues see.
 
 import { pictureButtons } from "../files/picture-buttons.js";
+import { later } from "../later/index.js";
 import { people } from "../state/people.js";
-import { localTime } from "../text/profile.js";
+import { localTime, statusEnd } from "../text/profile.js";
 import { roleText } from "../text/words.js";
 import { avatar } from "../ui/avatar.js";
 import { dateText } from "../ui/element.js";
@@ -33,9 +34,9 @@ export class ProfilePage {
     const { store, chat, files, editProfile } = this.#app;
     if (!store.account) return html`<p class="help"><a href="#//account">Log in</a> to see your profile.</p>`;
     const { User, Role, CreatedAt } = store.account;
-    const { DisplayName, Title, Status, TimeZone } = people.get(User) ?? {};
+    const { DisplayName, Title, Status, StatusUntil, TimeZone } = people.get(User) ?? {};
     const save = (/** @type {Blob | null} */ blob) => chat.setAvatar(blob);
-    const facts = [["Display name", DisplayName], ["Title", Title], ["Status", Status], ["Local time", localTime(TimeZone)]];
+    const facts = [["Display name", DisplayName], ["Title", Title], ["Status", Status && `${Status} ${statusEnd({ StatusUntil })}`], ["Local time", localTime(TimeZone)]];
     return html`
       <div class="section-head">
         <div class="who profile" id="profile-facts">
@@ -47,6 +48,7 @@ export class ProfilePage {
         </div>
         <div class="buttons">
           <button class="yes" id="to-edit-profile" type="button" aria-haspopup="dialog" @click=${editProfile}>Edit profile</button>
+          <button type="button" aria-haspopup="dialog" @click=${() => later(this.#app, ({ editStatus }) => editStatus(this.#app))}>Set a status</button>
           ${pictureButtons(this.#form, { noun: "picture", isSet: files.avatars.has(User), crop: true, save })}
         </div>
       </div>

@@ -18,6 +18,7 @@ import { Session } from "./session.js";
 import { read, storedAs, write } from "./storage.js";
 import { Store } from "./store.js";
 import { browserTabs, tabName } from "./tab.js";
+import { followTeamLists } from "./team-lists.js";
 import { Threads } from "./threads.js";
 
 const HEARTBEAT_S = 5;
@@ -61,6 +62,8 @@ export class Engine {
     followPresence(this.store, this.chat);
     followTopics(this.store, this.chat);
     followSettings(this.store, this.chat);
+    followTeamLists(this.store, this.chat);
+    this.chat.onFrame("scheduled", "Schedule", () => this.store.changed("scheduled"));
     this.#followLogin();
     this.#followBrowser();
   }

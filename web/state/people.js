@@ -12,6 +12,7 @@ import { byName, initials, lookalikeKey } from "../text/names.js";
  * @property {string} [DisplayName]
  * @property {string} [Title]
  * @property {string} [Status]
+ * @property {string} [StatusUntil]
  * @property {string} [TimeZone]
  * @property {string} [Role]
  * @property {boolean} [Disabled]

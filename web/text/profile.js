@@ -1,5 +1,7 @@
 // A profile's status and time zone in words.
 
+import { whenText } from "./times.js";
+
 const EMOJI = /^\p{ExtPict}[\ufe0f\p{EMod}]?(?:\u200d\p{ExtPict}[\ufe0f\p{EMod}]?){0,3}|^\p{RI}{2}/u;
 // Chromium still reports these names.
 const RENAMED = new Map(Object.entries({
@@ -8,6 +10,9 @@ const RENAMED = new Map(Object.entries({
 
 /** The emoji that a status begins with, or "". @param {string} [status] */
 export const statusEmoji = (status = "") => EMOJI.exec(status)?.[0] ?? "";
+
+/** "until Mon 9:00". Empty if the status has no end. @param {{ StatusUntil?: string }} person */
+export const statusEnd = ({ StatusUntil }) => (StatusUntil ? `until ${whenText(new Date(StatusUntil))}` : "");
 
 /** "11:46 in Tallinn". Empty if the browser does not know the zone. @param {string | undefined} timeZone */
 export function localTime(timeZone, now = new Date()) {

@@ -26,6 +26,7 @@ const PATHS = {
   bot: "M5 8h14v11H5zM12 8V4.5M9.5 12.5v2M14.5 12.5v2M2.5 12v3M21.5 12v3",
   calendar: "M4 6h16v14H4zM4 10.5h16M8.5 3.5V7M15.5 3.5V7",
   check: "M5 12.5l5 5L19 7",
+  clock: `${circle(12, 12, 9)}M12 7v5l3.5 2`,
   close: "M6 6l12 12M18 6L6 18",
   code: "M9 7l-5 5 5 5M15 7l5 5-5 5",
   copy: "M9 9h11v11H9zM5 15H4V4h11v1",
@@ -68,6 +69,7 @@ const PATHS = {
   unread: `M12 6H4v13h15v-6M8 11h4M8 15h7${circle(18.5, 6.5, 2.5)}`,
   user: `${circle(12, 8, 4)}M5 20c1-6.5 13-6.5 14 0`,
   users: `${circle(9, 8, 3.5)}M3 19.5c.5-6.5 11.5-6.5 12 0M16 5a3.3 3.3 0 0 1 0 6M18 15q2.7 1.2 3 4.5`,
+  video: "M3 6.5h12.5v11H3zM15.5 10.5L21 7.5v9l-5.5-3",
 };
 
 export const icon = (name) =>

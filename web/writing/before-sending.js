@@ -2,6 +2,7 @@
 
 import { CALL } from "../state/commands.js";
 import { people } from "../state/people.js";
+import { teamLists } from "../state/team-lists.js";
 import { parsed } from "../text/markdown.js";
 import { markMentions } from "../text/mentions.js";
 
@@ -10,7 +11,7 @@ const WIDE_AT = "＠";
 const WIDE_MAX = 20;
 
 /** The groups and accounts that a text mentions. @param {string} text */
-export const mentionedIn = (text) => (text.includes("@") ? markMentions(parsed(text), people.names) : []);
+export const mentionedIn = (text) => (text.includes("@") ? markMentions(parsed(text), [...people.names, ...teamLists.groups.keys()]) : []);
 
 /** Japanese keyboards type a wide @. It becomes an ordinary one where that makes a mention. @param {string} text */
 export function withNarrowMentions(text) {

@@ -1,12 +1,14 @@
 // Tells the writer of a private message that it mentions people who cannot read it, and offers to add them.
 
-import { shownName } from "../state/people.js";
+import { people, shownName } from "../state/people.js";
+import { teamLists } from "../state/team-lists.js";
 import { errorText } from "../text/words.js";
 import { iconButton } from "../ui/controls.js";
 import { html } from "../ui/render.js";
 import { mentionedIn } from "./before-sending.js";
 
 const OFFERED_MAX = 3;
+const NAMED_MAX = 6;
 const LIST = new Intl.ListFormat("en");
 
 export class Outsiders {
@@ -29,7 +31,9 @@ export class Outsiders {
   /** @param {string} room @param {string} text What was just sent there. */
   async check(room, text) {
     const { store, chat } = this.#app;
-    const named = store.rooms.get(room)?.role ? mentionedIn(text).filter((name) => !/^(all|here)$/.test(name)) : [];
+    const mentioned = store.rooms.get(room)?.role ? mentionedIn(text).filter((name) => !/^(all|here)$/.test(name)) : [];
+    const inGroup = (/** @type {string} */ name) => teamLists.groups.get(name)?.filter((user) => !people.get(user)?.Disabled);
+    const named = [...new Set(mentioned.flatMap((name) => inGroup(name) ?? name))];
     const writer = store.owner;
     /** @type {{ User: string }[] | null} */
     const members = named.length ? await chat.members(room).catch(() => null) : null;
@@ -60,6 +64,7 @@ export class Outsiders {
     const { role, direct } = this.#app.store.rooms.get(room) ?? {};
     const users = this.#users;
     if (room !== this.#room || this.#writer !== this.#app.store.owner || !users.length || !role) return null;
+    const names = users.length > NAMED_MAX ? [...users.slice(0, NAMED_MAX - 1).map(shownName), `${users.length - NAMED_MAX + 1} others`] : users.map(shownName);
     const mayAdd = role === "owner" && !direct;
     const advice = mayAdd ? "New members see all earlier messages." : !direct && "An owner of the room can add people.";
     const offer = (/** @type {string} */ user) =>
@@ -69,7 +74,7 @@ export class Outsiders {
       this.#show(room, []);
     };
     return html`<p class="hint">
-      <span><bdi>${LIST.format(users.map(shownName))}</bdi> cannot read this room, and ${users.length > 1 ? "were" : "was"}
+      <span><bdi>${LIST.format(names)}</bdi> cannot read this room, and ${users.length > 1 ? "were" : "was"}
         not notified. ${advice}</span>
       ${mayAdd && users.slice(0, OFFERED_MAX).map(offer)}
       ${iconButton({ id: null, sign: "close", label: "Dismiss", run: dismiss })}

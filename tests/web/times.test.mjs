@@ -1,0 +1,19 @@
+// Times ahead, across a change of daylight saving.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+process.env.TZ = "Europe/Berlin";
+const { fieldValue, nextMonday, quickTimes } = await import("../../web/text/times.js");
+
+test("tomorrow morning is at nine, also if the night is short", () => {
+  const times = quickTimes(new Date("2027-03-27T18:00:10+01:00")).map(([label, at]) => [label, at.toISOString().slice(5, 16)]);
+  assert.deepEqual(times, [["In 1 hour", "03-27T18:01"], ["Tomorrow", "03-28T07:00"], ["Next week", "03-29T07:00"]]);
+  assert.equal(fieldValue(new Date("2027-03-28T07:00Z")), "2027-03-28T09:00");
+});
+
+test("after midnight the coming morning is offered, and on a Monday the next one", () => {
+  const night = new Date("2027-03-29T01:00+02:00");
+  assert.deepEqual(quickTimes(night)[1], ["This morning", new Date("2027-03-29T09:00+02:00")]);
+  assert.equal(fieldValue(nextMonday(night)), "2027-04-05T09:00");
+});

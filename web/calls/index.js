@@ -1,0 +1,31 @@
+// Starting a call (`app.calls`). The meeting itself is another service's page.
+
+import { postRefusal } from "../state/room-settings.js";
+import { errorText } from "../text/words.js";
+import { mountRinging } from "./ringing.js";
+
+/** @param {import("../app.js").App} app */
+export function mountCalls(app) {
+  const { store, chat } = app;
+  let [isOn, isStarting] = [false, false];
+  chat.onFrame("calls", "Calls", ({ Calls }) => {
+    if (isOn === Calls.On) return;
+    isOn = Calls.On;
+    store.changed("team");
+  });
+  mountRinging(app);
+
+  const start = async (/** @type {string} */ room) => {
+    if (isStarting) return;
+    isStarting = true;
+    try {
+      // If the browser blocks this, the card has the link.
+      window.open((await chat.startCall(room)).URL, "_blank", "noopener,noreferrer");
+    } catch (problem) {
+      app.notice(errorText(problem));
+    } finally {
+      isStarting = false;
+    }
+  };
+  return { start, mayStart: (/** @type {string} */ room) => isOn && Boolean(store.account) && !postRefusal(store, room, false) };
+}

@@ -1,0 +1,74 @@
+// Rings when somebody starts a call in a direct room. In quiet times, the banner comes without a sound.
+
+import { isMuted, roomOf } from "../frame/rooms.js";
+import { authorName } from "../state/people.js";
+import { storedAs } from "../state/storage.js";
+import { element } from "../ui/element.js";
+import { icon } from "../ui/icons.js";
+import { html, render } from "../ui/render.js";
+import { callOf } from "./card.js";
+
+const RING_MS = 30_000;
+const FRESH_MS = 120_000; // a resumed stream also brings the calls that are long over
+const BELLS = [[0, 660], [0.25, 880], [0.5, 660], [0.75, 880]]; // seconds and hertz
+const PERIOD_S = 3;
+
+/** Browsers allow no sound before the first click in a page. @param {AbortSignal} signal */
+async function sound(signal) {
+  if (signal.aborted) return;
+  const audio = new AudioContext();
+  for (let begin = 0; begin < RING_MS / 1000; begin += PERIOD_S) {
+    for (const [after, frequency] of BELLS) {
+      const [tone, volume, at] = [new OscillatorNode(audio, { frequency }), new GainNode(audio), begin + after];
+      volume.gain.setValueAtTime(0.15, at).exponentialRampToValueAtTime(0.001, at + 0.24);
+      tone.connect(volume).connect(audio.destination);
+      tone.start(at);
+      tone.stop(at + 0.25);
+    }
+  }
+  await new Promise((resolve) => signal.addEventListener("abort", resolve));
+  await audio.close();
+}
+
+/** @param {import("../app.js").App} app */
+export function mountRinging(app) {
+  const { store, chat } = app;
+  const banner = app.find("main").appendChild(element("div", { id: "ringing", role: "alert" }));
+  const tabs = "BroadcastChannel" in window ? new BroadcastChannel(storedAs("ringing")) : null;
+  /** @type {{ id: number, ended: AbortController } | null} */
+  let call = null;
+
+  const stop = (id = call?.id) => {
+    if (id !== call?.id) return;
+    call?.ended.abort();
+    call = null;
+    render(null, banner);
+  };
+  /** @param {import("../protocol.js").Message} message @param {string} url */
+  const ring = (message, url) => {
+    stop();
+    const { ended: { signal } } = (call = { id: message.ID, ended: new AbortController() });
+    const answer = () => {
+      tabs?.postMessage(message.ID);
+      // The link must outlive its click.
+      setTimeout(stop, 0, message.ID);
+    };
+    render(html`<div>
+      ${icon("video")}<span><bdi>${authorName(message)}</bdi> is calling</span>
+      <a class="button yes" href=${url} target="_blank" rel="noopener noreferrer" @click=${answer}>Join</a>
+      <button type="button" @click=${answer}>Dismiss</button>
+    </div>`, banner);
+    setTimeout(stop, RING_MS, message.ID);
+    if (app.push.quiet.isQuiet()) return;
+    if (navigator.locks) navigator.locks.request(storedAs(`ringing ${message.ID}`), { ifAvailable: true }, (lock) => lock && sound(signal));
+    else sound(signal);
+  };
+
+  store.on("arrived", (/** @type {{ room: string, message: any, own: boolean }} */ { room, message, own }) => {
+    const [url, place] = [callOf(message), roomOf(store, room)];
+    if (url && !own && place.direct && !isMuted(place) && Date.now() - Date.parse(message.PostedAt) < FRESH_MS) ring(message, url);
+  });
+  tabs?.addEventListener("message", ({ data }) => stop(data));
+  chat.on("deleted", (room, id) => stop(id));
+  store.on("owner", () => stop());
+}

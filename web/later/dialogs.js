@@ -1,0 +1,77 @@
+// What the dialog of when.js is asked for. `index.js` loads this file.
+
+import { randomKey } from "../raftchat-request.js";
+import { excerpt } from "../text/excerpt.js";
+import { whenText } from "../text/times.js";
+import { toast } from "../ui/toast.js";
+import { showList } from "./list.js";
+import { showStatus } from "./status.js";
+import { askWhen } from "./when.js";
+
+export const showScheduled = showList;
+export const editStatus = showStatus;
+
+/** @typedef {import("../app.js").App} App */
+
+export function closeAll() {
+  for (const name of ["when", "status", "scheduled"]) /** @type {HTMLDialogElement} */ (document.getElementById(`${name}-dialog`)).close();
+}
+
+/**
+ * All attempts share one idempotency key while the outcome of one is unknown, so nothing is scheduled twice.
+ * @param {{ key: string }} state @param {(key: string) => Promise<unknown>} attempt
+ */
+async function once(state, attempt) {
+  try {
+    await attempt(state.key);
+  } catch (problem) {
+    const { status, code } = /** @type {any} */ (problem);
+    if (code === "key_reused") throw new Error("An earlier attempt got through. You can change it under “Scheduled”.", { cause: problem });
+    if (status < 500 && status) state.key = randomKey();
+    throw problem;
+  }
+}
+
+/** @param {App} app @param {string} text */
+const confirm = (app, text) => toast(text, { label: "Show", run: () => showScheduled(app) });
+
+/**
+ * @param {App} app @param {{ room: string, text: string, replyTo?: number, threadOnly?: boolean }} post
+ * @param {{ files(): object[] | null, done(): void }} draft `files` is null while one is not uploaded.
+ */
+export function sendLater(app, post, draft) {
+  const state = { key: randomKey() };
+  const save = async (/** @type {Date} */ at) => {
+    const files = draft.files();
+    if (!files) throw new Error("Its files are not uploaded yet. Try again when they are.");
+    await once(state, (key) => app.chat.schedule({ ...post, files, at, key }));
+    draft.done();
+    confirm(app, `It will be sent ${whenText(at)}.`);
+  };
+  askWhen({ title: "Send later", yes: "Schedule", about: post.text && `“${excerpt({ Message: post.text }, 120)}”`, save, failed: app.notice });
+}
+
+/** @param {App} app @param {string} note @param {() => void} [done] */
+export function remindOfNote(app, note, done) {
+  const state = { key: randomKey() };
+  const save = async (/** @type {Date} */ at, /** @type {string} */ text) => {
+    await once(state, (key) => app.chat.remind({ text, at, key }));
+    done?.();
+    confirm(app, `You will be reminded ${whenText(at)}.`);
+  };
+  askWhen({ title: "Remind me", yes: "Remind me", text: { label: "Note", value: note }, save, failed: app.notice });
+}
+
+/** @param {App} app @param {string} room @param {{ ID: number, Message: string }} message */
+export function remindOfMessage(app, room, message) {
+  const save = async (/** @type {Date} */ remindAt) => {
+    await app.chat.save({ room, id: message.ID, remindAt });
+    confirm(app, `Saved. You will be reminded ${whenText(remindAt)}.`);
+  };
+  askWhen({ title: "Remind me", yes: "Remind me", about: `“${excerpt(message, 120)}”`, save, failed: app.notice });
+}
+
+/** @param {(until: Date) => Promise<unknown>} save @param {(text: string) => void} failed */
+export function pauseUntil(save, failed) {
+  askWhen({ title: "Pause notifications", yes: "Pause", about: "Nothing rings until then, and your inbox still fills.", save, failed });
+}

@@ -1,0 +1,68 @@
+// The dialog in which people set their status, and when it ends.
+
+import { Dialog } from "../dialogs/dialog.js";
+import { people } from "../state/people.js";
+import { cleanName } from "../text/names.js";
+import { inDays, inMinutes, nextMonday } from "../text/times.js";
+import { Form } from "../ui/form.js";
+import { html } from "../ui/render.js";
+import { timeField } from "./when.js";
+
+/** @type {[string, () => Date][]} */
+const CHOICES = [
+  ["🗓️ In a meeting", () => inMinutes(60)],
+  ["🍽️ At lunch", () => inMinutes(45)],
+  ["🏠 Working remotely", () => inDays(1, 0)],
+  ["🤒 Out sick", () => inDays(1, 0)],
+  ["🌴 On holiday", nextMonday],
+];
+
+/** @type {import("../app.js").App} */
+let app;
+/** @type {{ text: string, until: Date | null }} What the fields start with. */
+let offered;
+const form = new Form("status", () => dialog.draw());
+
+/** @param {string} status @param {Date | undefined} statusUntil */
+async function save(status, statusUntil) {
+  if (await form.run(async () => app.peopleFeed.show(await app.chat.setProfile({ status, statusUntil })))) dialog.close();
+}
+
+/** @param {[string, () => Date]} choice */
+function choiceView([text, end]) {
+  const choose = () => {
+    // The renderer writes only changed values, and the user may have typed since.
+    for (offered of [{ text: "", until: null }, { text, until: end() }]) form.setStatus("");
+  };
+  return html`<button type="button" @click=${choose}>${text}</button>`;
+}
+
+function view() {
+  const submit = (/** @type {Record<string, string>} */ { text, at }) => save(cleanName(text), at && cleanName(text) ? new Date(at) : undefined);
+  const field = { name: "text", label: "Status", hint: "An emoji at its start shows beside your name.", codes: /^profile_/ };
+  return html`
+    ${dialog.heading("Your status")}
+    ${form.view(submit, html`
+      ${form.labelled(field, (/** @type {any} */ { id, invalid, noteID }) => html`
+        <input id=${id} name="text" maxlength="100" dir="auto" autocomplete="off" .value=${offered.text}
+          aria-invalid=${invalid} aria-describedby=${noteID} />`)}
+      <div class="buttons" role="group" aria-label="Usual statuses">${CHOICES.map(choiceView)}</div>
+      ${timeField(form, { label: "Ends", value: offered.until, hint: "Without a time, it stays." })}
+      ${form.status()}
+      <div class="buttons trailing">
+        ${people.get(app.store.name)?.Status && html`<button type="button" @click=${() => save("", undefined)}>Remove status</button>`}
+        ${form.submitButton("Save")}
+      </div>`)}`;
+}
+
+/** @type {Dialog} */
+const dialog = new Dialog({ name: "status", aboutID: null, view });
+
+/** @param {import("../app.js").App} given */
+export function showStatus(given) {
+  app = given;
+  const { Status = "", StatusUntil } = people.get(app.store.name) ?? {};
+  offered = { text: Status, until: StatusUntil ? new Date(StatusUntil) : null };
+  form.reset();
+  dialog.show("input");
+}

@@ -1,0 +1,74 @@
+// The dialog that asks for a time, and perhaps a text. A failure is shown in it, so nothing that was typed is lost.
+
+import { Dialog } from "../dialogs/dialog.js";
+import { fieldValue, quickTimes, whenText } from "../text/times.js";
+import { Form } from "../ui/form.js";
+import { html } from "../ui/render.js";
+
+/**
+ * @typedef {object} Question
+ * @property {string} title
+ * @property {string} yes
+ * @property {string} [about]
+ * @property {{ label: string, value: string, isOptional?: boolean }} [text]
+ * @property {Date} [at] The time so far. `save` gets this very object if it stays.
+ * @property {(at: Date, text: string) => Promise<unknown>} save Throws Problem.
+ * @property {(text: string) => void} failed For a failure that comes after the dialog was closed.
+ */
+/** @typedef {{ id: string, invalid: boolean, noteID: string }} Control */
+
+/** @type {Question & { choices: [string, Date][] }} */
+let asked;
+const form = new Form("when", () => dialog.draw());
+
+/** @param {Form} owner @param {{ label: string, value: Date | null, hint?: string }} field */
+export function timeField(owner, { label, value, hint = "" }) {
+  const zone = new Intl.DateTimeFormat().resolvedOptions().timeZone.replaceAll("_", " ");
+  return owner.labelled({ name: "at", label, hint: `${hint} Times are those of ${zone}.`.trim(), codes: /^time_/ }, (/** @type {Control} */ control) => html`
+    <input id=${control.id} name="at" type="datetime-local" .value=${fieldValue(value)} aria-invalid=${control.invalid}
+      aria-describedby=${control.noteID} />`);
+}
+
+/** @param {Date} at @param {string} text */
+async function save(at, text = "") {
+  const question = asked;
+  if (question.text && !question.text.isOptional && !text.trim()) return form.reject({ text: "Enter a text." });
+  if (!(at.getTime() > Date.now())) return form.reject({ at: at.getTime() ? "This time has passed. Choose a later one." : "Choose a time." });
+  const attempt = () => question.save(at, text).catch((problem) => {
+    if (asked !== question || !dialog.open) question.failed(problem.detail ?? problem.message);
+    throw problem;
+  });
+  if (await form.run(attempt)) dialog.close();
+}
+
+function view() {
+  const { title, about, text, at, yes, choices } = asked;
+  const submit = (/** @type {Record<string, string>} */ values) => save(at && values.at === fieldValue(at) ? at : new Date(values.at), values.text);
+  const choice = (/** @type {[string, Date]} */ [label, time]) => html`
+    <button type="button" aria-disabled=${form.busy} @click=${(/** @type {any} */ { currentTarget }) => save(time, currentTarget.form.elements.text?.value)}>
+      <span>${label}</span> <small>${whenText(time)}</small></button>`;
+  return html`
+    ${dialog.heading(title)}
+    ${about && html`<p class="help" dir="auto">${about}</p>`}
+    ${form.view(submit, html`
+      ${text && form.labelled({ name: "text", label: text.label, hint: "", codes: /^message_(empty|too_long|nul)/ }, (/** @type {Control} */ control) => html`
+        <textarea id=${control.id} name="text" rows="3" dir="auto" .value=${text.value} aria-invalid=${control.invalid}
+          aria-describedby=${control.noteID}></textarea>`)}
+      <div class="choices" role="group" aria-label="Usual times">${choices.map(choice)}</div>
+      ${timeField(form, { label: at ? "Time" : "Or choose a time", value: at ?? null })}
+      ${form.status()}
+      <div class="buttons trailing">
+        <button type="button" @click=${() => dialog.close()}>Cancel</button>
+        ${form.submitButton(yes)}
+      </div>`)}`;
+}
+
+/** @type {Dialog} */
+const dialog = new Dialog({ name: "when", aboutID: null, view });
+
+/** @param {Question} question */
+export function askWhen(question) {
+  asked = { ...question, choices: quickTimes() };
+  form.reset();
+  dialog.show("textarea, .choices button");
+}

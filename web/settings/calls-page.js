@@ -1,0 +1,63 @@
+// For administrators: the meeting service where the team's calls take place.
+
+import { isRefusal } from "../state/rights.js";
+import { refusalView } from "../ui/controls.js";
+import { Form } from "../ui/form.js";
+import { html } from "../ui/render.js";
+
+const FIELD = {
+  name: "url",
+  label: "Address of a meeting",
+  hint: "Such as https://meet.example.org/{id}. Each call replaces {id} with a name that cannot be guessed. Empty: no calls.",
+  codes: /^call_url/,
+};
+
+export class CallsPage {
+  #chat;
+  #form;
+  /** @type {string | null} */
+  #url = null;
+  /** @type {any} */
+  #refusal = null;
+
+  /** @param {import("../app.js").App} app @param {() => void} draw */
+  constructor({ chat }, draw) {
+    this.#chat = chat;
+    this.#form = new Form("calls", draw);
+  }
+
+  enter() {
+    this.#form.run(async (/** @type {() => boolean} */ isCurrent) => {
+      const service = await this.#chat.callService().catch((problem) => {
+        if (!isRefusal(problem)) throw problem;
+        if (isCurrent()) this.#refusal = problem;
+      });
+      if (isCurrent()) this.#url = service?.URL ?? null;
+    });
+  }
+
+  leave() {
+    this.#url = this.#refusal = null;
+    this.#form.reset();
+  }
+
+  view() {
+    const form = this.#form;
+    if (this.#refusal) return refusalView("calls", this.#refusal);
+    if (this.#url === null) return form.status();
+    const save = async (/** @type {{ url: string }} */ { url }) => {
+      await form.run(() => this.#chat.setCallService(url), url.trim() ? "Saved. Each room has a button for calls now." : "Calls are off.");
+    };
+    return html`
+      <h2>Meeting service</h2>
+      <p class="help">A call posts a link to a new meeting, and rings in a direct room. Picture and sound go through the
+        service, which must open a meeting for any new name, as Jitsi Meet does.</p>
+      ${form.view(save, html`
+        ${form.labelled(FIELD, (/** @type {any} */ { id, invalid, noteID }) => html`<div class="form-pair">
+          <input id=${id} name="url" inputmode="url" autocomplete="off" autocapitalize="none" spellcheck="false"
+            .value=${this.#url} aria-invalid=${invalid} aria-describedby=${noteID} />
+          ${form.submitButton("Save")}
+        </div>`)}
+        ${form.status()}`)}`;
+  }
+}

@@ -1,0 +1,102 @@
+// For administrators: the team's own emoji.
+
+import { chooseFiles } from "../files/choose.js";
+import { emojiView } from "../room/team-emoji.js";
+import { teamLists } from "../state/team-lists.js";
+import { errorText } from "../text/words.js";
+import { iconButton, refusalView, searchField } from "../ui/controls.js";
+import { Form } from "../ui/form.js";
+import { html, keyed } from "../ui/render.js";
+import { mayAdminister } from "./navigation.js";
+
+const SHOWN_MAX = 300;
+
+/** As `raft-chat emoji add` does. @param {File} file */
+const nameOf = ({ name }) => name.replace(/\.[^.]*$/, "").trim().toLowerCase().replace(/[\s.]+/g, "-");
+
+export class EmojiPage {
+  #app;
+  #draw;
+  #form;
+  #query = "";
+  /** @type {string[]} */
+  #refused = [];
+
+  /** @param {import("../app.js").App} app @param {() => void} draw */
+  constructor(app, draw) {
+    this.#app = app;
+    this.#draw = draw;
+    this.#form = new Form("emoji-list", draw);
+    app.store.on("people", () => app.store.shown === "emoji" && draw());
+  }
+
+  enter() {
+    [this.#query, this.#refused] = ["", []];
+    this.#form.reset();
+  }
+
+  leave() {
+    this.enter();
+  }
+
+  /** @param {File[]} files */
+  async #add(files) {
+    const [form, taken] = [this.#form, new Set(teamLists.emoji.keys())];
+    let added = 0;
+    this.#refused = [];
+    const isDone = await form.run(async (/** @type {() => boolean} */ isCurrent) => {
+      for (const [n, file] of files.entries()) {
+        if (!isCurrent()) return;
+        form.setStatus(`Adding ${n + 1} of ${files.length}…`);
+        const name = nameOf(file);
+        try {
+          if (taken.has(name)) throw new Error(`There is an emoji :${name}: already.`);
+          await this.#app.chat.setEmoji(name || "?", file);
+          taken.add(name);
+          added += 1;
+        } catch (problem) {
+          const { passing, status, detail } = /** @type {any} */ (problem);
+          if (passing || status === 401 || status === 403) throw problem;
+          this.#refused.push(`${file.name}: ${detail ?? errorText(problem)}`);
+        }
+      }
+    });
+    if (isDone) form.setStatus(`${added} of ${files.length} added.`);
+  }
+
+  /** @param {string} name */
+  async #remove(name) {
+    const explain = "Messages and reactions will show its name instead.";
+    if (!(await this.#app.ask(`Remove :${name}:?`, { explain, yes: "Remove", danger: true }))) return;
+    this.#form.run(() => this.#app.chat.setEmoji(name, null), `:${name}: was removed.`);
+  }
+
+  view() {
+    const { store } = this.#app;
+    if (store.shown !== "emoji") return null;
+    if (!mayAdminister(store)) return refusalView("emoji", { code: store.account ? "admin_only" : "login_required" });
+    const found = [...teamLists.emoji.keys()].filter((name) => name.includes(this.#query.trim().toLowerCase()));
+    const search = (/** @type {string} */ text) => {
+      this.#query = text;
+      this.#draw();
+    };
+    const row = (/** @type {string} */ name) => html`<li>
+      <span aria-hidden="true">${emojiView(`:${name}:`)}</span><div>:${name}:</div>
+      ${iconButton({ id: null, sign: "trash", label: `Remove ${name}`, run: () => this.#remove(name) })}</li>`;
+    return html`
+      <div class="section-head">
+        <div>
+          <h2>The team's emoji</h2>
+          <p class="help">For messages and reactions. The file “ship-it.png” becomes :ship-it:. PNG, JPEG, GIF or WebP.</p>
+        </div>
+        <button class="yes" id="add-emoji" type="button" aria-disabled=${this.#form.busy}
+          @click=${() => chooseFiles({ accept: "image/*", multiple: true }, (/** @type {File[]} */ files) => this.#add(files))}>Add pictures</button>
+      </div>
+      ${this.#form.status()}
+      ${this.#refused.map((text) => html`<p class="status-line bad" role="alert">${text}</p>`)}
+      ${teamLists.emoji.size > 12 && searchField("find-emoji", "Find an emoji", this.#query, search)}
+      <ul class="entries emoji-list">${keyed(found.slice(0, SHOWN_MAX), (/** @type {string} */ name) => name, row)}</ul>
+      <p class="help">${!found.length && (teamLists.emoji.size ? "No emoji matches." : "There are none yet.")}
+        ${found.length > SHOWN_MAX && `These are ${SHOWN_MAX} of ${found.length.toLocaleString()}. Search to find the others.`}</p>`;
+  }
+}

@@ -1,0 +1,30 @@
+// Times ahead, in this browser's time zone. Days are counted on the calendar, so daylight saving moves no hour.
+
+const MORNING_HOUR = 9;
+const MONDAY = 1;
+const near = new Intl.DateTimeFormat(undefined, { weekday: "short", hour: "numeric", minute: "2-digit" });
+const far = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short" });
+
+/** @param {number} minutes */
+export const inMinutes = (minutes, now = new Date()) => new Date(Math.ceil(now.getTime() / 60_000 + minutes) * 60_000);
+
+/** @param {number} days @param {number} hour */
+export const inDays = (days, hour = MORNING_HOUR, now = new Date()) => new Date(now.getFullYear(), now.getMonth(), now.getDate() + days, hour);
+
+export const nextMonday = (now = new Date()) => inDays(((MONDAY - now.getDay() + 6) % 7) + 1, MORNING_HOUR, now);
+
+/** @returns {[string, Date][]} */
+export function quickTimes(now = new Date()) {
+  const isEarly = now.getHours() < MORNING_HOUR - 1;
+  return [
+    ["In 1 hour", inMinutes(60, now)],
+    isEarly ? ["This morning", inDays(0, MORNING_HOUR, now)] : ["Tomorrow", inDays(1, MORNING_HOUR, now)],
+    ["Next week", nextMonday(now)],
+  ];
+}
+
+/** A weekday within six days, else a date. @param {Date} time */
+export const whenText = (time, now = new Date()) => (time > now && time < inDays(7, 0, now) ? near : far).format(time);
+
+/** As the value of an <input type="datetime-local">. @param {Date | null} time */
+export const fieldValue = (time) => (time ? new Date(time.getTime() - time.getTimezoneOffset() * 60_000).toISOString().slice(0, 16) : "");
