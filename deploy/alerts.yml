@@ -22,7 +22,9 @@ groups:
       - alert: RaftChatProblem
         expr: |
           max by (job, code) (
-            raftchat_health_problems{code=~"backup_.*|.*_differs?|clocks_apart|two_voters|hooks_failing|damage"}
+            raftchat_health_problems{
+              code=~"backup_.*|.*_differs?|clocks_apart|two_voters|hooks_failing|schedule_stuck|damage"
+            }
           ) > 0
         for: 30m
         labels: {severity: warning}

@@ -53,6 +53,7 @@ NEWEST = {
 SIZES = {
     "team.calls.TEMPLATE_MAX_CHARACTERS": "characters of the meeting service's URL",
     "rooms.settings.TITLE_MAX_CHARACTERS": "characters of a room's title",
+    "conversation.mentions.MENTIONS_MAX_BYTES": "bytes of the names that one message mentions through groups",
     "rooms.topics.TOPIC_MAX_BYTES": "bytes of a topic",
     "accounts.profile_texts.DISPLAY_NAME_MAX": "characters of a display name",
     "accounts.profile_texts.TITLE_MAX": "characters of a person's title",

@@ -94,11 +94,16 @@ def take_up_habits(cluster: Cluster) -> dict[str, Any]:
         first = chat.post("plans", "first").id
         chat.react("plans", first, ":ship-it:")
         chat.schedule("plans", "@team look", at, reply_to=first, files=[chat.upload(b"the plan", name="plan.txt")])
+        chat.save("plans", first, remind_at=datetime.now(UTC) + timedelta(hours=1))
+        chat.change_scheduled(list(chat.scheduled())[-1].id, at="now")
+        wait_for("the reminder", lambda: len(list(chat.scheduled())) == 1, 30)
         chat.save("plans", first, remind_at=at)
+        chat.start_call("calls")
         chat.remind("a note", at)
         chat.set_profile(status="away", status_until=at)
         chat.set_settings(quiet_days=["sunday"])
     habits = habits_of(cluster[1])
+    assert (habits["reminded"], all(habits["calls"])) == ([True], True)
     compact(cluster, cluster[1].must_post("news", "after the habits"))
     cluster.replace_disk(cluster[1])
     assert habits_of(cluster[1]) == habits
@@ -113,6 +118,8 @@ def habits_of(node: Node) -> dict[str, Any]:
         (first,) = chat.history("plans")
         return {
             "team": (chat.groups(), chat.emoji(), service, first.reactions),
+            "calls": [each.call for each in chat.history("calls")],
+            "reminded": [each.message.reminder["ID"] == first.id for each in chat.inbox() if each.message.reminder],
             "own": (chat.profile().status_until, chat.settings().quiet_days),
             "scheduled": [
                 (replace(item, id=0, reply_to=0, saved_id=0), item.reply_to == first.id, item.saved_id == first.id)

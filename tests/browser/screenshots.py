@@ -174,7 +174,7 @@ def walk_habits(page: Page, folder: Path, screen: str) -> None:
     page.wait_for_selector("#when")
     shoot(page, folder / f"later-{screen}")
     page.get_by_role("button", name="Tomorrow").click()
-    page.locator("#toast").get_by_role("button", name="Show").click()
+    page.locator("#snackbar").get_by_role("button", name="Show").click()
     page.wait_for_selector(".scheduled li")
     shoot(page, folder / f"scheduled-{screen}")
     page.keyboard.press("Escape")

@@ -52,7 +52,7 @@ def test_a_draft_with_its_file_is_scheduled_changed_and_sent(new_context, node):
     expect(page.locator("#message")).to_have_value("")
     expect(page.locator(".tray")).to_have_count(0)
     assert scheduled(ada)[0]["At"].startswith(f"{year}-07-01T07:00"), "summer time, whatever holds today"
-    page.locator("#toast").get_by_role("button", name="Show").click()
+    page.locator("#snackbar").get_by_role("button", name="Show").click()
     item = page.locator(".scheduled li")
     expect(item).to_contain_text("plan.txt")
     assert_accessible(page)
@@ -66,6 +66,26 @@ def test_a_draft_with_its_file_is_scheduled_changed_and_sent(new_context, node):
     expect(page.locator("#scheduled-dialog")).to_contain_text("Nothing is scheduled.")
     expect(page.locator("#log [data-id]")).to_contain_text("good day")
     expect(page.locator("#log [data-id]")).to_contain_text("plan.txt")
+
+
+def test_a_message_whose_room_is_gone_says_so_and_is_moved_to_another(page, node):
+    node.must_post("general", "hello")
+    create_room(as_ada(page, node), "deals", private=True)
+    ada = device(node, "Ada")
+    ada("POST", "/me/scheduled", RoomName="deals", Message="the offer", At=f"{datetime.now(UTC).year + 2}-01-01T09:00Z")
+    ada("DELETE", "/rooms/deals")
+    page.click("#to-scheduled")
+    item = page.locator(".scheduled li")
+    expect(item).to_contain_text("Not sent. That room was deleted.")
+    item.get_by_role("button").click()
+    expect(page.get_by_role("menuitem")).to_have_text(["Change", "Copy text", "Delete"])
+    page.get_by_role("menuitem", name="Change").click()
+    page.get_by_role("button", name="Next week").click()
+    expect(page.locator("#when .form-error")).to_have_text("Choose a room.")
+    page.select_option("#when-room", "general")
+    page.get_by_role("button", name="Next week").click()
+    expect(item).not_to_contain_text("Not sent")
+    assert scheduled(ada)[0]["RoomName"] == "general"
 
 
 def test_a_reply_is_scheduled_once_although_its_answer_is_lost(page, node):
@@ -183,6 +203,7 @@ def test_a_call_posts_a_card_and_rings_in_a_direct_room_unless_it_is_quiet(new_c
     ada.wait_for_function("() => window.rang.state === 'closed'")
 
     open_page(ada, "notifications")
+    expect(ada.locator(".quiet-days input")).to_have_count(7)
     for box in ada.locator(".quiet-days input").all():
         box.check()
     ada.get_by_role("button", name="Save days").click()

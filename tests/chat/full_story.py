@@ -317,7 +317,11 @@ class FullStory(Story):
             schedule.Change(item.account, item.id, pick((None, 0, at_ms)), pick((None, "x"))).command(pick((key, b""))),
             schedule.Cancel(item.account, item.id).command(),
             schedule.Fail(item.id, item.changed_at, "too_late").command(),
-            Command(KIND_POST, pick((key, item.key or key)), encode_post("u1", TEXT, {"Scheduled": item.id})),
+            Command(
+                KIND_POST,
+                pick((key, item.key or key)),
+                encode_post(pick(("x", self._name(item.account))), TEXT, {"Scheduled": item.id}),
+            ),
             Tick().command(),
         ]
 

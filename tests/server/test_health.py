@@ -12,6 +12,7 @@ from raftchat.chat.events import Restored
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.health import Announce
 from raftchat.chat.hooks.commands import Delivery, Progress, report_progress
+from raftchat.chat.schedule.commands import Add, Content
 from raftchat.chat.state import ChatState
 from raftchat.chat.team.commands import set_closed
 from raftchat.ipc.frames import Refusal
@@ -20,6 +21,7 @@ from raftchat.server.health.checks import CODES
 from raftchat.server.health.onsets import Onsets
 from raftchat.server.health.watch import HealthWatch
 from raftchat.server.http.problems import Problem
+from raftchat.server.timer.timer import Timer
 from tests.support.repository import ROOT
 from tests.support.server.clock import time_passes
 from tests.support.server.people import FAST, PASSWORD, member
@@ -191,6 +193,15 @@ def test_a_hook_counts_while_it_tries_or_is_stopped(team):
         failed = Delivery(hook.id, now_ms() - age_ms, 1, 500, "it answered 500")
         team.commit(report_progress([Progress(hook.id, hook.started_at, hook.cursor, is_stopped, [failed])]))
         assert team.problems() == [("hooks_failing", None)] * is_problem
+
+
+def test_what_the_timer_does_not_post_is_a_problem(team, monkeypatch):
+    monkeypatch.setattr(Timer, "_wait_s", lambda self: 1)
+    state = team.worker.server._replica.state
+    account = next(iter(state.accounts.by_id))
+    for late_ms, is_problem in ((1000, False), (61_000, True)):
+        team.commit(Add(account, state.applied_time_ms - late_ms, Content("a note")).command())
+        assert team.problems() == [("schedule_stuck", None)] * is_problem
 
 
 def test_only_the_leader_tells_and_its_successor_goes_on_counting(team, monkeypatch):

@@ -13,6 +13,8 @@ from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.events import Restored
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.keyspaces import Space
+from raftchat.chat.messages.message import encode_post
+from raftchat.chat.rooms import access_commands
 from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.rooms.trash import TrashRoom
 from raftchat.chat.schedule import schedule
@@ -207,6 +209,43 @@ def test_a_new_room_of_the_same_name_gets_nothing(desk):
     desk.at_second(60)
     problem(desk.ask("PATCH", f"/me/scheduled/{id}", At=None), 404, "room_not_found", retryable=False)
     assert (desk.posts(), len(desk.told())) == ([], 1)
+
+
+def test_a_message_that_has_failed_before_does_not_follow_the_name_of_its_room(desk):
+    id = desk.schedule("the secret", NAME)
+    desk.team.commit(TrashRoom(0).command(NAME.encode()))
+    desk.at_second(60)
+    desk.team.commit(commands.remove_room(NAME.encode()), access_commands.open_to_all(NAME.encode(), ADMIN))
+    problem(desk.ask("PATCH", f"/me/scheduled/{id}", At=None), 404, "room_not_found", retryable=False)
+    desk.at_second(61)
+    assert len(desk.told()) == 1
+
+
+def test_the_notice_of_a_failure_is_not_taken_for_the_message(desk):
+    desk.ask("POST", "/me/reminders", Message="m", At=at(1))
+    desk.at_second(1)
+    desk.schedule(room=desk.ask("GET", "/me/inbox").json()[0]["RoomName"])
+    desk.at_second(25 * HOUR_S)
+    assert ([each["Error"] for each in desk.listed()], len(desk.told())) == (["too_late"], 2)
+
+
+def test_a_reset_of_the_password_holds_back_what_a_thief_has_scheduled(desk):
+    id = desk.schedule()
+    desk.team.commit(accounts.set_password(desk.team.account("yan"), "new", if_password=None, by=ADMIN))
+    desk.at_second(60)
+    assert desk.team.texts(room="hall") == ["first"]
+    assert desk.state.schedule.rows.get(id)[-2:] == (b"account_reset", 1)
+
+
+def test_a_failed_message_can_be_changed_while_its_notice_is_on_the_way(desk):
+    id = desk.schedule()
+    desk.team.worker.call(lambda: desk.raft.lead(2))
+    desk.team.commit(commands.remove_room(b"hall"))
+    assert desk.ask("PATCH", f"/me/scheduled/{id}", RoomName=NAME).status_code == 204
+    desk.team.commit(commands.Command(commands.KIND_POST, b"told", encode_post("raft-chat", "m", {"Scheduled": id})))
+    desk.team.worker.call(desk.raft.lead)
+    desk.at_second(60)
+    assert [each["Scheduled"] for each in desk.posts(NAME)] == [id]
 
 
 def test_each_failure_of_one_message_is_told(desk):

@@ -33,7 +33,7 @@ async function sound(signal) {
 /** @param {import("../app.js").App} app */
 export function mountRinging(app) {
   const { store, chat } = app;
-  const banner = app.find("main").appendChild(element("div", { id: "ringing", role: "alert" }));
+  const banner = app.find("main").appendChild(element("div", { id: "ringing", "aria-live": "assertive" }));
   const tabs = "BroadcastChannel" in window ? new BroadcastChannel(storedAs("ringing")) : null;
   /** @type {{ id: number, ended: AbortController } | null} */
   let call = null;

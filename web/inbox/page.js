@@ -203,7 +203,7 @@ export class InboxPage {
         ${keyed([...this.#cards.values()], (/** @type {Card} */ card) => card, (/** @type {Card} */ { root }) => root)}
       </ul>
       ${hasMore && html`<button id="inbox-more" type="button" @click=${() => this.#more()}>Show older conversations</button>`}
-      <div class="toast" id="inbox-note" role="status">${text && html`<p>
+      <div class="snackbar" id="inbox-note" role="status">${text && html`<p>
         ${text}${undo && html`<button type="button" @click=${() => this.#undo(undo)}>Undo</button>`}
       </p>`}</div>`;
   }

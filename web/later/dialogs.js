@@ -3,7 +3,7 @@
 import { randomKey } from "../raftchat-request.js";
 import { excerpt } from "../text/excerpt.js";
 import { whenText } from "../text/times.js";
-import { toast } from "../ui/toast.js";
+import { hideSnackbar, snackbar } from "../ui/snackbar.js";
 import { showList } from "./list.js";
 import { showStatus } from "./status.js";
 import { askWhen } from "./when.js";
@@ -14,6 +14,7 @@ export const editStatus = showStatus;
 /** @typedef {import("../app.js").App} App */
 
 export function closeAll() {
+  hideSnackbar();
   for (const name of ["when", "status", "scheduled"]) /** @type {HTMLDialogElement} */ (document.getElementById(`${name}-dialog`)).close();
 }
 
@@ -33,7 +34,7 @@ async function once(state, attempt) {
 }
 
 /** @param {App} app @param {string} text */
-const confirm = (app, text) => toast(text, { label: "Show", run: () => showScheduled(app) });
+const confirm = (app, text) => snackbar(text, { label: "Show", run: () => showScheduled(app) });
 
 /**
  * @param {App} app @param {{ room: string, text: string, replyTo?: number, threadOnly?: boolean }} post

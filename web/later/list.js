@@ -5,7 +5,9 @@ import { shownName } from "../files/kinds.js";
 import { roomIcon } from "../frame/parts.js";
 import { roomOf, titleOf } from "../frame/rooms.js";
 import { coalesced } from "../state/coalesce.js";
+import { postRefusal } from "../state/room-settings.js";
 import { excerpt } from "../text/excerpt.js";
+import { byName } from "../text/names.js";
 import { whenText } from "../text/times.js";
 import { errorText } from "../text/words.js";
 import { rowMenu } from "../ui/controls.js";
@@ -42,15 +44,25 @@ const load = coalesced(async () => {
 /** @param {() => Promise<unknown>} call @param {string} done */
 const act = (call, done) => form.run(call, done).then(load);
 
+/** Its room or its thread is gone, so it can only go to a room that its writer chooses anew. @param {Item} item */
+const hasLostPlace = ({ Error: code = "" }) => /^(room_not_found|room_became_public|message_not_found)$/.test(code);
+
 /** @param {Item} item */
-function edit({ ID: id, At, Kind, Message, Files, SavedID }) {
-  const before = new Date(At);
-  const save = async (/** @type {Date} */ at, /** @type {string} */ text) => {
-    await app.chat.changeScheduled({ id, at: at === before ? undefined : at, text: SavedID ? undefined : text });
+function edit(item) {
+  const { ID: id, At, Kind, Message, Files, SavedID, RoomName = "" } = item;
+  const [before, chosen] = [new Date(At), hasLostPlace(item) ? "" : RoomName];
+  const save = async (/** @type {Date} */ at, /** @type {string} */ text, /** @type {string} */ room) => {
+    const moved = room && room !== chosen ? room : undefined;
+    await app.chat.changeScheduled({ id, at: at === before ? undefined : at, text: SavedID ? undefined : text, room: moved });
     load();
   };
+  const { store } = app;
+  const names = [...store.rooms.keys()].filter((name) => roomOf(store, name).joined && !postRefusal(store, name, false));
+  /** @type {[string, string][]} */
+  const titles = [...new Set([...names, chosen])].filter(Boolean).map((name) => [name, titleOf(store, name)]);
+  const rooms = Kind === "message" ? { chosen, titles: titles.sort((a, b) => byName(a[1], b[1])) } : undefined;
   const text = SavedID ? undefined : { label: Kind === "message" ? "Message" : "Note", value: Message, isOptional: Boolean(Files) };
-  askWhen({ title: `Change the ${Kind}`, yes: "Save", at: before, text, save, failed: app.notice });
+  askWhen({ title: `Change the ${Kind}`, yes: "Save", at: before, text, rooms, save, failed: app.notice });
 }
 
 /** @param {Item} item */
@@ -66,7 +78,7 @@ function actions(item) {
   const sendNow = () => act(() => app.chat.changeScheduled({ id: item.ID, at: null }), "It is being sent.");
   return [
     { label: "Change", icon: "edit", run: () => edit(item) },
-    item.Kind === "message" && { label: "Send now", icon: "send", run: sendNow },
+    item.Kind === "message" && !hasLostPlace(item) && { label: "Send now", icon: "send", run: sendNow },
     item.Message && { label: "Copy text", icon: "copy", run: copy },
     { label: "Delete", icon: "trash", danger: true, run: () => remove(item) },
   ];

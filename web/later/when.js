@@ -11,8 +11,9 @@ import { html } from "../ui/render.js";
  * @property {string} yes
  * @property {string} [about]
  * @property {{ label: string, value: string, isOptional?: boolean }} [text]
+ * @property {{ chosen: string, titles: [string, string][] }} [rooms] By name. Without a chosen one, one must be chosen.
  * @property {Date} [at] The time so far. `save` gets this very object if it stays.
- * @property {(at: Date, text: string) => Promise<unknown>} save Throws Problem.
+ * @property {(at: Date, text: string, room: string) => Promise<unknown>} save Throws Problem.
  * @property {(text: string) => void} failed For a failure that comes after the dialog was closed.
  */
 /** @typedef {{ id: string, invalid: boolean, noteID: string }} Control */
@@ -29,23 +30,31 @@ export function timeField(owner, { label, value, hint = "" }) {
       aria-describedby=${control.noteID} />`);
 }
 
-/** @param {Date} at @param {string} text */
-async function save(at, text = "") {
+/** @param {Date} at @param {Record<string, string>} values */
+async function save(at, { text = "", room = "" }) {
   const question = asked;
+  if (question.rooms && !room) return form.reject({ room: "Choose a room." });
   if (question.text && !question.text.isOptional && !text.trim()) return form.reject({ text: "Enter a text." });
   if (!(at.getTime() > Date.now())) return form.reject({ at: at.getTime() ? "This time has passed. Choose a later one." : "Choose a time." });
-  const attempt = () => question.save(at, text).catch((problem) => {
+  const attempt = () => question.save(at, text, room).catch((problem) => {
     if (asked !== question || !dialog.open) question.failed(problem.detail ?? problem.message);
     throw problem;
   });
   if (await form.run(attempt)) dialog.close();
 }
 
+/** @param {NonNullable<Question["rooms"]>} rooms */
+const roomField = ({ chosen, titles }) => form.labelled({ name: "room", label: "Room", hint: "", codes: /^room_/ }, (/** @type {Control} */ control) => html`
+  <select id=${control.id} name="room" aria-invalid=${control.invalid} aria-describedby=${control.noteID}>
+    ${!chosen && html`<option value="">Choose a room</option>`}
+    ${titles.map(([name, title]) => html`<option value=${name} ?selected=${name === chosen}>${title}</option>`)}
+  </select>`);
+
 function view() {
-  const { title, about, text, at, yes, choices } = asked;
-  const submit = (/** @type {Record<string, string>} */ values) => save(at && values.at === fieldValue(at) ? at : new Date(values.at), values.text);
+  const { title, about, text, rooms, at, yes, choices } = asked;
+  const submit = (/** @type {Record<string, string>} */ values) => save(at && values.at === fieldValue(at) ? at : new Date(values.at), values);
   const choice = (/** @type {[string, Date]} */ [label, time]) => html`
-    <button type="button" aria-disabled=${form.busy} @click=${(/** @type {any} */ { currentTarget }) => save(time, currentTarget.form.elements.text?.value)}>
+    <button type="button" aria-disabled=${form.busy} @click=${(/** @type {any} */ { currentTarget }) => save(time, /** @type {any} */ (Object.fromEntries(new FormData(currentTarget.form))))}>
       <span>${label}</span> <small>${whenText(time)}</small></button>`;
   return html`
     ${dialog.heading(title)}
@@ -54,6 +63,7 @@ function view() {
       ${text && form.labelled({ name: "text", label: text.label, hint: "", codes: /^message_(empty|too_long|nul)/ }, (/** @type {Control} */ control) => html`
         <textarea id=${control.id} name="text" rows="3" dir="auto" .value=${text.value} aria-invalid=${control.invalid}
           aria-describedby=${control.noteID}></textarea>`)}
+      ${rooms && roomField(rooms)}
       <div class="choices" role="group" aria-label="Usual times">${choices.map(choice)}</div>
       ${timeField(form, { label: at ? "Time" : "Or choose a time", value: at ?? null })}
       ${form.status()}

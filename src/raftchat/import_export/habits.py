@@ -18,6 +18,9 @@ from raftchat.import_export.staging import Staging
 from raftchat.slack_text.emoji_names import emoji_of
 from raftchat.units import rfc3339
 
+_NO_MESSAGE = 1
+"""The first entry is never a post. A reply to it stays a reply, and is not posted to the whole room."""
+
 
 class Habits:
     def __init__(self, log: NewLog, staging: Staging, roster: Roster, history: History, lose: Lose) -> None:
@@ -80,14 +83,15 @@ class Habits:
         if len(files) < len(item.files) or len(files) > ATTACHMENTS_MAX:
             return "its files are missing, or too many"
         # A room that the export lacks was deleted, or had no message yet. Its name may mean another room now.
-        failure = item.failure or ("" if (source, item.room) in self._roster.keys else "room_not_found")
+        failure = item.failure if (source, item.room) in self._roster.keys else "room_not_found"
         about = self._history.id_of((source, item.room, item.ref)) if item.ref else 0
         if item.is_reminder:
             if item.room and not about:
                 return "message_not_found"
             return self._log.commit(Add(account.id, item.at_ms, Content(text), about).command(key))
-        failure = failure or ("message_not_found" if item.ref and not about else "")
-        content = Content(text, about, item.thread_only and about > 0, files)
+        if item.ref and not about:
+            failure, about = failure or "message_not_found", _NO_MESSAGE
+        content = Content(text, about, item.thread_only, files)
         refusal = self._log.commit(Add(account.id, item.at_ms, content).command(key))
         if failure and not refusal:
             self._log.append(Fail(self._log.last_index, 0, failure).command())

@@ -10,7 +10,7 @@ from typing import Any
 
 from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.conversation.commands import is_emoji, pin, react
-from raftchat.chat.conversation.mentions import EVERYBODY, MENTIONS_MAX, mentions_in
+from raftchat.chat.conversation.mentions import EVERYBODY, fitting, mentions_in
 from raftchat.chat.events import MessageImported
 from raftchat.chat.files.attachments import ATTACHMENTS_MAX
 from raftchat.chat.messages.message import encode_post
@@ -67,7 +67,12 @@ class History:
         user = self._roster.author(source, message.user, is_program=message.hook is not None)
         id = self._log.last_index + 1
         members: dict[str, Any] = {**self._thread(key, copies, id), "Hook": message.hook}
-        members["Guest"] = message.guest
+        members["Guest"], members["Call"] = message.guest, message.call
+        if message.reminds_of and (saved_id := self.id_of((source, *message.reminds_of))):
+            members["Reminder"] = {
+                "RoomName": self._roster.keys[source, message.reminds_of[0]].decode(),
+                "ID": saved_id,
+            }
         has_no_account = all(self._roster.is_without_account(*copy) for copy in copies)
         if has_no_account and not message.guest and self._log.state.accounts.named(user):
             members["Guest"] = True  # Or that account would be shown as its author, and could edit it.
@@ -141,8 +146,8 @@ class History:
         if message.mentions is None:
             name_of = partial(self._reader_named, source, key)
             return mentions_in(message.text, name_of, self._begins_name, quotes_too=message.hook is not None)
-        given = message.mentions[:MENTIONS_MAX]
-        return list(filter(None, (one if one in EVERYBODY else self._reader_named(source, key, one) for one in given)))
+        names = (one if one in EVERYBODY else self._reader_named(source, key, one) for one in message.mentions)
+        return fitting(filter(None, names))
 
     @cached_property
     def _sorted_names(self) -> list[str]:

@@ -36,7 +36,7 @@ VERSION = 1
 _READ_HERE = frozenset(
     (
         *("RoomName", "Room", "ID", "PostedAt", "EditedAt", "User", "Message", "ReplyTo", "Thread", "Pinned", "Guest"),
-        *("Hook", "Mentions", "Reactions", "Files", "ThreadOnly", "Namesakes"),
+        *("Hook", "Mentions", "Reactions", "Files", "ThreadOnly", "Namesakes", "Call", "Reminder"),
     )
 )
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
@@ -150,6 +150,10 @@ def _message(room: str, post: dict[str, Any], number: int) -> Message:
     namesakes = {text(name) for name in post.get("Namesakes") or ()}
     message.by_namesake = message.user in namesakes
     message.thread_only = bool(post.get("ThreadOnly"))
+    if (call := text(post.get("Call"))).startswith("https://") and call in message.text:
+        message.call = call[:URL_SIZE_MAX]
+    if post.get("Reminder"):
+        message.reminds_of = text(post["Reminder"]["RoomName"]), str(post["Reminder"]["ID"])
     if post.get("Hook") is not None:
         icon = text(post["Hook"].get("Icon"))
         message.hook = {"ID": 0, "Icon": icon[:16]} if icon else {"ID": 0}

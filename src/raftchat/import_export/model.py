@@ -110,6 +110,9 @@ class Message:
     hook: dict[str, Any] | None = None
     """Set if a program wrote it."""
     guest: bool = False
+    call: str = ""
+    reminds_of: tuple[str, str] | None = None
+    """The `ref` of a room, and of a message in it."""
     by_namesake: bool = False
     """The export's account of this name did not exist yet."""
     mentions: list[str] | None = None

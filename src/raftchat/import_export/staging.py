@@ -119,6 +119,8 @@ class Staging:
         message.files = [self._file(source, reader, file, where) for file in message.files]
         for parent in filter(None, (message.reply_to, message.thread)):
             self._db.execute("INSERT OR IGNORE INTO parents VALUES (?, ?, ?)", (source, message.room, parent))
+        if message.reminds_of:
+            self._db.execute("INSERT OR IGNORE INTO parents VALUES (?, ?, ?)", (source, *message.reminds_of))
         ref = source, message.room, message.ref
         row = *ref, message.time_ms, message.user, orjson.dumps(message)
         if self._db.execute("INSERT OR IGNORE INTO messages VALUES (?, ?, ?, ?, ?, ?)", row).rowcount:
@@ -212,7 +214,7 @@ class Staging:
         return self._db.execute(f"{query} INTERSECT {query} LIMIT 1", (*room, *other)).fetchone() is not None
 
     def parents(self) -> set[Ref]:
-        """The messages that have replies, or that something scheduled refers to."""
+        """The messages that have replies, or that a reminder or a scheduled reply refers to."""
         return set(self._db.execute("SELECT * FROM parents"))
 
     def totals(self) -> tuple[int, int, int]:

@@ -7,9 +7,11 @@ from __future__ import annotations
 
 import re
 import unicodedata
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from functools import lru_cache
-from itertools import islice, pairwise
+from itertools import accumulate, islice, pairwise
+
+import orjson
 
 from raftchat.chat.conversation.markdown import texts_with_at
 from raftchat.config import NAME_SIZE_MAX_BYTES
@@ -19,6 +21,8 @@ _GROUPS = {"here": "here", "all": "all", "channel": "all", "everyone": "all"}
 """Slack's words are reported as `all`, which every client knows."""
 MENTIONS_MAX = 100
 """Per message. Further ones stay plain text."""
+MENTIONS_MAX_BYTES = 48 * 1024
+"""Of a message's names in JSON, so that the longest text still fits into a record. Only groups reach it."""
 _TRIED_MAX_CHARACTERS = 32_000
 """Of all names tried for one message, once normalised: that makes some 18 times as long, and comparing them is slow."""
 
@@ -64,6 +68,13 @@ def _kind(char: str) -> str:
 
 _END = re.compile("(?<=[^ ])(?![ij]{0,4}(?:[me]|-?w)|j[^ ]|(?<=k)-?k)")
 """Matches kinds. `@yan.li`, `@all-hands`, `@रामू` and `@アンナ` do not end after `yan`, `all`, `राम` and `アン`."""
+
+
+def fitting(names: Iterable[str]) -> list[str]:
+    """Each once, and only those within `MENTIONS_MAX_BYTES`."""
+    distinct = dict.fromkeys(names)
+    sizes = accumulate(len(orjson.dumps(name)) + 1 for name in distinct)
+    return [name for name, size_bytes in zip(distinct, sizes, strict=True) if size_bytes < MENTIONS_MAX_BYTES]
 
 
 def means_everybody(typed: str) -> bool:

@@ -71,6 +71,11 @@ class Rows:
         """The lowest `due_ms`."""
         return float(next(self._queue.scan(), (inf,))[0])
 
+    @property
+    def next_time_ms(self) -> float:
+        """The same without the notices of failures, which have no time."""
+        return float(next(self._queue.scan(start=(1,)), (inf,))[0])
+
     def due(self, time_ms: int) -> Iterator[Item]:
         """In order of time, and then of ID."""
         return self._each(self._queue.scan(stop=(time_ms + 1,)))

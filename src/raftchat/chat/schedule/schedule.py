@@ -13,8 +13,10 @@ from collections import Counter
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 import msgspec
+import orjson
 from msgspec.structs import replace
 
+from raftchat.chat.accounts.accounts import AccountReset
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
@@ -44,6 +46,8 @@ if TYPE_CHECKING:
 
 OWN_MAX = 10_000
 """Scheduled messages and reminders of one account."""
+ROOM_GONE = ("room_not_found", "room_became_public")
+"""After these failures, the room's name means other readers than those for whom the message was written."""
 
 _STORED = tuple[list[tuple[Positive, Positive]], list[tuple[Positive, Positive, dict[Digest, Natural]]], bool, Natural]
 
@@ -95,7 +99,7 @@ class Schedule(TablePart):
             return self._add(state, entry, given)
         if (item := self.rows.get(given.id)) is None or item.account != given.by:
             return "scheduled_not_found"
-        if item.due_ms <= entry.time_ms and not (item.failure and isinstance(given, Cancel)):
+        if item.at_ms <= entry.time_ms and not item.failure:
             return "scheduled_due"
         if isinstance(given, Change):
             return self._change(entry, item, given)
@@ -130,7 +134,8 @@ class Schedule(TablePart):
         return None
 
     def _fail(self, item: Item, code: str) -> None:
-        if not item.failure:
+        """The first failure stays, but that the room is gone matters more: the message must never go there."""
+        if not item.failure or code in ROOM_GONE:
             self._replace(item, item._replace(failure=code.encode()))
 
     def _store(self, state: ChatState, item: Item, content: Content) -> None:
@@ -171,10 +176,11 @@ class Schedule(TablePart):
     def _follow_post(self, state: ChatState, post: RichPost) -> None:
         if "Scheduled" not in post.members or (item := self.rows.get(post.members["Scheduled"])) is None:
             return
-        if item.failure and post.entry.key != item.key:
-            self._replace(item, item._replace(is_told=1))
-        else:
+        writer = state.accounts.by_id[item.account].name
+        if item.is_reminder or orjson.loads(b"{%b}" % post.entry.value).get("User") == writer:
             self._remove(state, item)
+        elif item.failure:
+            self._replace(item, item._replace(is_told=1))
 
     @on(TimePassed)
     def _date_restore(self, state: ChatState, passed: TimePassed) -> None:
@@ -194,6 +200,13 @@ class Schedule(TablePart):
     def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:
         for item in self.rows.of_account(deleted.account):
             self._remove(state, item)
+
+    @on(AccountReset)
+    def _hold_back(self, state: ChatState, reset: AccountReset) -> None:
+        """A thief may have scheduled them."""
+        for item in self.rows.of_account(reset.account):
+            if not item.is_reminder:
+                self._fail(item, "account_reset")
 
     @on(RoomRemoved)
     def _lose_room(self, state: ChatState, removed: RoomRemoved) -> None:

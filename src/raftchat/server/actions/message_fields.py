@@ -8,11 +8,9 @@ from __future__ import annotations
 
 from typing import Any
 
-import orjson
-
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.attention.threads import LEVEL as THREADS_LEVEL
-from raftchat.chat.conversation.mentions import EVERYBODY, may_mention, mentions_in
+from raftchat.chat.conversation.mentions import EVERYBODY, fitting, may_mention, mentions_in
 from raftchat.chat.conversation.store import LATE_REPLIES_LEVEL
 from raftchat.chat.messages.message import MEMBERS_LEVEL
 from raftchat.chat.state import ChatState
@@ -24,8 +22,6 @@ from raftchat.server.http.problems import Problem, upgrade_pending
 from raftchat.server.services.search import reading
 from raftchat.server.services.services import Services
 
-MENTIONS_MAX_BYTES = 48 * 1024
-"""Groups add no names beyond this, so that the longest text still fits into a record."""
 _LEVEL_WAIT_MS = 300
 """A new cluster reaches its level within this time. During an upgrade the post goes without members, as it used to."""
 
@@ -110,11 +106,5 @@ def mentions_of(state: ChatState, room: bytes, text: str, *, quotes_too: bool = 
 
 
 def _with_people(state: ChatState, room: bytes, names: list[str], groups: list[Group]) -> list[str]:
-    found, size_bytes = dict.fromkeys(names), len(orjson.dumps(names))
-    for id in dict.fromkeys(id for group in groups for id in group.accounts):
-        account = state.accounts.by_id[id]
-        if account.name not in found and not account.disabled and state.may_read(id, room):
-            if (size_bytes := size_bytes + len(orjson.dumps(account.name)) + 1) > MENTIONS_MAX_BYTES:
-                break
-            found[account.name] = None
-    return list(found)
+    people = map(state.accounts.by_id.__getitem__, dict.fromkeys(id for group in groups for id in group.accounts))
+    return fitting([*names, *(each.name for each in people if not each.disabled and state.may_read(each.id, room))])

@@ -12,7 +12,7 @@ from raftchat.chat.files.attachments import sizes_of
 from raftchat.chat.messages.message import checked_text
 from raftchat.chat.schedule.commands import LEVEL, Add, Cancel, Change, Content
 from raftchat.chat.schedule.rows import Item
-from raftchat.chat.schedule.schedule import OWN_MAX
+from raftchat.chat.schedule.schedule import OWN_MAX, ROOM_GONE
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import require_current
 from raftchat.server.access.rights import auth_open, require_all_rooms, require_room
@@ -88,8 +88,10 @@ async def change(
         if room is not None:
             require_room(session, room)
             content = Content(content.message, files=content.files)
-        elif item.failure in (b"room_not_found", b"room_became_public"):
-            raise Problem("room_not_found", "The room that this was written for is gone. Choose a room for it.")
+        elif item.failure.decode() in ROOM_GONE:
+            raise Problem(
+                "room_not_found", "The room that this was written for is gone or public. Choose a room for it."
+            )
         text = orjson.loads(b"{%b}" % post_value_of(services, item._replace(key=room or item.key), content))["Message"]
     await commit_account_change(services, session, Change(item.account, id, at_ms, text).command(room or b""))
 

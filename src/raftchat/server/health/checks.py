@@ -44,6 +44,7 @@ CODES = {
     "backup_overdue": "The cluster's newest backup is older than `--backup-overdue`.",
     "pushes_failing": "Most pushes to a push service fail.",
     "hooks_failing": "Outgoing hooks cannot deliver.",
+    "schedule_stuck": "Scheduled messages or reminders are overdue.",
     "clocks_apart": "A member's clock differs from the others'.",
     "versions_differ": "The members run different versions.",
     "auth_differs": "A member's `--auth` is weaker than another's.",
@@ -62,6 +63,7 @@ _PUSH_AGE_MAX_MS = 2 * _DAY_MS
 """An older attempt no longer counts. The next message for that device may never come."""
 _DELIVERY_AGE_MAX_MS = 600_000
 """A hook repeats a delivery at least twice as often. So the message of an older one was deleted."""
+_OVERDUE_MS = 60_000
 _LISTED_MAX = 3
 _READ_LOG = "read its log (`journalctl -u raft-chat`)"
 
@@ -353,6 +355,17 @@ def _hooks(facts: Facts) -> Iterator[Finding]:
         )
 
 
+def _schedule(facts: Facts) -> Iterator[Finding]:
+    """By the time of the last entry, so that a member which is cut off does not blame the timer."""
+    if (due_ms := facts.state.schedule.rows.next_time_ms) < facts.state.applied_time_ms - _OVERDUE_MS:
+        yield Finding(
+            "schedule_stuck",
+            0,
+            f"A scheduled message or reminder has been due since {format_time(int(due_ms))}.",
+            f"The leader says why: {_READ_LOG}. `raft-chat member transfer` lets another node try.",
+        )
+
+
 def _listed(items: Sequence[str]) -> str:
     more = f"; and {len(items) - _LISTED_MAX} more" if len(items) > _LISTED_MAX else ""
     return f"{'; '.join(item.rstrip('.') for item in items[:_LISTED_MAX])}{more}."
@@ -414,4 +427,16 @@ def _dissenters(values: Mapping[int, str]) -> Iterator[tuple[int, int]]:
 
 
 _OF_MEMBER = (_availability, _damage, _disk, _certificates, _last_backup)
-_OF_CLUSTER = (_quorum, _files, _domain, _backup_age, _pushes, _hooks, _clocks, _versions, _options, _domains)
+_OF_CLUSTER = (
+    _quorum,
+    _files,
+    _domain,
+    _backup_age,
+    _pushes,
+    _hooks,
+    _schedule,
+    _clocks,
+    _versions,
+    _options,
+    _domains,
+)

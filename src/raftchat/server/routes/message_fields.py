@@ -6,8 +6,7 @@ A new member of `chat.message.MEMBERS` needs an entry in `served_schemas`, and i
 
 from __future__ import annotations
 
-from raftchat.chat.conversation.mentions import MENTIONS_MAX
-from raftchat.server.actions.message_fields import MENTIONS_MAX_BYTES
+from raftchat.chat.conversation.mentions import MENTIONS_MAX, MENTIONS_MAX_BYTES
 from raftchat.server.files.shapes import GIVEN_FILES
 from raftchat.server.http import api
 from raftchat.server.http.api import Json

@@ -9,6 +9,7 @@ LATE_MAX_HOURS = 24
 
 _REASONS = {
     "account_disabled": "Your account was disabled at that time.",
+    "account_reset": "Your password was reset, so check that you wrote it.",
     "message_not_found": "The message that it replies to is gone.",
     "restored": "The chat was restored from a copy, so it may have been sent already.",
     "room_became_public": "That room is no longer private.",
