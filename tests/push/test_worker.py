@@ -14,6 +14,7 @@ from raftchat.chat.attention.push import SERVICES, SetPolicy
 from raftchat.chat.events import Restored
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
+from raftchat.chat.team.calls import set_calls
 from raftchat.server.outgoing import sender
 from raftchat.server.push import backlog, devices
 from tests.support.rest import problem
@@ -50,6 +51,15 @@ def test_direct_messages_replies_and_loud_rooms_are_pushed(away: Away) -> None:
     away.set("b", Notify="all")
     away.write(away.zoe, "x" * 20_000, "b")
     wait_for("a plain message", lambda: away.phone.texts[-1] == "x" * 300 + "…")
+
+
+def test_a_direct_call_stays_on_the_screen_and_keeps_its_link_out_of_the_push(away: Away) -> None:
+    away.commit(raise_level(4), set_calls("https://meet.example.org/{id}").command())
+    room = away.ask("POST", "/direct", away.zoe, {"Users": ["yan"]}).json()["Name"]
+    link = away.ask("POST", f"/rooms/{room}/calls", away.zoe).json()["URL"]
+    (push,) = wait_for("a push", lambda: away.phone.pushes)
+    assert (push["notification"]["title"], push["notification"]["requireInteraction"]) == ("zoe is calling", True)
+    assert link not in str(push)
 
 
 def test_what_is_read_deleted_muted_or_lost_while_it_waits_is_not_pushed(away: Away) -> None:
