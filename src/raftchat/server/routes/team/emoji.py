@@ -63,9 +63,7 @@ async def _get_emoji(services: Services, request: Request) -> Response:
 )
 async def _put_emoji(services: Services, request: Request) -> Response:
     await settle_read(services, request)
-    manager, name = cluster_manager(services, caller_of(request.scope)), user_of_segment(request.path_params["name"])
-    if not is_name(name):
-        raise Problem("emoji_name_invalid")
+    manager, name = cluster_manager(services, caller_of(request.scope)), _name_of(request)
     if (standard := emoji_of(name)) is not None:
         raise Problem("name_taken", f":{name}: is the standard emoji {standard}. Choose another name.")
     await services.require_level(LEVEL)
@@ -79,14 +77,20 @@ async def _put_emoji(services: Services, request: Request) -> Response:
     "deleteEmoji",
     "Remove an emoji",
     answers=api.COMMITTED,
-    errors=(400, 401, 403, 409, 503, 507),
+    errors=(400, 401, 403, 409, 422, 503, 507),
     description=f"{api.ADMINISTRATORS} Texts and reactions then show its name. 204 also if there is no such emoji.",
     parameters=[_NAME],
 )
 async def _delete_emoji(services: Services, request: Request) -> Response:
     await settle_read(services, request)
-    manager, name = cluster_manager(services, caller_of(request.scope)), user_of_segment(request.path_params["name"])
+    manager, name = cluster_manager(services, caller_of(request.scope)), _name_of(request)
     if name in services.replica.state.emoji.by_name:
         await manager.audit(services, "remove emoji", name)
         await commit_account_change(services, manager.session, SetEmoji(name).command())
     return no_content(services)
+
+
+def _name_of(request: Request) -> str:
+    if not is_name(name := user_of_segment(request.path_params["name"])):
+        raise Problem("emoji_name_invalid")
+    return name

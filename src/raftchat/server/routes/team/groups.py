@@ -29,7 +29,7 @@ from raftchat.server.services.services import Services
 
 declare("too_many_groups", Kind(409, False, f"The team has {GROUPS_MAX:,} groups."))
 
-_NAME = api.path("name", {"type": "string"}, "As for an account.")
+_NAME_PATTERN = "^(?!.*[@/])" + api.NAME_PATTERN.removeprefix("^")
 
 
 class GroupUsers(Shape):
@@ -67,7 +67,7 @@ async def _get_groups(services: Services, request: Request) -> Response:
         f"{api.ADMINISTRATORS} `@name` in a message mentions those of them who may read its room. A group gives no"
         " rights. No account and no other group may have its name, or one that looks like it (409 `name_taken`)."
     ),
-    parameters=[_NAME],
+    parameters=[api.path("name", {"type": "string", "pattern": _NAME_PATTERN}, "As for an account, without `@`.")],
     body=api.json_body(GroupUsers),
 )
 async def _put_group(services: Services, request: Request) -> Response:
@@ -90,7 +90,7 @@ async def _put_group(services: Services, request: Request) -> Response:
     answers=api.COMMITTED,
     errors=(400, 401, 403, 409, 503, 507),
     description=f"{api.ADMINISTRATORS} Earlier messages keep their mentions. 204 also if there is no such group.",
-    parameters=[_NAME],
+    parameters=[api.path("name", {"type": "string"}, "In any case.")],
 )
 async def _delete_group(services: Services, request: Request) -> Response:
     await settle_read(services, request)
