@@ -422,7 +422,7 @@ def test_what_routes_answer_is_documented(shared: Worker) -> None:
         ("/team/groups/{name}", "delete"): [("/team/groups/A", b"", 204)],
         ("/team/emoji", "get"): [("/team/emoji", b"", 200)],
         ("/team/emoji/{name}", "put"): [("/team/emoji/A", b"", 422)],
-        ("/team/emoji/{name}", "delete"): [("/team/emoji/A", b"", 204)],
+        ("/team/emoji/{name}", "delete"): [("/team/emoji/a", b"", 204), ("/team/emoji/A", b"", 422)],
         ("/team/calls", "get"): [("/team/calls", b"", 200)],
         ("/team/calls", "put"): [("/team/calls", b"{", 400)],
         ("/rooms/{room}/calls", "post"): [("/rooms/a/calls", b"", 401)],

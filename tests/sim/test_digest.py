@@ -9,7 +9,7 @@ import pytest
 
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts.account_commands import LOOPBACK, By, Role, SessionKind
-from raftchat.chat.accounts.profiles import set_profile
+from raftchat.chat.accounts.profiles import SetProfile, set_profile
 from raftchat.chat.accounts.purges import begin_purge
 from raftchat.chat.accounts.renewals import Token, Use
 from raftchat.chat.accounts.reset_links import NewLogin, create_link
@@ -41,8 +41,12 @@ from raftchat.chat.rooms.my_rooms import Mark, create_room, set_marks
 from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.rooms.topics import set_topic
 from raftchat.chat.rooms.trash import TrashRoom
+from raftchat.chat.schedule.commands import Add, Content
 from raftchat.chat.state import ChatState
 from raftchat.chat.team import commands as team
+from raftchat.chat.team.calls import set_calls
+from raftchat.chat.team.emoji import SetEmoji
+from raftchat.chat.team.groups import set_group
 from raftchat.config import Config
 from raftchat.table.keyspace import Keyspace
 from tests.reference_log.log import Entry
@@ -105,8 +109,14 @@ COMMANDS += (
     SetAccount("key").command(),
     access.make_private(b"old", By(10, "::1")),
     TrashRoom(10).command(b"old"),
+    Add(9, 50_000, Content("later")).command(b"kept"),
+    SetProfile(9, status="away", status_until_ms=50_000).command(),
+    set_group("ops", [9, 10]).command(),
+    SetEmoji("party", ("a" * 64, 100)).command(),
+    set_calls("https://meet.example.org/{id}").command(),
 )
 ONLY_ROWS = ["saved", "threads"]
+STATELESS = ["clock"]
 NO_BOTS = dict.fromkeys(("Bots", "BotPasses", "BotPlaces"))
 
 
@@ -149,7 +159,7 @@ def test_an_encoded_state_is_equal() -> None:
     assert digest(found) == digest(state)
     assert not differences(digest(found), digest(state))
     assert all(value for value in vars(state).values() if isinstance(value, int)), "it has something of everything"
-    assert [name for name, held in zip(REST, digest(state).rest, strict=True) if not held] == ONLY_ROWS
+    assert [name for name, held in zip(REST, digest(state).rest, strict=True) if not held] == ONLY_ROWS + STATELESS
 
 
 @pytest.mark.parametrize("space", [Space.CHANGE_OF_MESSAGE, Space.CONVERSATION, Space.THREAD, Space.SAVED_BY_ACCOUNT])
@@ -193,9 +203,12 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
         ({"Makers": None}, ["makers"]),
         ({"Topics": None}, ["topics"]),
         ({"Hooks": None}, ["hooks"]),
+        ({"Schedule": None}, ["schedule"]),
+        ({"Groups": None}, ["accounts", "groups"]),
+        ({"StatusEnds": None, "TeamEmoji": None, "Calls": None}, ["status_ends", "emoji", "calls"]),
         (
             dict.fromkeys(("Private", "Accounts", "MyRooms", "Direct", "Profiles", "ResetLinks", "SignOn", "Renewals"))
-            | {"Trash": None}
+            | {"Trash": None, "Groups": None}
             | NO_BOTS,
             [
                 "accounts",
@@ -210,6 +223,7 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
                 "bot_places",
                 "renewals",
                 "trash",
+                "groups",
             ],
         ),
         ({"MyRooms": None}, ["my_rooms"]),

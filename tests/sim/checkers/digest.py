@@ -136,7 +136,7 @@ def plain(value: Any) -> Any:
         }
     if isinstance(value, Account):
         return {name: plain(getattr(value, name)) for name in Account.__slots__}
-    if isinstance(value, set):
+    if isinstance(value, set | frozenset):
         return frozenset(value)
     members = getattr(value, "__slots__", None) or vars(value)
     return {name: plain(getattr(value, name)) for name in members if name not in _OWN}
