@@ -7,12 +7,14 @@ from dataclasses import replace
 import pytest
 
 from raftchat import __version__
+from raftchat._log import CorruptLog
 from raftchat.chat.attention.push import AddDevice
 from raftchat.chat.events import Restored
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.health import Announce
 from raftchat.chat.hooks.commands import Delivery, Progress, report_progress
 from raftchat.chat.schedule.commands import Add, Content
+from raftchat.chat.schedule.rows import Rows
 from raftchat.chat.state import ChatState
 from raftchat.chat.team.commands import set_closed
 from raftchat.ipc.frames import Refusal
@@ -27,6 +29,7 @@ from tests.support.server.clock import time_passes
 from tests.support.server.people import FAST, PASSWORD, member
 from tests.support.server.team import ADMIN, Office
 from tests.support.server.worker import running
+from tests.support.waiting import wait_for
 
 DAY_MS = 86_400_000
 MINUTE_S = 60
@@ -202,6 +205,19 @@ def test_what_the_timer_does_not_post_is_a_problem(team, monkeypatch):
     for late_ms, is_problem in ((1000, False), (61_000, True)):
         team.commit(Add(account, state.applied_time_ms - late_ms, Content("a note")).command())
         assert team.problems() == [("schedule_stuck", None)] * is_problem
+
+
+def test_a_damaged_table_stops_neither_the_report_nor_the_timers_worker(team, monkeypatch, caplog):
+    """The cluster may need this node until the table is repaired."""
+
+    def damaged(rows):
+        raise CorruptLog("1.table", 4096, "the checksum of a page does not match")
+
+    monkeypatch.setattr(Rows, "next_ms", property(damaged))
+    monkeypatch.setattr(Rows, "next_time_ms", property(damaged))
+    assert team.problems() == []
+    wait_for("the timer says why", lambda: "Scheduled messages and reminders wait" in caplog.text)
+    assert team.worker.server.error is None
 
 
 def test_only_the_leader_tells_and_its_successor_goes_on_counting(team, monkeypatch):

@@ -13,6 +13,7 @@ from heapq import nlargest
 from statistics import median_low
 from typing import NamedTuple
 
+from raftchat._log import CorruptLog
 from raftchat.chat.addresses import target_of
 from raftchat.chat.attention.push import Device
 from raftchat.chat.domain import Name, node_name
@@ -357,7 +358,11 @@ def _hooks(facts: Facts) -> Iterator[Finding]:
 
 def _schedule(facts: Facts) -> Iterator[Finding]:
     """By the time of the last entry, so that a member which is cut off does not blame the timer."""
-    if (due_ms := facts.state.schedule.rows.next_time_ms) < facts.state.applied_time_ms - _OVERDUE_MS:
+    try:
+        due_ms = facts.state.schedule.rows.next_time_ms
+    except CorruptLog:
+        return  # The damage is a problem of its own.
+    if due_ms < facts.state.applied_time_ms - _OVERDUE_MS:
         yield Finding(
             "schedule_stuck",
             0,

@@ -38,23 +38,21 @@ class Timer:
         self._services = services
 
     async def run(self) -> None:
-        """For one worker of each node."""
-        failure = ""
+        """For one worker of each node. It outlasts damage to the table, as the cluster may need this node."""
+        failure, wait_s = "", _LOOK_S
         while True:
-            wait_s = self._wait_s()
             # What is due already could not be served, and is tried again at the usual pace.
             await asyncio.sleep(wait_s if 0 < wait_s < _LOOK_S else _LOOK_S)
             try:
                 await self.serve()
-                failure = ""
+                failure, wait_s = "", self._wait_s()
             except Exception as error:
-                if is_damage(error):
-                    raise
-                if repr(error) != failure and isinstance(error, Problem):
-                    log.warning("Scheduled messages and reminders wait: %s", error.code)
+                if repr(error) != failure and (isinstance(error, Problem) or is_damage(error)):
+                    why = error.code if isinstance(error, Problem) else error
+                    log.warning("Scheduled messages and reminders wait: %s", why)
                 elif repr(error) != failure:
                     log.exception("Scheduled messages and reminders wait")
-                failure = repr(error)
+                failure, wait_s = repr(error), _LOOK_S
 
     def _now_ms(self) -> float:
         # The estimate of the log's time stands still while the machine is suspended.
