@@ -131,6 +131,7 @@ def test_slacks_api_names_an_emoji_without_colons(team):
 def test_a_command_adds_a_folder_and_names_each_file_that_it_leaves_out(team, tmp_path):
     (folder := tmp_path / "emoji").mkdir()
     files = {"Ship It.png": PNG, "ship-it.png": PNG, "tada.png": PNG, "notes.txt": b"x", "ü.png": PNG, ".DS_Store": b""}
+    (folder / "more").mkdir()
     for name, content in (files | {"huge.png": PNG + bytes(600_000)}).items():
         (folder / name).write_bytes(content)
 
@@ -143,11 +144,13 @@ def test_a_command_adds_a_folder_and_names_each_file_that_it_leaves_out(team, tm
         assert (added.exit_code, added.stdout) == (1, ":ship-it:\n")
         assert re.findall(r"/emoji/(\S+): ", added.stderr) == [
             "huge.png",
+            "more",
             "notes.txt",
             "ship-it.png",
             "tada.png",
             "ü.png",
         ]
+    assert "notes.txt: it is not a PNG" in added.stderr
     (folder / "ship-it.png").write_bytes(PNG + b"2")
     assert "--replace" in run("add", folder / "ship-it.png").stderr
     assert run("add", "--replace", folder / "ship-it.png").exit_code == 0

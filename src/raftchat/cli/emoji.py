@@ -9,6 +9,7 @@ from urllib.parse import quote
 
 import click
 
+from raftchat.chat.files.attachments import picture_type
 from raftchat.cli import api, output
 from raftchat.cli.api import example
 from raftchat.cli.param_types import GivenPath
@@ -69,18 +70,22 @@ def _path(name: str) -> str:
 
 
 def _files_in(folder: Path) -> list[Path]:
-    return sorted(file for file in folder.iterdir() if file.is_file() and not file.name.startswith("."))
+    return sorted(file for file in folder.iterdir() if not file.name.startswith("."))
 
 
 def _add(url: str, name: str, file: Path, known_hash: str | None, replace: bool) -> str:
     """Returns why the file was not added. A picture that is there already counts as added, so a run can be repeated."""
     size_max_bytes = Config().picture_max_bytes
     try:
+        if not file.is_file():
+            return "it is a folder; name it to add its files" if file.is_dir() else "it is no ordinary file"
         if file.stat().st_size > size_max_bytes:
             return f"it is larger than {format_size(size_max_bytes)}"
         picture = file.read_bytes()
     except OSError as error:
         return str(error.strerror)
+    if picture_type(picture) is None:
+        return "it is not a PNG, JPEG, GIF or WebP"
     if known_hash == sha256(picture).hexdigest():
         return ""
     if known_hash and not replace:
