@@ -83,9 +83,35 @@ def test_a_message_whose_room_is_gone_says_so_and_is_moved_to_another(page, node
     page.get_by_role("button", name="Next week").click()
     expect(page.locator("#when .form-error")).to_have_text("Choose a room.")
     page.select_option("#when-room", "general")
-    page.get_by_role("button", name="Next week").click()
-    expect(item).not_to_contain_text("Not sent")
-    assert scheduled(ada)[0]["RoomName"] == "general"
+    page.get_by_role("button", name="Now", exact=True).click()
+    expect(item).to_have_count(0)
+    assert node.texts("general") == ["hello", "the offer"]
+
+
+def test_a_change_that_comes_too_late_says_so_and_keeps_its_text(page, node):
+    as_ada(page, node)
+    ada, at = device(node, "Ada"), datetime.now(UTC) + timedelta(hours=1)
+    id = ada("POST", "/me/scheduled", RoomName="general", Message="old", At=at.isoformat()).json()["ID"]
+    page.click("#to-scheduled")
+    page.locator(".scheduled li").get_by_role("button").click()
+    page.get_by_role("menuitem", name="Change").click()
+    page.fill("#when-text", "new")
+    ada("PATCH", f"/me/scheduled/{id}", At=None)
+    page.clock.set_fixed_time(at + timedelta(minutes=1))
+    page.locator("#when").get_by_role("button", name="Save").click()
+    expect(page.locator("#when-status")).to_contain_text("Your change came too late")
+    expect(page.locator("#when-text")).to_have_value("new")
+
+
+def test_remind_takes_slacks_words_also_by_the_clock(new_context, node):
+    page = as_ada(new_context(timezone_id="UTC").pages[0], node)
+    page.fill("#message", "/remind me to call Bob in 3 days")
+    page.click("#later")
+    expect(page.locator("#when-text")).to_have_value("call Bob")
+    page.keyboard.press("Enter")
+    expect(page.locator("#message")).to_have_value("")
+    (item,) = scheduled(device(node, "Ada"))
+    assert (item["Kind"], item["Message"], item["At"][11:16]) == ("reminder", "call Bob", "09:00")
 
 
 def test_a_reply_is_scheduled_once_although_its_answer_is_lost(page, node):
@@ -187,6 +213,7 @@ def test_a_call_posts_a_card_and_rings_in_a_direct_room_unless_it_is_quiet(new_c
     page.keyboard.press("Enter")
     ada.evaluate("() => { window.open = (url) => { window.opened = url; }; }")
     ada.click("#to-call")
+    ada.get_by_role("button", name="Start the call").click()
     link = ada.locator("#log .call a")
     expect(link).to_have_attribute("href", wait_for("the meeting", lambda: ada.evaluate("window.opened")))
 
@@ -206,7 +233,7 @@ def test_a_call_posts_a_card_and_rings_in_a_direct_room_unless_it_is_quiet(new_c
     expect(ada.locator(".quiet-days input")).to_have_count(7)
     for box in ada.locator(".quiet-days input").all():
         box.check()
-    ada.get_by_role("button", name="Save days").click()
+    ada.locator("#quiet").get_by_role("button", name="Save").click()
     expect(ada.locator(".foot .quiet")).to_have_text("Quiet today")
     call = root("POST", f"/rooms/{room}/calls").json()
     expect(banner).to_contain_text("root is calling")
@@ -221,10 +248,11 @@ def test_a_status_and_a_pause_have_an_end(new_context, node):
     open_main_menu(page)
     page.click("#to-status")
     page.get_by_role("button", name="In a meeting").click()
+    page.fill("#status-text", ":palm_tree: In a meeting")
     assert_accessible(page)
     page.locator("#status").get_by_role("button", name="Save").click()
     open_page(page, "profile")
-    expect(page.locator(".details")).to_contain_text("In a meeting until")
+    expect(page.locator(".details")).to_contain_text("🌴 In a meeting until")
     left = datetime.fromisoformat(ada("GET", "/me/profile").json()["StatusUntil"]) - datetime.now(UTC)
     assert timedelta(minutes=55) < left < timedelta(minutes=62)
     ada("PUT", "/me/profile", StatusUntil=(datetime.now(UTC) + timedelta(seconds=3)).isoformat())

@@ -1,5 +1,7 @@
 // Starting a call (`app.calls`). The meeting itself is another service's page.
 
+import { partnerOf, roomOf, titleOf } from "../frame/rooms.js";
+import { people } from "../state/people.js";
 import { postRefusal } from "../state/room-settings.js";
 import { errorText } from "../text/words.js";
 import { mountRinging } from "./ringing.js";
@@ -16,7 +18,8 @@ export function mountCalls(app) {
   mountRinging(app);
 
   const start = async (/** @type {string} */ room) => {
-    if (isStarting) return;
+    const explain = `Its link is posted to “${titleOf(store, room)}”, and the meeting opens in a new tab.`;
+    if (isStarting || !(await app.ask("Start a call?", { explain, yes: "Start the call" }))) return;
     isStarting = true;
     try {
       // If the browser blocks this, the card has the link.
@@ -27,5 +30,7 @@ export function mountCalls(app) {
       isStarting = false;
     }
   };
-  return { start, mayStart: (/** @type {string} */ room) => isOn && Boolean(store.account) && !postRefusal(store, room, false) };
+  const mayStart = (/** @type {string} */ room) =>
+    isOn && Boolean(store.account) && !postRefusal(store, room, false) && !people.get(partnerOf(store, roomOf(store, room)))?.Bot;
+  return { start, mayStart };
 }

@@ -2,6 +2,7 @@
 
 import { randomKey } from "../raftchat-request.js";
 import { excerpt } from "../text/excerpt.js";
+import { parseReminder } from "../text/reminder.js";
 import { whenText } from "../text/times.js";
 import { hideSnackbar, snackbar } from "../ui/snackbar.js";
 import { showList } from "./list.js";
@@ -52,15 +53,16 @@ export function sendLater(app, post, draft) {
   askWhen({ title: "Send later", yes: "Schedule", about: post.text && `“${excerpt({ Message: post.text }, 120)}”`, save, failed: app.notice });
 }
 
-/** @param {App} app @param {string} note @param {() => void} [done] */
-export function remindOfNote(app, note, done) {
-  const state = { key: randomKey() };
+/** @param {App} app @param {string} typed What follows /remind. @param {() => void} [done] */
+export function remindOfNote(app, typed, done) {
+  const [state, { note, at: understood }] = [{ key: randomKey() }, parseReminder(typed)];
   const save = async (/** @type {Date} */ at, /** @type {string} */ text) => {
     await once(state, (key) => app.chat.remind({ text, at, key }));
     done?.();
     confirm(app, `You will be reminded ${whenText(at)}.`);
   };
-  askWhen({ title: "Remind me", yes: "Remind me", text: { label: "Note", value: note }, save, failed: app.notice });
+  const [about, focus] = ["Only you get it, once.", note && (understood ? "button.yes" : ".choices button")];
+  askWhen({ title: "Remind me", yes: "Remind me", about, text: { label: "Note", value: note }, at: understood, focus, save, failed: app.notice });
 }
 
 /** @param {App} app @param {string} room @param {{ ID: number, Message: string }} message */

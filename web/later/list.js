@@ -16,7 +16,7 @@ import { permalink } from "../ui/element.js";
 import { Form } from "../ui/form.js";
 import { icon } from "../ui/icons.js";
 import { html, keyed } from "../ui/render.js";
-import { askWhen } from "./when.js";
+import { askWhen, NOW } from "./when.js";
 
 const SHOWN_MAX = 200;
 
@@ -53,7 +53,11 @@ function edit(item) {
   const [before, chosen] = [new Date(At), hasLostPlace(item) ? "" : RoomName];
   const save = async (/** @type {Date} */ at, /** @type {string} */ text, /** @type {string} */ room) => {
     const moved = room && room !== chosen ? room : undefined;
-    await app.chat.changeScheduled({ id, at: at === before ? undefined : at, text: SavedID ? undefined : text, room: moved });
+    const change = { id, at: at === NOW ? null : at === before ? undefined : at, text: SavedID ? undefined : text, room: moved };
+    await app.chat.changeScheduled(change).catch((problem) => {
+      if (!/^scheduled_(due|not_found)$/.test(problem.code)) throw problem;
+      throw new Error("Your change came too late: it was sent or deleted meanwhile.", { cause: problem });
+    });
     load();
   };
   const { store } = app;
@@ -62,7 +66,9 @@ function edit(item) {
   const titles = [...new Set([...names, chosen])].filter(Boolean).map((name) => [name, titleOf(store, name)]);
   const rooms = Kind === "message" ? { chosen, titles: titles.sort((a, b) => byName(a[1], b[1])) } : undefined;
   const text = SavedID ? undefined : { label: Kind === "message" ? "Message" : "Note", value: Message, isOptional: Boolean(Files) };
-  askWhen({ title: `Change the ${Kind}`, yes: "Save", at: before, text, rooms, save, failed: app.notice });
+  const offersNow = Boolean(item.Error);
+  const at = offersNow && before <= new Date() ? undefined : before;
+  askWhen({ title: `Change the ${Kind}`, yes: "Save", at, offersNow, text, rooms, save, failed: app.notice });
 }
 
 /** @param {Item} item */

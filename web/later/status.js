@@ -6,6 +6,7 @@ import { cleanName } from "../text/names.js";
 import { inDays, inMinutes, nextMonday } from "../text/times.js";
 import { Form } from "../ui/form.js";
 import { html } from "../ui/render.js";
+import { withEmoji } from "../writing/emoji-codes.js";
 import { timeField } from "./when.js";
 
 /** @type {[string, () => Date][]} */
@@ -25,7 +26,7 @@ const form = new Form("status", () => dialog.draw());
 
 /** @param {string} status @param {Date | undefined} statusUntil */
 async function save(status, statusUntil) {
-  if (await form.run(async () => app.peopleFeed.show(await app.chat.setProfile({ status, statusUntil })))) dialog.close();
+  if (await form.run(async () => app.peopleFeed.show(await app.chat.setProfile({ status: await withEmoji(status), statusUntil })))) dialog.close();
 }
 
 /** @param {[string, () => Date]} choice */

@@ -13,10 +13,14 @@ import { html } from "../ui/render.js";
  * @property {{ label: string, value: string, isOptional?: boolean }} [text]
  * @property {{ chosen: string, titles: [string, string][] }} [rooms] By name. Without a chosen one, one must be chosen.
  * @property {Date} [at] The time so far. `save` gets this very object if it stays.
+ * @property {boolean} [offersNow] Then `save` may get NOW.
+ * @property {string} [focus] Selects the control that gets it first.
  * @property {(at: Date, text: string, room: string) => Promise<unknown>} save Throws Problem.
  * @property {(text: string) => void} failed For a failure that comes after the dialog was closed.
  */
 /** @typedef {{ id: string, invalid: boolean, noteID: string }} Control */
+
+export const NOW = new Date(0);
 
 /** @type {Question & { choices: [string, Date][] }} */
 let asked;
@@ -35,7 +39,10 @@ async function save(at, { text = "", room = "" }) {
   const question = asked;
   if (question.rooms && !room) return form.reject({ room: "Choose a room." });
   if (question.text && !question.text.isOptional && !text.trim()) return form.reject({ text: "Enter a text." });
-  if (!(at.getTime() > Date.now())) return form.reject({ at: at.getTime() ? "This time has passed. Choose a later one." : "Choose a time." });
+  // If the time so far has passed, the server knows what became of it.
+  if (at !== NOW && at !== question.at && !(at.getTime() > Date.now())) {
+    return form.reject({ at: at.getTime() ? "This time has passed. Choose a later one." : "Choose a time." });
+  }
   const attempt = () => question.save(at, text, room).catch((problem) => {
     if (asked !== question || !dialog.open) question.failed(problem.detail ?? problem.message);
     throw problem;
@@ -55,7 +62,7 @@ function view() {
   const submit = (/** @type {Record<string, string>} */ values) => save(at && values.at === fieldValue(at) ? at : new Date(values.at), values);
   const choice = (/** @type {[string, Date]} */ [label, time]) => html`
     <button type="button" aria-disabled=${form.busy} @click=${(/** @type {any} */ { currentTarget }) => save(time, /** @type {any} */ (Object.fromEntries(new FormData(currentTarget.form))))}>
-      <span>${label}</span> <small>${whenText(time)}</small></button>`;
+      <span>${label}</span> <small>${time !== NOW && whenText(time)}</small></button>`;
   return html`
     ${dialog.heading(title)}
     ${about && html`<p class="help" dir="auto">${about}</p>`}
@@ -79,6 +86,7 @@ const dialog = new Dialog({ name: "when", aboutID: null, view });
 /** @param {Question} question */
 export function askWhen(question) {
   asked = { ...question, choices: quickTimes() };
+  if (question.offersNow) asked.choices.unshift(["Now", NOW]);
   form.reset();
-  dialog.show("textarea, .choices button");
+  dialog.show(question.focus || "textarea, .choices button");
 }

@@ -5,6 +5,7 @@ import { people } from "../state/people.js";
 import { cleanName } from "../text/names.js";
 import { errorText } from "../text/words.js";
 import { html } from "../ui/render.js";
+import { withEmoji } from "../writing/emoji-codes.js";
 
 const STATUS_HINT = "An emoji at its start shows beside your name.";
 
@@ -55,8 +56,8 @@ export function mountProfileForm({ store, chat, peopleFeed, notice }) {
     },
     send: async (/** @type {Record<string, string>} */ { name, role, note, zone }) => {
       if (zone !== before.TimeZone) await chat.setSettings({ timeZone: zone });
-      const displayName = edited(name, before.DisplayName);
-      return chat.setProfile({ displayName, title: edited(role, before.Title), status: edited(note, before.Status) });
+      const [displayName, status] = [edited(name, before.DisplayName), edited(note, before.Status)];
+      return chat.setProfile({ displayName, title: edited(role, before.Title), status: status && (await withEmoji(status)) });
     },
     done: (/** @type {object} */ _, /** @type {import("../state/people.js").Person} */ saved) => peopleFeed.show(saved),
     failed: (/** @type {Error} */ problem) => notice(errorText(problem)),

@@ -6,7 +6,6 @@ import { momentText } from "../ui/element.js";
 import { Form } from "../ui/form.js";
 import { html, keyed } from "../ui/render.js";
 import { LOSSES } from "./loss.js";
-import { quietDaysView } from "./quiet-days.js";
 import { obstacle, OBSTACLES } from "./support.js";
 
 /**
@@ -19,6 +18,7 @@ import { obstacle, OBSTACLES } from "./support.js";
  * @property {string} Error
  */
 
+const DAYS = ["monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday"];
 const REMOVED = "Removed. It comes back when the chat is opened there. To prevent that, revoke its login under Account.";
 
 export class NotificationsPage {
@@ -26,7 +26,6 @@ export class NotificationsPage {
   #draw;
   #here;
   #hours;
-  #days;
   #list;
   /** @type {Listed[] | null} */
   #devices = null;
@@ -42,7 +41,6 @@ export class NotificationsPage {
     this.#draw = draw;
     this.#here = new Form("push-here", draw);
     this.#hours = new Form("quiet", draw);
-    this.#days = new Form("quiet-days", draw);
     this.#list = new Form("devices", draw);
     app.store.on("push", () => app.store.shown === "notifications" && draw());
   }
@@ -81,7 +79,6 @@ export class NotificationsPage {
       ${this.#hereView()}
       ${(obstacle() || !this.#isTeamOn || (!push.device.isOn && notifier.state() === "on")) && pageNotificationsView(this.#app, this.#draw)}
       <section>${this.#quietView()}</section>
-      <section>${quietDaysView(push.quiet, this.#days)}</section>
       <section>
         <h2>Devices</h2>
         <p class="help">Each gets pushes until its login ends.</p>
@@ -113,22 +110,27 @@ export class NotificationsPage {
   #quietView() {
     const { push: { quiet }, notice } = this.#app;
     const form = this.#hours;
-    const { QuietFrom = "", QuietTo = "", TimeZone } = quiet.settings;
+    const { QuietFrom = "", QuietTo = "", QuietDays = [], TimeZone } = quiet.settings;
     const zone = TimeZone || new Intl.DateTimeFormat().resolvedOptions().timeZone;
-    const save = async (/** @type {Record<string, string>} */ { from, to }) => {
-      if (!from || !to) return form.reject({ [from ? "to" : "from"]: "Enter a time." });
-      if (from === to) return form.reject({ to: "Enter another time than the start." });
-      const change = { quietFrom: from, quietTo: to, timeZone: TimeZone ? undefined : zone };
-      await form.run(() => quiet.change(change), "Your quiet hours were saved.");
+    const save = async (/** @type {Record<string, string>} */ { from, to, ...ticked }) => {
+      if (!from !== !to) return form.reject({ [from ? "to" : "from"]: "Enter a time." });
+      if (from && from === to) return form.reject({ to: "Enter another time than the start." });
+      const days = Object.keys(ticked);
+      // A cluster with an older node takes hours, but no days.
+      const quietDays = String(days) === String(QuietDays) ? undefined : days;
+      const change = { quietFrom: from, quietTo: to, quietDays, timeZone: TimeZone ? undefined : zone };
+      await form.run(() => quiet.change(change), "Your quiet hours and days were saved.");
     };
     const clear = () => form.run(() => quiet.change({ quietFrom: "", quietTo: "" }), "You have no quiet hours.");
     const field = (/** @type {string} */ name, /** @type {string} */ label, /** @type {string} */ value) =>
       form.labelled({ name, label, hint: "", codes: null }, (/** @type {any} */ { id, invalid, noteID }) => html`
         <input id=${id} name=${name} type="time" .value=${value} aria-invalid=${invalid} aria-describedby=${noteID} />`);
+    const box = (/** @type {any} */ day) => html`<label class="form-check">
+      <input name=${day} type="checkbox" .checked=${QuietDays.includes(day)} />${day[0].toUpperCase() + day.slice(1)}</label>`;
     return html`
       <div class="section-head">
         <div>
-          <h2>Quiet hours</h2>
+          <h2>Quiet hours and days</h2>
           <p class="help">Nothing rings on any device, and your inbox still fills. The times are those of
             ${zone.replaceAll("_", " ")}, the time zone in your profile.</p>
         </div>
@@ -137,6 +139,8 @@ export class NotificationsPage {
       </div>
       ${form.view(save, html`
         <div class="quiet-times">${field("from", "From", QuietFrom)}${field("to", "To", QuietTo)}</div>
+        <p class="help" id="quiet-days-title">And all day on:</p>
+        <div class="quiet-days" role="group" aria-labelledby="quiet-days-title">${DAYS.map(box)}</div>
         <div class="buttons">
           ${form.submitButton("Save")}
           ${QuietFrom && html`<button type="button" @click=${clear}>No quiet hours</button>`}

@@ -526,6 +526,7 @@ export class Composer {
   async #sendLater() {
     const [app, { unsent }, owner, place] = [this.#app, this.#app.files, this.#owner, this.#place];
     const text = withNarrowMentions(withClosedFence(this.#draft));
+    if (REMIND.test(text)) return this.#submit();
     const threadOnly = this.#timeline.thread ? !this.#isShared : this.#reply?.threadOnly;
     const post = { room: this.#room, text: text.trim() && text, replyTo: this.#replyMembers()?.replyTo, threadOnly };
     const [local, removeText] = [unsent.draft(place), this.#draftRemover(owner, place, this.#draft)];

@@ -1,6 +1,6 @@
 // Times ahead, in this browser's time zone. Days are counted on the calendar, so daylight saving moves no hour.
 
-const MORNING_HOUR = 9;
+export const MORNING_HOUR = 9;
 const MONDAY = 1;
 const near = new Intl.DateTimeFormat(undefined, { weekday: "short", hour: "numeric", minute: "2-digit" });
 const far = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short" });

@@ -58,7 +58,7 @@ const ERRORS = {
   too_many_edits: "This message has reached its limit of edits. You can still delete it.",
   too_many_own_changes: "You have reached your limit of edited and deleted messages, until older ones expire.",
   message_too_long: "The message is longer than 32,768 bytes.",
-  emoji_invalid: "This emoji cannot be used as a reaction.",
+  emoji_invalid: "This emoji was removed, or cannot be a reaction.",
   too_many_reactions: "This message has reached its limit of reactions.",
   too_many_pins: "This room has reached its limit of pinned messages. Unpin one first.",
   conversation_full: "This chat has reached its limit of reactions and replies, until older messages expire.",

@@ -48,7 +48,7 @@ export function emojiEdit(value, start, end, names) {
 /** Whether it is worth loading the names. @param {string} text */
 export const mayHaveCodes = (text) => /(?<![A-Za-z0-9:]):[a-z0-9+-]{2}/.test(text) || /:[a-z]:/.test(text);
 
-export class EmojiNames {
+class EmojiNames {
   /** @type {Map<string, string> | null} */
   known = null;
   /** @type {Promise<void> | null} */
@@ -68,4 +68,13 @@ export class EmojiNames {
       this.#loading = null;
     }
   }
+}
+
+export const emojiNames = new EmojiNames();
+
+/** For a field that has no composer. @param {string} text */
+export async function withEmoji(text) {
+  if (mayHaveCodes(text)) await emojiNames.load();
+  const edit = emojiEdit(text, 0, text.length, (name) => emojiNames.known?.get(name));
+  return edit ? text.slice(0, edit.start) + edit.text + text.slice(edit.end) : text;
 }

@@ -9,7 +9,7 @@ import { isMac, letterOf } from "../ui/keys.js";
 import { html } from "../ui/render.js";
 import { codeAt, codeIn } from "./code.js";
 import { asBlock, asCode, continued, isURL, linked, toggled } from "./edits.js";
-import { emojiEdit, EmojiNames, mayHaveCodes } from "./emoji-codes.js";
+import { emojiEdit, emojiNames, mayHaveCodes } from "./emoji-codes.js";
 import { FieldHistory, stateOf } from "./history.js";
 import { missedMention } from "./mention-hint.js";
 
@@ -33,7 +33,6 @@ const SHORTCUTS = new Map([
   ["e", asCode],
 ]);
 
-const emojiNames = new EmojiNames();
 // Without the network, a paste stays plain.
 const converter = () => import("./pasted.js").catch(() => null);
 
