@@ -11,12 +11,14 @@ import pytest
 from raftchat.chat import feature_level
 from raftchat.chat.accounts import account_commands
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, SessionKind
+from raftchat.chat.accounts.names import guards
 from raftchat.chat.attention.quiet import SetQuiet
 from raftchat.chat.attention.threads import BeginThread, accounts_in, mark_thread
 from raftchat.chat.bots import bots
 from raftchat.chat.commands import KIND_POST, Command, RoomTrim, delete_message, trim_json, trim_rooms
+from raftchat.chat.health import CreateSender
 from raftchat.chat.messages.message import encode_post
-from raftchat.chat.rooms.direct import open_direct
+from raftchat.chat.rooms.direct import new_key, open_direct
 from raftchat.chat.rooms.my_rooms import Mark, set_marks
 from raftchat.chat.rooms.record_rows import NOTIFY
 from raftchat.chat.state import ChatState
@@ -90,6 +92,16 @@ def test_every_choice_about_a_room_stays(team):
                 name, room, joined=random.random() < 0.5, starred=random.random() < 0.5, notify=random.choice(NOTIFY)
             )
     assert choices(team.moved()[1]) == choices(team.state)
+
+
+def test_the_cluster_keeps_its_own_account_and_nobody_gets_a_link_for_it(team):
+    sender = team.do(CreateSender("raft-chat", guards("raft-chat")).command())
+    team.do(open_direct(key := new_key(Random(1).randbytes), {sender, team.ids["ada"]}))
+    team.post("raft-chat", key)
+    state = team.moved()[1]
+    assert state.directs.key_of({state.health.sender.id, state.accounts.named("ada").id}) in state.rooms
+    assert (state.health.sender.disabled, state.bots.by_id) == (False, {})
+    assert not [path for path in (team.folder / "data").glob("import-*") if "raft-chat" in path.read_text()]
 
 
 def test_a_pause_of_notifications_stays(team):

@@ -143,7 +143,7 @@ class Health(Part):
     @on(AccountExported)
     def _export(self, state: ChatState, exported: AccountExported) -> None:
         if self.sender is not None and self.sender.id == exported.account:
-            exported.line["Bot"] = {"Commands": []}
+            exported.line["Bot"] = {"Commands": [], "Cluster": True}
 
     def to_json(self) -> Any:
         sender = 0 if self.sender is None else self.sender.id

@@ -82,6 +82,7 @@ class JsonlReader:
             person.status_until_ms = max(1, _ms(line["StatusUntil"])) if line.get("StatusUntil") else 0
             if "Bot" in line:
                 person.bot_commands = [text(name) for name in line["Bot"].get("Commands") or ()]
+                person.is_cluster = bool(line["Bot"].get("Cluster"))
             yield person
             yield from (_scheduled(person.name, each) for each in line.get("Scheduled") or ())
         elif "Room" in line and "Message" not in line and "Post" not in line:

@@ -59,6 +59,8 @@ class Person:
     quiet_days: int = 0
     """As from `quiet.day_bits`."""
     status_until_ms: int = 0
+    is_cluster: bool = False
+    """The bot that sends notices and reminders."""
 
 
 @dataclass(slots=True)

@@ -19,13 +19,14 @@ from raftchat.chat import commands, invisible
 from raftchat.chat.accounts import account_commands, profiles, reset_links, sign_on
 from raftchat.chat.accounts.account_commands import DIGEST_SIZE_BYTES, LOCAL_ADMIN, By, Role, SessionKind
 from raftchat.chat.accounts.accounts import Account
-from raftchat.chat.accounts.names import check_account_name
+from raftchat.chat.accounts.names import check_account_name, guards
 from raftchat.chat.addresses import URL_SIZE_MAX
 from raftchat.chat.attention import quiet
 from raftchat.chat.bots import bots
 from raftchat.chat.bots.command_names import is_command
 from raftchat.chat.errors import Refused
 from raftchat.chat.files.commands import LOGO, set_picture
+from raftchat.chat.health import CreateSender
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms import access_commands, direct, my_rooms, settings, topics
 from raftchat.chat.rooms.access_commands import RoomRole
@@ -133,7 +134,7 @@ class Roster:
 
     def add_links(self, people: PeopleList) -> None:
         """List everybody who may log in."""
-        for id in sorted(self._enabled - self._state.bots.by_id.keys()):
+        for id in sorted(id for id in self._enabled if not self._state.accounts.by_id[id].is_bot):
             code = people.add(self._state.accounts.by_id[id], self._state.profiles.of(id))
             if code and self._log.commit(reset_links.import_link(id, code)) is not None:
                 raise BadExport("two people in the list of people have the same link; delete the list")
@@ -151,6 +152,8 @@ class Roster:
             can_log_in = password_hash or self._admins_get_links
             role = Role.ADMIN if person.admin and can_log_in and not person.disabled else Role.MEMBER
             registration = account_commands.register(name, password_hash, role, _IMPORT)
+        elif person.is_cluster and self._state.health.sender is None:
+            registration = CreateSender(name, guards(name)).command()
         else:
             registration = self._bot(name, person.bot_commands)
         if refusal := self._log.commit(registration):
