@@ -56,7 +56,7 @@ help:
 	@echo "make bench-sizing    what sockets and learners cost, checked with 10,000 people"
 	@echo "make bench-peers     this version beside etcd and NATS JetStream"
 	@echo "make bench-released  this version beside the last release"
-	@echo "make trace           a batch of posts and removals, step by step"
+	@echo "make trace           a batch of posts, a lone post and removals, step by step"
 	@echo
 	@echo "make wheels          dist/: x86-64 and aarch64 (PYTHONS=\"python3.11 …\")"
 	@echo "make wheels-test     those wheels and docs/deploy.md in empty systems, as root"
@@ -264,6 +264,7 @@ bench-released: $(VENV)/.installed-test
 trace: $(VENV)/.installed-test
 	@scripts/prerequisites bench
 	@$(BIN)/python -m bench.trace $(TRACE_ARGS)
+	@$(BIN)/python -m bench.trace.lone_post
 	@$(BIN)/python -m bench.trace.removal
 
 bench-peers: $(VENV)/.installed-test
