@@ -1,6 +1,6 @@
 -- One request over and over, or those of a file in turn, each thread to its own node; the result as one line of JSON.
--- Arguments after `--`: method, path, body, mean pause of a connection in milliseconds, the file, the start of this
--- run's idempotency keys, URL per thread. In the file, each request ends with NUL and has `<key>` once.
+-- Arguments after `--`: method, path, body, the file, the start of this run's idempotency keys, URL per thread.
+-- In the file, each request ends with NUL and has `<key>` once.
 
 local threads = 0
 
@@ -10,7 +10,7 @@ function setup(thread)
 end
 
 function init(args)
-   local host, port = args[6 + number]:match("^http://([^:/]+):(%d+)")
+   local host, port = args[5 + number]:match("^http://([^:/]+):(%d+)")
    for _, address in ipairs(wrk.lookup(host, port)) do
       if wrk.connect(address) then
          wrk.thread.addr = address
@@ -23,15 +23,9 @@ function init(args)
       wrk.headers["Content-Type"] = "application/json"
    end
    prepared = wrk.format(args[1], args[2], nil, body)
-   listed, sent, key_start = {}, 0, string.format("%s%04d", args[6], number)
-   for before, after in io.open(args[5], "rb"):read("*a"):gmatch("(%Z-)<key>(%Z*)%z") do
+   listed, sent, key_start = {}, 0, string.format("%s%04d", args[5], number)
+   for before, after in io.open(args[4], "rb"):read("*a"):gmatch("(%Z-)<key>(%Z*)%z") do
       listed[#listed + 1] = { before, after }
-   end
-   local pause_ms = tonumber(args[4])
-   if pause_ms > 0 then
-      math.randomseed(number)
-      -- wrk waits whole milliseconds. Rounding at random keeps the mean.
-      delay = function() return math.floor(math.random() * 2 * pause_ms + math.random()) end
    end
 end
 

@@ -36,13 +36,12 @@ def run(
     path: str = "/",
     body: str = "",
     headers: Sequence[str] = (),
-    pause_ms: float = 0,
     requests: Sequence[str] = (),
 ) -> Rate:
     """Load all `urls` evenly: one thread for each, the connections shared out between them.
 
-    `pause_ms`: the mean of a connection's random pause before each request. `requests`: whole requests, sent in turn
-    instead of the one described. The `KEY` in each becomes a new idempotency key.
+    `requests`: whole requests, sent in turn instead of the one described. The `KEY` in each becomes a new idempotency
+    key.
     """
     wrk = shutil.which("wrk")
     if wrk is None:
@@ -53,7 +52,7 @@ def run(
     with tempfile.NamedTemporaryFile() as listed:
         listed.write("".join(f"{request}\0" for request in requests).encode())
         listed.flush()
-        arguments = [method, path, body, str(pause_ms), listed.name, secrets.token_hex(8), *urls]
+        arguments = [method, path, body, listed.name, secrets.token_hex(8), *urls]
         done = subprocess.run(
             [*command, "-s", str(SCRIPT), urls[0], "--", *arguments],
             capture_output=True,

@@ -8,9 +8,9 @@ The team has an administrator. `client_posts.py` says what the posts of our clie
 but no key, and the same text and room each time. A guest's post waits for the leader to confirm that the team is open.
 
 raft-chat and etcd acknowledge after fsync on a majority. JetStream, with its defaults, acknowledges what a majority has
-received and syncs every two minutes. raft-chat and etcd are loaded by the same wrk with 64 connections, JetStream by 64
-publishes in flight on one connection. Rounds alternate, the disk is idle before each, and the median is reported.
-Latency is measured with each system at half of its own maximum rate.
+received and syncs every two minutes. raft-chat is loaded by wrk and etcd by h2load over gRPC, each with one request in
+flight on each connection. JetStream gets 64 publishes in flight on one connection. Rounds alternate, the disk is idle
+before each, and the median is reported. `build/posts.svg` gets the plot for `docs/`.
 
 etcd and NATS are Debian's builds, so use Debian's Python or another optimized build. If there is no virtual environment
 yet, run `make PYTHON=/usr/bin/python3 bench-peers`.
@@ -32,16 +32,19 @@ import uvloop
 
 from bench import wrk
 from bench.bench_rest import POST
-from bench.peers import client_posts, jetstream, servers
+from bench.peers import client_posts, etcd_puts, floor, jetstream, plot, servers
 from bench.report import table, tell_missed
 from tests.support.nodes.cluster import HOST, Cluster
 
-CONNECTIONS = 64
-SECONDS = 4.0
+AIMS = {1: 1.2, 8: 2, 64: 3.5, 512: 0}
+"""By the number of connections: the multiple of etcd's rate that we aim at; 0: none."""
+BUSY = 64
+SECONDS = 3.0
 ROUNDS = 5
+PLOT = servers.UNPACKED.with_name("posts.svg")
 
 Load = Callable[..., wrk.Rate]
-"""`wrk.run`, with all but the duration and the pause."""
+"""It lacks only its duration."""
 
 
 class Pair(NamedTuple):
@@ -71,72 +74,74 @@ def main(*, strict: bool = False, brief: bool = False) -> int:
         cluster.start()
         uvloop.run(jetstream.create_stream(HOST, nats_ports[0]))
         leader, everyone = [cluster.leader().url], [node.url for node in cluster]
-        tokens = client_posts.set_up_team(leader[0])
-        posts = client_posts.loads(tokens, message)
-        put = partial(wrk.run, method="POST", path="/v3/kv/put", body=servers.etcd_put("/rooms/bench", message))
-        loads: dict[str, Load] = {
-            "clients": partial(posts.of_clients, leader),
-            "plain": partial(posts.plain, leader),
-            "etcd": partial(put, etcd_urls[:1]),
-            "guest": partial(posts.of_guest, leader),
-            "clients, all": partial(posts.of_clients, everyone),
-            "plain, all": partial(posts.plain, everyone),
-            "etcd, all": partial(put, etcd_urls),
+        posts = client_posts.loads(client_posts.set_up_team(leader[0]), message)
+        put = partial(etcd_puts.run, request=etcd_puts.put_request(b"/rooms/bench", message.encode()))
+        loads: dict[str, Load] = {}
+        for count in AIMS:
+            loads[f"clients {count}"] = partial(posts.of_clients, leader, connections=count)
+            loads[f"etcd {count}"] = partial(put, etcd_urls[:1], connections=count)
+        loads |= {
+            "plain": partial(posts.plain, leader, connections=BUSY),
+            "guest": partial(posts.of_guest, leader, connections=BUSY),
+            "clients, all": partial(posts.of_clients, everyone, connections=BUSY),
+            "etcd, all": partial(put, etcd_urls, connections=BUSY),
         }
-        measure(loads["clients"], 1)  # Everybody joins every room.
-        rates: dict[str, list[float]] = {name: [] for name in (*loads, "NATS")}
+        measure(loads[f"clients {BUSY}"], 1)  # Everybody joins every room.
+        results: dict[str, list[wrk.Rate]] = {name: [] for name in loads}
+        publishes, floors = [], []
         for _ in range(rounds):
-            for name, load in loads.items():
-                rates[name].append(measure(load, seconds).per_s)
-            publishing = jetstream.publish_rate(HOST, nats_ports[0], message.encode(), CONNECTIONS, seconds)
-            rates["NATS"].append(uvloop.run(publishing))
-        pairs = [
-            Pair("our clients' posts to the leader", "etcd", rates["clients"], rates["etcd"], floor=4, aim=8),
-            Pair("our clients' posts to the leader", "plain posts", rates["clients"], rates["plain"], aim=0.9),
-            Pair("our clients' posts to the leader", "NATS, no fsync", rates["clients"], rates["NATS"]),
-            Pair("our clients' posts to all nodes", "etcd", rates["clients, all"], rates["etcd, all"], floor=3, aim=6),
-            Pair("plain posts to the leader", "etcd", rates["plain"], rates["etcd"], floor=4, aim=8),
-            Pair("plain posts to all nodes", "etcd", rates["plain, all"], rates["etcd, all"], floor=3, aim=6),
-            Pair("a guest's posts to the leader", "etcd", rates["guest"], rates["etcd"]),
-        ]
-        exit_code = report(pairs, strict=strict)
-        if not brief:
-            latencies({"raft-chat": (loads["clients"], rates["clients"]), "etcd": (loads["etcd"], rates["etcd"])})
+            for each, load in loads.items():
+                results[each].append(measure(load, seconds))
+            publishes.append(uvloop.run(jetstream.publish_rate(HOST, nats_ports[0], message.encode(), BUSY, seconds)))
+            floors.append(floor.measure(Path(name)))
+        other = f"etcd {etcd_puts.status(etcd_urls[0])['version']}"
+    print(f"3 nodes, beside {other} by gRPC\n")
+    exit_code = report(pairs := pairs_of(results, publishes, floors), strict=strict)
+    medians = ((statistics.median(pair.ours), statistics.median(pair.theirs)) for pair in pairs)
+    PLOT.parent.mkdir(exist_ok=True)
+    PLOT.write_text(plot.svg(dict(zip(AIMS, medians, strict=False)), other))
+    print(f"\n{latencies(results)}")
+    flushes_ms, trip_ms = (statistics.median(times_s) * 1e3 for times_s in zip(*floors, strict=True))
+    print(f"\nThe floor: two flushes side by side take {flushes_ms:.3f} ms, a round trip {trip_ms:.3f} ms.")
     return exit_code
 
 
-def measure(load: Load, seconds: float = SECONDS, pause_ms: float = 0) -> wrk.Rate:
+def measure(load: Load, seconds: float) -> wrk.Rate:
     os.sync()  # What one system has left unflushed is not for the next one to wait for.
-    rate = load(seconds=seconds, pause_ms=pause_ms)
+    rate = load(seconds=seconds)
     if rate.errors:
         raise RuntimeError(f"{rate.errors} requests failed")
     return rate
 
 
-def pause_for(load: Load, per_s: float) -> float:
-    """The pause at which the connections reach that rate. Each of them spends the rest of its period waiting."""
-    period_ms = CONNECTIONS / per_s * 1e3
-    pause_ms = period_ms / 2
-    for _ in range(3):
-        pause_ms = max(0.1, pause_ms + period_ms - CONNECTIONS / measure(load, 1, pause_ms).per_s * 1e3)
-    return pause_ms
+def pairs_of(results: dict[str, list[wrk.Rate]], publishes: list[float], floors: list[floor.Floor]) -> list[Pair]:
+    rates = {name: [rate.per_s for rate in each] for name, each in results.items()}
+    busy, etcd = rates[f"clients {BUSY}"], rates[f"etcd {BUSY}"]
+    return [
+        *(
+            Pair(f"{count} to the leader", "etcd", rates[f"clients {count}"], rates[f"etcd {count}"], 1, aim)
+            for count, aim in AIMS.items()
+        ),
+        Pair("1 to the leader", "the floor", rates["clients 1"], [each.per_s for each in floors]),
+        Pair(f"{BUSY} to the leader", "NATS, no fsync", busy, publishes),
+        Pair(f"{BUSY} to all nodes", "etcd", rates["clients, all"], rates["etcd, all"], 1),
+        Pair(f"{BUSY}, plain posts", "etcd", rates["plain"], etcd, 1),
+        Pair(f"{BUSY}, a guest's posts", "etcd", rates["guest"], etcd),
+    ]
 
 
-def latencies(systems: dict[str, tuple[Load, list[float]]]) -> None:
-    """Print the table. `systems`: name → its load, and its greatest rates."""
-    pauses_ms = {name: pause_for(load, statistics.median(rates) / 2) for name, (load, rates) in systems.items()}
-    rounds = [{name: measure(load, SECONDS, pauses_ms[name]) for name, (load, _) in systems.items()} for _ in range(3)]
-    rows = [("at half its greatest rate", "per second", "median ms", "99 % ms")]
-    for name in systems:
-        per_s = statistics.median(each[name].per_s for each in rounds)
-        median, most = (statistics.median(each[name].latency_ms[share] for each in rounds) for share in ("50", "99"))
-        rows.append((name, f"{per_s:,.0f}", f"{median:.2f}", f"{most:.2f}"))
-    print(f"\n{table(rows)}")
+def latencies(results: dict[str, list[wrk.Rate]]) -> str:
+    rows = [("connections", "median ms", "etcd", "99 % ms", "etcd")]
+    for count in AIMS:
+        sides = results[f"clients {count}"], results[f"etcd {count}"]
+        times = (statistics.median(rate.latency_ms[share] for rate in side) for share in ("50", "99") for side in sides)
+        rows.append((str(count), *(f"{time_ms:.2f}" for time_ms in times)))
+    return table(rows)
 
 
 def report(pairs: list[Pair], *, strict: bool = False) -> int:
     """Print the table of rates, and return the exit code."""
-    rows = [("3 nodes, 64 in flight", "per second", "beside", "its rate", "ratio", "floor", "aim")]
+    rows = [("connections", "per second", "beside", "its rate", "ratio", "floor", "aim")]
     for pair in pairs:
         ours, theirs = (f"{statistics.median(rates):,.0f}" for rates in (pair.ours, pair.theirs))
         bounds = (f"{bound} ×" if bound else "" for bound in (pair.floor, pair.aim))

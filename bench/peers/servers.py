@@ -5,9 +5,7 @@ Knows their flags and readiness checks. Does not know what is measured.
 
 from __future__ import annotations
 
-import base64
 import contextlib
-import json
 import os
 import shutil
 import subprocess
@@ -93,13 +91,6 @@ def etcd(directory: Path) -> Iterator[list[str]]:
 
     with running(commands, directory):
         yield wait_for("etcd has a leader", leader_first, 30)
-
-
-def etcd_put(key: str, value: str) -> str:
-    """Body of a put through the v3 JSON gateway."""
-    return json.dumps(
-        {part: base64.b64encode(text.encode()).decode() for part, text in (("key", key), ("value", value))}
-    )
 
 
 @contextlib.contextmanager
