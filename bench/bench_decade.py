@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import statistics
 import time
 from collections.abc import Callable, Iterator
@@ -20,7 +21,7 @@ import pytest
 from websockets.sync.client import connect
 
 from bench.decade import team
-from bench.decade.build import History, history_in
+from bench.decade.build import History, history_in, linked_copy
 from bench.decade.probe import PATIENCE_S, Running, node_on, running, start
 from bench.decade.team import ADMIN, BOT, room_name
 from raftchat.config import MIB, Config
@@ -34,6 +35,7 @@ READER = 2
 ROUNDS = 7
 PAGES = 100
 """In each round."""
+WAIT_MAX_S = 0.1
 
 pytestmark = pytest.mark.timeout(6 * 3600)
 
@@ -283,20 +285,71 @@ def test_posts_go_on_during_a_full_merge(old: History, tell: Tell) -> None:
     tell(f"posts afterwards: {latencies(after)}")
 
 
+def wait_vacuumed(node: Running) -> None:
+    """Until the log says so."""
+
+    def is_done() -> bool:
+        since_start = node.node.output.read_text().rpartition("--- start ")[2]
+        return since_start.count("Vacuuming the rows") == since_start.count("Vacuumed the rows")
+
+    time.sleep(1)
+    wait_for("the vacuum", is_done, PATIENCE_S, 0.5)
+
+
+def longest_wait_s(node: Running, tell: Tell, what: str, remove: Callable[[], object]) -> float:
+    """Of the posts that are sent from before a removal until its last row is gone."""
+    node.wait_idle()
+    steady = Steady([node.node], 100, lambda number: "steady", 60)
+    with steady.running():
+        wait_for("posts", lambda: len(steady.sent) > 100, PATIENCE_S)
+        began = time.monotonic()
+        remove()
+        removed_s = time.monotonic() - began
+        wait_vacuumed(node)
+    posts = steady.since(began - 0.1)
+    tell(
+        f"{what}: gone after {removed_s:.2f} s, its rows after {time.monotonic() - began:.0f} s; own memory then: "
+        f"{max(node.own_memory_bytes().values()) / MIB:.0f} MiB at most; posts: {latencies(posts)}"
+    )
+    return share_s(posts, 1)
+
+
 def test_an_account_is_deleted_and_a_large_room_removed(node: Running, tell: Tell) -> None:
     history = node.history
     person, room = team.ACCOUNTS - 500 - len(history.deleted_people), room_name(1 + len(history.removed_rooms))
     history.deleted_people.append(person)
     history.removed_rooms.append(room)
     history.save()
-    cost_s = node.cost_s(partial(node.send, ADMIN, "DELETE", f"/users/{team.name_of(person)}"))
-    tell(f"deleting an account: {cost_s:.2f} s of the worker's CPU")
     (messages,) = (record["Messages"] for record in node.get(ADMIN, "/me/rooms", prefix=room))
-    cost_s = node.cost_s(partial(node.send, ADMIN, "DELETE", f"/rooms/{room}"))
-    node.wait_idle()
-    tell(
-        f"removing a room of {messages:,} messages: {cost_s:.2f} s of the worker's CPU; own memory then: "
-        f"{max(node.own_memory_bytes().values()) / MIB:.0f} MiB at most"
-    )
+    waits_s = [
+        longest_wait_s(node, tell, what, partial(node.send, ADMIN, "DELETE", path))
+        for what, path in (
+            ("an account", f"/users/{team.name_of(person)}"),
+            (f"a room of {messages:,} messages", f"/rooms/{room}"),
+        )
+    ]
     assert node.get(ADMIN, f"/rooms/{room}") == []
     change_everything(node, READER)
+    assert max(waits_s) <= WAIT_MAX_S
+
+
+def test_retention_removes_a_year(old: History, tell: Tell, tmp_path: Path) -> None:
+    """In a copy, because the other measurements need the history."""
+
+    def left() -> int:
+        return int(re.findall(r"^raftchat_messages (\d+)", node.send(ADMIN, "GET", "/metrics").text, re.M)[0])
+
+    def retain() -> None:
+        before = left()
+        node.send(ADMIN, "PUT", "/retention", json={"MaxMessages": (kept := before * 9 // 10)})
+        wait_for("the first removal", lambda: left() < before, PATIENCE_S, 0.05)
+        began = time.monotonic()
+        wait_for("the removal", lambda: left() <= kept + 1_000, PATIENCE_S, 0.05)
+        rates.append((before - kept) * 60 / (time.monotonic() - began))
+        node.send(ADMIN, "DELETE", "/retention")
+
+    rates: list[float] = []
+    with running(linked_copy(old, tmp_path)) as node:
+        wait_s = longest_wait_s(node, tell, f"{old.shifts * team.MESSAGES // 10:,} messages by retention", retain)
+    tell(f"retention: {rates[0]:,.0f} messages a minute")
+    assert wait_s <= WAIT_MAX_S

@@ -76,6 +76,17 @@ def history_in(folder: Path, shifts: int) -> History:
     return history
 
 
+def linked_copy(history: History, folder: Path) -> History:
+    """One that may be ruined. It shares the uploaded files, which never change."""
+    copy = dataclasses.replace(history, folder=folder)
+
+    def link_or_copy(source: str, target: str) -> None:
+        (os.link if Path(source).parent.name == "files" else shutil.copy2)(source, target)
+
+    shutil.copytree(history.data_dir, copy.data_dir, copy_function=link_or_copy)
+    return copy
+
+
 class _Builder:
     def __init__(self, history: History) -> None:
         self._history = history

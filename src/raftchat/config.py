@@ -164,7 +164,9 @@ class Config:
     retention_rooms_max: int = 1_000
     """Rooms that one decision of retention changes. The next decision has the rest."""
     retention_messages_max: int = 50_000
-    """Messages that one decision removes, once the table has files. Requests wait while their rows are removed."""
+    """Messages that one decision removes, once the table has files. Requests wait while their edits are counted."""
+    vacuum_step_rows: int = 5_000
+    """Rows of removed messages and accounts that go in each `store_interval_ms`. Requests wait meanwhile."""
     clock_leap_max_ms: int = 60_000
     """A wall clock that differs by more than this from the machine's monotonic clock is not trusted."""
     clock_settle_ms: int = 600_000

@@ -38,6 +38,7 @@ from raftchat.chat.team import commands as team
 from raftchat.chat.team.calls import SetCalls
 from raftchat.chat.team.emoji import SetEmoji
 from raftchat.chat.team.groups import set_group
+from raftchat.chat.vacuum import VacuumStep
 from raftchat.config import Config
 from tests.chat.account_story import DAY_MS
 from tests.chat.random_story import ROOMS, TEXT, URL, Story
@@ -89,7 +90,7 @@ class FullStory(Story):
             groups += [self._people, self._attention, self._bots, self._push, self._reset_links]
             groups += [self._sign_on, self._bot_sockets] * 2
         if level >= 4:
-            groups += [self._health, self._trash, self._join_tokens, self._domain, self._habits]
+            groups += [self._health, self._trash, self._join_tokens, self._domain, self._habits, self._vacuum]
             groups += [self._schedule] * 2
         found = [each for each in random.choice(groups)() if _level_for(each) <= level]
         if not found:
@@ -334,6 +335,9 @@ class FullStory(Story):
             *[profiles.set_profile(self.account, status=pick((None, "", "a", "b")), status_until_ms=now_ms + 1)] * 2,
             quiet.SetQuiet(self.account, quiet_days=pick((0, 96))).command(),
         ]
+
+    def _vacuum(self):
+        return [VacuumStep(self.random.choice((1, 3, 10, 100))).command()]
 
     def _join_tokens(self):
         pick = self.random.choice

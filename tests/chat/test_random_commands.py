@@ -7,7 +7,7 @@ from random import Random
 
 import pytest
 
-from raftchat.chat import keyspaces
+from raftchat.chat import keyspaces, vacuum
 from raftchat.chat.apply import advance
 from raftchat.chat.state import ChatState
 from tests.chat.full_story import OPERATIONS, FullStory, operation
@@ -16,6 +16,11 @@ from tests.support.fresh import FRESH
 from tests.support.storage.table import file_of
 
 ENTRIES = 1000
+
+
+@pytest.fixture(autouse=True)
+def removals_leave_dead_rows(monkeypatch):
+    monkeypatch.setattr(vacuum, "FIRST_STEP_ROWS", 3)
 
 
 def content(state):

@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 
 from raftchat import _log
+from raftchat.chat import vacuum
 from raftchat.chat.accounts.account_commands import register
 from raftchat.chat.commands import remove_room
 from raftchat.chat.feature_level import raise_level
@@ -311,3 +312,25 @@ def test_retention_waits_for_a_snapshot_while_its_removals_fill_memory(
     assert store.state.rooms.message_count == 40 - 8
     store.rounds(30, ms=60_000)
     assert store.state.rooms.message_count == 1
+
+
+def test_the_leader_vacuums_in_steps_and_the_next_one_goes_on(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(vacuum, "FIRST_STEP_ROWS", 0)
+    store = upgraded(tmp_path, vacuum_step_rows=4)
+    store.owner.append(_log.pack(*raise_level(4)))
+    talk(store, 6)
+    say(store, "stays", "other")
+    store.owner.append(_log.pack(*remove_room(b"r")))
+    store.owner.leads = False
+    for _ in range(3):
+        say(store, "stays", "other")
+        store.owner.roll()
+        store.rounds(10, ms=5000)
+    assert newest(store).dead.messages.keys() == {b"r"}
+    assert not any(b'"new"' in path.read_bytes() for path in (tmp_path / "log").iterdir()), "erasure does not wait"
+    store, counts = again(store), [30]
+    for _ in range(20):
+        store.rounds(1)
+        counts.append(store.state.changes.count_between(0, 10**6))
+    assert {before - after for before, after in pairwise(counts)} == {0, 2}
+    assert (counts[-1], bool(store.state.dead)) == (0, False)

@@ -15,6 +15,7 @@ from types import SimpleNamespace
 
 import pytest
 
+from raftchat.chat.events import Budget
 from raftchat.chat.files import state as files_state
 from raftchat.chat.files.references import References
 from raftchat.chat.files.uploads import Upload
@@ -52,10 +53,10 @@ def test_references_agree_with_a_list() -> None:
             references.forget_message(key, earlier)
             model = [row for row in model if row[:2] != (key, earlier)]
         elif chance < 0.9:
-            references.forget(key, earlier)
+            references.forget(key, earlier, Budget(10**6))
             model = [row for row in model if row[0] != key or row[1] >= earlier]
         else:
-            references.limit_all(40)
+            references.limit_all(40, Budget(10**6))
             while size_of(b"a", b"b") > 40:
                 model = [row for row in model if row[1] != model[0][1]]
             elements, references = list(references.to_json()), References(Table())
@@ -76,7 +77,7 @@ def test_a_lower_limit_leaves_one_range_for_the_next_scan_to_pass_and_not_a_mark
         references.add(b"%d" % (number % 3), number, f"{number:064x}", 10)
     table.adopt([Run(b"".join(table.file(0, 1, 1, 0)), "some.table", 1)], 1)
     table.index = 2
-    references.limit_all(10)
+    references.limit_all(10, Budget(10**6))
     assert list(references.messages()) == [(200, b"2")]
     data, spaces = b"".join(table.packed(whole=False)), []
     while data:
@@ -92,7 +93,7 @@ def test_a_reference_does_not_visit_every_room_of_its_file() -> None:
         references.add(b"%d" % number, number, digest, 7)
     with Profile() as profile:
         references.add(b"new", 1_000, digest, 7)
-        references.forget(b"500")
+        references.forget(b"500", 501, Budget(100))
     assert sum(function.callcount for function in profile.getstats()) < 1_000
     assert (references.size_bytes, len(set(references.rooms_of(digest)))) == (7, 1_000)
 

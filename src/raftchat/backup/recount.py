@@ -106,7 +106,7 @@ def recounted(state: ChatState, segments: Sequence[Segment]) -> ChatState:
     changed, texts = set(), set()
     rooms, changes = state.rooms, state.changes
     were_changed = dict(changes.all())
-    lost = {number: key for part in state.parts() for number, key in part.messages()}
+    lost = {number: key for part in state.parts() for number, key in part.messages() if not state.dead.has(key, number)}
     for segment in segments:
         for index, kind, key, size in records_of(segment):
             if kind == KIND_EDIT:

@@ -28,8 +28,11 @@ def apply_command(state: ChatState, entry: Entry) -> None:
         raise UnknownKind(entry.kind, entry.index)
     state.table.index = entry.index
     state.commands += row.may_change_rights
+    had_backlog = bool(state.dead)
     try:
         refusal = row.apply(getattr(state, OWNERS[entry.kind]), state, entry)
+        if not had_backlog and state.dead:
+            state.vacuum.step(state, state.vacuum.first_budget(state))
     except ValueError as error:
         raise BadCommand(entry.kind, entry.index, str(error)) from error
     except Exception as error:

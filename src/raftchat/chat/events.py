@@ -43,6 +43,40 @@ class MessagesRemoved(NamedTuple):
     """No removed message has a higher ID."""
 
 
+@dataclass(slots=True)
+class Budget:
+    """How many rows a step of the vacuum may still change. It is false once they are spent.
+
+    A part goes on while it is true, so if it is true after all parts, they have finished.
+    """
+
+    rows: int
+
+    def __bool__(self) -> bool:
+        return self.rows > 0
+
+    def spend(self, rows: int) -> None:
+        self.rows -= rows
+
+
+class VacuumMessages(NamedTuple):
+    """Follows `MessagesRemoved`, as often as needed: remove some rows of the room's messages below this ID."""
+
+    key: bytes
+    below: int
+    budget: Budget
+
+
+@dataclass(slots=True)
+class VacuumAccounts:
+    """Follows `AccountDeleted`, as often as needed: remove some rows of these accounts."""
+
+    accounts: frozenset[int]
+    budget: Budget
+    reactions_cursor: tuple[int, int] | None
+    """Reactions have no index by account, so all are read: from this room's number and ID on. None: that is done."""
+
+
 class Joined(NamedTuple):
     """An account became a member of a private room, or joined a public one. No part has to handle it."""
 
@@ -133,3 +167,5 @@ class MessageImported:
 
 OF_EVERY_PART = (AccountDeleted, ReadersChanged, MessageDeleted, MessagesRemoved, RoomRemoved, Restored, Exported)
 """A part handles each of these, or names it in `unaffected_by`."""
+IN_STEPS: dict[type, type] = {MessagesRemoved: VacuumMessages, AccountDeleted: VacuumAccounts}
+"""A part whose clean-up grows with the history handles the second event, and perhaps not the first."""

@@ -23,8 +23,9 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping
 from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple, TypeVar
 
+from raftchat.chat.dead_rows import DeadRows
 from raftchat.chat.entries import Entry
-from raftchat.chat.events import OF_EVERY_PART, Exported, MessageDeleted
+from raftchat.chat.events import IN_STEPS, OF_EVERY_PART, Exported, MessageDeleted
 from raftchat.chat.journal import Journal
 from raftchat.chat.remains import Remains
 from raftchat.config import FEATURE_LEVEL_FIRST
@@ -106,7 +107,8 @@ class Part:
         cls.kinds = {kind: row for each in methods for kind, row in getattr(each, "kinds", {}).items()}
         cls.handlers = {each.event: each for each in methods if hasattr(each, "event")}
         for event in OF_EVERY_PART:
-            if any(issubclass(each, event) for each in cls.handlers) == (event in cls.unaffected_by):
+            handled = IN_STEPS.get(event) in cls.handlers or any(issubclass(each, event) for each in cls.handlers)
+            if handled == (event in cls.unaffected_by):
                 raise TypeError(f"{cls.__name__} must either handle {event.__name__} or name it in unaffected_by")
         if MessageDeleted in cls.handlers and cls.messages is Part.messages:
             raise TypeError(f"{cls.__name__} handles MessageDeleted, so it must list its messages")
@@ -159,8 +161,9 @@ class TablePart(Part):
     spaces: ClassVar[range]
     """The numbers of its keyspaces."""
 
-    def __init__(self, journal: Journal, table: Table) -> None:
+    def __init__(self, journal: Journal, table: Table, dead: DeadRows) -> None:
         super().__init__(journal)
+        self._dead = dead
 
     def end_limits(self) -> None:
         """The cluster has reached feature level 3, so the number of rows is no longer limited."""

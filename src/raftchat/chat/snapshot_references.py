@@ -19,4 +19,5 @@ class SnapshotReferences(NamedTuple):
 
 def references_of(state: ChatState) -> SnapshotReferences:
     table = state.table
-    return SnapshotReferences(state.rooms.floors(), ChangeRows(table.copy()), table.runs[0].id if table.runs else None)
+    changes = ChangeRows(table.copy(), state.dead.of_messages())
+    return SnapshotReferences(state.rooms.floors(), changes, table.runs[0].id if table.runs else None)

@@ -30,6 +30,7 @@ from raftchat.chat.bots.bot_passes import BotPasses
 from raftchat.chat.bots.bot_places import BotPlaces
 from raftchat.chat.bots.bots import Bots
 from raftchat.chat.conversation.store import Conversation
+from raftchat.chat.dead_rows import DeadRows
 from raftchat.chat.domain import Domain
 from raftchat.chat.errors import NewerState
 from raftchat.chat.feature_level import FeatureLevel
@@ -61,6 +62,7 @@ from raftchat.chat.team.calls import Calls
 from raftchat.chat.team.emoji import TeamEmoji
 from raftchat.chat.team.groups import Groups
 from raftchat.chat.team.team import Team
+from raftchat.chat.vacuum import Vacuum
 from raftchat.table.layers import Run
 from raftchat.table.table import Table
 
@@ -115,6 +117,7 @@ class ChatState:
     groups: Groups
     emoji: TeamEmoji
     calls: Calls
+    vacuum: Vacuum
 
     def __init__(self) -> None:
         self.applied_index = 0
@@ -127,8 +130,12 @@ class ChatState:
         self._refusals: dict[int, str] = {}
         self.table = Table()
         """The rows of all `TablePart`s."""
+        self.dead = DeadRows()
         for name, part in PARTS.items():
-            setattr(self, name, part(self.journal, self.table) if issubclass(part, TablePart) else part(self.journal))
+            if issubclass(part, TablePart):
+                setattr(self, name, part(self.journal, self.table, self.dead))
+            else:
+                setattr(self, name, Vacuum(self.journal, self.dead) if part is Vacuum else part(self.journal))
 
     def parts(self) -> list[Part]:
         return [getattr(self, name) for name in PARTS]
@@ -242,7 +249,7 @@ class ChatState:
         if has_table := document["Version"] >= _VERSION_WITH_TABLE:
             self.table.use(runs)
             self.table.load(rows)
-        for part in (self.rooms, self.feature_level) if only_rooms and has_table else self.parts():
+        for part in (self.rooms, self.feature_level, self.vacuum) if only_rooms and has_table else self.parts():
             if not (has_table and isinstance(part, TablePart)):
                 part.load_members(document, rows, self)
             elif part.member in document:

@@ -39,6 +39,7 @@ from raftchat.maintenance.retention import Retention
 from raftchat.maintenance.retry_tracker import RetryTracker
 from raftchat.maintenance.sweep import Sweep, may_erase
 from raftchat.maintenance.tables import Tables
+from raftchat.maintenance.vacuum import Vacuuming
 
 log = logging.getLogger(__name__)
 
@@ -86,6 +87,7 @@ class Maintenance:
         self._reclaim = Reclaim(config, files, owner, clock, self._retries, self.counters, sweep, self.repairs)
         self._tables = Tables(config, files, clock, self._retries, self.counters)
         self._leftovers = Leftovers(config, owner, clock)
+        self._vacuuming = Vacuuming(config, owner, clock)
         self._ballast = Ballast(config, files, owner, clock, self._retries)
         self._feature_level = FeatureLevel(config, owner, clock, setup_code)
         self._retention = Retention(config, start.log_time_ms, reader, files, owner, clock, self.counters)
@@ -160,7 +162,9 @@ class Maintenance:
         self._feature_level.round(view, self.state)
         self.counters.level = self.state.level
         self._expire_checks()
-        self._retention.round(view, self.state, crowded=not scarce and self._tables.is_crowded(self.state))
+        crowded = not scarce and self._tables.is_crowded(self.state)
+        self._retention.round(view, self.state, crowded=crowded and not self.state.dead)
+        self._vacuuming.round(view, self.state, crowded=crowded, full=view.full)
         with self._retries.reading_table("leftovers"):
             self._leftovers.round(view, self.state)
         self._tables.round(self.state.table, scarce=scarce)
@@ -184,6 +188,7 @@ class Maintenance:
         dues = [
             self._feature_level.due_ms,
             self._retention.due_ms,
+            self._vacuuming.due_ms,
             self._leftovers.due_ms,
             self._reclaim.due_ms,
             self._tables.due_ms,
@@ -254,6 +259,7 @@ class Maintenance:
         while state.applied_index < last_index:
             stop = min(last_index, state.applied_index + SLICE_ENTRIES)
             first_index, before = state.applied_index + 1, state.rooms.size_bytes
+            had_dead_rows = bool(state.dead)
             self._source.begin()
             advance(state, self._source, state.applied_index + 1, stop)
             if self._source.memberships:
@@ -261,7 +267,7 @@ class Maintenance:
                 self._membership = entry.value
             changed = state.changes.count_between(first_index, stop)
             removed_bytes = before + self._source.post_bytes - state.rooms.size_bytes + changed
-            if removed_bytes:
+            if removed_bytes or had_dead_rows:
                 self._tables.note_removal()
             self._reclaim.applied(self._source.post_bytes, removed_bytes, self._source.erasing)
             self.counters.applied_index, self.counters.live_bytes = state.applied_index, state.rooms.size_bytes

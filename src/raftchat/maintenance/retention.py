@@ -93,7 +93,7 @@ class Retention:
         return self._next_ms if self._leads and self._in_flight is None else inf
 
     def round(self, view: LogView, state: ChatState, *, crowded: bool = False) -> None:
-        """`crowded`: see `Tables.is_crowded`. Each removed row is a change."""
+        """`crowded`: see `Tables.is_crowded`. Each removed row is a change, unless it waits for the vacuum."""
         self._leads = view.leads
         if not view.leads:
             self._time.stop_leading()

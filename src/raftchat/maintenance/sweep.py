@@ -30,6 +30,7 @@ from raftchat.chat.rooms.access_commands import KIND_ACCESS
 from raftchat.chat.rooms.direct import KIND_DIRECT
 from raftchat.chat.rooms.my_rooms import KIND_CREATE_ROOM, KIND_MARKS
 from raftchat.chat.rooms.trash import KIND_TRASH
+from raftchat.chat.vacuum import KIND_VACUUM
 from raftchat.config import Config
 from raftchat.maintenance.interfaces import Clock, InitialState, Reader, Segment
 
@@ -64,7 +65,14 @@ _NEITHER_HOLD_NOR_REMOVE = frozenset(
         KIND_JOIN_TOKEN,
     )
 )
-_WITHOUT_TEXT = _NEITHER_HOLD_NOR_REMOVE | {_log.KIND_REMOVE_ROOM, KIND_DELETE, KIND_ACCESS, KIND_FORGET, KIND_TRASH}
+_WITHOUT_TEXT = _NEITHER_HOLD_NOR_REMOVE | {
+    _log.KIND_REMOVE_ROOM,
+    KIND_DELETE,
+    KIND_ACCESS,
+    KIND_FORGET,
+    KIND_TRASH,
+    KIND_VACUUM,
+}
 """These hold nothing that people wrote, except the names of rooms. Any other command is swept, even if it is still in
 effect: the snapshots have its result."""
 

@@ -7,6 +7,7 @@ A range is the keys that begin with `prefix`, and go on with something from `sta
 than the rest of a key. An empty one sets no bound.
 """
 
+from array import array
 from collections.abc import Iterator, Sequence
 from typing import Any, TypeAlias, final
 
@@ -32,6 +33,9 @@ class Keyspace:
 
     def count(self, *prefix: int | bytes, start: _Fields = (), stop: _Fields = ()) -> int:
         """Reads the whole range."""
+
+    def flagged(self, *prefix: int | bytes, start: _Fields = (), stop: _Fields = ()) -> array[int]:
+        """For values that end with a boolean: the number after the prefix of each key whose one is true."""
 
     def scan(
         self, *prefix: int | bytes, start: _Fields = (), stop: _Fields = (), reverse: bool = False

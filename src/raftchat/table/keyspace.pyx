@@ -1,11 +1,14 @@
 """A table's rows of one sort, as tuples. `keyspace.pyi` describes the methods."""
 
 cimport cython
+from cpython cimport array
 from cpython.bytes cimport PyBytes_AS_STRING
 from libc.string cimport memcpy
 
 from raftchat.table.page cimport Entry, compare
 from raftchat.table.table cimport Cursor
+
+import array
 
 cdef enum:
     BATCH_MAX = 512
@@ -128,6 +131,25 @@ cdef class Keyspace:
         while cursor.next():
             count += 1
         return count
+
+    def flagged(self, *prefix, tuple start not None=(), tuple stop not None=()):
+        cdef Cursor cursor = self.table.cursor()
+        cdef Entry *entry = &cursor.entry
+        cdef Packed low, high
+        cdef const uint8_t *at
+        cdef uint64_t number
+        cdef array.array found = array.array("Q")
+        self.pack(&low, prefix, (), False)
+        cdef int prefix_size = low.size
+        _add(&low, start)
+        self.pack(&high, prefix, stop, not stop)
+        cursor.seek(low.data, low.size, high.data, high.size)
+        while cursor.next():
+            if entry.value_size and entry.value[entry.value_size - 1]:
+                at = entry.key + prefix_size
+                number = take_number(&at, entry.key + entry.key_size)
+                array.extend_buffer(found, <char *>&number, 1)
+        return found
 
     def scan(self, *prefix, tuple start not None=(), tuple stop not None=(), bint reverse=False):
         cdef Packed low, high

@@ -13,7 +13,7 @@ from raftchat.chat.accounts.accounts import Account, Session
 from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_POST, KIND_REMOVE_ROOM, KIND_RETENTION, KIND_TRIM
 from raftchat.chat.conversation._rows import Rows
 from raftchat.chat.conversation.commands import KIND_PIN, KIND_REACTION
-from raftchat.chat.events import Joined, MessageDeleted, MessagesRemoved, ReactionChanged, RoomRemoved
+from raftchat.chat.events import Joined, MessageDeleted, MessagesRemoved, ReactionChanged, RoomRemoved, VacuumMessages
 from raftchat.chat.long_json import dumps
 from raftchat.chat.retention.policies import PolicyChanged
 from raftchat.chat.rooms.my_rooms import KIND_CREATE_ROOM, KIND_MARKS, MarkedBack
@@ -57,11 +57,11 @@ def _handling(*events: type) -> set[str]:
 
 
 _CHANGED_BY = {
-    KIND_TRIM: _handling(MessagesRemoved),
-    KIND_REMOVE_ROOM: _handling(Discarding, MessagesRemoved, RoomRemoved),
-    KIND_RETENTION: {"policies", *_handling(PolicyChanged)},
+    KIND_TRIM: _handling(MessagesRemoved, VacuumMessages),
+    KIND_REMOVE_ROOM: _handling(Discarding, MessagesRemoved, RoomRemoved, VacuumMessages),
+    KIND_RETENTION: {"policies", "vacuum", *_handling(PolicyChanged)},
     KIND_DELETE: {"changes", *_handling(MessageDeleted)},
-    KIND_POST: _handling(RoomAppeared, RichPost),
+    KIND_POST: {"vacuum", *_handling(RoomAppeared, RichPost)},
     **{kind: {OWNERS[kind]} for kind in (KIND_EDIT, KIND_PIN, KIND_CREATE_ROOM)},
     KIND_REACTION: {OWNERS[KIND_REACTION], *_handling(ReactionChanged)},
     KIND_MARKS: {OWNERS[KIND_MARKS], *_handling(MarkedBack, Joined)},

@@ -8,9 +8,12 @@ Readers sort the few threads for which that makes a difference.
 from __future__ import annotations
 
 import heapq
+import sys
 from collections.abc import Container, Iterator, Mapping
 from typing import NamedTuple
 
+from raftchat.chat.dead_rows import DeadRows
+from raftchat.chat.events import Budget
 from raftchat.chat.keyspaces import Space
 from raftchat.table.keyspace import Keyspace
 from raftchat.table.table import Table
@@ -18,6 +21,8 @@ from raftchat.table.table import Table
 _AHEAD_MIN, _AHEAD_PER_AGE, _AHEAD_MAX = 256, 3, 1 << 20
 """In entries. They are not settings: nodes with different values would have different rows."""
 _BEYOND_ALL = 2**64 - 1
+_PLACE_ROWS = 6
+"""What it costs to remove an account's last place in a room, in changed rows."""
 
 
 class Place(NamedTuple):
@@ -57,9 +62,13 @@ def bound_ahead(root: int, index: int) -> int:
 
 
 class ThreadRows:
-    """A thread is named by its room's key and the ID of its first message, the root."""
+    """A thread is named by its room's key and the ID of its first message, the root.
 
-    def __init__(self, table: Table) -> None:
+    An account's lists leave out dead threads. A reply that comes before the vacuum finds such a thread as it was.
+    """
+
+    def __init__(self, table: Table, dead: DeadRows) -> None:
+        self._dead = dead
         self._threads = Keyspace(table, Space.THREAD)
         self._places = Keyspace(table, Space.THREAD_PLACE)
         self._listed = Keyspace(table, Space.THREADS_OF_ACCOUNT)
@@ -85,10 +94,13 @@ class ThreadRows:
 
     def places(self, key: bytes, root: int) -> dict[int, Place]:
         """By account."""
+        return {each: place for each, place in self._all_places(key, root).items() if each not in self._dead.accounts}
+
+    def _all_places(self, key: bytes, root: int) -> dict[int, Place]:
         return {account: Place(bool(on), since, read) for account, on, since, read in self._places.scan(key, root)}
 
     def followers(self, key: bytes, root: int) -> list[int]:
-        return [row[0] for row in self._places.scan(key, root) if row[1]]
+        return [row[0] for row in self._places.scan(key, root) if row[1] and row[0] not in self._dead.accounts]
 
     def rooms_of(self, account: int) -> list[bytes]:
         """The rooms in whose threads the account has a place."""
@@ -120,7 +132,8 @@ class ThreadRows:
         for listed_at, root in rows.scan(account, key, start=(index + 1,), reverse=True):
             while waiting and -waiting[0][0] >= listed_at:
                 yield heapq.heappop(waiting)[1:]
-            if (row := self._threads.get(key, root)) is not None and row[0] > index:
+            row = self._threads.get(key, root)
+            if row is not None and row[0] > index and not self._dead.has(key, max(root, row[0])):
                 heapq.heappush(waiting, (-row[0], root, Thread(*row)))
         while waiting:
             yield heapq.heappop(waiting)[1:]
@@ -139,7 +152,7 @@ class ThreadRows:
         if old is None:
             self._by_end.put((key, max(root, thread.last_reply), root))
         elif thread.listed_at != old.listed_at:
-            for account, place in self.places(key, root).items():
+            for account, place in self._all_places(key, root).items():
                 self._unlist(account, key, root, old, place)
                 self._list(account, key, root, thread, place)
         elif thread.last_quiet != old.last_quiet:
@@ -175,42 +188,45 @@ class ThreadRows:
         if thread.has_quiet_news(place):
             self._news.remove(account, key, thread.listed_at, root)
 
-    def _drop_threads(self, key: bytes, last_id: int) -> None:
-        """Those whose messages all have at most this ID."""
+    def _drop_threads(self, key: bytes, below: int, budget: Budget) -> None:
+        """Those whose messages are all below this ID, until the budget is spent."""
         accounts = set[int]()
-        for _, root in self._by_end.scan(key, stop=(last_id + 1,)):
+        stop: tuple[int, ...] = (below,)
+        for end, root in self._by_end.scan(key, stop=stop):
+            if not budget:
+                stop = end, root
+                break
+            budget.spend(3)
             thread = self.get(key, root)
             assert thread is not None, (key, root)
-            if thread.last_reply > last_id:
+            if thread.last_reply >= below:
                 self._by_end.put((key, thread.last_reply, root))
                 continue
-            for account, place in self.places(key, root).items():
+            for account, place in self._all_places(key, root).items():
+                budget.spend(_PLACE_ROWS)
                 self._unlist(account, key, root, thread, place)
                 accounts.add(account)
             self._places.cut(key, root)
             self._threads.remove(key, root)
-        self._by_end.cut(key, stop=(last_id + 1,))
-        if self.last_shared.get(key, 0) <= last_id:
-            self.last_shared.pop(key, None)
+        self._by_end.cut(key, stop=stop)
         for account in accounts:
             if not any(self._listed.scan(account, key, reverse=True)):
                 self._drop_lists(account, key)
 
-    def _drop_room(self, key: bytes) -> None:
-        for (account,) in self._accounts.scan(key):
-            self._drop_lists(account, key)
-        for rows in (self._threads, self._places, self._by_end):
-            rows.cut(key)
-        self.last_shared.pop(key, None)
-
     def _drop_others(self, key: bytes, members: Container[int]) -> None:
         for (account,) in self._accounts.scan(key):
             if account not in members:
-                self._drop_places(account, key)
+                self._drop_places(account, key, Budget(sys.maxsize))
 
-    def _drop_places(self, account: int, key: bytes) -> None:
-        for _, root in self._listed.scan(account, key):
+    def _drop_places(self, account: int, key: bytes, budget: Budget) -> None:
+        for listed_at, root in self._listed.scan(account, key):
+            if not budget:
+                for rows in (self._listed, self._news):
+                    rows.cut(account, key, stop=(listed_at, root))
+                return
+            budget.spend(1)
             self._places.remove(key, root, account)
+        budget.spend(_PLACE_ROWS)
         self._drop_lists(account, key)
 
     def _drop_lists(self, account: int, key: bytes) -> None:

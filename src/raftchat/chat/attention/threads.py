@@ -14,9 +14,9 @@ import orjson
 
 from raftchat.chat.attention.thread_rows import NO_PLACE, Place, Thread, ThreadRows, bound_ahead
 from raftchat.chat.commands import Command
+from raftchat.chat.dead_rows import DeadRows
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
-    AccountDeleted,
     MessageDeleted,
     MessageExported,
     MessageImported,
@@ -24,6 +24,8 @@ from raftchat.chat.events import (
     ReadersChanged,
     Restored,
     RoomRemoved,
+    VacuumAccounts,
+    VacuumMessages,
 )
 from raftchat.chat.journal import Journal
 from raftchat.chat.keyspaces import Space
@@ -111,14 +113,15 @@ class Threads(TablePart, ThreadRows):
     # A thread outlives its first message.
     unaffected_by = (MessageDeleted, RoomRemoved, Restored)
 
-    def __init__(self, journal: Journal, table: Table) -> None:
-        TablePart.__init__(self, journal, table)
-        ThreadRows.__init__(self, table)
+    def __init__(self, journal: Journal, table: Table, dead: DeadRows) -> None:
+        TablePart.__init__(self, journal, table, dead)
+        ThreadRows.__init__(self, table, dead)
 
     def salvage(self, state: ChatState, remains: Remains) -> str:
-        old = ThreadRows(remains.table)
+        old = ThreadRows(remains.table, self._dead)
         for key, root, *thread in remains.rows(Space.THREAD):
-            self._store(key, root, Thread(*thread), old.places(key, root))
+            if not self._dead.has(key, max(root, thread[0])):
+                self._store(key, root, Thread(*thread), old.places(key, root))
         has_lost = remains.has_lost(Space.THREAD, Space.THREAD_PLACE)
         return "perhaps who follows and has read some threads" if has_lost else ""
 
@@ -214,10 +217,13 @@ class Threads(TablePart, ThreadRows):
                 if place.read_id < thread.last_reply:
                     self._journal.note(PlacesChanged(key, root, account))
 
-    @on(AccountDeleted)
-    def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:
-        for key in self.rooms_of(deleted.account):
-            self._drop_places(deleted.account, key)
+    @on(VacuumAccounts)
+    def _vacuum_accounts(self, state: ChatState, vacuum: VacuumAccounts) -> None:
+        for account in sorted(vacuum.accounts):
+            for (key,) in self._rooms.scan(account):
+                if not vacuum.budget:
+                    return
+                self._drop_places(account, key, vacuum.budget)
 
     @on(ReadersChanged)
     def _follow_readers(self, state: ChatState, changed: ReadersChanged) -> None:
@@ -226,10 +232,12 @@ class Threads(TablePart, ThreadRows):
 
     @on(MessagesRemoved)
     def _forget_messages(self, state: ChatState, removed: MessagesRemoved) -> None:
-        if removed.below is None:
-            self._drop_room(removed.key)
-        else:
-            self._drop_threads(removed.key, removed.last_id)
+        if self.last_shared.get(removed.key, 0) <= removed.last_id:
+            self.last_shared.pop(removed.key, None)
+
+    @on(VacuumMessages)
+    def _vacuum_messages(self, state: ChatState, vacuum: VacuumMessages) -> None:
+        self._drop_threads(*vacuum)
 
     @on(MessageExported)
     def _export(self, state: ChatState, exported: MessageExported) -> None:

@@ -78,17 +78,20 @@ cdef int _add_pin_and_replies(Output *output, Reader reader, uint64_t message) e
     return 0
 
 
-cdef int _group(Group *groups, list accounts, Reader reader, uint64_t message) except -1:
+cdef int _group(Group *groups, list accounts, Reader reader, uint64_t message, set deleted) except -1:
     """Fill `groups`, the one with the oldest reaction first, and return their number."""
     cdef int count = 0, at
     cdef Group group
     while _is_of(reader, message) and count < EMOJI_MAX:
         group = Group(reader.row.tag, len(accounts), 0, <uint64_t>-1)
         while _is_of(reader, message) and reader.row.tag == group.tag:
-            group.count += 1
-            group.oldest_stamp = min(group.oldest_stamp, reader.row.stamp)
-            accounts.append(reader.row.other)
+            if not deleted or reader.row.other not in deleted:
+                group.count += 1
+                group.oldest_stamp = min(group.oldest_stamp, reader.row.stamp)
+                accounts.append(reader.row.other)
             reader.step()
+        if not group.count:
+            continue
         at = count
         while at and groups[at - 1].oldest_stamp > group.oldest_stamp:
             groups[at] = groups[at - 1]
@@ -98,10 +101,10 @@ cdef int _group(Group *groups, list accounts, Reader reader, uint64_t message) e
     return count
 
 
-cdef int _add_reactions(Output *output, Reader reader, uint64_t message, dict emoji, name_of) except -1:
+cdef int _add_reactions(Output *output, Reader reader, uint64_t message, dict emoji, name_of, set deleted) except -1:
     cdef Group groups[EMOJI_MAX]
     cdef list accounts = []
-    cdef int at, count = _group(groups, accounts, reader, message)
+    cdef int at, count = _group(groups, accounts, reader, message, deleted)
     cdef Py_ssize_t user
     for at in range(count):
         _add(output, b']},{"Emoji":' if at else b',"Reactions":[{"Emoji":')
@@ -116,7 +119,7 @@ cdef int _add_reactions(Output *output, Reader reader, uint64_t message, dict em
     return 0
 
 
-def decorated(bytes page not None, Rows rows not None, uint64_t room, dict emoji not None, name_of):
+def decorated(bytes page not None, Rows rows not None, uint64_t room, dict emoji not None, name_of, set deleted not None):
     cdef const char *copied = page
     cdef const char *end = copied + len(page)
     cdef const char *at = copied        # before a message's opening brace
@@ -140,7 +143,7 @@ def decorated(bytes page not None, Rows rows not None, uint64_t room, dict emoji
                 _put(&output, copied, at - copied)
                 copied = at
                 _add_pin_and_replies(&output, reader, message)
-                _add_reactions(&output, reader, message, emoji, name_of)
+                _add_reactions(&output, reader, message, emoji, name_of, deleted)
             previous = message
             at += 1
         if not output.size:

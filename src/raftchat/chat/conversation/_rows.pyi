@@ -49,11 +49,16 @@ class Rows:
     def load_counts(self, counts: dict[int, int]) -> None:
         """For a table that has its rows already."""
 
-    def reactions_by(self, account: int) -> list[tuple[int, int, int]]:
-        """Room, message and tag of each. Reads all rows."""
+    def reactions_by(
+        self, accounts: frozenset[int], start: tuple[int, int], budget: int
+    ) -> tuple[list[tuple[int, int, int, int]], int, tuple[int, int] | None]:
+        """Room, message, tag and account of each, from this room and message on, until the `budget` is spent.
 
-    def replies_to(self, room: int, root: int, last_id: int) -> list[int]:
-        """The messages up to `last_id` that name this thread, ascending. Reads all rows of the room in between."""
+        Also what it cost, with their removal, and the next `start`. None: all rows were read.
+        """
+
+    def replies_to(self, room: int, root: int, first_id: int, last_id: int) -> list[int]:
+        """The messages of a range that name this thread, ascending. Reads all rows of the room in between."""
 
     def changed(
         self, after_stamp: int, after_message: int, limit: int, wanted: Callable[[int], bool], look_max: int = ...
@@ -69,5 +74,5 @@ class Rows:
     def cut(self, room: int, message: int, start: tuple[int, ...], stop: tuple[int, ...]) -> None:
         """Remove the message's rows with start ≤ (tag, other) < stop. An empty bound is none."""
 
-    def cut_messages(self, room: int, start: int, stop: int | None) -> None:
-        """Remove all rows of the messages with start ≤ ID < stop."""
+    def cut_messages(self, room: int, below: int, budget: int) -> int:
+        """Remove all rows of the oldest messages below an ID, until the `budget` is spent. Returns what it cost."""

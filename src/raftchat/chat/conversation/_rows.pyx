@@ -19,6 +19,8 @@ cdef enum:
     ROW_BYTES = 24                      # in a snapshot below feature level 3
     STEP_ROWS = 32768                   # about a millisecond
     REPLIES_READ_MAX = 64
+    READS_PER_CHANGE = 64               # So many rows are read in the time of changing one.
+    CHANGES_PER_REACTION = 8
 
 cdef uint64_t ANY = <uint64_t>-1
 cdef int[5] _WIDTHS = [4, 6, 2, 6, 6]
@@ -196,22 +198,37 @@ cdef class Rows:
                 reader.step()
             yield from found
 
-    def reactions_by(self, uint64_t account):
-        return self._naming(account, FIRST_EMOJI, ANY, (), (), ())
-
-    def replies_to(self, room, uint64_t root, last_id):
-        return [message for _, message, _ in self._naming(root, THREAD, THREAD, (room,), (root,), (last_id + 1,))]
-
-    def _naming(self, uint64_t other, uint64_t first_tag, uint64_t last_tag, tuple prefix, tuple start, tuple stop):
+    def reactions_by(self, frozenset accounts not None, tuple start not None, Py_ssize_t budget):
         cdef Reader reader
+        cdef Row last = Row(ANY, 0, 0, 0, 0)
+        cdef uint64_t lowest = min(accounts), highest = max(accounts)
+        cdef Py_ssize_t spent = 0, rows = 0
         cdef int _
         found = []
-        for reader in _steps(self, prefix, start, stop):
+        for reader in _steps(self, (), start, ()):
             for _ in range(STEP_ROWS):
                 if not reader.has_row:
                     break
-                if reader.row.other == other and first_tag <= reader.row.tag <= last_tag:
-                    found.append((reader.row.room, reader.row.message, reader.row.tag))
+                if spent >= budget and (reader.row.message != last.message or reader.row.room != last.room):
+                    return found, spent, (reader.row.room, reader.row.message)
+                last, rows = reader.row, rows + 1
+                spent += rows % READS_PER_CHANGE == 0
+                if last.tag >= FIRST_EMOJI and lowest <= last.other <= highest and last.other in accounts:
+                    found.append((last.room, last.message, last.tag, last.other))
+                    spent += CHANGES_PER_REACTION
+                reader.step()
+        return found, spent, None
+
+    def replies_to(self, room, uint64_t root, first_id, last_id):
+        cdef Reader reader
+        cdef int _
+        found = []
+        for reader in _steps(self, (room,), (first_id,), (last_id + 1,)):
+            for _ in range(STEP_ROWS):
+                if not reader.has_row:
+                    break
+                if reader.row.other == root and reader.row.tag == THREAD:
+                    found.append(reader.row.message)
                 reader.step()
         return found
 
@@ -239,23 +256,25 @@ cdef class Rows:
             self.rows.cut(room, message, start=start, stop=stop)
             self._restamp(room, message, before, self.stamp(room, message))
 
-    def cut_messages(self, room, start, stop):
-        cdef Reader reader
+    def cut_messages(self, uint64_t room, uint64_t below, Py_ssize_t budget):
+        cdef Reader reader = self.reader()
         cdef uint64_t message, newest
-        cdef Py_ssize_t rows
-        cdef tuple bound = () if stop is None else (stop,)
-        # A reader does not outlast a change, and no step may end within a message.
-        before = Rows(self.rows.table.copy())
-        for reader in _steps(before, (room,), (start,), bound):
-            rows = 0
-            while reader.has_row and rows < STEP_ROWS // 64:
-                message, newest = reader.row.message, 0
-                while reader.has_row and reader.row.message == message:
-                    newest, rows = max(newest, reader.row.stamp), rows + 1
-                    self.add(reader.row.tag, -1)
-                    reader.step()
-                self._restamp(room, message, newest, 0)
-        self.rows.cut(room, start=(start,), stop=bound)
+        cdef Py_ssize_t spent = 0, rows
+        cdef list stamps = []
+        reader.seek(room, 1, 0, below - 1)
+        while reader.has_row and spent < budget:
+            message, newest, rows = reader.row.message, 0, 0
+            while reader.has_row and reader.row.message == message:
+                newest, rows = max(newest, reader.row.stamp), rows + 1
+                self.add(reader.row.tag, -1)
+                reader.step()
+            spent += 1 + rows // READS_PER_CHANGE
+            stamps.append((message, newest))
+        # Only now, because a reader does not outlast a change.
+        self.rows.cut(room, start=(1,), stop=(reader.row.message if reader.has_row else below,))
+        for message, newest in stamps:
+            self._restamp(room, message, newest, 0)
+        return spent
 
     cdef int _restamp(self, uint64_t room, uint64_t message, uint64_t before, uint64_t after) except -1:
         cdef Packed key

@@ -16,6 +16,7 @@ import orjson
 from raftchat.chat.conversation._render import EMOJI_PER_MESSAGE_MAX, decorated
 from raftchat.chat.conversation._rows import FIRST_EMOJI, PINNED, REMOVAL, REPLY, THREAD, Rows
 from raftchat.chat.conversation.commands import KIND_PIN, KIND_REACTION, LEVEL, Toggle, parse_toggle
+from raftchat.chat.dead_rows import DeadRows
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
@@ -26,6 +27,8 @@ from raftchat.chat.events import (
     ReadersChanged,
     Restored,
     RoomRemoved,
+    VacuumAccounts,
+    VacuumMessages,
 )
 from raftchat.chat.journal import Journal
 from raftchat.chat.keyspaces import Space
@@ -87,6 +90,10 @@ class Reacted(NamedTuple):
     on: bool
 
 
+class ReactionsHidden(NamedTuple):
+    """An event: an account was deleted, so any message may look different. A `Changed` follows for each."""
+
+
 def _looks_like_toggle(key_size: int, body: bytes) -> bool:
     return b',"On":' in body or b',"Emoji":"' in body
 
@@ -102,8 +109,8 @@ class Conversation(TablePart):
     # An export has each message as it is served, with its reactions, pin and thread.
     unaffected_by = (ReadersChanged, RoomRemoved, Restored, Exported)
 
-    def __init__(self, journal: Journal, table: Table) -> None:
-        super().__init__(journal, table)
+    def __init__(self, journal: Journal, table: Table, dead: DeadRows) -> None:
+        super().__init__(journal, table, dead)
         self.rows = Rows(table)
         self._is_limited = True
         self.rooms: dict[bytes, int] = {}
@@ -123,7 +130,11 @@ class Conversation(TablePart):
     def decorated(self, key: bytes, page: bytes, name_of: Callable[[int], bytes]) -> bytes:
         """Complete a JSON array of the room's messages. `name_of` an account is a JSON string."""
         room = self.rooms.get(key)
-        return page if room is None else decorated(page, self.rows, room, self._emoji, name_of)
+        return page if room is None else decorated(page, self.rows, room, self._emoji, name_of, self._dead.accounts)
+
+    def _room_of(self, key: bytes, message_id: int) -> int:
+        """The number under which a message has its rows, unless these are dead."""
+        return 0 if self._dead.has(key, message_id) else self.rooms.get(key, 0)
 
     def pins(self, key: bytes) -> Sequence[int]:
         """IDs, ascending."""
@@ -131,16 +142,16 @@ class Conversation(TablePart):
 
     def replies(self, key: bytes, root: int) -> Sequence[int]:
         """IDs, ascending."""
-        return self.rows.others(self.rooms.get(key, 0), root, REPLY)
+        return self.rows.others(self._room_of(key, root), root, REPLY)
 
     def replies_to_expired(self, key: bytes, root: int, last_id: int) -> Sequence[int]:
         """Like `replies`, for a first message that retention has removed with its rows. Searches up to `last_id`."""
         room = self.rooms.get(key)
-        return () if room is None else self.rows.replies_to(room, root, last_id)
+        return () if room is None else self.rows.replies_to(room, root, max(root, self._dead.below(key)), last_id)
 
     def root_of(self, key: bytes, message_id: int) -> int:
         """The first message of the thread that a reply is in. Any other message is its own."""
-        return next(iter(self.rows.others(self.rooms.get(key, 0), message_id, THREAD)), message_id)
+        return next(iter(self.rows.others(self._room_of(key, message_id), message_id, THREAD)), message_id)
 
     def changed_after(self, last: Changed, limit: int, wanted: Callable[[bytes], bool]) -> list[Changed]:
         """The next `limit` changes that are the latest of their message, in the `wanted` rooms.
@@ -152,12 +163,12 @@ class Conversation(TablePart):
         return [Changed(stamp, message_id, keys[room]) for stamp, message_id, room in found]
 
     def is_latest(self, changed: Changed) -> bool:
-        return self.rows.stamp(self.rooms.get(changed.key, 0), changed.id) == changed.stamp
+        return self.rows.stamp(self._room_of(changed.key, changed.id), changed.id) == changed.stamp
 
     def is_done(self, key: bytes, toggle: Toggle) -> bool:
         """Whether the reaction or pin already is as the command wants it."""
         tag, other = (PINNED, 0) if toggle.emoji is None else (self._tags.get(toggle.emoji), toggle.by)
-        return toggle.on == (tag is not None and self.rows.has(self.rooms.get(key, 0), toggle.id, tag, other))
+        return toggle.on == (tag is not None and self.rows.has(self._room_of(key, toggle.id), toggle.id, tag, other))
 
     # Applying entries
 
@@ -309,29 +320,37 @@ class Conversation(TablePart):
         if room is None:
             return
         root = self.root_of(key, message_id)
-        if self.rows.has(room, root, REPLY, message_id):
+        if self.rows.has(self._room_of(key, root), root, REPLY, message_id):
             self._take_away(Changed(2 * index - 1, root, key), REPLY, message_id)
         self._remove(room, 0, PINNED, message_id)
         self.rows.cut(room, message_id, (), (REPLY,))
         self.rows.cut(room, message_id, (FIRST_EMOJI,), ())
 
     @on(MessagesRemoved)
-    def _forget_messages(self, state: ChatState, removed: MessagesRemoved) -> None:
-        room = self.rooms.get(removed.key)
-        if room is None:
-            return
-        if removed.below is None:
-            del self.rooms[removed.key], self._keys[room]
-            self.rows.cut_messages(room, 0, None)
-        else:
-            self.rows.cut(room, 0, (PINNED,), (PINNED, removed.below))
-            self.rows.cut_messages(room, 1, removed.below)
+    def _forget_pins(self, state: ChatState, removed: MessagesRemoved) -> None:
+        if (room := self.rooms.get(removed.key)) is not None:
+            self.rows.cut(room, 0, (PINNED,), (PINNED, removed.last_id + 1))
+
+    @on(VacuumMessages)
+    def _vacuum_messages(self, state: ChatState, vacuum: VacuumMessages) -> None:
+        key, below, budget = vacuum
+        if (room := self.rooms.get(key)) is not None and budget:
+            budget.spend(self.rows.cut_messages(room, below, budget.rows))
+            if budget and key not in state.rooms:
+                del self.rooms[key], self._keys[room]
 
     @on(AccountDeleted)
-    def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:
-        """Its reactions go; its pins belong to their rooms."""
-        for room, message_id, tag in self.rows.reactions_by(deleted.account):
-            self._take_away(Changed(2 * deleted.entry_index - 1, message_id, self._keys[room]), tag, deleted.account)
+    def _hide_reactions(self, state: ChatState, deleted: AccountDeleted) -> None:
+        """Its pins belong to their rooms."""
+        self._journal.note(ReactionsHidden())
+
+    @on(VacuumAccounts)
+    def _vacuum_accounts(self, state: ChatState, vacuum: VacuumAccounts) -> None:
+        if (start := vacuum.reactions_cursor) is not None and vacuum.budget:
+            found, spent, vacuum.reactions_cursor = self.rows.reactions_by(vacuum.accounts, start, vacuum.budget.rows)
+            vacuum.budget.spend(spent)
+            for room, message_id, tag, account in found:
+                self._take_away(Changed(2 * state.table.index - 1, message_id, self._keys[room]), tag, account)
 
     # Snapshots
 

@@ -14,6 +14,7 @@ from typing import Any
 
 import msgspec
 
+from raftchat.chat.events import Budget
 from raftchat.chat.keyspaces import Space
 from raftchat.chat.long_json import SLICE, in_order
 from raftchat.table.keyspace import Keyspace
@@ -26,6 +27,8 @@ _REFERENCE = Struct("<32sQQ")
 """Digest, message ID and size, in a snapshot below feature level 3."""
 _AFTER_ALL_IDS = 2**64 - 1
 _first = itemgetter(0)
+_REMOVAL_ROWS = 6
+"""What it costs to remove one reference, in changed rows."""
 
 
 class References:
@@ -63,13 +66,13 @@ class References:
             yield row[0]
             row = next(self._uses.scan(raw, start=(row[0], _AFTER_ALL_IDS)), None)
 
-    def messages_of(self, key: bytes, digest: str) -> Iterator[int]:
-        """The messages that show a file in one of its `rooms_of`, the newest first."""
-        return map(_first, self._uses.scan(bytes.fromhex(digest), key, reverse=True))
+    def messages_of(self, key: bytes, digest: str, floor: int = 0) -> Iterator[int]:
+        """The messages from `floor` on that show a file in one of its `rooms_of`, the newest first."""
+        return map(_first, self._uses.scan(bytes.fromhex(digest), key, start=(floor,), reverse=True))
 
-    def messages_below(self, key: bytes, before: int) -> Iterator[int]:
-        """The room's messages with files and a lower ID, the newest first. Reads little more than what is taken."""
-        return map(_first, groupby(self._in_room.scan(key, stop=(before,), reverse=True), _first))
+    def messages_below(self, key: bytes, before: int, floor: int = 0) -> Iterator[int]:
+        """The room's messages with files and floor ≤ ID < before, the newest first. Reads little more than is taken."""
+        return map(_first, groupby(self._in_room.scan(key, start=(floor,), stop=(before,), reverse=True), _first))
 
     def shows(self, key: bytes, message_id: int, digest: str) -> bool:
         return any(raw.hex() == digest for _, raw, _ in self._in_room.scan(key, message_id))
@@ -95,28 +98,32 @@ class References:
         self._uses.put((raw, key, message_id))
         self._by_age.put((message_id, key))
 
-    def forget(self, key: bytes, floor: int | None = None) -> None:
-        """Drop the references of a room's messages below `floor`; None: of all its messages."""
-        self._remove(key, 0, _AFTER_ALL_IDS if floor is None else floor)
+    def forget(self, key: bytes, below: int, budget: Budget) -> None:
+        """Drop the references of a room's oldest messages below an ID, until the budget is spent."""
+        if budget:
+            rows = islice(self._in_room.scan(key, stop=(below,)), budget.rows // _REMOVAL_ROWS + 1)
+            if ids := [row[0] for row in rows]:
+                budget.spend(_REMOVAL_ROWS * self._remove(key, 0, ids[-1] + 1))
 
     def forget_message(self, key: bytes, message_id: int) -> None:
         if self._by_age.get(message_id, key) is not None:
             self._remove(key, message_id, message_id + 1)
 
-    def limit_room(self, key: bytes, max_bytes: int) -> None:
-        """Drop the references of the room's oldest messages until its files fit."""
-        while self.bytes_in(key) > max_bytes:
-            self.forget(key, next(self._in_room.scan(key))[0] + 1)
+    def limit_room(self, key: bytes, max_bytes: int, budget: Budget) -> None:
+        """Drop the references of the room's oldest messages until its files fit, or the budget is spent."""
+        while budget and self.bytes_in(key) > max_bytes:
+            budget.spend(2 * _REMOVAL_ROWS * self._remove(key, 0, next(self._in_room.scan(key))[0] + 1))
 
-    def limit_all(self, max_bytes: int) -> None:
-        """Drop the references of the oldest messages until all files fit."""
-        while self.size_bytes > max_bytes and (oldest := next(self._by_age.scan(), None)):
+    def limit_all(self, max_bytes: int, budget: Budget) -> None:
+        """Drop the references of the oldest messages until all files fit, or the budget is spent."""
+        while budget and self.size_bytes > max_bytes and (oldest := next(self._by_age.scan(), None)):
             message_id, key = oldest
             # One range, or the next scan would step over each removed row. First, as a cut of no rows does nothing.
             self._by_age.cut(stop=(message_id + 1,))
-            self.forget(key, message_id + 1)
+            budget.spend(2 * _REMOVAL_ROWS * self._remove(key, 0, message_id + 1))
 
-    def _remove(self, key: bytes, start: int, stop: int) -> None:
+    def _remove(self, key: bytes, start: int, stop: int) -> int:
+        """Returns the number of references."""
         before, room_bytes = self._totals(key)
         count = before
         for message_id, position, raw, size_bytes in self._in_room.scan(key, start=(start,), stop=(stop,)):
@@ -130,13 +137,14 @@ class References:
                 if not any(self._uses.scan(raw, reverse=True)):
                     self._count_file(raw, size_bytes, -1)
         if count == before:
-            return
+            return 0
         self._count -= before - count
         self._in_room.cut(key, start=(start,), stop=(stop,))
         if count:
             self._rooms.put((key,), (count, room_bytes))
         else:
             self._rooms.remove(key)
+        return before - count
 
     def _count_file(self, raw: bytes, size_bytes: int, step: int) -> None:
         """`step`: 1 for a file's first reference, -1 for its last one."""

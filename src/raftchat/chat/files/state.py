@@ -12,17 +12,19 @@ from typing import TYPE_CHECKING, Any
 
 import orjson
 
+from raftchat.chat.dead_rows import DeadRows
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
     AccountExported,
+    Budget,
     MessageDeleted,
     MessageExported,
-    MessagesRemoved,
     ReadersChanged,
     Restored,
     RoomRemoved,
     TeamExported,
+    VacuumMessages,
 )
 from raftchat.chat.files.attachments import sizes_of
 from raftchat.chat.files.commands import KIND_PICTURE, KIND_UPLOAD, LEVEL, LOGO, NoteUpload, SetPicture
@@ -33,7 +35,7 @@ from raftchat.chat.keyspaces import Space
 from raftchat.chat.messages.leftovers import Forgetting
 from raftchat.chat.part import TablePart, command, on
 from raftchat.chat.remains import Remains
-from raftchat.chat.retention.policies import Policies, PolicyChanged
+from raftchat.chat.retention.policies import PolicyChanged
 from raftchat.chat.rooms.rooms import RichPost
 from raftchat.table.table import Table
 
@@ -43,6 +45,8 @@ if TYPE_CHECKING:
 AVATARS_MAX = 3_000
 """Below feature level 3."""
 _CHANGED_MAX = 20_000
+_CLUSTER = b""
+"""In place of a room's key."""
 
 
 def _looks_like_upload(key_size: int, body: bytes) -> bool:
@@ -54,8 +58,8 @@ class Files(TablePart):
     spaces = range(16, 24)
     unaffected_by = (ReadersChanged, RoomRemoved)
 
-    def __init__(self, journal: Journal, table: Table) -> None:
-        super().__init__(journal, table)
+    def __init__(self, journal: Journal, table: Table, dead: DeadRows) -> None:
+        super().__init__(journal, table, dead)
         self.changed: set[str] | None = None
         """If set, collects the files whose `kept_until_ms` may have changed. Too many of them unset it."""
         self.references = References(table, self._on_change)
@@ -146,18 +150,26 @@ class Files(TablePart):
         for digest, size_bytes in sizes.items():
             self.references.add(entry.key, entry.index, digest, size_bytes)
             self.end_upload(digest, None if author is None else author.id)
-        self._enforce(entry.key, state.policies)
+        self.enforce(state, entry.key, state.vacuum.first_budget(state))
 
     @on(PolicyChanged)
     def _follow_policy(self, state: ChatState, changed: PolicyChanged) -> None:
-        self._enforce(changed.key, state.policies)
+        self.enforce(state, changed.key, state.vacuum.first_budget(state))
 
-    def _enforce(self, key: bytes, policies: Policies) -> None:
-        """Apply the `MaxFileBytes` of a room, then the cluster's."""
-        if (own := policies.rooms.get(key)) is not None and own.max_file_bytes is not None:
-            self.references.limit_room(key, own.max_file_bytes)
-        if policies.cluster is not None and policies.cluster.max_file_bytes is not None:
-            self.references.limit_all(policies.cluster.max_file_bytes)
+    def enforce(self, state: ChatState, key: bytes, budget: Budget) -> None:
+        """Apply the `MaxFileBytes` of a room, then the cluster's. What exceeds the budget is left to the vacuum."""
+        dead, references, cluster = self._dead, self.references, state.policies.cluster
+        dead.over_file_limit.discard(key)
+        if (own := state.policies.rooms.get(key)) is not None and own.max_file_bytes is not None:
+            references.limit_room(key, own.max_file_bytes, budget)
+        if cluster is not None and cluster.max_file_bytes is not None:
+            # Files that are about to go anyway still count, and others must not go in their place.
+            if not dead.messages and dead.over_file_limit <= {_CLUSTER}:
+                references.limit_all(cluster.max_file_bytes, budget)
+            elif references.size_bytes > cluster.max_file_bytes:
+                dead.over_file_limit.add(_CLUSTER)
+        if not budget:
+            dead.over_file_limit.add(key)
 
     @command(KIND_UPLOAD, since_level=LEVEL, may_change_rights=False, dispensable_if=_looks_like_upload)
     def _apply_upload(self, state: ChatState, entry: Entry) -> str | None:
@@ -205,9 +217,9 @@ class Files(TablePart):
     def _forget_message(self, state: ChatState, deleted: MessageDeleted) -> None:
         self.references.forget_message(deleted.key, deleted.id)
 
-    @on(MessagesRemoved)
-    def _forget_messages(self, state: ChatState, removed: MessagesRemoved) -> None:
-        self.references.forget(removed.key, removed.below)
+    @on(VacuumMessages)
+    def _vacuum(self, state: ChatState, vacuum: VacuumMessages) -> None:
+        self.references.forget(*vacuum)
 
     @on(Restored)
     def _forget_uploads(self, state: ChatState, restored: Restored) -> None:

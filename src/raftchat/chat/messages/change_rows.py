@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from array import array
 from collections.abc import Container, Iterator, Sequence
 from itertools import islice
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
+from raftchat.chat.dead_rows import DeadRows
 from raftchat.chat.keyspaces import Space
 from raftchat.table.keyspace import Keyspace
 from raftchat.table.table import Table
@@ -24,9 +26,10 @@ class Change(NamedTuple):
 
 
 class ChangeRows:
-    """All ranges include both ends, and all lists are ascending."""
+    """All ranges include both ends, and all lists are ascending. Dead rows are left out, unless a method says so."""
 
-    def __init__(self, table: Table) -> None:
+    def __init__(self, table: Table, dead: DeadRows) -> None:
+        self._dead = dead
         self._of_message = Keyspace(table, Space.CHANGE_OF_MESSAGE)
         self._in_room = Keyspace(table, Space.CHANGES_IN_ROOM)
         self._by_entry = Keyspace(table, Space.CHANGE_BY_ENTRY)
@@ -35,22 +38,26 @@ class ChangeRows:
 
     def of(self, message_id: int) -> Change | None:
         row = self._of_message.get(message_id)
-        return None if row is None else Change(row[0], row[1], bool(row[2]))
+        return None if row is None or self._dead.has(row[0], message_id) else Change(row[0], row[1], bool(row[2]))
 
     def is_deleted(self, message_id: int) -> bool:
         row = self._of_message.get(message_id)
-        return row is not None and bool(row[2])
+        return row is not None and bool(row[2]) and not self._dead.has(row[0], message_id)
 
     def is_void(self, message_id: int) -> bool:
         """Whether it is a post that its room refused."""
         return self.message_changed_by(message_id) == message_id
 
     def all(self) -> Iterator[tuple[int, Change]]:
-        return ((number, Change(key, entry, bool(gone))) for number, key, entry, gone in self._of_message.scan())
+        return ((number, Change(key, entry, bool(gone))) for number, key, entry, gone in self._messages((), ()))
 
     def ids_between(self, first_id: int, last_id: int) -> list[int]:
         """Which messages of a range of IDs were changed."""
-        return [row[0] for row in self._of_message.scan(start=(first_id,), stop=(last_id + 1,))]
+        return [row[0] for row in self._messages((first_id,), (last_id + 1,))]
+
+    def _messages(self, start: tuple[int, ...], stop: tuple[int, ...]) -> Iterator[tuple[Any, ...]]:
+        rows, dead = self._of_message.scan(start=start, stop=stop), self._dead
+        return (row for row in rows if not dead.has(row[1], row[0])) if dead.messages else rows
 
     # By room
 
@@ -59,12 +66,17 @@ class ChangeRows:
         rows = self._in_room.get_many((key,), ids)
         return {number: Change(key, entry, bool(gone)) for number, (entry, gone) in rows.items()}
 
-    def of_room(self, key: bytes, below: int | None = None) -> Iterator[tuple[int, Change]]:
-        rows = self._in_room.scan(key, stop=() if below is None else (below,))
+    def of_room(self, key: bytes) -> Iterator[tuple[int, Change]]:
+        rows = self._in_room.scan(key, start=(self._dead.below(key),))
         return ((number, Change(key, entry, bool(gone))) for number, entry, gone in rows)
+
+    def deleted_between(self, key: bytes, first_id: int, last_id: int) -> array[int]:
+        """Which of a room's messages in a range of IDs are deleted. That takes no Python for each."""
+        return self._in_room.flagged(key, start=(max(first_id, self._dead.below(key)),), stop=(last_id + 1,))
 
     def ids_in(self, key: bytes, first_id: int, last_id: int) -> list[int]:
         """Which of a room's messages in a range of IDs were changed."""
+        first_id = max(first_id, self._dead.below(key))
         return [row[0] for row in self._in_room.scan(key, start=(first_id,), stop=(last_id + 1,))]
 
     # By entry
@@ -72,7 +84,7 @@ class ChangeRows:
     def message_changed_by(self, entry: int) -> int | None:
         """The ID of the message whose last change this entry is."""
         row = self._by_entry.get(entry)
-        return None if row is None else int(row[0])
+        return None if row is None or self._dead.has(row[1], row[0]) else int(row[0])
 
     def message_of(self, entry: int) -> tuple[bytes, int]:
         """The room's key and the ID of the message that one of the entries of `between` changed."""
@@ -82,24 +94,33 @@ class ChangeRows:
 
     def between(self, first_index: int, last_index: int) -> list[int]:
         """The entries of a range that are the last change of a message."""
-        return [row[0] for row in self._by_entry.scan(start=(first_index,), stop=(last_index + 1,))]
+        return [row[0] for row in self._entries(first_index, last_index)]
+
+    def _entries(self, first_index: int, last_index: int) -> Iterator[tuple[Any, ...]]:
+        rows, dead = self._by_entry.scan(start=(first_index,), stop=(last_index + 1,)), self._dead
+        return (row for row in rows if not dead.has(row[2], row[1])) if dead.messages else rows
 
     def count_between(self, first_index: int, last_index: int) -> int:
+        """With dead rows."""
         return self._by_entry.count(start=(first_index,), stop=(last_index + 1,))
 
     def any_between(self, first_index: int, last_index: int) -> bool:
+        """With dead rows."""
         return any(self._by_entry.scan(start=(first_index,), stop=(last_index + 1,)))
 
     def edits_between(self, first_index: int, last_index: int) -> list[int]:
         """The entries of a range that hold the current text of a message."""
-        return [row[0] for row in self._by_entry.scan(start=(first_index,), stop=(last_index + 1,)) if not row[3]]
+        return [row[0] for row in self._entries(first_index, last_index) if not row[3]]
 
     def messages_changed_between(self, first_index: int, last_index: int) -> Iterator[int]:
         """The IDs of the messages of `between`, in its order."""
-        return (row[1] for row in self._by_entry.scan(start=(first_index,), stop=(last_index + 1,)))
+        return (row[1] for row in self._entries(first_index, last_index))
 
     def next_after(self, index: int, keys: Container[bytes]) -> int | None:
-        """The first of `between` after `index` in one of these rooms. After a long look in vain, the entry reached."""
+        """The first of `between` after `index` in one of these rooms. With dead rows.
+
+        After a long look in vain, the entry reached.
+        """
         rows = islice(self._by_entry.scan(start=(index + 1,)), _LOOK_AHEAD_ROWS)
         for seen, (entry, _, key, _) in enumerate(rows, 1):
             if key in keys or seen == _LOOK_AHEAD_ROWS:

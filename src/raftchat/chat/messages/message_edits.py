@@ -15,6 +15,7 @@ import msgspec
 
 from raftchat.chat.accounts.account_commands import LOOPBACK
 from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, MessageChange, parse_change
+from raftchat.chat.dead_rows import DeadRows
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
@@ -24,6 +25,7 @@ from raftchat.chat.events import (
     ReadersChanged,
     Restored,
     RoomRemoved,
+    VacuumMessages,
 )
 from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import element, in_order
@@ -47,9 +49,9 @@ class Changes(TablePart, ChangeRows):
     # An export has each message as it is served, with its last text.
     unaffected_by = (AccountDeleted, ReadersChanged, MessageDeleted, RoomRemoved, Restored, Exported)
 
-    def __init__(self, journal: Journal, table: Table) -> None:
-        TablePart.__init__(self, journal, table)
-        ChangeRows.__init__(self, table)
+    def __init__(self, journal: Journal, table: Table, dead: DeadRows) -> None:
+        TablePart.__init__(self, journal, table, dead)
+        ChangeRows.__init__(self, table, dead)
         self._changed: Counter[bytes] = Counter()
         """By room key: how many of its messages were changed."""
         self._deleted: Counter[bytes] = Counter()
@@ -70,8 +72,8 @@ class Changes(TablePart, ChangeRows):
 
     def deleted_ids(self, key: bytes) -> list[int]:
         """The IDs of the room's messages that somebody deleted. A refused post is none: it may be sent again."""
-        changes = self.of_room(key) if self.deleted_in(key) else ()
-        return [number for number, change in changes if change.deleted and change.entry != number]
+        rows = self._in_room.scan(key, start=(self._dead.below(key),)) if self.deleted_in(key) else ()
+        return [number for number, entry, deleted in rows if deleted and entry != number]
 
     def change_refusal(self, state: ChatState, key: bytes, change: MessageChange) -> str | None:
         """Why a change of an existing message would have no effect."""
@@ -88,7 +90,7 @@ class Changes(TablePart, ChangeRows):
         self._deleted.clear()
         self.end_limits()
         for number, change in remaining_changes(remains):
-            if self.of(number) is None:
+            if self.of(number) is None and not self._dead.has(change.key, number):
                 self.set(number, change)
 
         def is_live(key: bytes, index: int) -> bool:
@@ -140,19 +142,40 @@ class Changes(TablePart, ChangeRows):
 
     @on(MessagesRemoved)
     def _forget_removed(self, state: ChatState, removed: MessagesRemoved) -> None:
-        if removed.key in self._changed:
-            for number, change in self.of_room(removed.key, removed.below):
-                self.forget(number, change)
+        key = removed.key
+        if removed.below is None:
+            self._uncount(key, self._changed[key], self._deleted[key])
+        elif key in self._changed:
+            changed = self._in_room.count(key, start=(self._dead.below(key),), stop=(removed.last_id + 1,))
+            deleted = len(self.deleted_between(key, 0, removed.last_id)) if changed and key in self._deleted else 0
+            self._uncount(key, changed, deleted)
+
+    @on(VacuumMessages)
+    def _vacuum(self, state: ChatState, vacuum: VacuumMessages) -> None:
+        key, below, budget = vacuum
+        for number, entry, _ in self._in_room.scan(key, stop=(below,)):
+            if not budget:
+                below = number
+                break
+            budget.spend(2)
+            self._of_message.remove(number)
+            self._by_entry.remove(entry)
+            if self.quotas is not None:
+                self.quotas.forget(number)
+        self._in_room.cut(key, stop=(below,))
 
     def forget(self, message_id: int, change: Change) -> None:
         """Drop the change of a message that is gone."""
         self._remove(message_id, change)
-        for counts in (self._changed, self._deleted)[: 1 + change.deleted]:
-            counts[change.key] -= 1
-            if not counts[change.key]:
-                del counts[change.key]
+        self._uncount(change.key, 1, change.deleted)
         if self.quotas is not None:
             self.quotas.forget(message_id)
+
+    def _uncount(self, key: bytes, changed: int, deleted: int) -> None:
+        for counts, less in ((self._changed, changed), (self._deleted, deleted)):
+            counts[key] -= less
+            if not counts[key]:
+                del counts[key]
 
     # Snapshots
 

@@ -8,16 +8,17 @@ from typing import TYPE_CHECKING, NamedTuple
 import msgspec
 
 from raftchat.chat.commands import Command
+from raftchat.chat.dead_rows import DeadRows
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
-    AccountDeleted,
     MessageDeleted,
     MessageExported,
     MessageImported,
-    MessagesRemoved,
     ReadersChanged,
     Restored,
     RoomRemoved,
+    VacuumAccounts,
+    VacuumMessages,
 )
 from raftchat.chat.journal import Journal
 from raftchat.chat.keyspaces import Space
@@ -63,8 +64,8 @@ class Saved(TablePart):
     unaffected_by = (RoomRemoved, Restored)
     spaces = range(36, 40)
 
-    def __init__(self, journal: Journal, table: Table) -> None:
-        super().__init__(journal, table)
+    def __init__(self, journal: Journal, table: Table, dead: DeadRows) -> None:
+        super().__init__(journal, table, dead)
         self._by_account = Keyspace(table, Space.SAVED_BY_ACCOUNT)
         """Account, message ID, room key."""
         self._by_message = Keyspace(table, Space.SAVED_BY_MESSAGE)
@@ -76,21 +77,22 @@ class Saved(TablePart):
         return any(self._by_message.scan())
 
     def has(self, account: int, key: bytes, message_id: int) -> bool:
-        return self._by_message.get(key, message_id, account) is not None
+        return self._by_message.get(key, message_id, account) is not None and not self._dead.has(key, message_id)
 
     def below(self, account: int, message_id: int) -> Iterator[tuple[int, bytes]]:
         """ID and room key of the account's messages with a lower ID, newest first."""
-        return self._by_account.scan(account, stop=(message_id,), reverse=True)
+        rows = self._by_account.scan(account, stop=(message_id,), reverse=True)
+        return ((number, key) for number, key in rows if not self._dead.has(key, number))
 
     def in_room(self, account: int, key: bytes) -> list[int]:
         """IDs, ascending."""
-        return [row[0] for row in self._in_room.scan(key, account)]
+        return [row[0] for row in self._in_room.scan(key, account, start=(self._dead.below(key),))]
 
     def messages(self) -> Iterable[tuple[int, bytes]]:
         return ((message_id, key) for key, message_id, _ in self._by_message.scan())
 
     def _savers(self, key: bytes, message_id: int) -> list[int]:
-        return [row[0] for row in self._by_message.scan(key, message_id)]
+        return [row[0] for row in self._by_message.scan(key, message_id) if row[0] not in self._dead.accounts]
 
     def salvage(self, state: ChatState, remains: Remains) -> str:
         for row in remains.rows(Space.SAVED_BY_MESSAGE):
@@ -125,10 +127,18 @@ class Saved(TablePart):
         self._by_message.remove(key, message_id, account)
         self._in_room.remove(key, account, message_id)
 
-    @on(AccountDeleted)
-    def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:
-        for message_id, key in self._by_account.scan(deleted.account):
-            self._drop(key, message_id, deleted.account)
+    @on(VacuumAccounts)
+    def _vacuum_accounts(self, state: ChatState, vacuum: VacuumAccounts) -> None:
+        for account in sorted(vacuum.accounts):
+            for message_id, key in self._by_account.scan(account):
+                if not vacuum.budget:
+                    # One range, which the next step passes at once.
+                    self._by_account.cut(account, stop=(message_id, key))
+                    return
+                vacuum.budget.spend(2)
+                self._by_message.remove(key, message_id, account)
+                self._in_room.remove(key, account, message_id)
+            self._by_account.cut(account)
 
     @on(ReadersChanged)
     def _follow_readers(self, state: ChatState, changed: ReadersChanged) -> None:
@@ -144,13 +154,17 @@ class Saved(TablePart):
         for account in self._savers(deleted.key, deleted.id):
             self._drop(deleted.key, deleted.id, account)
 
-    @on(MessagesRemoved)
-    def _forget_messages(self, state: ChatState, removed: MessagesRemoved) -> None:
-        key, stop = removed.key, (removed.last_id + 1,)
+    @on(VacuumMessages)
+    def _vacuum_messages(self, state: ChatState, vacuum: VacuumMessages) -> None:
+        key, below, budget = vacuum
+        stop: tuple[int, ...] = (below,)
         for message_id, account in self._by_message.scan(key, stop=stop):
+            if not budget:
+                stop = message_id, account
+                break
+            budget.spend(2)
             self._by_account.remove(account, message_id, key)
             self._in_room.remove(key, account, message_id)
-        # One range, which the next round passes in one step.
         self._by_message.cut(key, stop=stop)
 
     @on(MessageExported)

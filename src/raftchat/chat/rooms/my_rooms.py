@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple, Self
 from msgspec.structs import replace
 
 from raftchat.chat.commands import Command
+from raftchat.chat.dead_rows import DeadRows
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
@@ -147,8 +148,8 @@ class MyRooms(TablePart, RecordRows):
     spaces = range(32, 36)
     unaffected_by = (MessageDeleted, MessagesRemoved, Restored)
 
-    def __init__(self, journal: Journal, table: Table) -> None:
-        TablePart.__init__(self, journal, table)
+    def __init__(self, journal: Journal, table: Table, dead: DeadRows) -> None:
+        TablePart.__init__(self, journal, table, dead)
         RecordRows.__init__(self, table)
         self.first_record: dict[int, int] = {}
         """By account ID: the index of the entry that made its first record, or `_AFTER_ALL_ROOMS` for a bot."""

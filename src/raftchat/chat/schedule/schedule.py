@@ -17,6 +17,7 @@ import orjson
 from msgspec.structs import replace
 
 from raftchat.chat.accounts.accounts import AccountReset
+from raftchat.chat.dead_rows import DeadRows
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
@@ -65,8 +66,8 @@ class Schedule(TablePart):
     # A reminder whose message is gone says so at its time.
     unaffected_by = (MessageDeleted, MessagesRemoved)
 
-    def __init__(self, journal: Journal, table: Table) -> None:
-        super().__init__(journal, table)
+    def __init__(self, journal: Journal, table: Table, dead: DeadRows) -> None:
+        super().__init__(journal, table, dead)
         self.rows = Rows(table)
         self.is_just_restored = False
         """No time has passed since a restore, which knows no time itself."""

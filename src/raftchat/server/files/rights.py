@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from functools import partial
 from itertools import islice
 
 from raftchat.chat.accounts.accounts import Session
@@ -47,9 +48,9 @@ def readable_file(
 
 
 def _in_messages(services: Services, session: Session | None, digest: str) -> Iterator[Attachment]:
-    references = services.replica.state.files.references
-    for key in references.rooms_of(digest):
-        for message_id in references.messages_of(key, digest) if services.visibility.sees(session, key) else ():
+    references, dead = services.replica.state.files.references, services.replica.state.dead
+    for key in filter(partial(services.visibility.sees, session), references.rooms_of(digest)):
+        for message_id in references.messages_of(key, digest, dead.below(key)):
             try:
                 fields = services.replica.stored_fields(key, message_id) or {}
             except Exception as error:

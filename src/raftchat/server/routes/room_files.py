@@ -39,7 +39,8 @@ async def _get_room_files(services: Services, request: Request) -> Response:
     before = query.position("before")
     ids: list[int] = []
     if await find_room(services, caller_of(request.scope), room, query) is not None:
-        with_files = replica.state.files.references.messages_below(room, INDEX_MAX if before is None else before)
+        stop, floor = INDEX_MAX if before is None else before, replica.state.dead.below(room)
+        with_files = replica.state.files.references.messages_below(room, stop, floor)
         ids += islice(with_files, limit + 1)  # One more tells whether there is another page.
     with reading():
         messages = [replica.messages(room, [message_id])[1:-1] for message_id in ids[:limit]]

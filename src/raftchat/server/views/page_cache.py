@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from itertools import islice
 from typing import Final
 
-from raftchat.chat.conversation.store import Changed
+from raftchat.chat.conversation.store import Changed, ReactionsHidden
 from raftchat.chat.rooms.room import Room
 from raftchat.server.services.applying.applied import Slice, Stage
 from raftchat.server.services.applying.replica import Replica
@@ -58,6 +58,8 @@ class PageCache:
                 self.changed(key, None if changes.is_deleted(number) else number)
             for each in applied.events(Changed):
                 self.changed(each.key, each.id)
+            if any(True for _ in applied.events(ReactionsHidden)):
+                self._pages, self.size_bytes = {}, 0
 
         replica.subscribe(outdate, Stage.FIRST)
         return self

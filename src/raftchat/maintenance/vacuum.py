@@ -1,0 +1,46 @@
+"""On the leader, proposes the steps that remove dead rows (`chat/vacuum.py`): one in each round."""
+
+from __future__ import annotations
+
+import logging
+from math import inf
+
+from raftchat.chat.state import ChatState
+from raftchat.chat.vacuum import VacuumStep
+from raftchat.config import Config
+from raftchat.maintenance.interfaces import Clock, LogOwner, LogView
+
+log = logging.getLogger(__name__)
+
+_STEPS_WHEN_FULL = 20
+"""Files are deleted only after their rows, and on a full disk no post waits for these steps."""
+
+
+class Vacuuming:
+    def __init__(self, config: Config, owner: LogOwner, clock: Clock) -> None:
+        self._step_rows = config.vacuum_step_rows
+        self._owner = owner
+        self._clock = clock
+        self._proposed = 0, 0
+        """Term and index of the last step."""
+        self._began_ms: float | None = None
+        self.due_ms = inf
+
+    def round(self, view: LogView, state: ChatState, *, crowded: bool, full: bool) -> None:
+        """`crowded`: see `Tables.is_crowded`."""
+        self.due_ms, now_ms = inf, self._clock.monotonic_ms()
+        if not (view.leads and state.dead):
+            if self._began_ms is not None and not state.dead:
+                log.info("Vacuumed the rows of what was removed", extra={"took_ms": round(now_ms - self._began_ms)})
+            self._began_ms = None
+            return
+        if self._began_ms is None:
+            self._began_ms = now_ms
+            log.info("Vacuuming the rows of what was removed")
+        if crowded or self._proposed > (view.term, state.applied_index):
+            return  # A snapshot or a commit brings the next round.
+        index = self._owner.propose([VacuumStep(self._step_rows * (_STEPS_WHEN_FULL if full else 1)).command()])
+        if index is None:
+            self.due_ms = now_ms
+        else:
+            self._proposed = view.term, index
