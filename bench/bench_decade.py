@@ -198,9 +198,7 @@ def test_costs_of_reading(node: Running, tell: Tell) -> None:
     people = range(100, 100 + ROUNDS)
     words = " ".join(samples(node.history)[0]["Message"].split()[-2:])
     for what, path, params in (
-        ("the list of rooms", "/me/rooms", {"limit": 10_000}),
         ("the inbox", "/me/inbox", {}),
-        ("the inbox's count", "/me/inbox/count", {}),
         ("a search for two words", "/search", {"q": words}),
         ("a search without results", "/search", {"q": "nothinglikethis"}),
     ):
@@ -209,6 +207,25 @@ def test_costs_of_reading(node: Running, tell: Tell) -> None:
         tell(f"{what}: {again_s * 1e3:.1f} ms of CPU, {first_s * 1e3:.1f} ms the first time")
     assert node.get(READER, "/search", q=words)
     assert node.get(people[0], "/me/inbox")
+
+
+def test_unread_rooms_cost_at_most_three_times_as_much_as_read_ones(node: Running, tell: Tell) -> None:
+    """The first list also fills the worker's cache for everybody."""
+    behind, up_to_date = range(200, 200 + ROUNDS), range(300, 300 + ROUNDS)
+    for person in up_to_date:
+        node.send(person, "POST", "/me/read", json={"UpTo": node.store()["AppliedIndex"]})
+    first_s = node.cost_s(partial(node.get, behind[0], "/me/rooms", limit=10_000))
+    counts = [room["Unread"] for room in node.get(behind[0], "/me/rooms", limit=10_000)]
+    tell(f"{sum(counts):,} unread in {len(counts):,} rooms; a worker's first list: {first_s * 1e3:,.0f} ms of CPU")
+    ratios = []
+    for what, path in ("a list of the rooms", "/me/rooms?limit=10000"), ("the inbox's count", "/me/inbox/count"):
+        unread_s, read_s = (
+            statistics.median(node.cost_s(partial(node.send, each, "GET", path)) for each in people)
+            for people in (behind, up_to_date)
+        )
+        tell(f"{what}: {unread_s * 1e3:.1f} ms of CPU; when all is read: {read_s * 1e3:.1f} ms")
+        ratios.append(unread_s / read_s)
+    assert max(ratios) <= 3
 
 
 def test_a_stream_resumes_with_conversation_frames(node: Running, tell: Tell) -> None:

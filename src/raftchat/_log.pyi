@@ -6,7 +6,7 @@ except for `SyncPoint.wait` and where a method says so. Does not know Raft's rul
 
 from array import array
 from collections.abc import Callable, Collection, Mapping, Sequence
-from typing import Final, NamedTuple, final
+from typing import Any, Final, NamedTuple, final
 
 from raftchat.log.sync import SyncPoint as SyncPoint
 from raftchat.log.sync import SyncThread as SyncThread
@@ -343,13 +343,21 @@ class LogReader:
         """
 
     def authors(
-        self, key: bytes, index: int, limit: int, floor: int, max_bytes: int
-    ) -> tuple[int, array[int], array[int], list[tuple[int, bytes | None]]]:
-        """Like `below`, with who wrote each post. Ends early once it has read `max_bytes` of records.
+        self,
+        key: bytes,
+        index: int,
+        limit: int,
+        floor: int,
+        max_bytes: int,
+        changes: dict[int, tuple[Any, ...]],
+        numbers: dict[bytes, int],
+        everybody: frozenset[bytes],
+    ) -> tuple[int, array[int], array[int], list[int]]:
+        """Like `below`, with who wrote each post and whom it mentions. Ends early after `max_bytes` of records.
 
-        Returns the index from which no post is missing, the IDs, the XXH3-64 of each author's name, and the *others*:
-        ID and value of each post that has members, or an escape in that name. Their hash is 0. The value of a damaged
-        record is None.
+        `changes`: by ID, the entry of its last change and whether that deleted it. `numbers`: by name. `everybody`: the
+        names that mention all. Returns the index from which no post is missing, the rows (`log/authors.pxd`) of authors
+        and of mentions, and the IDs whose rows may be wrong, because a record is damaged or a name has an escape.
         """
 
     def above(self, key: bytes, index: int, limit: int, last_index: int) -> array[int]:

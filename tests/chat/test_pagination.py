@@ -1,13 +1,13 @@
 """Pagination: walking in either direction finds every ID once, for any cursor and any floor."""
 
 from array import array
+from random import Random
 
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from raftchat.chat.messages import pagination
-from raftchat.chat.messages.change_rows import Change
+from raftchat.chat.messages import pagination, thinned
 from raftchat.chat.messages.pagination import Page
 from raftchat.chat.rooms.room import Room
 
@@ -173,8 +173,8 @@ class Deleted:
     def __init__(self, ids):
         self.is_deleted = frozenset(ids).__contains__
 
-    def among(self, key, ids):
-        return {number: Change(key, number, True) for number in ids if self.is_deleted(number)}
+    def undeleted_among(self, key, ids):
+        return [number for number in ids if not self.is_deleted(number)]
 
 
 @given(
@@ -228,6 +228,34 @@ def test_deleted_messages_beside_a_page_are_looked_up_once():
     found = pagination.select(source, room_of(ids.ids), KEY, 10_000, "newest", 0, 50)
     assert found == Page(list(range(9_991, 10_001)), None, None)
     assert ids.found <= 10_000
+
+
+@pytest.mark.parametrize("live_every", [20_000, 100])
+@pytest.mark.parametrize(("how", "cursor"), [("newest", 0), ("after", 50)])
+def test_a_later_page_does_not_walk_over_deleted_messages_again(live_every, how, cursor):
+    ids, known = CountedIds(range(1, 10_001)), thinned.Thinned()
+    source = pagination.Undeleted(ids, Deleted(n for n in range(60, 9_990) if n % live_every), known)
+    first = pagination.select(source, room_of(ids.ids), KEY, 10_000, how, cursor, 50)
+    ids.found = 0
+    assert pagination.select(source, room_of(ids.ids), KEY, 10_000, how, cursor, 50) == first
+    assert ids.found <= 200
+
+
+@pytest.mark.parametrize("seed", range(10))
+def test_what_earlier_pages_found_changes_no_later_page(seed, monkeypatch):
+    monkeypatch.setattr(pagination, "_STEP_MIN", 3)
+    monkeypatch.setattr(thinned, "_DELETED_MIN", 2)
+    monkeypatch.setattr(thinned, "_NUMBERS_MAX", (8, 100)[seed % 2])
+    random, known, ids, deleted, floor = Random(seed), thinned.Thinned(), {1}, set(), 1
+    for last_index in range(2, LAST_INDEX + 1):
+        ids |= {last_index} if random.random() < 0.8 else set()
+        deleted |= set(random.sample(sorted(ids), min(len(ids), random.choice((0, 3)))))
+        floor += random.random() < 0.1
+        for how in ("newest", "before", "after", "around"):
+            cursor, limit = random.randrange(LAST_INDEX), random.randint(1, 7)
+            source = pagination.Undeleted(Ids(ids), Deleted(deleted), known)
+            found = pagination.select(source, room_of(ids, floor), KEY, last_index, how, cursor, limit)
+            assert (list(found.ids), found.older, found.newer) == page(ids - deleted, how, cursor, limit, floor)
 
 
 def test_part_of_a_page_leads_to_the_rest_and_to_what_the_page_led_to():

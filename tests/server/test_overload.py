@@ -18,7 +18,7 @@ from raftchat.search.find import Search
 from raftchat.server.http.body import ClientGone, ClientState
 from raftchat.server.http.problems import Problem
 from raftchat.server.monitoring.counters import Counters
-from raftchat.server.services.read_queue import ReadQueue
+from raftchat.server.services.read_queue import ReadQueue, Requester
 from raftchat.server.services.time_slices import TimeSlices
 from raftchat.server.websocket.sockets import OpenSockets
 from tests.support.rest import problem
@@ -46,7 +46,9 @@ class Bench:
                 await slices.pause_if_due()
             return name
 
-        return asyncio.create_task(self.queue.run(lambda: self.clients.get(name, ClientState.WAITING), work))
+        return asyncio.create_task(
+            self.queue.run(Requester(name, lambda: self.clients.get(name, ClientState.WAITING)), work)
+        )
 
     async def until_steps(self, count: int) -> None:
         for _ in range(100):
@@ -95,13 +97,34 @@ async def test_a_queue_that_stands_refuses_new_reads_at_once_and_old_ones_unread
 
 
 @in_a_loop
+async def test_clients_take_turns_and_one_that_fills_the_queue_makes_room_for_the_others() -> None:
+    bench = Bench(length_max=6)
+    reads = [bench.read(name) for name in "aaaaaaabbbc"]
+    results = await asyncio.gather(*reads, return_exceptions=True)
+    assert "".join("-" if isinstance(each, Problem) else each for each in results) == "aa-----bbbc"
+    assert ("".join(bench.steps), bench.queue.length) == ("abcabb", 0)
+
+
+@in_a_loop
+async def test_a_client_whose_own_reads_wait_long_is_refused_alone() -> None:
+    bench = Bench()
+    flood = [bench.read("a", 1, 0.1) for _ in range(40)]
+    await bench.until_steps(30)
+    with pytest.raises(Problem):
+        await bench.read("a")
+    assert await asyncio.gather(bench.read("b"), bench.read("c")) == ["b", "c"]
+    assert not flood[-1].done()
+    await asyncio.gather(*flood)
+
+
+@in_a_loop
 async def test_a_read_ends_when_its_client_goes_or_its_work_fails_and_the_next_one_runs() -> None:
     async def fail(_: TimeSlices) -> None:
         raise KeyError
 
     bench = Bench()
     gone, cancelled = bench.read("a", 100), bench.read("b")
-    failing = asyncio.create_task(bench.queue.run(lambda: ClientState.WAITING, fail))
+    failing = asyncio.create_task(bench.queue.run(Requester("", lambda: ClientState.WAITING), fail))
     last = bench.read("c")
     await bench.until_steps(1)
     bench.clients["a"] = ClientState.GONE
@@ -133,7 +156,7 @@ def team(tmp_path: Path) -> Iterator[Team]:
 def held(team: Team, queue: ReadQueue) -> Iterator[None]:
     """A read runs for as long as this lasts."""
     ended = asyncio.Event()
-    holding = queue.run(lambda: ClientState.WAITING, lambda _: ended.wait())
+    holding = queue.run(Requester("", lambda: ClientState.WAITING), lambda _: ended.wait())
     task = team.worker.call(lambda: asyncio.ensure_future(holding))
     try:
         yield
@@ -172,7 +195,7 @@ def test_a_full_queue_refuses_reads_while_posts_go_on(team: Team, code: str, pat
             assert team.ask("GET", "/me/rooms" if code == "search_busy" else "/search?q=a", team.yan).is_success
             gone.close()
             wait_for("the gauge", lambda: "raftchat_reads_waiting 4" in team.ask("GET", "/metrics").text)
-            wait_for("the grace", lambda: services.clock_s() - queue._reads[1].since_s > 0.3)
+            wait_for("the grace", lambda: services.clock_s() - queue._reads[team.account("yan")][0].since_s > 0.3)
             team.commit(remove_room(b"vault"))
         for connection in staying:
             answer = read_answer(connection)

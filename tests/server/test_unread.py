@@ -68,6 +68,8 @@ class Story:
             number, names = message["ID"], message.get("Mentions", [])
             if len(others) == unread.UNREAD_MAX:
                 break
+            if "ThreadOnly" in message:
+                continue
             if message["User"] == account.name and number > account.id:
                 personal.append(number)
                 continue
@@ -79,7 +81,9 @@ class Story:
 
     def members(self) -> dict[str, object]:
         names = self.random.sample([*NAMES, "all", "here"], self.random.choice((0, 0, 0, 1, 1, 3)))
-        return {"Mentions": names, "Guest": self.random.random() < 0.1}
+        hook = self.random.choice(({}, {}, {"Name": '},"User":"yan\\', "User": ["]", {"Mentions": ["yan"]}]}))
+        flags = {name: self.random.random() < 0.1 for name in ("Guest", "ThreadOnly")}
+        return {"ReplyTo": self.random.choice((0, 1)), "Mentions": names, "Hook": hook, **flags}
 
     async def post(self) -> None:
         key, authors = self.random.choice(ROOMS), self.random.sample(NAMES, self.random.randint(1, 4))
@@ -134,7 +138,10 @@ class Story:
             key = self.random.choice(ROOMS)
             ids = [0, *self.all_ids(key)]
             read_id = self.random.choice(self.random.choice((ids, ids[-4:], [0])))
-            assert await self.counts.count(account, key, read_id, NoPauses()) == self.scan(account, key, read_id)
+            assert await self.counts.count(account, key, read_id, NoPauses()) == (
+                expected := self.scan(account, key, read_id)
+            )
+            assert len({*await self.counts.mentions(account, key, read_id, NoPauses())}) >= expected.mentions
         kept = self.counts.tails
         assert kept.rows == sum(tail.size for tail in kept._by_key.values()) <= tails.ROWS_MAX
 
@@ -200,7 +207,7 @@ def test_the_log_is_read_once_for_all_accounts_and_a_tail_does_not_grow_with_his
 
     def counted(*given: object) -> tails.Tail:
         tail = real(*given)
-        read.extend(tail.ids)
+        read.extend(tail.authors)
         return tail
 
     monkeypatch.setattr(tails.Tails, "_read", counted)
@@ -244,7 +251,7 @@ def test_lists_of_a_few_more_rooms_than_fit_still_find_most_tails(
         for _ in range(3):
             read.clear()
             assert [(await story.counts.count(yan, key, 0, NoPauses())).messages for key in keys] == [1] * 44
-        assert len(read) < 22
+        assert len(read) < 8
 
     run(worker, tell())
 

@@ -302,10 +302,13 @@ cdef class LogReader:
                 found.data.as_ulonglongs[left] = part.base_index + posts.at[high].index
         return found[left:] if left else found
 
-    def authors(self, bytes key, uint64_t index, Py_ssize_t limit, uint64_t floor, uint64_t max_bytes):
-        """Like `below`, with who wrote each post. Ends early once it has read `max_bytes` of records."""
+    def authors(
+        self, bytes key, uint64_t index, Py_ssize_t limit, uint64_t floor, uint64_t max_bytes, dict changes not None,
+        dict numbers not None, frozenset everybody not None
+    ):
+        """Like `below`, with who wrote each post and whom it mentions."""
         self._require_open()
-        return authors_below(self.parts, key, index, limit, floor, max_bytes)
+        return authors_below(self.parts, key, index, limit, floor, max_bytes, changes, numbers, everybody)
 
     def above(self, bytes key, uint64_t index, Py_ssize_t limit, uint64_t last_index):
         """The first `limit` posts of a room with index < ID ≤ last_index: IDs ('Q'), ascending."""

@@ -57,3 +57,4 @@ cdef class Keyspace:
     cdef uint8_t number
 
     cdef int pack(self, Packed *packed, tuple prefix, tuple rest, bint is_end) except -1
+    cdef dict _look_up(self, tuple prefix, numbers, list unflagged)

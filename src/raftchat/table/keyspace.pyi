@@ -24,6 +24,9 @@ class Keyspace:
     def get_many(self, prefix: _Fields, numbers: Sequence[int]) -> dict[int, tuple[Any, ...]]:
         """The value of each key `(*prefix, number)` that has a row. `numbers`: ascending. Near ones cost little."""
 
+    def unflagged(self, prefix: _Fields, numbers: Sequence[int]) -> list[int]:
+        """Like `get_many`, but returns the numbers that have no row, or one that is not `flagged`."""
+
     def put(self, key: _Fields, value: _Fields = ()) -> None: ...
     def remove(self, *key: int | bytes) -> bool:
         """Returns whether there was a row."""

@@ -54,6 +54,10 @@ cdef tuple _value(const Entry *entry):
     return tuple(fields)
 
 
+cdef inline bint _is_flagged(const Entry *entry) noexcept:
+    return entry.value_size and entry.value[entry.value_size - 1]
+
+
 @cython.final
 cdef class Keyspace:
     def __init__(self, Table table not None, uint8_t number):
@@ -78,10 +82,18 @@ cdef class Keyspace:
         return _value(&entry) if self.table.get(packed.data, packed.size, &entry) else None
 
     def get_many(self, tuple prefix not None, numbers):
+        return self._look_up(prefix, numbers, None)
+
+    def unflagged(self, tuple prefix not None, numbers):
+        kept = []
+        self._look_up(prefix, numbers, kept)
+        return kept
+
+    cdef dict _look_up(self, tuple prefix, numbers, list unflagged):
         cdef Cursor cursor = self.table.cursor()
         cdef Packed key, stop
         cdef int prefix_size, order, steps
-        cdef bint has_row = True, has_begun = False
+        cdef bint has_row = True, has_begun = False, is_flagged
         found = {}
         if not len(numbers):
             return found
@@ -91,16 +103,20 @@ cdef class Keyspace:
         for number in numbers:
             key.size = prefix_size
             add_number(&key, number)
-            steps = STEPS_PER_SEEK if has_begun else 0
+            steps, is_flagged = STEPS_PER_SEEK if has_begun else 0, False
             while has_row:
                 order = compare(cursor.entry.key, cursor.entry.key_size, key.data, key.size) if has_begun else -1
-                if order == 0:
+                if order == 0 and unflagged is None:
                     found[number] = _value(&cursor.entry)
+                elif order == 0:
+                    is_flagged = _is_flagged(&cursor.entry)
                 if order >= 0:
                     break
                 if not steps:
                     cursor.seek(key.data, key.size, stop.data, stop.size)
                 has_row, has_begun, steps = cursor.next(), True, steps - 1
+            if unflagged is not None and not is_flagged:
+                unflagged.append(number)
         return found
 
     def put(self, tuple key not None, tuple value not None=()):
@@ -145,7 +161,7 @@ cdef class Keyspace:
         self.pack(&high, prefix, stop, not stop)
         cursor.seek(low.data, low.size, high.data, high.size)
         while cursor.next():
-            if entry.value_size and entry.value[entry.value_size - 1]:
+            if _is_flagged(entry):
                 at = entry.key + prefix_size
                 number = take_number(&at, entry.key + entry.key_size)
                 array.extend_buffer(found, <char *>&number, 1)

@@ -63,8 +63,14 @@ class ChangeRows:
 
     def among(self, key: bytes, ids: Sequence[int]) -> dict[int, Change]:
         """The changes of these messages of a room, whose IDs are ascending."""
-        rows = self._in_room.get_many((key,), ids)
-        return {number: Change(key, entry, bool(gone)) for number, (entry, gone) in rows.items()}
+        return {number: Change(key, entry, bool(gone)) for number, (entry, gone) in self.rows_among(key, ids).items()}
+
+    def rows_among(self, key: bytes, ids: Sequence[int]) -> dict[int, tuple[Any, ...]]:
+        """Like `among`, as entry and whether it deletes. That takes no Python for each."""
+        return self._in_room.get_many((key,), ids)
+
+    def undeleted_among(self, key: bytes, ids: Sequence[int]) -> list[int]:
+        return self._in_room.unflagged((key,), ids)
 
     def of_room(self, key: bytes) -> Iterator[tuple[int, Change]]:
         rows = self._in_room.scan(key, start=(self._dead.below(key),))
@@ -73,11 +79,6 @@ class ChangeRows:
     def deleted_between(self, key: bytes, first_id: int, last_id: int) -> array[int]:
         """Which of a room's messages in a range of IDs are deleted. That takes no Python for each."""
         return self._in_room.flagged(key, start=(max(first_id, self._dead.below(key)),), stop=(last_id + 1,))
-
-    def ids_in(self, key: bytes, first_id: int, last_id: int) -> list[int]:
-        """Which of a room's messages in a range of IDs were changed."""
-        first_id = max(first_id, self._dead.below(key))
-        return [row[0] for row in self._in_room.scan(key, start=(first_id,), stop=(last_id + 1,))]
 
     # By entry
 

@@ -7,57 +7,44 @@ it stays correct while messages are posted and removed.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import NamedTuple, Protocol
+from typing import NamedTuple
 
 from raftchat.chat.messages.message_edits import Changes
+from raftchat.chat.messages.thinned import Source, Thinned
 from raftchat.chat.rooms.room import Room
 
-_STEP = 100
-"""The fewest IDs fetched per lookup when deleted messages must be skipped."""
-
-
-class Source(Protocol):
-    """The part of `_log.LogReader` that is needed: IDs of a room's posts, ascending."""
-
-    def below(self, key: bytes, index: int, limit: int, floor: int) -> Sequence[int]:
-        """The last `limit` with floor ≤ ID < index."""
-
-    def above(self, key: bytes, index: int, limit: int, last_index: int) -> Sequence[int]:
-        """The first `limit` with index < ID ≤ last_index."""
+_STEP_MIN, _STEP_MAX = 100, 10_000
+"""IDs fetched per lookup when deleted messages must be skipped. It grows while most are deleted."""
 
 
 class Undeleted:
     """A source without the messages that were deleted."""
 
-    def __init__(self, source: Source, changes: Changes) -> None:
+    def __init__(self, source: Source, changes: Changes, thinned: Thinned | None = None) -> None:
+        """`thinned`: what earlier pages have found in the one room that is asked for."""
         self._source = source
         self._changes = changes
+        self._thinned = thinned or Thinned()
         self.is_deleted = changes.is_deleted
-
-    def _live(self, key: bytes, ids: Sequence[int]) -> list[int]:
-        deleted = {number for number, change in self._changes.among(key, ids).items() if change.deleted}
-        return [number for number in ids if number not in deleted]
 
     def below(self, key: bytes, index: int, limit: int, floor: int) -> Sequence[int]:
         found: list[int] = []
-        step = max(limit, _STEP)
-        while len(found) < limit:
-            ids = self._source.below(key, index, step, floor)
-            found[:0] = self._live(key, ids)
-            if len(ids) < step:
-                break
-            index = ids[0]
+        step = max(limit, _STEP_MIN)
+        while len(found) < limit and index > floor:
+            ids, reached = self._thinned.below(self._source, key, index, step, floor)
+            found[:0] = live = self._changes.undeleted_among(key, ids)
+            is_thin = self._thinned.note(reached, index - 1, live, len(ids) - len(live))
+            index, step = reached, min(2 * step, _STEP_MAX) if is_thin else max(limit, _STEP_MIN)
         return found[-limit:]
 
     def above(self, key: bytes, index: int, limit: int, last_index: int) -> Sequence[int]:
         found: list[int] = []
-        step = max(limit, _STEP)
-        while len(found) < limit:
-            ids = self._source.above(key, index, step, last_index)
-            found += self._live(key, ids)
-            if len(ids) < step:
-                break
-            index = ids[-1]
+        step = max(limit, _STEP_MIN)
+        while len(found) < limit and index < last_index:
+            ids, reached = self._thinned.above(self._source, key, index, step, last_index)
+            found += (live := self._changes.undeleted_among(key, ids))
+            is_thin = self._thinned.note(index + 1, reached, live, len(ids) - len(live))
+            index, step = reached, min(2 * step, _STEP_MAX) if is_thin else max(limit, _STEP_MIN)
         return found[:limit]
 
 

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import base64
 from collections.abc import Iterable, Iterator
+from functools import partial
 from hashlib import sha256
 from typing import NamedTuple
 
@@ -18,6 +19,7 @@ from starlette.types import Scope
 from raftchat.chat.accounts.accounts import Session
 from raftchat.server.access.caller import Caller
 from raftchat.server.access.local_clients import place_of
+from raftchat.server.http.body import client_state
 from raftchat.server.http.cookies import (
     GUEST,
     drop_cookies,
@@ -29,7 +31,9 @@ from raftchat.server.http.cookies import (
 )
 from raftchat.server.http.host_and_tls import uses_tls
 from raftchat.server.http.problems import Problem
+from raftchat.server.http.rate_limits import address_key
 from raftchat.server.http.security import Headers
+from raftchat.server.services.read_queue import Requester
 from raftchat.server.services.services import Services
 from raftchat.server.services.web_sessions import is_alive
 
@@ -191,6 +195,13 @@ def session_of(scope: Scope) -> Session | None:
     """The session that `App` found for the request; None for a guest."""
     session: Session | None = scope.get(SESSION)
     return session
+
+
+def requester_of(scope: Scope) -> Requester:
+    """For a `ReadQueue`."""
+    session, address = session_of(scope), scope.get("client")
+    name = session.account.id if session is not None else address_key(address[0] if address else "")
+    return Requester(name, partial(client_state, scope))
 
 
 def caller_of(scope: Scope) -> Caller:

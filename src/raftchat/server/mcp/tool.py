@@ -15,10 +15,10 @@ from raftchat.server.access.caller import Caller
 from raftchat.server.access.identity import require_current
 from raftchat.server.actions.writing import admit
 from raftchat.server.http.api import Json
-from raftchat.server.http.body import ClientState
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.shape import Rule, Shape, parse, schema_of
 from raftchat.server.mcp.protocol import quoted
+from raftchat.server.services.read_queue import Requester
 from raftchat.server.services.services import Services
 
 ID_MAX = 2**53 - 1
@@ -35,7 +35,7 @@ class Context(NamedTuple):
     services: Services
     caller: Caller
     session: Session
-    client: Callable[[], ClientState]
+    client: Requester
     """For a `ReadQueue`."""
 
 

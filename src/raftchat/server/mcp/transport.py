@@ -2,17 +2,16 @@
 
 from __future__ import annotations
 
-from functools import partial
 from typing import Any
 
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.server.access.identity import caller_of
+from raftchat.server.access.identity import caller_of, requester_of
 from raftchat.server.access.origins import header_of, is_allowed
 from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.http.api import Json
-from raftchat.server.http.body import client_state, closing_headers, read_body
+from raftchat.server.http.body import closing_headers, read_body
 from raftchat.server.http.json_body import json_of
 from raftchat.server.http.problems import Problem
 from raftchat.server.mcp.methods import result_of
@@ -56,7 +55,7 @@ def _context_of(services: Services, request: Request) -> Context:
     caller = caller_of(request.scope)
     if caller.session is None:
         raise Problem("login_required", "MCP needs an API token: Authorization: Bearer …")
-    return Context(services, caller, caller.session, partial(client_state, request.scope))
+    return Context(services, caller, caller.session, requester_of(request.scope))
 
 
 async def _answer(context: Context, message: Any, headers: dict[str, str]) -> tuple[int, Json | None]:

@@ -2,17 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from functools import partial
-
 from starlette.requests import Request
 
 from raftchat.chat.accounts.accounts import Session
-from raftchat.server.access.identity import session_of
+from raftchat.server.access.identity import requester_of, session_of
 from raftchat.server.access.rights import login_required, refuse_api_token
-from raftchat.server.http.body import ClientState, client_state
 from raftchat.server.http.query import Query
 from raftchat.server.http.times import time_ms_of
+from raftchat.server.services.read_queue import Requester
 from raftchat.server.services.services import Services
 
 
@@ -50,6 +47,6 @@ async def own_time_ms(services: Services, session: Session, member: str, text: s
     )
 
 
-def client_of(request: Request) -> Callable[[], ClientState]:
+def client_of(request: Request) -> Requester:
     """For a `ReadQueue`."""
-    return partial(client_state, request.scope)
+    return requester_of(request.scope)

@@ -28,7 +28,7 @@ from raftchat.server.http.body import client_state
 from raftchat.server.http.host_and_tls import request_origin
 from raftchat.server.http.paths import proxy_prefix
 from raftchat.server.http.query import whole_number
-from raftchat.server.services.read_queue import ReadQueue
+from raftchat.server.services.read_queue import ReadQueue, Requester
 from raftchat.server.services.services import Services
 from raftchat.server.services.time_slices import TimeSlices
 from raftchat.server.slack import ids
@@ -177,7 +177,7 @@ class Call:
 
     async def queued(self, queue: ReadQueue, read: Callable[[TimeSlices], Awaitable[T]]) -> T:
         """Run an expensive read in slices. Rights may change meanwhile. Raises as `ReadQueue.run`."""
-        return await queue.run(partial(client_state, self.scope), read)
+        return await queue.run(Requester(self.session.account.id, partial(client_state, self.scope)), read)
 
     async def message(self, name: str = "ts") -> tuple[bytes, int]:
         """The room of `channel`, and the ID of the live message whose `ts` is in the argument `name`."""

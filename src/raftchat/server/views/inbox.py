@@ -20,7 +20,7 @@ from raftchat.chat.attention.rule import Reason
 from raftchat.chat.attention.thread_rows import Thread
 from raftchat.search.find import Search
 from raftchat.search.query import mentions_of
-from raftchat.server.http.body import ClientState
+from raftchat.server.services.read_queue import Requester
 from raftchat.server.services.search import reading
 from raftchat.server.services.services import Services
 from raftchat.server.services.time_slices import TimeSlices
@@ -195,7 +195,7 @@ async def unread_count(services: Services, session: Session, slices: TimeSlices)
 async def inbox_page(
     services: Services,
     session: Session,
-    client: Callable[[], ClientState],
+    client: Requester,
     before: int | None,
     limit: int,
     *,

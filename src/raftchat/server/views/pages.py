@@ -17,6 +17,7 @@ from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.conversation.threads import page_of_thread
 from raftchat.chat.messages import pagination
 from raftchat.chat.messages.pagination import Page
+from raftchat.chat.messages.thinned import Source, Thinned
 from raftchat.chat.rooms.room import Room
 from raftchat.server.http.problems import Problem, unreadable
 from raftchat.server.http.query import INDEX_MAX, Query
@@ -51,6 +52,7 @@ class Pages(Feature):
         super().__init__(services)
         self._cache = PageCache(services.config.known_pages_max_bytes).follow(services.replica)
         self._parse_cached = lru_cache(maxsize=4096)(self._parse)
+        self._thinned_in = lru_cache(maxsize=64)(lambda key: Thinned())
 
     def request(self, segment: bytes, query_string: bytes) -> PageRequest:
         """Parse a request. `segment`: the raw path segment that names the room. Raises Problem."""
@@ -113,9 +115,9 @@ class Pages(Feature):
         if request.thread is not None:
             ids = self._thread(request.key, room, request.thread)
             return page_of_thread(ids, request.how, request.cursor, request.limit)
-        source: pagination.Source = replica.reader
+        source: Source = replica.reader
         if replica.state.changes.deleted_in(request.key):
-            source = pagination.Undeleted(source, replica.state.changes)
+            source = pagination.Undeleted(source, replica.state.changes, self._thinned_in(request.key))
         return pagination.select(
             source, room, request.key, replica.applied_index, request.how, request.cursor, request.limit
         )

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from functools import lru_cache
 from typing import Any
 
@@ -11,8 +11,8 @@ import orjson
 from raftchat.chat.accounts.accounts import Account, Session
 from raftchat.chat.rooms.my_rooms import LEVEL
 from raftchat.chat.rooms.room import Room
-from raftchat.server.http.body import ClientState
 from raftchat.server.services.link.pending import rfc3339
+from raftchat.server.services.read_queue import Requester
 from raftchat.server.services.services import Services
 from raftchat.server.services.time_slices import TimeSlices
 from raftchat.server.views.unread import UnreadCounts
@@ -142,7 +142,7 @@ def page_of_rooms(
 
 
 async def my_rooms_page(
-    services: Services, session: Session, client: Callable[[], ClientState], limit: int, after: str | None, prefix: str
+    services: Services, session: Session, client: Requester, limit: int, after: str | None, prefix: str
 ) -> tuple[bytes, str | None, int]:
     """The account's records as JSON, the `after` of the next page if there is one, and the index that they cover.
 

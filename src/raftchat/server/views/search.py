@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Callable
 from datetime import tzinfo
 from functools import partial
 
@@ -13,9 +12,9 @@ from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.messages.change_rows import Change
 from raftchat.search import query as language
 from raftchat.search.find import Found, Search
-from raftchat.server.http.body import ClientState
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.query import INDEX_MAX
+from raftchat.server.services.read_queue import Requester
 from raftchat.server.services.search import reading
 from raftchat.server.services.services import Services
 from raftchat.server.services.time_slices import TimeSlices
@@ -34,7 +33,7 @@ def parse_search(services: Services, session: Session | None, text: str, zone: t
 async def search_page(
     services: Services,
     session: Session | None,
-    client: Callable[[], ClientState],
+    client: Requester,
     wanted: language.Query,
     before: int | None,
     most: int,

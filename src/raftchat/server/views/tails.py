@@ -9,105 +9,86 @@ from __future__ import annotations
 
 import logging
 from array import array
-from bisect import bisect_left, bisect_right
-from collections.abc import Sequence
-from functools import lru_cache
-from itertools import islice
+from bisect import bisect_left
+from collections.abc import Iterable
+from itertools import islice, takewhile
 from random import randrange
 from typing import Any
 
-import orjson
-from xxhash import xxh3_64_intdigest
-
+from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.conversation.mentions import EVERYBODY
 from raftchat.chat.rooms.room import Room
+from raftchat.log.authors import EVERYONE, FIRST_NAME, NAME_BITS, SKIPPED, STRANGER
 from raftchat.server.services.applying.applied import Slice, Stage
 from raftchat.server.services.applying.replica import Replica
-from raftchat.server.views._tally import EVERYONE, SKIPPED
 
 log = logging.getLogger(__name__)
 
-ROWS_MAX = 2_000_000
-"""Of all tails of a worker. A row takes 16 bytes."""
-_EMPTY_TAIL_ROWS = 64
+ROWS_MAX = 4_000_000
+"""Of all tails of a worker. A row takes 8 bytes."""
+_EMPTY_TAIL_ROWS = 80
 """What a tail takes besides its rows."""
 _STEP_POSTS, _STEP_BYTES, _STEP_CHANGES = 1024, 512 * 1024, 64
 """Each takes up to about a millisecond."""
 _SPARE_POSTS = 64
 """Not every post counts, and the next account skips others."""
-_UNKNOWN = 2
-"""In place of an author: the message is damaged, and unread for everybody."""
+_ADMISSION = 8
+"""A full cache keeps one in so many new tails. Lists go through their rooms in one order, so a tail that displaces
+another only moves the miss."""
+_NOBODY = (1 << NAME_BITS) - 1
+"""No row has this number."""
+_EVERYBODY = frozenset(name.encode() for name in EVERYBODY)
 
 
-@lru_cache(maxsize=8192)
-def name_hash(name: str) -> int:
-    """A name as rows have it, and as `LogReader.authors` gives it."""
-    return xxh3_64_intdigest(name.encode())
-
-
-def _row_of(fields: dict[str, Any] | None) -> tuple[int, Sequence[int]]:
-    """The author of a message and whom it mentions. None: it was deleted.
-
-    This is the one place that decides what a message with members counts for.
-    """
-    if fields is None or "ThreadOnly" in fields:
-        return SKIPPED, ()
-    names = fields.get("Mentions", ())
-    mentioned = [name_hash(name) for name in names]
-    if names and any(group in names for group in EVERYBODY):
-        mentioned.append(EVERYONE)
-    return name_hash(fields["User"]), mentioned
+def _below(rows: array[int], message_id: int) -> int:
+    """How many rows have a lower ID."""
+    return bisect_left(rows, message_id << NAME_BITS)
 
 
 class Tail:
-    """All posts of a room from `floor` to `last_id`, in columns that ascend by ID."""
+    """All posts of a room from `floor` to `last_id`, as ascending rows (`log/authors.pxd`)."""
 
-    __slots__ = ("authors", "changed", "depth", "floor", "ids", "last_id", "mention_ids", "mentioned", "room")
+    __slots__ = ("authors", "changed", "depth", "floor", "last_id", "mentions", "room")
 
-    def __init__(self, room: Room, floor: int, last_id: int, ids: array[int], authors: array[int]) -> None:
+    def __init__(self, room: Room, floor: int, last_id: int, authors: array[int], mentions: array[int]) -> None:
         self.room, self.floor, self.last_id = room, floor, last_id
-        self.ids, self.authors = ids, authors
-        self.mention_ids, self.mentioned = array("Q"), array("Q")
-        """One row for each name that a message mentions."""
+        self.authors = authors
+        self.mentions = mentions
+        """One row for each account that a message mentions."""
         self.changed: set[int] = set()
-        """IDs of the messages that were edited or deleted, and whose rows do not show that yet."""
+        """IDs of the messages whose rows have to be read again."""
         self.depth = _STEP_POSTS
         """The most posts that somebody needed. New posts push out what lies far beyond."""
 
     @property
     def size(self) -> int:
         """In rows."""
-        return _EMPTY_TAIL_ROWS + len(self.ids) + len(self.mention_ids)
+        return _EMPTY_TAIL_ROWS + len(self.authors) + len(self.mentions)
 
-    def put(self, message_id: int, author: int, mentioned: Sequence[int]) -> None:
-        at = bisect_left(self.ids, message_id)
-        if at < len(self.ids) and self.ids[at] == message_id:
-            self.authors[at] = author
-            rows = slice(bisect_left(self.mention_ids, message_id), bisect_right(self.mention_ids, message_id))
-            self.mention_ids[rows] = array("Q", [message_id] * len(mentioned))
-            self.mentioned[rows] = array("Q", mentioned)
+    def put(self, message_id: int, author: int, mentioned: Iterable[int]) -> None:
+        at, row = _below(self.authors, message_id), message_id << NAME_BITS
+        if at < _below(self.authors, message_id + 1):
+            self.authors[at] = row | author
+            rows = slice(_below(self.mentions, message_id), _below(self.mentions, message_id + 1))
+            self.mentions[rows] = array("Q", sorted(row | name for name in mentioned))
 
     def prepend(self, older: Tail) -> None:
         assert older.last_id + 1 == self.floor
         self.floor = older.floor
-        self.ids, self.authors = older.ids + self.ids, older.authors + self.authors
-        self.mention_ids, self.mentioned = older.mention_ids + self.mention_ids, older.mentioned + self.mentioned
+        self.authors, self.mentions = older.authors + self.authors, older.mentions + self.mentions
         self.changed |= older.changed
-        self.depth = max(self.depth, len(self.ids))
+        self.depth = max(self.depth, len(self.authors))
 
     def append(self, newer: Tail) -> None:
         assert self.last_id + 1 == newer.floor
         self.last_id = newer.last_id
-        self.ids += newer.ids
         self.authors += newer.authors
-        self.mention_ids += newer.mention_ids
-        self.mentioned += newer.mentioned
+        self.mentions += newer.mentions
         self.changed |= newer.changed
-        if len(self.ids) > 2 * self.depth:
-            self.ids, self.authors = self.ids[-self.depth :], self.authors[-self.depth :]
-            self.floor = self.ids[0]
-            first = bisect_left(self.mention_ids, self.floor)
-            self.mention_ids, self.mentioned = self.mention_ids[first:], self.mentioned[first:]
+        if len(self.authors) > self.depth * 5 // 4:
+            self.authors = self.authors[-self.depth :]
+            self.floor = self.authors[0] >> NAME_BITS
+            self.mentions = self.mentions[_below(self.mentions, self.floor) :]
             self.changed = {number for number in self.changed if number >= self.floor}
 
 
@@ -118,7 +99,22 @@ class Tails:
         self._replica = replica
         self._by_key: dict[bytes, Tail] = {}
         self.rows = 0
+        self._numbers: dict[bytes, int] = {}
+        """By the name of an account. A message under another name concerns no account, not even a later one."""
+        self._last_account = 0
         replica.subscribe(self._note_changes, Stage.FIRST)
+
+    def number_of(self, account: Account) -> int:
+        """Its name as rows have it."""
+        numbers = self._numbers if account.id <= self._last_account else self._current_numbers()
+        return numbers.get(account.name.encode(), _NOBODY)
+
+    def _current_numbers(self) -> dict[bytes, int]:
+        accounts, last = self._replica.state.accounts.by_id, self._last_account
+        for account in takewhile(lambda each: each.id > last, reversed(accounts.values())):
+            self._numbers.setdefault(account.name.encode(), min(FIRST_NAME + len(self._numbers), _NOBODY - 1))
+            self._last_account = max(self._last_account, account.id)
+        return self._numbers
 
     def current(self, key: bytes, room: Room) -> Tail | None:
         """The room's tail, if it has the last message and all changes. Reads nothing."""
@@ -156,32 +152,32 @@ class Tails:
         for _ in range(min(_STEP_CHANGES, len(tail.changed))):
             number = tail.changed.pop()
             try:
-                tail.put(number, *_row_of(self._replica.stored_fields(key, number)))
+                tail.put(number, *self._row_of(self._replica.stored_fields(key, number)))
             except Exception as error:
                 _log_damage(number, error)
-                tail.put(number, _UNKNOWN, ())
+                tail.put(number, STRANGER, ())
         if not tail.changed:
             tail.changed = set()  # A set never shrinks.
         self._resized(key, tail, size)
 
+    def _row_of(self, fields: dict[str, Any] | None) -> tuple[int, list[int]]:
+        """The author of a message and whom it mentions, as `LogReader.authors` has them. None: it was deleted."""
+        if fields is None or "ThreadOnly" in fields:
+            return SKIPPED, []
+        numbers, names = self._current_numbers(), [name.encode() for name in fields.get("Mentions", ())]
+        mentioned = [numbers[name] for name in names if name in numbers]
+        return numbers.get(fields["User"].encode(), STRANGER), mentioned + [EVERYONE] * any(
+            map(_EVERYBODY.__contains__, names)
+        )
+
     def _read(self, key: bytes, room: Room, floor: int, last_id: int, posts: int) -> Tail:
-        floor, ids, authors, others = self._replica.reader.authors(key, last_id + 1, posts, floor, _STEP_BYTES)
-        tail = Tail(room, floor, last_id, ids, authors)
-        at = 0
-        for number, value in others:
-            try:
-                if value is None:
-                    raise ValueError("its record is damaged")
-                author, mentioned = _row_of(orjson.loads(b"{%b}" % value))
-            except (ValueError, TypeError, KeyError, AttributeError) as error:
-                _log_damage(number, error)
-                author, mentioned = _UNKNOWN, ()
-            at = bisect_left(tail.ids, number, at)
-            tail.authors[at] = author
-            for name in mentioned:
-                tail.mention_ids.append(number)
-                tail.mentioned.append(name)
-        tail.changed.update(self._replica.state.changes.ids_in(key, tail.floor, last_id))
+        reader, changes = self._replica.reader, self._replica.state.changes
+        changed = changes.rows_among(key, reader.below(key, last_id + 1, posts, floor)) if changes.in_room(key) else {}
+        floor, authors, mentions, others = reader.authors(
+            key, last_id + 1, posts, floor, _STEP_BYTES, changed, self._current_numbers(), _EVERYBODY
+        )
+        tail = Tail(room, floor, last_id, authors, mentions)
+        tail.changed.update(others)
         return tail
 
     def _note_changes(self, applied: Slice) -> None:
@@ -194,8 +190,9 @@ class Tails:
     def _resized(self, key: bytes, tail: Tail, old_size: int) -> None:
         if self._by_key.get(key) is tail:  # A count may go on with a tail that was dropped.
             self.rows += tail.size - old_size
+            if self.rows > ROWS_MAX and randrange(_ADMISSION):
+                self._drop(key)
             while self.rows > ROWS_MAX:
-                # Not the oldest: lists go through their rooms in one order, and would find none of them again.
                 self._drop(next(islice(self._by_key, randrange(len(self._by_key)), None)))
 
     def _drop(self, key: bytes) -> None:

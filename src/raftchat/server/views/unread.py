@@ -15,8 +15,8 @@ from raftchat.chat.rooms.room import Room
 from raftchat.server.services.feature import Feature
 from raftchat.server.services.services import Services
 from raftchat.server.services.time_slices import TimeSlices
-from raftchat.server.views._tally import EVERYONE, tally
-from raftchat.server.views.tails import Tail, Tails, name_hash
+from raftchat.server.views._tally import naming, tally
+from raftchat.server.views.tails import Tail, Tails
 
 log = logging.getLogger(__name__)
 
@@ -46,11 +46,17 @@ class UnreadCounts(Feature):
 
         The count ends where the log is unreadable: one damaged room must not cost an account its list of rooms.
         """
+        return (await self._count(account, key, read_id, slices))[0]
+
+    async def _count(
+        self, account: Account, key: bytes, read_id: int, slices: TimeSlices
+    ) -> tuple[Unread, Tail | None]:
+        """Also the tail, which the cache may not have kept."""
         state, tails = self._replica.state, self.tails
         room = state.rooms.get(key)
         if room is None or room.last_id <= read_id or not room.count:
-            return _ALL_READ
-        last_id, name, unread, tail = room.last_id, name_hash(account.name), _ALL_READ, None
+            return _ALL_READ, None
+        last_id, name, unread, tail = room.last_id, tails.number_of(account), _ALL_READ, None
         joined = has_joined(state, account.id, key)
         while state.rooms.get(key) is room:
             floor = max(room.floor, read_id + 1)
@@ -68,9 +74,9 @@ class UnreadCounts(Feature):
                     tails.deepen(key, tail, floor, UNREAD_MAX - unread.messages)
             except Exception as error:
                 log.error("Unread messages cannot be counted: %s", error, extra={"error": type(error).__name__})
-                return unread._replace(messages=max(1, unread.messages))
+                return unread._replace(messages=max(1, unread.messages)), tail
             await slices.pause_if_due()
-        return unread
+        return unread, tail
 
     def _less_seen_in_threads(self, unread: Unread, account: Account, key: bytes, tail: Tail, read_id: int) -> Unread:
         """Without the replies that the room shows too, and that the account has read in their threads."""
@@ -81,7 +87,7 @@ class UnreadCounts(Feature):
                 continue
             seen_id = min(threads.place(account.id, key, root).read_id, thread.last_shared, tail.last_id)
             if seen_id > read_id:
-                ids, name = self._replica.replies(key, root), name_hash(account.name)
+                ids, name = self._replica.replies(key, root), self.tails.number_of(account)
                 for reply in ids[bisect_right(ids, read_id) : bisect_right(ids, seen_id)]:
                     counted = tally(tail, reply - 1, reply, name, account.id, joined, 1, 1)
                     messages, mentions = messages - counted[0], mentions - counted[1]
@@ -91,20 +97,11 @@ class UnreadCounts(Feature):
         """False only if `mentions` has none. Most rooms have none, and this tells it at a fraction of the cost."""
         if (tail := self.tails.current(key, room)) is None:
             return True
-        name = name_hash(account.name)
+        name = self.tails.number_of(account)
         counted = tally(tail, read_id, room.last_id, name, account.id, True, UNREAD_MAX, EXAMINED_MAX)
         return bool(counted[1]) or not (counted[3] or tail.floor <= read_id + 1 or tail.floor <= room.floor)
 
     async def mentions(self, account: Account, key: bytes, read_id: int, slices: TimeSlices) -> list[int]:
         """The IDs above `read_id` that may mention the account: at least those that `count` counts."""
-        if not (await self.count(account, key, read_id, slices)).mentions:
-            return []
-        if (room := self._replica.state.rooms.get(key)) is None:
-            return []
-        tail, wanted = self.tails.newest(key, room, max(room.floor, read_id + 1)), (name_hash(account.name), EVERYONE)
-        first = bisect_right(tail.mention_ids, read_id)
-        return [
-            number
-            for number, name in zip(tail.mention_ids[first:], tail.mentioned[first:], strict=True)
-            if name in wanted
-        ]
+        unread, tail = await self._count(account, key, read_id, slices)
+        return naming(tail, read_id, self.tails.number_of(account)) if tail and unread.mentions else []
