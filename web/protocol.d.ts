@@ -40,8 +40,14 @@ export type Feeds = {
   calls: {
     Calls: CallsFrame;
   };
+  claims: {
+    Claimed: ClaimedFrame;
+  };
   emoji: {
     TeamEmoji: TeamEmojiFrame;
+  };
+  focus: {
+    Missed: MissedFrame;
   };
   groups: {
     Groups: GroupsFrame;
@@ -88,6 +94,15 @@ export type ChangedFrame = {
   RoomName: string;
   Changed: Message;
   Index: number;
+};
+
+export type ClaimedFrame = {
+  Claimed: Decision;
+};
+
+export type Decision = {
+  ID: number;
+  Notify: boolean | null;
 };
 
 export type DeletedFrame = {
@@ -208,6 +223,15 @@ export type Message = {
   }[];
 };
 
+export type Missed = {
+  Rooms: string[];
+  AsOf: number;
+};
+
+export type MissedFrame = {
+  Missed: Missed;
+};
+
 export type MyRoom = {
   Name: string;
   Messages: number;
@@ -227,6 +251,7 @@ export type MyRoom = {
   Announcements?: boolean;
   Notes?: boolean;
   New?: boolean;
+  Invited?: boolean;
   Closed?: boolean;
   Topic?: string;
   Private?: boolean;
@@ -411,6 +436,8 @@ export type StreamStart = {
   Heartbeat?: number;
   Ready?: boolean;
   Compact?: boolean;
+  Focus?: boolean;
+  Claims?: boolean;
 };
 
 export type TeamEmojiFrame = {

@@ -91,7 +91,7 @@ export class Stream {
   #marks;
   #socket = null;
   #pictures = { Logo: null, Avatars: {} };
-  #compact = null; // the latest socket whose node said that it takes read marks
+  #greeted = null; // { socket, hello }, the latest
   #started = false;
   #barred = false;
   #failures = 0;
@@ -192,6 +192,16 @@ export class Stream {
     if (this.#socket) this.wake(true);
   }
 
+  // Returns false unless the open socket's Hello has confirmed that flag.
+  send(confirmed, frame) {
+    if (this.#confirms(confirmed)) this.#socket.send(JSON.stringify(frame));
+    return this.#confirms(confirmed);
+  }
+
+  #confirms(flag) {
+    return Boolean(this.#greeted?.hello[flag]) && this.#greeted.socket === this.#socket;
+  }
+
   typing(room) {
     if (!this.#query.presence || this.#socket?.readyState !== OPEN) return;
     if (Math.abs(this.#io.now() - this.#typedAt) < TYPING_MS) return;
@@ -202,7 +212,7 @@ export class Stream {
   // A promise as from `SocketMarks.send`. null: this socket cannot mark that message, or would not hear the answer.
   markRead(room, id) {
     const isHeard = this.#query.me && (!this.#filter.length || this.#filter.includes(room)) && id <= this.#position;
-    return isHeard && this.#socket && this.#socket === this.#compact ? this.#marks.send(this.#socket, room, id) : null;
+    return isHeard && this.#confirms("Compact") ? this.#marks.send(this.#socket, room, id) : null;
   }
 
   // Leaves a failing node for the next.
@@ -332,7 +342,7 @@ export class Stream {
     } else if (frame.Reacted) {
       this.#tell("reacted", frame.RoomName, frame.Reacted, frame.AsOf);
     } else if (frame.Hello) {
-      if (frame.Hello.Compact) this.#compact = this.#socket;
+      this.#greeted = { socket: this.#socket, hello: frame.Hello };
       // If the position is of an older epoch, a Reset follows. Keep that epoch until then, in case the connection
       // breaks first.
       if (this.#position === null || !this.#epoch) this.#epoch = frame.Hello.Epoch;

@@ -178,6 +178,16 @@ export class RaftChat extends Calls {
     return this.on("frame", (frame) => name in frame && listener(frame));
   }
 
+  // Turns a flag of /ws on or off. An open socket is replaced.
+  setFlag(flag, isOn) {
+    this.#stream.request(flag, isOn);
+  }
+
+  // Sends a frame if the stream is open and its Hello has that field, such as "Focus". Returns whether it did.
+  sendFrame(confirmed, frame) {
+    return this.#stream.send(confirmed, frame);
+  }
+
   #tell(event, ...details) {
     for (const listener of this.#listeners.get(event) ?? []) listener(...details);
   }

@@ -74,6 +74,7 @@ def aims(ours: Costs, theirs: Costs | None) -> Iterator[Aim]:
     yield Aim("reactions, CPU s", ours[day.REACTIONS].cpu_s, 1.5)
     yield Aim("reactions, MB", ours[day.REACTIONS].size_bytes / 1e6, 20)
     yield Aim("a message that all mark, CPU ms", ours[day.MESSAGE_READ].cpu_s * 1e3, 250)
+    yield Aim("@all, × a message that all mark", ours[day.AT_ALL].cpu_s / ours[day.MESSAGE_READ].cpu_s, 1.5)
     yield Aim("@all, refusals", ours[day.AT_ALL].refusals.total(), 0)
 
 

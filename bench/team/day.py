@@ -123,7 +123,7 @@ async def _sockets(team: Team) -> Rows:
     await team.measure(announce_and_read(1))  # The first mark also makes the record.
     yield MESSAGE, await team.measure(announce(20), 20)
     yield MESSAGE_READ, await team.measure(announce_and_read(3), 3)
-    yield AT_ALL, await team.measure(announce_and_read(1, "@all lunch"))
+    yield AT_ALL, await team.measure(announce_and_read(3, "@all lunch"), 3)
     yield REACTIONS, await team.measure(applaud())
 
 

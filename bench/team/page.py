@@ -116,7 +116,7 @@ class Socket(asyncio.Protocol):
 
     def connection_made(self, transport: Any) -> None:
         self.transport, page = transport, self._page
-        query = QUERY + ("&compact=true" if page.compact else "")
+        query = QUERY + ("&compact=true&focus=true&claims=true" if page.compact else "")
         query += f"&since={page.position}&epoch={page.epoch}" if page.epoch else "&epoch=0"
         transport.write(
             f"GET /ws?{query} HTTP/1.1\r\nHost: {page.http.at.netloc}\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
@@ -125,8 +125,8 @@ class Socket(asyncio.Protocol):
 
     def send(self, data: bytes, opcode: int = _TEXT) -> None:
         """With a mask of zeros, which leaves the data as it is."""
-        assert len(data) < 126
-        self.transport.write(bytes((0x80 | opcode, 0x80 | len(data), 0, 0, 0, 0)) + data)
+        size = bytes([0x80 | len(data)]) if len(data) < 126 else bytes([0x80 | 126]) + len(data).to_bytes(2)
+        self.transport.write(bytes([0x80 | opcode]) + size + bytes(4) + data)
 
     def data_received(self, data: bytes) -> None:
         self._page.traffic.size_bytes += len(data)
@@ -163,13 +163,18 @@ class Socket(asyncio.Protocol):
             page.position = orjson.loads(frame)["Heartbeat"]
         else:
             page.traffic.frames += 1
-            if frame.startswith((b'{"Hello', b'{"MyRoom', b'{"Error')):
+            if frame.startswith((b'{"Hello', b'{"MyRoom', b'{"Error', b'{"Claimed')):
                 self._read(orjson.loads(frame))
 
     def _read(self, frame: dict[str, Any]) -> None:
         if "Hello" in frame:
             self._page.position, self._page.epoch = frame["Hello"]["Since"], frame["Hello"]["Epoch"]
+            self._page.has_claims = "Claims" in frame["Hello"]
+            if "Focus" in frame["Hello"]:
+                self._page.send({"Show": self._page.shown})
             self.greeted.set_result(True)
+        elif "Claimed" in frame:
+            self._page.claimed.set()
         elif "Error" in frame:
             self._page.traffic.refusals[frame["Error"]["code"]] += 1
         elif "ReadID" in frame["MyRoom"]:
@@ -187,6 +192,8 @@ class Page:
         self.http = Connection(url, token, traffic)
         self.socket: Socket | None = None
         self.position = self.epoch = 0
+        self.shown: dict[str, list[str]] = {"Rooms": [], "People": []}
+        self.has_claims, self.claimed = False, asyncio.Event()
         self._marking: dict[str, list[tuple[int, asyncio.Future[None]]]] = {}
 
     async def connect(self) -> None:
@@ -233,7 +240,13 @@ class Page:
 
     async def claim(self, room: str, message_id: int) -> None:
         """Asks whether this page is the one to notify."""
-        await self.http.ask("POST", "/me/notifications", {"RoomName": room, "ID": message_id})
+        claim = {"RoomName": room, "ID": message_id, "IfMeant": True}
+        if not self.has_claims:
+            await self.http.ask("POST", "/me/notifications", claim)
+            return
+        self.claimed.clear()
+        self.send({"Claim": claim})
+        await self.claimed.wait()
 
     async def rooms(self) -> bytes:
         return await self.http.insist("GET", "/me/rooms")

@@ -78,7 +78,7 @@ def nodes_with_accounts(size: int, people: int, *, old: bool = False, **environm
 
 
 class Team:
-    """Everybody has a token, a page at one of the nodes, and a private room of ten."""
+    """Everybody has a token, a page at one of the nodes, and a private room of ten, which the page shows."""
 
     def __init__(self, cluster: Cluster) -> None:
         self.cluster, self.traffic = cluster, Traffic()
@@ -117,6 +117,8 @@ class Team:
         for other in others:
             await owner.http.insist("PUT", f"/rooms/team-{first}/members/{other.name}", {})
         owner.http.close()
+        for page in owner, *others:
+            page.shown = {"Rooms": [f"team-{first}"], "People": [each.name for each in (owner, *others)]}
 
     async def posts(self, count: int, room: Callable[[int], str], body: Callable[[int], Any], *, keyed: bool) -> None:
         """The first people post as fast as they are answered."""

@@ -184,6 +184,11 @@ def live(day: Day) -> None:
     day.commit(SetEmoji("ship-it", ("b" * 64, 10)).command())
     day.tick()
     day.lines.append(f"# state {day.worker.call(day.services.replica.state.state_hash)}")
+    day.ask("ada", "PUT /me/rooms/hall", Joined=False)
+    day.open("focused", "ada", "focus=true&claims=true&presence=true")
+    day.send("focused", Show={"Rooms": ["hall"], "People": ["bob", "nobody"]})
+    last = day.ask("bob", "POST /rooms/hall", Message="@ada again")["ID"]
+    day.send("focused", Claim={"RoomName": "hall", "ID": last}, answers=1)
 
 
 def test_frames_and_state_are_as_recorded(day: Day) -> None:

@@ -22,6 +22,7 @@ from raftchat.chat import apply
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.ipc.outcome import Posted
+from raftchat.server.services.fanout.focus import Focuses
 from raftchat.server.services.fanout.hub import Hub
 from raftchat.server.services.visibility import RoomVisibility
 from raftchat.server.websocket.answers import SocketAnswers
@@ -80,6 +81,7 @@ class Node:
         self.services = SimpleNamespace(
             config=config, replica=self, hub=self._hub, visibility=visibility, clock_s=lambda: 0.0, features={}
         )
+        self.services.focuses = Focuses(replica)
         self.ids: dict[str, list[int]] = {"a": [], "b": []}
 
     def subscribe(self, *_: object, **__: object) -> None:

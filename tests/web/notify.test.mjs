@@ -36,7 +36,7 @@ function shown({ works, permission = "default", claimNotification }) {
   globalThis.document = { hidden: true, addEventListener() {} };
   const store = new Store();
   const notices = [];
-  const chat = { on() {}, onFrame() {}, claimNotification };
+  const chat = { on() {}, onFrame() {}, sendFrame: () => false, claimNotification };
   const notifier = mountNotify({ store, chat, threads: new Threads(store, chat), notice: (text) => notices.push(text) });
   const arrive = () => store.changed("arrived", { room: "ops", message: MESSAGE, own: false, mentioned: true });
   return { ...notifier, store, notices, arrive };

@@ -3,6 +3,7 @@
 
 import { isByProgram } from "../bots/tag.js";
 import { attention } from "../state/attention.js";
+import { claims } from "../state/claims.js";
 import { coalesced } from "../state/coalesce.js";
 import { authorName } from "../state/people.js";
 import { read, storedAs, write } from "../state/storage.js";
@@ -97,13 +98,13 @@ export function mountNotify({ store, chat, threads, notice, push }) {
 // Returns `claim(arrived, idleMs)`. The cluster gives each message to the first of an account's devices that asks.
 // The one that was used last asks first.
 function claimer({ store, chat }, isDue, show) {
+  const claim = claims(chat);
   let waiting = [];
   const isStillDue = (arrived) => arrived.account === store.account?.ID && isDue(arrived);
   const askAll = coalesced(async () => {
     while (waiting.length) {
       const arrived = waiting.shift();
-      const claim = { room: arrived.room, id: arrived.message.ID, ifMeant: true };
-      const isOurs = await chat.claimNotification(claim).catch(() => null);
+      const isOurs = await claim(arrived.room, arrived.message.ID);
       // Without an answer, two notifications are better than none. But these may be quiet hours, so it makes no sound.
       if (isOurs !== false && isStillDue(arrived)) show(arrived, isOurs);
     }

@@ -2,6 +2,7 @@
 
 import { RaftChat } from "../raftchat.js";
 import { Commands } from "./commands.js";
+import { Focus } from "./focus.js";
 import { Inbox } from "./inbox.js";
 import { LinkedMessages } from "./linked.js";
 import { orphanAdopter, StoredOutbox } from "./outbox.js";
@@ -60,6 +61,7 @@ export class Engine {
     this.threads = new Threads(this.store, this.chat);
     this.inbox = new Inbox(this.store, this.chat, this.threads, () => this.session.loadRooms());
     followPresence(this.store, this.chat);
+    this.focus = new Focus(this.store, this.chat, this.session);
     followTopics(this.store, this.chat);
     followSettings(this.store, this.chat);
     followTeamLists(this.store, this.chat);

@@ -83,6 +83,7 @@ export class Finder {
     const [people, { results, next, problem = "", widened = this.widened }] = await Promise.all([asked, page.catch(failed)]);
     if (turn !== this.#turn) return;
     Object.assign(this, { people, results: [...earlier, ...results], next, problem, widened, busy: false });
+    for (const { RoomName } of results) this.#app.store.changed("shown", RoomName);
     this.#changed();
   }
 

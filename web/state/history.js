@@ -194,6 +194,14 @@ export class History {
     else if (room) this.catchUp();
   }
 
+  // The stream brings the room only after this index.
+  async missed(index) {
+    await this.#wanted?.done;
+    if (this.#index >= index) return;
+    this.#isOld = true;
+    await this.catchUp();
+  }
+
   // Fetches missed messages, and missed changes to those in the window.
   async catchUp({ quietly = false } = {}) {
     const timeline = this.#timeline;

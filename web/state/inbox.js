@@ -231,6 +231,7 @@ export class Inbox {
     const listed = (page?.results ?? []).map((/** @type {any} */ { RoomName, Post, Reason }) => (
       { room: RoomName, message: Post, isFollowed: Reason === "reply" || Boolean(Post.ThreadOnly) }
     ));
+    for (const { room } of listed) store.changed("shown", room);
     const later = [...this.#items.values()].filter(({ message }) => page && message.ID > page.index);
     this.#items = new Map([...listed.reverse(), ...later].map((item) => [item.message.ID, item]));
     this.#hasMore = Boolean(page?.next);

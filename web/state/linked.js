@@ -57,6 +57,7 @@ export class LinkedMessages {
     this.#known.delete(key);
     this.#known.set(key, entry);
     if (this.#known.size > KEPT_MAX) this.#known.delete([...this.#known.keys()][0]);
+    this.#store.changed("shown", place.room);
     this.#fetching += 1;
     try {
       const cursor = { after: place.id - 1, ...(!this.#store.ready && { consistency: "local" }) };

@@ -187,7 +187,7 @@ export class RoomList {
     room.role = Role ?? "";
     if (!room.isTopicLive) room.topic = listed.Topic ?? "";
     if (!room.areSettingsLive) takeSettings(this.#store, Name, listed);
-    Object.assign(room, { isNotes: Boolean(listed.Notes), isNew: Boolean(listed.New) });
+    Object.assign(room, { isNotes: Boolean(listed.Notes), isNew: Boolean(listed.New), isInvited: Boolean(listed.Invited) });
     room.firstID = FirstID;
     if (LastID > room.lastID) Object.assign(room, { lastID: LastID, lastAt: LastPostedAt ?? "" });
     this.#unread.listed(listed, index);

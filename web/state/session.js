@@ -75,6 +75,15 @@ export class Session {
     return [...this.#timelines].filter(({ room }) => room);
   }
 
+  get openRooms() {
+    return this.#inUse.map(({ room }) => room);
+  }
+
+  // The stream brings these rooms only after this index.
+  missed(rooms, index) {
+    for (const { room, history } of this.#inUse) if (rooms.includes(room)) history.missed(index);
+  }
+
   #attach(timeline) {
     this.#timelines.add(timeline);
     timeline.history = new History(timeline, this.#store, this.#chat, {
@@ -99,6 +108,7 @@ export class Session {
     Object.assign(timeline, { thread, readMark });
     timeline.reset(room);
     this.#attach(timeline).load(target);
+    this.#store.changed("shown", room);
     return timeline;
   }
 
@@ -115,6 +125,7 @@ export class Session {
     if (room !== store.room) {
       this.#recent.keepOpenRoom();
       store.setRoom(room);
+      if (room) store.changed("shown", room);
       store.timeline.marks = this.#history.breaksIn(room);
     } else if (!target) {
       return;

@@ -70,6 +70,7 @@ export class Store {
   // - inbox ([{ room, message }] that have left it): its unread messages have changed; threads: see threads.js
   // - thread ({ thread, id }): a link has led to a reply that only its thread shows
   // - thread-unread ({ thread, readID }): its replies above that ID were marked as unread, here or elsewhere
+  // - shown (room): some of its messages are on the screen, so the stream must bring their changes
   // - resolved (room): the open room exists under this similar name
   // - logout: the user logged out; chosen: the user chose a room or page, perhaps the current one
   on(topic, listener) {

@@ -50,6 +50,7 @@ from raftchat.server.routes.health import Probes
 from raftchat.server.routes.team.links import announce_setup
 from raftchat.server.services.applying.replica import Reader, Replica
 from raftchat.server.services.audit_log import log_actions
+from raftchat.server.services.fanout.focus import Focuses
 from raftchat.server.services.fanout.hub import Hub
 from raftchat.server.services.feature import start_features
 from raftchat.server.services.link.pending import PendingPosts
@@ -109,13 +110,15 @@ class WorkerServer:
         self._signals: Signals = Signals(self._link, replica)
         self._sent: dict[str, int | float] = {}
         self._reported_indexes: set[int] = set()
-        counters = Counters()
+        counters, focuses = Counters(), Focuses(replica)
+        self._hub.readers = focuses.readers
         self._sums = sums or Sums()
         self._services = services = Services(
             config=config,
             link=self._link,
             replica=replica,
             hub=self._hub,
+            focuses=focuses,
             signals=self._signals,
             visibility=RoomVisibility(replica, config.auth),
             searches=ReadQueue(config, counters, clock_s, config.searches_max, "search_busy"),

@@ -14,6 +14,7 @@ from bisect import bisect_left, bisect_right, insort
 from collections import deque
 from collections.abc import Iterator, Mapping
 from enum import StrEnum
+from itertools import takewhile
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from raftchat.chat.accounts import names
@@ -278,6 +279,10 @@ class Accounts(Part):
     @property
     def by_id(self) -> Mapping[int, Account]:
         return self._by_id
+
+    def newer_than(self, account_id: int) -> list[Account]:
+        """Those with a higher ID, the newest first."""
+        return list(takewhile(lambda account: account.id > account_id, reversed(self._by_id.values())))
 
     def named(self, name: str) -> Account | None:
         """The account of that name, ignoring case. Confusable names do not match. `name` may be any text."""

@@ -150,10 +150,10 @@ class Feed(Feature, abstract=True):
 
 
 class RoomFeed(Feed, abstract=True):
-    def send(self, key: bytes, frame: Frame, only: Subscription | None = None) -> None:
+    def send(self, key: bytes, frame: Frame, only: Sequence[Subscription] | None = None) -> None:
         """Send to the sockets that watch the room and may see it now."""
         data, sees = frame.encoded(), self._services.visibility.sees
-        for each in list(self._subscriptions) if only is None else [only]:
+        for each in list(self._subscriptions) if only is None else only:
             if each.watches(key) and sees(each.login.session, key):
                 each.socket.write(data)
 
@@ -182,7 +182,7 @@ class RoomValueFeed(RoomFeed, abstract=True):
         for key in keys:
             await subscription.socket.drained()
             # Read after the wait, or an old value could follow a newer one.
-            self.send(key, self.frame_of(key), subscription)
+            self.send(key, self.frame_of(key), [subscription])
 
 
 class AccountFeed(Feed, abstract=True):

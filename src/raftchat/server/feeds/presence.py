@@ -14,7 +14,7 @@ from raftchat.chat.accounts.accounts import Session
 from raftchat.server.feeds.feed import Feed, Subscription
 from raftchat.server.feeds.frame import Frame
 from raftchat.server.http.shape import Shape
-from raftchat.server.services.fanout.hub import Sink
+from raftchat.server.services.fanout.hub import Sink, SinksBy
 from raftchat.server.services.services import Services
 
 INTERVAL_S = 3
@@ -81,7 +81,10 @@ class PresenceFeed(Feed):
         """The sockets that are told who is online, by whether they are compact."""
         self._greetings: dict[bool, bytes] = {}
         """What a new socket of each kind gets. After a failover, thousands get the same."""
-        self._in_lists: list[str] = []
+        self._shown: dict[Sink, frozenset[str]] = {}
+        """The sockets with `focus` that may be told, and of whom."""
+        self._showing = SinksBy[str]()
+        self._in_lists: dict[str, None] = {}
         """Who is online, as compact sockets know it."""
         self._changes: dict[str, bool] = {}
         """What they do not know yet."""
@@ -106,12 +109,31 @@ class PresenceFeed(Feed):
         self._send_at_s = -inf
         told = self._told[compact]
         if session.rooms is not None:
-            told.pop(sink, None)  # A token that is limited to rooms may not list people.
+            self._stop_telling(subscription)  # A token that is limited to rooms may not list people.
+        elif sink in self._services.focuses.of:
+            self._shown.setdefault(sink, frozenset())
         elif sink not in told:
             told[sink] = None
             if compact not in self._greetings:
                 self._greetings[compact] = self._greeting(compact=compact)
             sink.write(self._greetings[compact])
+
+    def show(self, subscription: Subscription, names: frozenset[str]) -> None:
+        """Replace the people whom a socket with `focus` is told of."""
+        if (before := self._shown.get(sink := subscription.socket)) is None:
+            return
+        self._shown[sink] = names
+        for name in before - names:
+            self._showing.discard(name, sink)
+        for name in (added := sorted(names - before)):
+            self._showing.add(name, sink)
+        sink.write(_lists((name, name in self._in_lists) for name in added))
+
+    def _stop_telling(self, subscription: Subscription) -> None:
+        for name in self._shown.pop(subscription.socket, ()):
+            self._showing.discard(name, subscription.socket)
+        for told in self._told.values():
+            told.pop(subscription.socket, None)
 
     def _greeting(self, *, compact: bool) -> bytes:
         if compact:
@@ -122,8 +144,7 @@ class PresenceFeed(Feed):
         sink = subscription.socket
         if self._sockets.pop(sink, None) is not None:
             self._send_at_s = -inf
-            for told in self._told.values():
-                told.pop(sink, None)
+            self._stop_telling(subscription)
 
     def tick(self) -> None:
         now_s = self._clock_s()
@@ -165,8 +186,14 @@ class PresenceFeed(Feed):
         if self._holds or not self._changes:
             return
         changes, self._changes, self._holds = self._changes, {}, True
-        self._in_lists = list(self.online.values())
+        self._in_lists = dict.fromkeys(self.online.values())
         self._write(_lists(changes.items()), compact=True)
+        due: dict[Sink, list[tuple[str, bool]]] = {}
+        for change in changes.items():
+            for sink in self._showing.get(change[0], ()):
+                due.setdefault(sink, []).append(change)
+        for sink, own in due.items():
+            sink.write(_lists(own))
 
     def _write(self, data: bytes, *, compact: bool) -> None:
         self._greetings.pop(compact, None)

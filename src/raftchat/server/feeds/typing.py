@@ -10,6 +10,7 @@ from raftchat.server.feeds.feed import RoomFeed, Subscription
 from raftchat.server.feeds.frame import Frame
 from raftchat.server.feeds.presence import INTERVAL_S
 from raftchat.server.http.shape import Shape
+from raftchat.server.services.fanout.hub import Sink
 from raftchat.server.services.services import Services
 
 
@@ -65,8 +66,19 @@ class TypingFeed(RoomFeed):
         # The second one is for an account that types on several workers.
         self._sent, self._delivered = _Throttle(), _Throttle()
         self._waiting: dict[int, _Typed] = {}
+        self._focused: dict[Sink, Subscription] = {}
         replica.subscribe(lambda _: self._send_waiting() if self._waiting else None, posts_too=True)
         signals.on("typing", self._on_signal, int, str, int)
+
+    def opened(self, subscription: Subscription) -> None:
+        if subscription.socket in self._services.focuses.of:
+            self._focused[subscription.socket] = subscription
+        else:
+            super().opened(subscription)
+
+    def closed(self, subscription: Subscription) -> None:
+        super().closed(subscription)
+        self._focused.pop(subscription.socket, None)
 
     def received(self, subscription: Subscription, frame: TypingRequest) -> None:
         if subscription.login.session is not None and not subscription.login.revoked:
@@ -98,4 +110,6 @@ class TypingFeed(RoomFeed):
     def _send(self, account_id: int, room: str, now_s: float) -> None:
         account = self._replica.state.accounts.by_id.get(account_id)
         if account is not None and self._delivered.passes(account_id, now_s):
-            self.send(room.encode(), TypingFrame(Typist(room, account.name)))
+            key, frame = room.encode(), TypingFrame(Typist(room, account.name))
+            showing = self._services.focuses.showing.get(key, ())
+            self.send(key, frame, [*self._subscriptions, *filter(None, map(self._focused.get, showing))])

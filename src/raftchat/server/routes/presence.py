@@ -7,12 +7,12 @@ from typing import Annotated
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.attention import rule
 from raftchat.ipc.frames import SIGNAL_LEVEL
 from raftchat.server.access.identity import caller_of
 from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.access.rights import require_all_rooms, require_room, settle_if_refused
-from raftchat.server.actions.reach import find_room, stored_message
+from raftchat.server.actions.claiming import fields_of, is_due
+from raftchat.server.actions.reach import find_room
 from raftchat.server.feeds.presence import EXPIRY_S, INTERVAL_S, PresenceFeed
 from raftchat.server.feeds.typing import TypingFeed
 from raftchat.server.http import api
@@ -92,15 +92,10 @@ async def _claim_notification(services: Services, request: Request) -> Response:
     session, claim = own_session(request), await read_shape(request, services.config, NotificationClaim)
     key, message_id = claim.room_name.encode(), claim.id
     room = await find_room(services, caller_of(request.scope), key, level=SIGNAL_LEVEL)
-    state, account = services.replica.state, session.account.id
-    found = None if room is None else stored_message(services, key, message_id)
-    fields = {} if found is None else found.members | {"User": found.user}
-    if found is not None and claim.if_meant:
-        is_unread = rule.should_ring(state, session.account, key, message_id, fields, services.time_ms()) is not None
-    else:
-        is_unread = found is not None and not rule.is_read(state, account, key, message_id, fields)
+    fields = None if room is None else fields_of(services, key, message_id)
+    show = is_due(services, session, key, message_id, fields, services.time_ms() if claim.if_meant else None)
     try:
-        show = is_unread and await Claims.of(services).claim(account, message_id)
+        show = show and all(await Claims.of(services).claim([(session.account.id, message_id)]))
     except TimeoutError:
         if not services.link.leader.ready:
             raise no_leader() from None

@@ -59,6 +59,10 @@ def details_shape(config: Config, more: Json) -> Json:
             "description": f"In your own list, `true` for {NEW_DAYS} days after somebody else began the room, unless"
             " you joined or left it.",
         },
+        Invited={
+            "type": "boolean",
+            "description": "In your own list, `true` if you have joined the room only by an unread message.",
+        },
         Closed={
             "type": "boolean",
             "description": "In your own list, `true` for a direct room from your `Joined: false` to its next message.",

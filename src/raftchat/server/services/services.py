@@ -14,6 +14,7 @@ from raftchat.server.http.rate_limits import PostLimit
 from raftchat.server.http.slow_clients import SlowClients
 from raftchat.server.monitoring.counters import Counters
 from raftchat.server.services.applying.replica import NotApplied, Replica
+from raftchat.server.services.fanout.focus import Focuses
 from raftchat.server.services.fanout.hub import Hub
 from raftchat.server.services.link.raft_link import RaftLink
 from raftchat.server.services.read_queue import ReadQueue
@@ -31,6 +32,7 @@ class Services:
     link: RaftLink
     replica: Replica
     hub: Hub
+    focuses: Focuses
     signals: Signals
     visibility: RoomVisibility
     searches: ReadQueue

@@ -106,6 +106,8 @@ async def my_room_json(
     if key in state.directs.people and not record.joined and record.left_at > room.last_id:
         shown["Closed"] = True
     invited = unread.last_personal > record.left_at
+    if invited and not record.joined and key not in state.access.rooms:
+        shown["Invited"] = True
     return shown | {
         "Joined": record.joined or invited or key in state.access.rooms,
         "Starred": record.starred,

@@ -11,7 +11,7 @@ import logging
 from array import array
 from bisect import bisect_left
 from collections.abc import Iterable
-from itertools import islice, takewhile
+from itertools import islice
 from random import randrange
 from typing import Any
 
@@ -110,8 +110,7 @@ class Tails:
         return numbers.get(account.name.encode(), _NOBODY)
 
     def _current_numbers(self) -> dict[bytes, int]:
-        accounts, last = self._replica.state.accounts.by_id, self._last_account
-        for account in takewhile(lambda each: each.id > last, reversed(accounts.values())):
+        for account in self._replica.state.accounts.newer_than(self._last_account):
             self._numbers.setdefault(account.name.encode(), min(FIRST_NAME + len(self._numbers), _NOBODY - 1))
             self._last_account = max(self._last_account, account.id)
         return self._numbers

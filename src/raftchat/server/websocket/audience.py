@@ -6,7 +6,6 @@ The subscription in `fanout/hub.py` is updated before any message that follows t
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import TypeVar
 
 import orjson
 
@@ -15,10 +14,9 @@ from raftchat.chat.rooms.access import AccessChanged
 from raftchat.chat.team.team import TeamChanged
 from raftchat.server.services.applying.applied import Slice, Stage
 from raftchat.server.services.applying.replica import Replica
-from raftchat.server.services.fanout.hub import NONE, Detail, Hub, Rooms, Sink, text_frame
+from raftchat.server.services.fanout.focus import Focuses
+from raftchat.server.services.fanout.hub import NONE, Detail, Hub, Rooms, Sink, SinksBy, text_frame
 from raftchat.server.services.visibility import Login, RoomVisibility
-
-K = TypeVar("K")
 
 
 class _Listener:
@@ -34,13 +32,14 @@ class _Listener:
 
 
 class Audience:
-    def __init__(self, hub: Hub, replica: Replica, visibility: RoomVisibility) -> None:
+    def __init__(self, hub: Hub, replica: Replica, visibility: RoomVisibility, focuses: Focuses) -> None:
+        self._focuses = focuses
         self._hub = hub
         self._replica = replica
         self._visibility = visibility
         self._listeners: dict[Sink, _Listener] = {}
-        self._by_account: dict[int, dict[Sink, None]] = {}
-        self._by_room: dict[bytes, dict[Sink, None]] = {}
+        self._by_account = SinksBy[int]()
+        self._by_room = SinksBy[bytes]()
         """The sockets that asked for each room by name, whether or not they may read it."""
         replica.subscribe(self._follow, Stage.RIGHTS)
 
@@ -49,10 +48,13 @@ class Audience:
         assert sink not in self._listeners
         listener = self._listeners[sink] = _Listener(rooms, login, conversation)
         for key in rooms or ():
-            self._by_room.setdefault(key, {})[sink] = None
+            self._by_room.add(key, sink)
         self._index_by_account(sink, listener)
-        listener.subscription = self._allowed_rooms(listener)
-        self._hub.subscribe(sink, *listener.subscription, listener.conversation)
+        self._join_hub(sink, listener)
+
+    def _join_hub(self, sink: Sink, listener: _Listener) -> None:
+        listener.subscription = self._allowed_rooms(sink, listener)
+        self._hub.subscribe(sink, *listener.subscription, listener.conversation, narrow=self._focuses.is_narrow(sink))
 
     def unsubscribe(self, sink: Sink) -> None:
         """Does nothing if `sink` is not subscribed."""
@@ -61,8 +63,8 @@ class Audience:
             return
         self._hub.unsubscribe(sink, *listener.subscription, listener.conversation)
         for key in listener.rooms or ():
-            _remove(self._by_room, key, sink)
-        _remove(self._by_account, listener.account, sink)
+            self._by_room.discard(key, sink)
+        self._by_account.discard(listener.account, sink)
 
     def sockets_of(self, account: int) -> Iterable[Sink]:
         return self._by_account.get(account, ())
@@ -71,7 +73,7 @@ class Audience:
         """Update the subscription after a login, which may have changed the socket's account."""
         listener = self._listeners.get(sink)
         if listener is not None:
-            _remove(self._by_account, listener.account, sink)
+            self._by_account.discard(listener.account, sink)
             self._index_by_account(sink, listener)
             self._regroup(sink, listener)
 
@@ -105,25 +107,18 @@ class Audience:
     def _index_by_account(self, sink: Sink, listener: _Listener) -> None:
         session = listener.login.session
         listener.account = 0 if session is None else session.account.id
-        self._by_account.setdefault(listener.account, {})[sink] = None
+        self._by_account.add(listener.account, sink)
 
     def _regroup(self, sink: Sink, listener: _Listener) -> None:
-        subscription = self._allowed_rooms(listener)
-        if subscription != listener.subscription:
+        if self._allowed_rooms(sink, listener) != listener.subscription:
             self._hub.unsubscribe(sink, *listener.subscription, listener.conversation)
-            listener.subscription = subscription
-            self._hub.subscribe(sink, *subscription, listener.conversation)
+            self._join_hub(sink, listener)
 
-    def _allowed_rooms(self, listener: _Listener) -> tuple[Rooms, frozenset[bytes]]:
+    def _allowed_rooms(self, sink: Sink, listener: _Listener) -> tuple[Rooms, frozenset[bytes]]:
         session = listener.login.session
+        if self._focuses.is_narrow(sink):
+            return self._visibility.private_rooms(session), NONE
         if listener.rooms is None:
             return None, self._visibility.private_rooms(session)
         hides = self._visibility.hides(session)
         return frozenset(key for key in listener.rooms if key not in hides), NONE
-
-
-def _remove(index: dict[K, dict[Sink, None]], key: K, sink: Sink) -> None:
-    sinks = index[key]
-    del sinks[sink]
-    if not sinks:
-        del index[key]

@@ -63,13 +63,15 @@ class StreamStart(Shape):
     heartbeat: int | UnsetType = UNSET
     ready: bool | UnsetType = UNSET
     compact: bool | UnsetType = UNSET
+    focus: bool | UnsetType = UNSET
+    claims: bool | UnsetType = UNSET
 
 
 class HelloFrame(Frame):
     meaning = (
-        "The first frame, if `since`, `epoch`, `heartbeat` or `compact` was given. Only with `heartbeat` it has"
-        " `Heartbeat`, the seconds, and `Ready`: whether the node has a leader and follows it. Only with `compact` it"
-        ' has `"Compact":true`.'
+        "The first frame, if `since`, `epoch`, `heartbeat`, `compact`, `focus` or `claims` was given. It confirms the"
+        ' last three, as in `"Compact":true`. Only with `heartbeat` it has `Heartbeat`, the seconds, and `Ready`:'
+        " whether the node has a leader and follows it."
     )
     hello: StreamStart
 

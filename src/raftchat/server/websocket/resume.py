@@ -45,7 +45,7 @@ class Resume:
         self._login = login
         self._answers = answers
         self._names = None if rooms is None else {key: orjson.dumps(key.decode()) for key in rooms}
-        self._position = since
+        self._since = self._position = since
         """All messages up to this index were sent or no longer exist."""
         self._reported_below = 0
         """Removals below this ID were reported to the client."""
@@ -83,7 +83,7 @@ class Resume:
                 self._skip()
                 continue
             unreadable_until_s = None
-            await self._send(frames)
+            await self._send(self._services.focuses.missed(self._socket, frames, self._since))
             self._missed.sent(len(changed))
             self._position = last
             if not frames:

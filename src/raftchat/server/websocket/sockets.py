@@ -17,8 +17,10 @@ class OpenSockets(Feature):
     def __init__(self, services: Services) -> None:
         super().__init__(services)
         self.logins = SocketLogins(services.replica)
-        self.audience = Audience(services.hub, services.replica, services.visibility)
-        self.reactions = ReactionFrames(services.replica, services.visibility, self.audience.sockets_of)
+        self.audience = Audience(services.hub, services.replica, services.visibility, services.focuses)
+        self.reactions = ReactionFrames(
+            services.replica, services.visibility, self.audience.sockets_of, services.focuses.gets
+        )
         self.resumes = asyncio.Semaphore(_RESUMES_PER_TURN)
         """Limits the sockets that read history in one turn of the event loop."""
 

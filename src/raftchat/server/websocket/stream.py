@@ -24,8 +24,10 @@ from raftchat.server.access.identity import Credential, credential_in, digest_of
 from raftchat.server.access.origins import require_origin
 from raftchat.server.access.respond import reject_socket
 from raftchat.server.access.rights import covers, require_rooms, settle_guest
+from raftchat.server.feeds.claims import ClaimFeed
 from raftchat.server.feeds.conversation import ConversationFeed
 from raftchat.server.feeds.feed import Feed, Subscription, declared_feeds
+from raftchat.server.feeds.focus import FocusFeed
 from raftchat.server.feeds.me import MeFeed
 from raftchat.server.http.problems import Problem, no_leader, refused_name
 from raftchat.server.http.query import Query
@@ -125,6 +127,8 @@ class Stream:
         with ExitStack() as cleanup:
             cleanup.callback(self._sockets.audience.unsubscribe, socket)
             cleanup.callback(self._sockets.reactions.discard, socket)
+            cleanup.callback(services.focuses.discard, socket)
+            self._focus(socket, login, options)
             history = self._start_messages(socket, login, options, since, reset, posts.answers)
             if history is not None:
                 cleanup.callback(history.cancel)
@@ -138,7 +142,12 @@ class Stream:
                 subscription.start(self._send_heartbeats(subscription, options.heartbeat_s))
             send_record = partial(MeFeed.of(services).send_record, subscription)
             take_mark = SocketMarks(self._marks, socket, login, send_record).take if options.compact else None
-            socket.shortcut = take_mark
+            takers = {feed.takes.name(): feed for feed in options.feeds if feed.takes}
+
+            def take_at_once(payload: str | bytes) -> bool:
+                return bool(take_mark and take_mark(payload)) or _feed_takes(subscription, takers, payload)
+
+            socket.shortcut = take_at_once
             cleanup.callback(setattr, socket, "shortcut", None)
             while (payload := await _next_frame(receive)) is not None:
                 if is_token(payload):
@@ -146,10 +155,16 @@ class Stream:
                     await posts.caught_up()
                     await self._log_in(socket, login, payload, options)
                     _tell_login(subscription, options.feeds)
-                    socket.shortcut = take_mark
-                elif not _feed_takes(subscription, options.feeds, payload) and not (take_mark and take_mark(payload)):
+                    socket.shortcut = take_at_once
+                elif not take_at_once(payload):
                     await posts.take(payload)
             await posts.caught_up()
+
+    def _focus(self, socket: SocketProtocol, login: SocketLogin, options: _StreamOptions) -> None:
+        """Not left to the feed, which hears of a socket only after its messages have started."""
+        if FocusFeed.of(self._services) in options.feeds:
+            session = login.session if options.rooms is None else None
+            self._services.focuses.add(socket, 0 if session is None else session.account.id)
 
     async def _send_heartbeats(self, subscription: Subscription, interval_s: int) -> None:
         services, loop = self._services, asyncio.get_running_loop()
@@ -195,6 +210,8 @@ class Stream:
         login.begin(session)
         if not covers(session, options.rooms):
             login.listen_as_guest()
+        if socket in self._services.focuses.of:
+            self._focus(socket, login, options)
         self._sockets.audience.logged_in(socket)
         socket.write(LoginFrame(LoginUser(session.account.name)).encoded())
 
@@ -210,10 +227,18 @@ class Stream:
         """Send `Hello` and `Reset` as needed, then subscribe the socket or start the task that sends history."""
         services = self._services
         replica = services.replica
-        hello = StreamStart(replica.epoch, since, compact=options.compact or UNSET)
+        focus, claims = (feed.of(services) in options.feeds for feed in (FocusFeed, ClaimFeed))
+        hello = StreamStart(
+            replica.epoch, since, compact=options.compact or UNSET, focus=focus or UNSET, claims=claims or UNSET
+        )
         if options.heartbeat_s is not None:
             hello.heartbeat, hello.ready = options.heartbeat_s, services.is_ready
-        if options.compact or (options.epoch, options.since, options.heartbeat_s) != (None, None, None):
+        if (
+            options.compact
+            or focus
+            or claims
+            or (options.epoch, options.since, options.heartbeat_s) != (None, None, None)
+        ):
             socket.write(HelloFrame(hello).encoded())
         if reset is not None:
             socket.write(reset_frame(reset, since, replica.epoch))
@@ -275,19 +300,17 @@ def _tell_login(subscription: Subscription, feeds: list[Feed]) -> None:
             feed.logged_in(subscription, session)
 
 
-def _feed_takes(subscription: Subscription, feeds: list[Feed], payload: str | bytes) -> bool:
+def _feed_takes(subscription: Subscription, takers: dict[str, Feed], payload: str | bytes) -> bool:
     """Hand a client's frame to the feed that takes it. Returns False if there is none, or the frame is malformed."""
-    for feed in feeds:
-        if feed.takes and isinstance(payload, str) and (first := _FIRST_FIELD.match(payload)):
-            if first[1] != feed.takes.name():
-                continue
-            try:
-                frame = msgspec.convert(orjson.loads(payload), feed.takes)
-            except (ValueError, msgspec.ValidationError):
-                return False
-            feed.received(subscription, frame)
-            return True
-    return False
+    first = _FIRST_FIELD.match(payload) if isinstance(payload, str) else None
+    if first is None or (feed := takers.get(first[1])) is None:
+        return False
+    try:
+        frame = msgspec.convert(orjson.loads(payload), feed.takes)
+    except (ValueError, msgspec.ValidationError):
+        return False
+    feed.received(subscription, frame)
+    return True
 
 
 async def _next_frame(receive: Receive) -> str | bytes | None:

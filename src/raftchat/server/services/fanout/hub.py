@@ -10,9 +10,11 @@ from collections import Counter
 from collections.abc import Callable, Container, Iterable, Mapping
 from enum import IntEnum
 from struct import Struct
-from typing import Protocol
+from typing import Protocol, TypeVar
 
 import orjson
+
+K = TypeVar("K")
 
 _TEXT_FINAL = 0x81  # RFC 6455 section 5.2: FIN, opcode 1
 _LENGTH_U16 = Struct(">BBH")
@@ -39,6 +41,21 @@ class Sink(Protocol):
         """Send whole frames, or close the socket if its backlog is too large. Never blocks or raises."""
 
 
+class SinksBy(dict[K, dict[Sink, None]]):
+    """An index of sockets. It keeps no key without one."""
+
+    def add(self, key: K, sink: Sink) -> None:
+        self.setdefault(key, {})[sink] = None
+
+    def discard(self, key: K, sink: Sink) -> None:
+        if sink in (sinks := self.get(key, {})):
+            del sinks[sink]
+            if not sinks:
+                del self[key]
+
+
+Readers = Callable[[bytes, bytes, int], Iterable[Sink]]
+"""`Focuses.readers`."""
 Rooms = frozenset[bytes] | None
 """Keys of the rooms that a socket wants; None: all of them."""
 NONE: frozenset[bytes] = frozenset()
@@ -83,7 +100,10 @@ class Hub:
     def __init__(self) -> None:
         self.delivered = 0
         """Messages handed to sockets."""
-        self._groups: dict[tuple[Rooms, frozenset[bytes], Detail], _Group] = {}
+        self._groups: dict[tuple[Rooms, frozenset[bytes], Detail, Sink | None], _Group] = {}
+        self._narrow: dict[Sink, _Group] = {}
+        """The sockets whose public rooms `readers` chooses. Each is a group of its own."""
+        self.readers: Readers = lambda key, frame, first_index: ()
         self._sockets = 0
         self._details = Counter[Detail]()
         """The number of groups with each."""
@@ -104,12 +124,24 @@ class Hub:
         return bool(self._groups)
 
     def subscribe(
-        self, sink: Sink, rooms: Rooms, private: frozenset[bytes] = NONE, conversation: Detail = Detail.NOTHING
+        self,
+        sink: Sink,
+        rooms: Rooms,
+        private: frozenset[bytes] = NONE,
+        conversation: Detail = Detail.NOTHING,
+        *,
+        narrow: bool = False,
     ) -> None:
-        """Named `rooms` are delivered even if private. With None, all public rooms and those in `private` are."""
-        group = self._groups.get((rooms, private, conversation))
+        """Named `rooms` are delivered even if private. With None, all public rooms and those in `private` are.
+
+        `narrow`: the named rooms are private, and `readers` chooses among the public ones.
+        """
+        name = rooms, private, conversation, sink if narrow else None
+        group = self._groups.get(name)
         if group is None:
-            group = self._groups[rooms, private, conversation] = _Group(private, conversation)
+            group = self._groups[name] = _Group(private, conversation)
+            if narrow:
+                self._narrow[sink] = group
             self._details[conversation] += 1
             if rooms is None:
                 self._everything[group] = None
@@ -124,14 +156,15 @@ class Hub:
     def unsubscribe(
         self, sink: Sink, rooms: Rooms, private: frozenset[bytes] = NONE, conversation: Detail = Detail.NOTHING
     ) -> None:
-        group = self._groups.get((rooms, private, conversation))
+        name = rooms, private, conversation, sink if self._narrow.pop(sink, None) else None
+        group = self._groups.get(name)
         if group is None or sink not in group.sinks:
             return
         del group.sinks[sink]
         self._sockets -= 1
         if group.sinks:
             return
-        del self._groups[rooms, private, conversation]
+        del self._groups[name]
         self._details[conversation] -= 1
         if rooms is None:
             del self._everything[group]
@@ -160,15 +193,18 @@ class Hub:
         """
         if not self._groups:
             return
-        names = None if self._everything else self._names
+        names = None if self._everything or self._narrow else self._names
         if conversation is None:
-            self._publish(source.frames(first_index, last_index, names), private, None)
+            self._publish(source.frames(first_index, last_index, names), first_index, private, None)
             return
         for detail in Detail:
             if self._details[detail]:
-                self._publish(conversation.get(detail, source).frames(first_index, last_index, names), private, detail)
+                frames = conversation.get(detail, source).frames(first_index, last_index, names)
+                self._publish(frames, first_index, private, detail)
 
-    def _publish(self, messages: list[tuple[bytes, bytes]], private: Container[bytes], only: Detail | None) -> None:
+    def _publish(
+        self, messages: list[tuple[bytes, bytes]], first_index: int, private: Container[bytes], only: Detail | None
+    ) -> None:
         """`only`: groups with another `conversation` get nothing."""
         touched: dict[_Group, None] = {}
         public: list[bytes] = []
@@ -178,6 +214,10 @@ class Hub:
             if key not in private:
                 if self._everything:
                     public += (head, payload)
+                for sink in self.readers(key, payload, first_index) if self._narrow else ():
+                    if (narrow := self._narrow.get(sink)) is not None:
+                        narrow.parts += (head, payload)
+                        touched[narrow] = None
             elif key in self._by_private:
                 insiders.update(self._by_private[key])
             for group in self._by_room.get(key, ()):

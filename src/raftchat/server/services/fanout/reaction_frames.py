@@ -33,9 +33,14 @@ class Holding(Sink, Protocol):
 
 class ReactionFrames:
     def __init__(
-        self, replica: Replica, visibility: RoomVisibility, sockets_of: Callable[[int], Iterable[Sink]]
+        self,
+        replica: Replica,
+        visibility: RoomVisibility,
+        sockets_of: Callable[[int], Iterable[Sink]],
+        gets: Callable[[Sink, bytes], bool],
     ) -> None:
-        """`sockets_of(account ID)`."""
+        """`sockets_of(account ID)`. `gets`: `Focuses.gets`."""
+        self._gets = gets
         self._replica = replica
         self._visibility = visibility
         self._sockets_of = sockets_of
@@ -93,7 +98,8 @@ class ReactionFrames:
         rooms, login = self._sockets[socket]
         data = b""
         for key, frames in self._rendered[stretch].items():
-            if (rooms is None or key in rooms) and not self._visibility.is_hidden(login.session, key):
+            is_wanted = self._gets(socket, key) if rooms is None else key in rooms
+            if is_wanted and not self._visibility.is_hidden(login.session, key):
                 data += frames
         return data
 

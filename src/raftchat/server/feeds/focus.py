@@ -1,0 +1,60 @@
+"""The `Show` frames, by which a client with `focus=true` says which rooms and people are on its screen."""
+
+from __future__ import annotations
+
+from typing import Annotated
+
+from msgspec import Meta
+
+from raftchat.server.feeds.feed import Feed, Subscription
+from raftchat.server.feeds.frame import Frame
+from raftchat.server.feeds.me import MeFeed
+from raftchat.server.feeds.presence import PresenceFeed
+from raftchat.server.http.shape import Shape
+
+ROOMS_MAX, PEOPLE_MAX = 200, 1_000
+
+
+class Screen(Shape):
+    rooms: Annotated[list[str], Meta(max_length=ROOMS_MAX)]
+    people: Annotated[list[str], Meta(max_length=PEOPLE_MAX)]
+
+
+class ShowRequest(Frame):
+    meaning = (
+        f"replaces what the client shows: at most {ROOMS_MAX} rooms and {PEOPLE_MAX:,} people. The socket gets these"
+        " rooms too, `Typing` only of them, and `Present` only of these people, at once for those who are new."
+        " Send it again after a login."
+    )
+    show: Screen
+
+
+class Missed(Shape):
+    rooms: list[str]
+    as_of: int
+
+
+class MissedFrame(Frame):
+    meaning = (
+        "after a `Show`, the rooms that the socket did not get until then. It gets them after `AsOf`, so read a page"
+        " again that is older. With `me`, their records follow."
+    )
+    missed: Missed
+
+
+class FocusFeed(Feed):
+    flag, frames, takes = "focus", (MissedFrame,), ShowRequest
+    note = (
+        "Without `room`, an account then gets only these of the public rooms: those that it has joined or starred,"
+        " those of `Show`, the first message of a new room, and a room from the moment that a message in it names the"
+        " account or replies in a thread that it follows. That holds after `since` too. `Show` a"
+        " room whose record has `Invited`. An older node ignores the flag; its `Hello` lacks `Focus`."
+    )
+
+    def received(self, subscription: Subscription, frame: ShowRequest) -> None:
+        services, rooms = self._services, frozenset(name.encode() for name in frame.show.rooms)
+        PresenceFeed.of(services).show(subscription, frozenset(frame.show.people))
+        if missed := services.focuses.show(subscription.socket, rooms):
+            subscription.send(MissedFrame(Missed([key.decode() for key in missed], services.replica.applied_index)))
+        for key in missed:
+            MeFeed.of(services).send_record(subscription, key)
