@@ -212,9 +212,9 @@ def test_costs_of_reading(node: Running, tell: Tell) -> None:
 def test_unread_rooms_cost_at_most_three_times_as_much_as_read_ones(node: Running, tell: Tell) -> None:
     """The first list also fills the worker's cache for everybody."""
     behind, up_to_date = range(200, 200 + ROUNDS), range(300, 300 + ROUNDS)
+    first_s = node.cost_s(partial(node.get, behind[0], "/me/rooms", limit=10_000))
     for person in up_to_date:
         node.send(person, "POST", "/me/read")
-    first_s = node.cost_s(partial(node.get, behind[0], "/me/rooms", limit=10_000))
     counts = [room["Unread"] for room in node.get(behind[0], "/me/rooms", limit=10_000)]
     tell(f"{sum(counts):,} unread in {len(counts):,} rooms; a worker's first list: {first_s * 1e3:,.0f} ms of CPU")
     ratios = []

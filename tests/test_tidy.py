@@ -67,7 +67,7 @@ MAY_IMPORT = {
     "server.web_bundle": set(),
     "server.feeds": {"chat", "server.http", "server.services", "server.views"},
     "server.actions": BELOW_DRIVERS | {"server.files"},
-    "server.views": {"chat", "ipc", "search", "server.http", "server.services"},
+    "server.views": {"chat", "ipc", "log", "search", "server.http", "server.services"},
     "server.routes": {
         "server.mcp",
         "server.health",
@@ -101,7 +101,7 @@ MAY_IMPORT = {
     },
     "server.hooks": BELOW_DRIVERS | {"server.outgoing", "server.slack"},
     "server.slack": BELOW_DRIVERS | {"server.files", "server.websocket"},
-    "server.websocket": BELOW_DRIVERS,
+    "server.websocket": BELOW_DRIVERS | {"server.push"},
     "server.mcp": BELOW_DRIVERS,
     "server.health": BELOW_DRIVERS | {"server.hooks", "server.domain", "_log"},
     "server.timer": BELOW_DRIVERS | {"datadir"},

@@ -66,6 +66,7 @@ def run(people: int, nodes: int, rows: Callable[[Team], day.Rows], *, old: bool,
 def aims(ours: Costs, theirs: Costs | None) -> Iterator[Aim]:
     """For 2,000 people."""
     yield Aim("a client's post, × a plain one", ours[day.CLIENT_POST].cpu_s / ours[day.PLAIN_POST].cpu_s, 1.11)
+    yield Aim("a reply, × a client's post", ours[day.REPLY].cpu_s / ours[day.CLIENT_POST].cpu_s, 1.5)
     yield Aim("a list with unread, × one without", ours[day.LIST_UNREAD].cpu_s / ours[day.LIST_READ].cpu_s, 3)
     yield Aim("pages return, CPU s", ours[day.RETURN].cpu_s, 25)
     if theirs is not None:

@@ -24,6 +24,7 @@ PRESENCE_S = 6
 
 PLAIN_POST = "a plain post"
 CLIENT_POST = "a post as clients send it"
+REPLY = "a reply, four in each thread"
 LIST_UNREAD = f"a list of {ROOMS} rooms, {UNREAD} unread each"
 LIST_READ = "the same list, all read"
 SOCKETS_OPEN = "everybody's socket opens"
@@ -58,6 +59,15 @@ async def _posts(team: Team) -> Rows:
     await as_clients(1000)
     yield PLAIN_POST, await team.measure(team.posts(POSTS, lambda n: "talk-0", lambda n: plain, keyed=False), POSTS)
     yield CLIENT_POST, await team.measure(as_clients(POSTS), POSTS)
+
+    roots: list[int] = []
+    for _ in range(0, POSTS // 4, POSTERS):
+        roots += await asyncio.gather(*(page.post("talk-0", TEXT) for page in team.pages[:POSTERS]))
+
+    def reply(number: int) -> dict[str, Any]:
+        return _mentioning(team, 10, number) | {"ReplyTo": roots[number % (POSTS // 4)], "ThreadOnly": True}
+
+    yield REPLY, await team.measure(team.posts(POSTS, lambda n: "talk-0", reply, keyed=True), POSTS)
     for number in range(20):
         await team.administrator.insist("DELETE", f"/rooms/talk-{number}")
 

@@ -1,7 +1,7 @@
 """Measures what a learner, a socket, a delivery and a read mark cost, and computes the table of docs/sizing.md.
 
 The constants are measured with a tenth of the people. The model is then checked with all of them, on the same three
-voters and two learners: `make bench-sizing`.
+voters and two learners: `make bench-sizing`. Ten times the people may cost `GROWTH_MAX` times as much.
 """
 
 from __future__ import annotations
@@ -20,13 +20,16 @@ import uvloop
 
 from bench.team.day import PRESENCE_S
 from bench.team.page import Page
-from bench.team.team import TEXT, Cost, Team, each, nodes_with_accounts
+from bench.team.team import POSTERS, TEXT, Cost, Team, each, nodes_with_accounts
 from raftchat.config import Config
 
 POSTS_PER_S = 6 / 3600
 """Of one person, in the busiest hour."""
-PUBLIC = 0.1
-"""The share of the messages that go to public rooms, and so to every socket. The others reach ten."""
+PUBLIC, PUBLIC_PEOPLE = 0.5, 50
+"""The share of the messages that go to public rooms, and the people in each. The others reach ten."""
+TYPING = 2
+"""Frames before each message. They reach the ten who show its room."""
+GROWTH_MAX = 12
 READERS = 10
 """Of each message: they mark it as read."""
 BUSY = 0.75
@@ -53,7 +56,7 @@ class Constants(NamedTuple):
     def share_of_core(self, people: int, sockets: float) -> float:
         """What a node with one worker takes in the busiest hour."""
         posts, own = people * POSTS_PER_S, sockets / people
-        deliveries = posts * own * (PUBLIC * people + (1 - PUBLIC) * 10)
+        deliveries = posts * own * (PUBLIC * PUBLIC_PEOPLE + (1 - PUBLIC) * 10 + TYPING * 10)
         marks = posts * READERS * (self.any_mark + own * self.own_mark)
         return self.idle + posts * self.post + sockets * self.socket + deliveries * self.delivery + marks
 
@@ -106,13 +109,33 @@ async def add_learners(team: Team) -> None:
         print(f"{what} costs the leader {alone_s * 1e3:.2f} ms, and {added_s * 1e3:.2f} ms more for each learner")
 
 
+async def join_public_rooms(team: Team) -> None:
+    """Everybody is in `general`, in which nobody talks, and in one room of `PUBLIC_PEOPLE`."""
+
+    async def join(page: Page, room: str) -> None:
+        await page.http.insist("PUT", f"/rooms/{room}", {"Create": True})
+        await page.http.insist("PUT", f"/me/rooms/{room}", {"Joined": True})
+        page.http.close()
+
+    # First, because an account has joined all rooms that are older than its first record.
+    await each(team.pages, lambda page: join(page, "general"), 4 * POSTERS)
+    await each(enumerate(team.pages), lambda it: join(it[1], f"public-{it[0] // PUBLIC_PEOPLE}"), 4 * POSTERS)
+
+
+async def open_sockets(team: Team, pages: list[Page]) -> Cost:
+    async def arrive() -> None:
+        await each(pages, Page.connect, 500)
+        await asyncio.sleep(PRESENCE_S)
+
+    return await team.measure(arrive())
+
+
 async def measure_constants(team: Team, pages: list[Page]) -> Constants:
     nodes, sockets = list(team.cluster), len(pages) / len(team.cluster.nodes)
     idle_s = mean_s(await team.measure_idle(SECONDS))
     post_s = mean_s(await post_cost(team, "general", 20))
     before_bytes = sum(map(team.own_bytes, nodes))
-    await each(pages, Page.connect)
-    await asyncio.sleep(PRESENCE_S)
+    await open_sockets(team, pages)
     socket_bytes = (sum(map(team.own_bytes, nodes)) - before_bytes) / len(pages)
     socket_s = (mean_s(await team.measure_idle(SECONDS)) - idle_s) / sockets
     delivery_s = (mean_s(await post_cost(team, "general", 5)) - post_s) / sockets
@@ -126,17 +149,18 @@ async def measure_constants(team: Team, pages: list[Page]) -> Constants:
     return Constants(idle_s, post_s, socket_s, socket_bytes, delivery_s, own_s - any_s, any_s)
 
 
-async def busiest_hour(team: Team, seconds: int) -> Cost:
+async def busiest_hour(team: Team, pages: list[Page], seconds: int) -> Cost:
     """Of one second."""
-    pages, choose = team.pages, random.Random(1)
+    choose = random.Random(1)
 
     async def talk(number: int) -> None:
         first = choose.randrange(0, len(pages), 10)
-        room = "general" if number % round(1 / PUBLIC) == 0 else f"team-{first}"
+        room = f"public-{first // PUBLIC_PEOPLE}" if number % round(1 / PUBLIC) == 0 else f"team-{first}"
+        for page in pages[first : first + TYPING]:
+            page.send({"Typing": {"RoomName": f"team-{first}"}})
         posted = await pages[first].post(room, TEXT)
         await each(pages[first : first + READERS], lambda page: page.mark(room, posted))
 
-    team.forget_idle()
     cost = await team.measure(paced(len(pages) * POSTS_PER_S, seconds, talk), seconds)
     assert not cost.refusals, cost.refusals
     return cost
@@ -156,9 +180,17 @@ def print_table(constants: Constants) -> None:
     print("Workers and memory are those of each node.")
 
 
+def print_growth(what: str, *costs: Cost) -> None:
+    cpu_ms = [mean_s(cost) * 1e3 for cost in costs]
+    sent_kb = [cost.size_bytes / 1e3 / len(cost.by_node_s) for cost in costs]
+    for unit, (small, large) in ("CPU ms", cpu_ms), ("kB", sent_kb):
+        print(f"  {f'{what}, {unit}':38}{small:10,.1f}{large:12,.1f}{large / small:10.1f} ×")
+
+
 async def run(team: Team, people: int) -> None:
     await team.log_in()
     await team.gather(people, compact=True)
+    await join_public_rooms(team)
     await add_learners(team)
     team.spread()
     few = people // 10
@@ -176,12 +208,20 @@ async def run(team: Team, people: int) -> None:
     print(f"  {'a socket':42}{constants.socket_bytes / 1024:9,.1f} KiB")
     print_table(constants)
 
-    opening = await team.measure(each(team.pages[few:], Page.connect, 500))
-    print(f"\nThe other sockets open: {opening.cpu_s:.1f} CPU s, {opening.size_bytes / 1e6:,.0f} MB", flush=True)
-    await asyncio.sleep(2 * PRESENCE_S)
-    measured = await busiest_hour(team, 3 * SECONDS)
+    team.spread()
+    await asyncio.sleep(PRESENCE_S)
+    await team.measure_idle(SECONDS)
+    costs = []
+    for pages in team.pages[:few], team.pages:
+        team.spread()
+        await asyncio.sleep(PRESENCE_S)
+        costs.append((await open_sockets(team, pages), await busiest_hour(team, pages, 3 * SECONDS)))
+    print(f"\nA node, with {few:,} and with {people:,} people. Growth may be {GROWTH_MAX}-fold.")
+    print_growth("sockets open", costs[0][0], costs[1][0])
+    print_growth("a second of the busiest hour", costs[0][1], costs[1][1])
+    measured = mean_s(costs[1][1]) + constants.idle
     computed = constants.share_of_core(people, people / len(team.cluster.nodes))
-    print(f"With {people:,} sockets, a node takes {mean_s(measured):.1%} of a core; the model says {computed:.1%}.")
+    print(f"With {people:,} sockets, a node takes {measured:.1%} of a core; the model says {computed:.1%}.")
     print(f"The largest node has {max(map(team.own_bytes, team.cluster)) / 2**20:,.0f} MiB of its own.")
 
 

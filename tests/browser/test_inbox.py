@@ -15,7 +15,7 @@ from tests import released
 from tests.browser.looks import assert_accessible
 from tests.browser.messages import Colleague, as_ada, choose, row
 from tests.support.browser.fixtures import NewContext
-from tests.support.browser.page import choose_for_room, open_room, room_link, show_sidebar
+from tests.support.browser.page import choose_for_room, open_room, received_frames, room_link, show_sidebar
 from tests.support.nodes.cluster import Cluster, Node
 from tests.support.nodes.people import device, register
 from tests.support.nodes.posting import post_all
@@ -145,6 +145,7 @@ def test_a_window_that_nobody_looks_at_reads_nothing_and_rings(new_context: NewC
     ben, page = Colleague(node, "Ben"), new_context().pages[0]
     page.add_init_script(WINDOW)
     page.clock.install()
+    frames = received_frames(page)
     as_ada(page, node)
     ada = device(node, "Ada")
     asked = ada("POST", "/rooms/general", Message="All well?").json()["ID"]
@@ -164,9 +165,8 @@ def test_a_window_that_nobody_looks_at_reads_nothing_and_rings(new_context: NewC
     ben.say("No", ReplyTo=asked, ThreadOnly=True)
     page.wait_for_function("() => notes.at(-1).body === 'No'")
     ada("PUT", "/me/settings", PausedUntil=(datetime.now(UTC) + timedelta(hours=1)).isoformat())
-    with page.expect_response("**/me/notifications") as claim:
-        ben.say("At night", ReplyTo=asked, ThreadOnly=True)
-    assert claim.value.json() == {"Show": False}
+    claimed = {"Claimed": {"ID": ben.say("At night", ReplyTo=asked, ThreadOnly=True), "Notify": False}}
+    wait_for("the claim's answer", lambda: page.wait_for_timeout(50) or claimed in frames)
     expect_inbox(page, 2)
 
     page.clock.fast_forward("04:00")

@@ -30,7 +30,7 @@ def test_removing_a_room_changes_only_its_rows() -> None:
     state = edited(rooms=100, messages=10)
     writes = state.table.writes
     say(state, remove_room(b"room 7"))
-    assert state.table.writes - writes == 3 * 10
+    assert state.table.writes - writes == 2 * 10 + 1
     assert state.changes.count_between(0, state.applied_index) == 990
 
 

@@ -641,3 +641,45 @@ def test_who_goes_still_gets_what_was_said_to_it(alone: Node, monkeypatch: pytes
         alone.turn()
         assert done.index("flush") < done.index("refresh")
         alone.settle()
+
+
+def entries_sent(node: Node) -> list[tuple[int, int]]:
+    """Since the last call: to whom, and up to which index."""
+    sent, node.sent[:] = list(node.sent), []
+    return [(to, m.batch.last_index) for to, m in sent if isinstance(m, AppendEntries) and m.batch is not None]
+
+
+def post_after_both_have_answered(node: Node) -> None:
+    """Node 3 answers first."""
+    lead_with_two_followers(node)
+    node.turn(CONFIG.commit_notice_interval_ms)
+    entries_sent(node)
+    node.driver.propose(node, 1, post())
+    node.settle()
+    assert entries_sent(node) == [(2, 2), (3, 2)]
+    for follower in (3, 2):
+        node.driver.receive(follower, AppendReply(follower, 1, True, 2, 0))
+        node.turn(1)
+    for batch in (2, 3):
+        node.driver.propose(node, batch, post())
+        node.settle()
+    assert entries_sent(node) == [(3, 3), (3, 4)]
+
+
+def test_a_spare_voter_gets_close_batches_together_and_replaces_one_that_stalls(one_of_three: Node) -> None:
+    post_after_both_have_answered(node := one_of_three)
+    assert node.driver.deadline_ms <= node.now_ms + CONFIG.commit_notice_interval_ms
+    node.turn(CONFIG.commit_notice_interval_ms)
+    assert entries_sent(node) == [(2, 4)]
+    node.driver.receive(2, AppendReply(2, 1, True, 4, 0))
+    node.driver.propose(node, 4, post())
+    node.settle()
+    assert (node.raft.commit_index, entries_sent(node)) == (4, [(2, 5)])
+
+
+@pytest.mark.parametrize("request_of_it", [Forward(5, post()), ReadIndexRequest(2, 1, 7, False)], ids=["post", "read"])
+def test_a_voter_whose_clients_wait_is_not_spare(one_of_three: Node, request_of_it: Forward | ReadIndexRequest) -> None:
+    post_after_both_have_answered(node := one_of_three)
+    assert node.driver.receive(2, request_of_it, node.now_ms)
+    node.settle()
+    assert (2, node.log.last_index) in entries_sent(node)

@@ -127,7 +127,7 @@ def test_a_node_that_is_cut_off_or_behind_deletes_nothing(node: Node) -> None:
     node.state.applied_index = 7
     node.state.files.references.add(b"a", 7, node.digest, 5)
     assert node.keeps(50 * HOUR_MS)
-    node.state.files.references.forget(b"a")
+    node.state.files.references.forget(b"a", 8, Budget(100))
     assert node.keeps(60 * HOUR_MS)
     assert node.keeps(61 * HOUR_MS - 1)
     assert not node.keeps(61 * HOUR_MS)
@@ -275,7 +275,7 @@ def test_very_many_removed_files_go_after_one_grace(many: Many, monkeypatch: pyt
     for digest in many.digests:
         many.put(digest)
     many.settle()
-    many.state.files.references.forget(b"a", 91)
+    many.state.files.references.forget(b"a", 91, Budget(10**6))
     assert len(many.state.files.changed or ()) <= changed_max
     many.settle(5 * HOUR_MS)
     many.settle(6 * HOUR_MS - 1)

@@ -145,8 +145,10 @@ def test_every_attribute_is_in_the_digest() -> None:
     state = ChatState()
     # How many commands a process applied, and what it keeps for its requests and sockets, is its own affair.
     own = {"commands", "journal", "_refusals"}
+    assert state.dead is state.vacuum._dead
     assert (
-        vars(state).keys() == {"applied_index", "applied_time_ms", "gaps", "rooms", "leftovers", "table", *REST} | own
+        vars(state).keys()
+        == {"applied_index", "applied_time_ms", "gaps", "rooms", "leftovers", "table", "dead", *REST} | own
     )
     assert vars(state.rooms).keys() == {"_journal", "_keys", "empty", "message_count", "size_bytes"}
     assert vars(state.gaps).keys() == {"_journal", "removed_below", "rooms_removed_below"}

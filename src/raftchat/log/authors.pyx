@@ -124,7 +124,7 @@ cdef object authors_below(
     cdef const Record *record
     cdef const char *value
     cdef uint64_t last, number, read_bytes = 0
-    cdef size_t low, high
+    cdef size_t low, high, fetched
     cdef int author
     cdef Py_ssize_t at, left
     cdef list others = []
@@ -146,10 +146,12 @@ cdef object authors_below(
         segment = part.segment
         low = lower_bound(posts.at, posts.count, part.above_base(floor))
         high = lower_bound(posts.at, posts.count, part.above_base(last) + 1)
+        fetched = high
         while high > low:
             high -= 1
-            if high >= low + AHEAD:
-                value = segment.data + (<size_t>posts.at[high - AHEAD].offset << 3)
+            while fetched > low and fetched + AHEAD > high:
+                fetched -= 1
+                value = segment.data + (<size_t>posts.at[fetched].offset << 3)
                 __builtin_prefetch(value)
                 __builtin_prefetch(value + 64)
                 __builtin_prefetch(value + 128)

@@ -31,6 +31,9 @@ class CommitNotices:
         self._asked_ms[node] = now_ms
         self._release(node)
 
+    def is_active(self, node: int, now_ms: float) -> bool:
+        return now_ms - self._asked_ms.get(node, -inf) < self._active_ms
+
     def send(self, messages: list[tuple[int, PeerMessage]], now_ms: float, *, leads: bool) -> None:
         """Send the core's messages in order. Notices are held back only while this node `leads`."""
         for to, message in messages:
@@ -48,7 +51,7 @@ class CommitNotices:
         batch = message.batch
         position = (message.term, message.round, message.prev_index if batch is None else batch.last_index)
         if batch is None and position == self._last_sent.get(to):
-            if now_ms - self._asked_ms.get(to, -inf) >= self._active_ms:
+            if not self.is_active(to, now_ms):
                 if not self._held:
                     self.deadline_ms = now_ms + self._interval_ms
                 self._held[to] = message

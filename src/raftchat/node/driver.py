@@ -27,6 +27,7 @@ from raftchat.node.membership.requests import MembershipRequests, Requester
 from raftchat.node.proposals import Proposals
 from raftchat.node.reads import Reads
 from raftchat.node.request_queue import Client
+from raftchat.node.spare_voters import SpareVoters
 from raftchat.node.step_down import StepDownPolicy, StepDownReason
 from raftchat.peers.codec import (
     CLIENT_MESSAGES,
@@ -74,6 +75,7 @@ class Driver:
         self._clients = clients
         self._keys = keys
         self._notices = CommitNotices(config, network)
+        self._spare = SpareVoters(config, raft, self._notices.is_active)
         self._log_clock = LogClock(config)
         self._forwards = Forwards(config, network, request)
         self._membership_requests = MembershipRequests(config, node_id, raft, node_log, network, request, own_url)
@@ -120,7 +122,8 @@ class Driver:
             done = self._raft.try_fast_path(now_ms, message)
             if done is not None:
                 self._emit_fast_path(done, now_ms)
-                return self._raft.has_ready
+                # A read that was just answered may need the entries that its node waits for.
+                return self._raft.has_ready or sender in self._spare.waiting
         self._messages.append((sender, message))
         return type(message) is not AppendReply or not self._raft.may_wait(message)
 
@@ -196,7 +199,7 @@ class Driver:
         self._reads.request_own_index()
         if raft.recovering:
             self._recover()
-        self._emit(raft.ready())
+        self._emit(raft.ready(self._spare.choose(now_ms, self._proposals.batches)))
 
     @property
     def deadline_ms(self) -> float:
@@ -206,6 +209,7 @@ class Driver:
             self._forwards.deadline_ms,
             self._membership_requests.deadline_ms,
             self._notices.deadline_ms,
+            self._spare.deadline_ms,
             self._proposals.deadline_ms,
             self._reads.deadline_ms,
         )

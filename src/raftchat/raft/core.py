@@ -5,7 +5,7 @@ Dispatches and collects; the rules are in the modules named after them. The pack
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Container, Mapping, Sequence
 from math import inf
 from random import Random
 
@@ -267,8 +267,15 @@ class Raft:
 
     # Outputs
 
-    def ready(self) -> Ready:
-        """What follows from the inputs so far, as one batch. Messages and reads are given out once."""
+    def spare_voters(self, is_needed: Callable[[int], bool]) -> list[int]:
+        """On a leader, the voters without which it commits just as fast."""
+        return [] if self._s.lead is None else replication.spare_voters(self._s, self._s.lead, is_needed)
+
+    def ready(self, waiting: Container[int] = ()) -> Ready:
+        """What follows from the inputs so far, as one batch. Messages and reads are given out once.
+
+        `waiting`: members to which a leader sends nothing this time, unless a heartbeat is due.
+        """
         s = self._s
         self._dirty = False
         self._next_turn_ms = min(s.now_ms + s.config.heartbeat_interval_ms, self._beat_ms)
@@ -278,16 +285,16 @@ class Raft:
             if s.forward_contexts:
                 read_index.forward(s)
         else:
-            self._lead(s.lead)
+            self._lead(s.lead, waiting)
         messages, s.messages = s.messages, []
         reads, s.reads = s.reads, []
         persist = durability.to_persist(s)
         return Ready(messages, persist, s.commit_index, reads, s.snapshot_wanted, self.role, s.term, s.leader)
 
-    def _lead(self, lead: Leadership) -> None:
+    def _lead(self, lead: Leadership, waiting: Container[int]) -> None:
         s = self._s
         read_index.begin_round(s, lead)
-        replication.replicate(s, lead)
+        replication.replicate(s, lead, waiting)
         if lead.transfer_to:
             leader_transfer.proceed(s, lead)
         if lead.leaving:

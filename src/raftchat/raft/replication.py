@@ -9,7 +9,7 @@ progress arrives as `State.durable_index`.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Callable, Container, Iterable
 from dataclasses import replace
 from math import inf
 
@@ -25,11 +25,16 @@ from raftchat.raft.state import Leadership, State
 MessageCache = dict[tuple[int, int], AppendEntries]
 
 
-def replicate(s: State, lead: Leadership) -> None:
-    """Send everybody what is due: entries, else the commit index if it moved, else a heartbeat if it is time."""
+def replicate(s: State, lead: Leadership, waiting: Container[int] = ()) -> None:
+    """Send everybody what is due: entries, else the commit index if it moved, else a heartbeat if it is time.
+
+    Those in `waiting` get theirs with the next heartbeat, or when they no longer wait.
+    """
     cache: MessageCache = {}
     beat, lead.beat = lead.beat, False
     for node, p in lead.progress.items():
+        if node in waiting and not (beat or lead.transfer_to or lead.leaving):
+            continue
         if s.snapshot is not None and p.flow is not Flow.SNAPSHOT and _needs_snapshot(s, p):
             p.snapshot(s.snapshot.last_index)
         if p.flow is Flow.REPLICATE:
@@ -41,6 +46,17 @@ def replicate(s: State, lead: Leadership) -> None:
             _send_snapshot(s, lead, node, p)
         if beat and p.recovering:
             recovery.send_recovered(s, node, p)
+
+
+def spare_voters(s: State, lead: Leadership, is_needed: Callable[[int], bool]) -> list[int]:
+    """The voters that keep up, beyond those that `is_needed` names and the fastest that complete a majority."""
+    voters = s.membership.voters
+    ranked = sorted(
+        (not is_needed(node), -p.match_index, p.contact_ms, node)
+        for node, p in lead.progress.items()
+        if node in voters and p.counts and not p.full and p.flow is Flow.REPLICATE and p.next_index > s.commit_index
+    )
+    return [node for may_wait, _, _, node in ranked[majority(len(voters)) - (s.id in voters) :] if may_wait]
 
 
 def _needs_snapshot(s: State, p: Progress) -> bool:

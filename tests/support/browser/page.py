@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import json
+from typing import Any
 from urllib.parse import quote
 
 from playwright.sync_api import Locator, Page, expect
@@ -101,3 +103,10 @@ def log_in(page: Page, node: Node, user: str, password: str = PASSWORD) -> None:
     page.keyboard.press("Enter")
     expect(page.locator("#to-account")).to_have_text(user)
     page.wait_for_selector('#state[data-state="live"]')
+
+
+def received_frames(page: Page) -> list[Any]:
+    """A list that gains the frames of the sockets that the page opens from now on."""
+    frames: list[Any] = []
+    page.on("websocket", lambda socket: socket.on("framereceived", lambda frame: frames.append(json.loads(frame))))
+    return frames

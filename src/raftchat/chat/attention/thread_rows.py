@@ -106,6 +106,10 @@ class ThreadRows:
         """The rooms in whose threads the account has a place."""
         return [row[0] for row in self._rooms.scan(account)]
 
+    def bound_in(self, account: int, key: bytes) -> int:
+        """None of the account's threads in a room has a later reply. Reads one row."""
+        return int(next(self._listed.scan(account, key, reverse=True), (0,))[0])
+
     def rooms_with_news(self, account: int) -> set[bytes]:
         """Those of `rooms_of` for which `news_after` may have something. Reads one row of each."""
         keys, start = set[bytes](), tuple[bytes | int, ...]()

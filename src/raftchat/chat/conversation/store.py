@@ -342,7 +342,8 @@ class Conversation(TablePart):
     @on(AccountDeleted)
     def _hide_reactions(self, state: ChatState, deleted: AccountDeleted) -> None:
         """Its pins belong to their rooms."""
-        self._journal.note(ReactionsHidden())
+        if self._tags:
+            self._journal.note(ReactionsHidden())
 
     @on(VacuumAccounts)
     def _vacuum_accounts(self, state: ChatState, vacuum: VacuumAccounts) -> None:

@@ -148,16 +148,16 @@ class Inbox:
             shared = {key for key in keys if (last := threads.last_shared.get(key)) and last > self._read_id(key)}
             keys = [*shared | threads.rooms_with_news(account)]
 
-        def threads_in(key: bytes) -> Iterator[tuple[int, bytes, int, Thread]]:
+        def threads_in(key: bytes) -> Iterator[tuple[int, Thread]]:
+            if not self.hears(key):
+                return iter(())
             if not self._only_unread:
-                found = threads.replied_after(account, key, 0)
-            elif key in shared:
-                found = threads.maybe_unread(account, key, self._read_id(key), all_read)
-            else:
-                found = threads.news_after(account, key, all_read)
-            return ((-each.last_reply, key, root, each) for root, each in found)
+                return threads.replied_after(account, key, 0)
+            if key in shared:
+                return threads.maybe_unread(account, key, self._read_id(key), all_read)
+            return threads.news_after(account, key, all_read)
 
-        for _, key, root, thread in heapq.merge(*map(threads_in, filter(self.hears, keys))):
+        for key, root, thread in _latest_first({key: threads.bound_in(account, key) for key in keys}, threads_in):
             if thread.last_reply <= candidates.floor:
                 return
             if root >= candidates.before:
@@ -175,15 +175,35 @@ class Inbox:
         state, account = self._state, self._account
         private = [key for key in state.access.of(account.id) if key not in state.directs.people]
         unread = UnreadCounts.of(self._services)
+        name = unread.tails.number_of(account)
         for number, key in enumerate((*self._services.visibility.public_keys(), *private), 1):
             if number % _ROOMS_PER_STEP == 0:
                 await self._slices.pause_if_due()
             if (room := state.rooms.get(key)) is None or room.last_id <= candidates.floor:
                 continue
+            if candidates.floor and not unread.may_mention(name, key, room, candidates.floor):
+                continue
             read_id = rule.room_read_id(state, account.id, key)
-            if room.last_id > read_id and unread.may_mention(account, key, room, read_id) and self.hears(key):
+            if room.last_id > read_id and unread.may_count_mention(account, key, room, read_id) and self.hears(key):
                 candidates.offer(key, await unread.mentions(account, key, read_id, self._slices))
                 await self._slices.pause_if_due()
+
+
+def _latest_first(
+    bounds: dict[bytes, int], threads_in: Callable[[bytes], Iterator[tuple[int, Thread]]]
+) -> Iterator[tuple[bytes, int, Thread]]:
+    """Merges the rooms' threads. It begins to read a room only when it has come down to its bound."""
+    heap: list[tuple[int, bytes, tuple[int, Thread] | None]] = [(-bound, key, None) for key, bound in bounds.items()]
+    heapq.heapify(heap)
+    begun: dict[bytes, Iterator[tuple[int, Thread]]] = {}
+    while heap:
+        _, key, found = heapq.heappop(heap)
+        if found is None:
+            begun[key] = threads_in(key)
+        else:
+            yield key, *found
+        if (found := next(begun[key], None)) is not None:
+            heapq.heappush(heap, (-found[1].last_reply, key, found))
 
 
 async def unread_count(services: Services, session: Session, slices: TimeSlices) -> int:

@@ -93,7 +93,12 @@ class UnreadCounts(Feature):
                     messages, mentions = messages - counted[0], mentions - counted[1]
         return Unread(max(0, messages), max(0, mentions), unread.last_personal)
 
-    def may_mention(self, account: Account, key: bytes, room: Room, read_id: int) -> bool:
+    def may_mention(self, name: int, key: bytes, room: Room, after: int) -> bool:
+        """False only if no message above that ID mentions the name (`Tails.number_of`), or everyone."""
+        tail = self.tails.current(key, room)
+        return tail is None or tail.floor > after + 1 or bool(naming(tail, after, name))
+
+    def may_count_mention(self, account: Account, key: bytes, room: Room, read_id: int) -> bool:
         """False only if `mentions` has none. Most rooms have none, and this tells it at a fraction of the cost."""
         if (tail := self.tails.current(key, room)) is None:
             return True

@@ -24,7 +24,6 @@ from raftchat.server.access.identity import Credential, credential_in, digest_of
 from raftchat.server.access.origins import require_origin
 from raftchat.server.access.respond import reject_socket
 from raftchat.server.access.rights import covers, require_rooms, settle_guest
-from raftchat.server.feeds.claims import ClaimFeed
 from raftchat.server.feeds.conversation import ConversationFeed
 from raftchat.server.feeds.feed import Feed, Subscription, declared_feeds
 from raftchat.server.feeds.focus import FocusFeed
@@ -34,6 +33,7 @@ from raftchat.server.http.query import Query
 from raftchat.server.services.fanout.hub import Detail, Rooms
 from raftchat.server.services.services import Services
 from raftchat.server.websocket.answers import SocketAnswers
+from raftchat.server.websocket.claims import ClaimFeed
 from raftchat.server.websocket.frames import HeartbeatFrame, HelloFrame, LoginFrame, LoginUser, StreamStart
 from raftchat.server.websocket.marks import MarkBatches, SocketMarks
 from raftchat.server.websocket.posts import SocketPosts, WaitingBytes, is_token, token_of

@@ -1,4 +1,7 @@
-"""The `Claim` frames. After an `@all`, every tab asks at once, so the claims of all sockets are decided together."""
+"""The `Claim` frames. After an `@all`, every tab asks at once, so the claims of all sockets are decided together.
+
+This feed is not in `server/feeds/`, because the actions that it calls are above that package.
+"""
 
 from __future__ import annotations
 
