@@ -9,6 +9,7 @@ from __future__ import annotations
 import json
 import os
 import re
+import shutil
 import statistics
 import time
 from collections.abc import Callable, Iterator
@@ -21,7 +22,7 @@ import pytest
 from websockets.sync.client import connect
 
 from bench.decade import team
-from bench.decade.build import History, history_in, linked_copy
+from bench.decade.build import History, add_direct_rooms, history_in, linked_copy
 from bench.decade.probe import PATIENCE_S, Running, node_on, running, start
 from bench.decade.team import ADMIN, BOT, room_name
 from raftchat.config import MIB, Config
@@ -59,6 +60,14 @@ def built(folder: Path, capsys: pytest.CaptureFixture[str]) -> Callable[[int], H
 @pytest.fixture
 def old(built: Callable[[int], History]) -> History:
     return built(SHIFTS)
+
+
+@pytest.fixture(scope="module")
+def copy(folder: Path) -> Iterator[History]:
+    """For the measurements that would spoil the history for the others."""
+    shutil.rmtree(folder / "copy", ignore_errors=True)
+    yield linked_copy(history_in(folder / str(SHIFTS), SHIFTS), folder / "copy")
+    shutil.rmtree(folder / "copy")
 
 
 @pytest.fixture
@@ -350,9 +359,14 @@ def test_an_account_is_deleted_and_a_large_room_removed(node: Running, tell: Tel
     assert max(waits_s) <= WAIT_MAX_S
 
 
-def test_retention_removes_a_year(old: History, tell: Tell, tmp_path: Path) -> None:
-    """In a copy, because the other measurements need the history."""
+def test_own_memory_with_five_times_the_direct_rooms(copy: History, tell: Tell) -> None:
+    add_direct_rooms(copy, rooms := 5 * SHIFTS)
+    most = most_memory_bytes(copy)
+    tell(f"with {rooms:,} direct rooms: " + ", ".join(f"{name}: {most[name] / MIB:.0f} MiB" for name in most))
+    assert max(most.values()) <= 128 * MIB
 
+
+def test_retention_removes_a_year(copy: History, tell: Tell) -> None:
     def left() -> int:
         return int(re.findall(r"^raftchat_messages (\d+)", node.send(ADMIN, "GET", "/metrics").text, re.M)[0])
 
@@ -366,7 +380,7 @@ def test_retention_removes_a_year(old: History, tell: Tell, tmp_path: Path) -> N
         node.send(ADMIN, "DELETE", "/retention")
 
     rates: list[float] = []
-    with running(linked_copy(old, tmp_path)) as node:
-        wait_s = longest_wait_s(node, tell, f"{old.shifts * team.MESSAGES // 10:,} messages by retention", retain)
+    with running(copy) as node:
+        wait_s = longest_wait_s(node, tell, f"{SHIFTS * team.MESSAGES // 10:,} messages by retention", retain)
     tell(f"retention: {rates[0]:,.0f} messages a minute")
     assert wait_s <= WAIT_MAX_S

@@ -17,11 +17,15 @@ import shutil
 import time
 from dataclasses import dataclass, field
 from pathlib import Path
+from random import Random
 
 import click
 
 from bench.decade import team
 from bench.decade.team import DAY_MS, SHIFT_MS, Shown, Team
+from raftchat import _log
+from raftchat.chat.messages.message import encode_post
+from raftchat.chat.rooms.direct import new_key, open_direct
 from raftchat.config import MIB, Config
 from raftchat.datadir import ownership
 from raftchat.datadir.file_store import FileStore
@@ -84,7 +88,31 @@ def linked_copy(history: History, folder: Path) -> History:
         (os.link if Path(source).parent.name == "files" else shutil.copy2)(source, target)
 
     shutil.copytree(history.data_dir, copy.data_dir, copy_function=link_or_copy)
+    copy.save()
     return copy
+
+
+def add_direct_rooms(history: History, total: int) -> None:
+    """Each new one gets two messages."""
+    clock, random = Clock(), Random(1)
+    clock.wall_offset_ms = round(time.time() * 1000 - clock.now_ms)
+    store = open_store(history.data_dir, _LATE, clock, urls=[history.peer_url])
+    store.upkeep.round()
+    state = store.state
+    accounts = list(state.accounts.by_id.values())
+    while (left := total - len(state.directs.people)) > 0:
+        pairs = {tuple(sorted(random.sample(range(len(accounts)), 2))) for _ in range(min(left, 1000))}
+        records = []
+        for people in ([accounts[number] for number in pair] for pair in sorted(pairs)):
+            if state.directs.key_of(ids := [each.id for each in people]) is None:
+                records.append(_log.pack(*open_direct(key := new_key(random.randbytes), ids)))
+                records += (_log.pack(_log.KIND_POST, key, encode_post(each.name, "hello " * 20)) for each in people)
+        if records:
+            store.owner.append(b"".join(records))
+            store.upkeep.round()
+    store.owner.roll()
+    store.upkeep.round()
+    store.close()
 
 
 class _Builder:

@@ -73,7 +73,7 @@ def large_state(count: int) -> ChatState:
         say(state, delete_message(b"busy", post.index, LOOPBACK))
     state.policies.rooms.update((key, Policy(max_messages=9)) for key in state.rooms)
     members = {account: Member(RoomRole.MEMBER, 5) for account in range(count)}
-    state.access._add(b"private", PrivateRoom(1, 5), members)
+    state.access._add(b"private", PrivateRoom(1, 5, members))
     return state
 
 

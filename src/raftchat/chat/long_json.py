@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import heapq
 from collections.abc import Iterable, Iterator, Mapping
+from functools import reduce
 from itertools import groupby, islice
+from operator import getitem
 from types import GeneratorType
 from typing import Any, TypeVar
 
@@ -63,6 +65,13 @@ def in_order(values: Iterable[T]) -> Iterator[T]:
     return heapq.merge(*iter(lambda: sorted(islice(rest, SLICE)), []))
 
 
+def elements(document: Mapping[str, Any], *path: str) -> Iterator[Any]:
+    """Those of the array at this path. Of a `LongObject`, only one is parsed at a time."""
+    if isinstance(document, LongObject):
+        return document.elements(*path)
+    return iter(reduce(getitem, path, document))
+
+
 class LongObject(Mapping[str, Any]):
     """A JSON object whose members are parsed each time they are asked for. Raises ValueError on malformed input.
 
@@ -77,6 +86,14 @@ class LongObject(Mapping[str, Any]):
 
     def __getitem__(self, name: str) -> Any:
         return orjson.loads(memoryview(self._members[name]))
+
+    def elements(self, *path: str) -> Iterator[Any]:
+        raw = self._members[path[0]]
+        for name in path[1:]:
+            raw = msgspec.json.decode(raw, type=dict[str, msgspec.Raw])[name]
+        left = msgspec.json.decode(raw, type=list[msgspec.Raw])[::-1]
+        while left:
+            yield orjson.loads(memoryview(left.pop()))
 
     def __contains__(self, name: object) -> bool:
         return name in self._members

@@ -221,7 +221,8 @@ class Store:
         return sum(file.stat().st_blocks * 512 for file in (self.path / "log").iterdir())
 
     def close(self) -> None:
-        self.opened.hard_state_file.write(1, 0, self.owner.commit_index)
+        file = self.opened.hard_state_file
+        file.write(max(1, file.term), file.vote if file.term > 1 else 0, self.owner.commit_index)
         self.abandon()
 
     def abandon(self) -> None:

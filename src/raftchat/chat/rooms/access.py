@@ -31,7 +31,7 @@ from raftchat.chat.events import (
     RoomRemoved,
 )
 from raftchat.chat.journal import Journal
-from raftchat.chat.long_json import element, in_order
+from raftchat.chat.long_json import element, elements, in_order
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.rooms.access_commands import (
     KIND_ACCESS,
@@ -58,7 +58,12 @@ MEMBERS_MAX = 1_000_000
 ACTS_MAX = 1_000
 """Length of the owners' audit log. It is separate, so that owners cannot push out the administrators' records."""
 
-_STORED_ROOMS = list[tuple[str, Natural, Natural, list[tuple[Natural, RoomRole, Natural]]]]
+
+class _StoredRoom(msgspec.Struct, array_like=True, forbid_unknown_fields=True):
+    name: str
+    maker: Natural
+    made_ms: Natural
+    members: list[tuple[Natural, RoomRole, Natural]]
 
 
 class Member(NamedTuple):
@@ -68,15 +73,44 @@ class Member(NamedTuple):
 
 
 class PrivateRoom:
-    __slots__ = ("made_ms", "maker", "members")
+    __slots__ = ("_members", "made_ms", "maker")
 
-    def __init__(self, maker: int, made_ms: int) -> None:
+    def __init__(self, maker: int, made_ms: int, members: Mapping[int, Member]) -> None:
         self.maker = maker
         """ID of the account that created it, which need not be a member. 0: a direct room, or one that was public."""
         self.made_ms = made_ms
         """Log time."""
-        self.members: dict[int, Member] = {}
+        is_direct = not maker and all(each == (RoomRole.MEMBER, made_ms) for each in members.values())
+        self._members = tuple(sorted(members)) if is_direct else dict(members)
+        """A large team has many direct rooms, and a dict would be a third of their memory."""
+
+    @property
+    def members(self) -> Mapping[int, Member]:
         """By account ID. Empty: the room was removed, and its name is closed."""
+        if isinstance(self._members, dict):
+            return self._members
+        return dict.fromkeys(self._members, Member(RoomRole.MEMBER, self.made_ms))
+
+    def people(self, accounts: tuple[int, ...]) -> tuple[int, ...]:
+        """These, as the tuple that is kept here if it is equal."""
+        return self._members if isinstance(self._members, tuple) and self._members == accounts else accounts
+
+    def role(self, account: int) -> RoomRole | None:
+        members = self._members
+        if account not in members:
+            return None
+        return members[account].role if isinstance(members, dict) else RoomRole.MEMBER
+
+    def put(self, account: int, member: Member) -> None:
+        if not isinstance(self._members, dict):
+            self._members = dict(self.members)
+        self._members[account] = member
+
+    def remove(self, account: int) -> None:
+        if isinstance(self._members, dict):
+            del self._members[account]
+        else:
+            self._members = tuple(each for each in self._members if each != account)
 
 
 class AccessChanged(NamedTuple):
@@ -116,8 +150,7 @@ class Access(Part):
     def role(self, key: bytes, account: int) -> RoomRole | None:
         """None if the account is not a member or the room is not private."""
         private = self.rooms.get(key)
-        member = None if private is None else private.members.get(account)
-        return None if member is None else member.role
+        return None if private is None else private.role(account)
 
     def is_vacant(self, key: bytes) -> bool:
         """Whether the room is private and has no members."""
@@ -199,7 +232,7 @@ class Access(Part):
             return refusal
         if private is not None:
             self._forget(key)
-        self._add(key, PrivateRoom(requester.id, time_ms), {requester.id: Member(RoomRole.OWNER, time_ms)})
+        self._add(key, PrivateRoom(requester.id, time_ms, {requester.id: Member(RoomRole.OWNER, time_ms)}))
         self._journal.note(AccessChanged(key, (requester.id,), private is None and room is not None))
         return None
 
@@ -237,7 +270,7 @@ class Access(Part):
         if before is None:
             self._members += 1
             insort(self._of.setdefault(target.id, []), key)
-        members[target.id] = Member(role, time_ms if before is None else before.since_ms)
+        self.rooms[key].put(target.id, Member(role, time_ms if before is None else before.since_ms))
         self._journal.note(AccessChanged(key, (target.id,)))
         return None
 
@@ -250,7 +283,7 @@ class Access(Part):
         # Other members may always leave, even if the last owner's account was deleted.
         if members[target.id].role is RoomRole.OWNER and not self._has_owner_without(key, target, accounts):
             return "last_owner"
-        del members[target.id]
+        self.rooms[key].remove(target.id)
         self._leave(key, target.id)
         self._journal.note(AccessChanged(key, (target.id,)))
         return None
@@ -269,7 +302,7 @@ class Access(Part):
             return refusal
         if key in self.rooms:
             self._forget(key)
-        self._add(key, PrivateRoom(0, time_ms), dict.fromkeys(accounts, Member(RoomRole.MEMBER, time_ms)))
+        self._add(key, PrivateRoom(0, time_ms, dict.fromkeys(accounts, Member(RoomRole.MEMBER, time_ms))))
         self._journal.note(AccessChanged(key, accounts))
         return None
 
@@ -283,20 +316,20 @@ class Access(Part):
         """Make a room private and vacant. Returns its former members; None if it was public."""
         private = self.rooms.get(key)
         if private is None:
-            self._add(key, PrivateRoom(0, time_ms), {})
+            self._add(key, PrivateRoom(0, time_ms, {}))
             self._journal.note(AccessChanged(key, (), was_public=True))
             return None
         members = self._forget(key)
-        self._add(key, PrivateRoom(private.maker, private.made_ms), {})
+        self._add(key, PrivateRoom(private.maker, private.made_ms, {}))
         self._journal.note(AccessChanged(key, members))
-        return private.members
+        return dict(private.members)
 
     def reopen(self, key: bytes, members: Mapping[int, Member] | None) -> None:
         """The inverse of `close`."""
         vacant = self.rooms[key]
         self._forget(key)
         if members is not None:
-            self._add(key, vacant, members)
+            self._add(key, PrivateRoom(vacant.maker, vacant.made_ms, members))
         self._journal.note(AccessChanged(key, tuple(sorted(members or ()))))
 
     @on(AccountDeleted)
@@ -304,7 +337,7 @@ class Access(Part):
         """Even the last owner leaves."""
         left = sorted(self.of(deleted.account))
         for key in left:
-            del self.rooms[key].members[deleted.account]
+            self.rooms[key].remove(deleted.account)
             self._leave(key, deleted.account)
             self._journal.note(AccessChanged(key, (deleted.account,)))
         # Nobody could read a private room without members, so it is removed, as when the last member leaves.
@@ -321,9 +354,8 @@ class Access(Part):
         ]
         exported.line["Members"] = sorted(members, key=itemgetter("User"))
 
-    def _add(self, key: bytes, private: PrivateRoom, members: Mapping[int, Member]) -> None:
-        private.members.update(members)
-        self.rooms[key] = private
+    def _add(self, key: bytes, private: PrivateRoom) -> None:
+        self.rooms[key], members = private, private.members
         self._made[private.maker] = self._made.get(private.maker, 0) + 1
         self._members += len(members)
         for account in members:
@@ -353,22 +385,26 @@ class Access(Part):
             "Acts": [tuple(record) for record in self.acts],
         }
 
-    def load(self, value: Any, state: ChatState) -> None:
+    def load_members(self, document: Mapping[str, Any], rows: memoryview, state: ChatState) -> None:
+        if self.member not in document:
+            return
         shared = {id: id for id in state.accounts.by_id}  # A number from JSON is an object of its own.
         member_of = lru_cache(maxsize=16)(Member)  # Those who joined together share one.
-        for name, maker, made_ms, members in msgspec.convert(value["Rooms"], _STORED_ROOMS):
+        for row in elements(document, self.member, "Rooms"):
+            name, maker, made_ms, members = msgspec.structs.astuple(msgspec.convert(row, _StoredRoom))
             given = {shared[id]: member_of(role, since_ms) for id, role, since_ms in members if id in shared}
             if not (key := state.rooms.shared_key(name)) or key in self.rooms:
                 raise ValueError(f"not a chat state: private room {name!r} is invalid")
             if len(given) != len(members):
                 raise ValueError(f"not a chat state: private room {name!r} has unknown or duplicate members")
-            self._add(key, PrivateRoom(maker, made_ms), given)
-        self.acts.extend(AuditRecord(*record) for record in value["Acts"])
+            self._add(key, PrivateRoom(maker, made_ms, given))
+        self.acts.extend(AuditRecord(*record) for record in elements(document, self.member, "Acts"))
 
 
 def _room_json(key: bytes, private: PrivateRoom) -> Any:
-    members = ((account, *private.members[account]) for account in in_order(private.members))
-    return element(key.decode(), private.maker, private.made_ms, members, rows=len(private.members))
+    members = private.members
+    rows = ((account, *members[account]) for account in in_order(members))
+    return element(key.decode(), private.maker, private.made_ms, rows, rows=len(members))
 
 
 def _audit_text(given: RoomAct, key: bytes, target: Account | None) -> tuple[str, str]:

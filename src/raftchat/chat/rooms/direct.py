@@ -9,7 +9,7 @@ The limits below are not settings: nodes with different values would diverge.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
 from typing import TYPE_CHECKING, Any
 
 from raftchat.chat.accounts.accounts import Accounts
@@ -25,7 +25,7 @@ from raftchat.chat.events import (
     RoomRemoved,
 )
 from raftchat.chat.journal import Journal
-from raftchat.chat.long_json import in_order
+from raftchat.chat.long_json import elements, in_order
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.rooms.access import Access
 from raftchat.chat.values import Requested
@@ -124,7 +124,7 @@ class Directs(Part):
         if opener and self._opened[opener] >= self.limit(OPENED_MAX, old=OLD_OPENED_MAX):
             return "too_many_private_rooms"
         if (refusal := access.add_ownerless(entry.key, people, entry.time_ms)) is None:
-            self._add(entry.key, opener, people)
+            self._add(entry.key, opener, access.rooms[entry.key].people(people))
         return refusal
 
     def _add(self, key: bytes, opener: int, people: People) -> None:
@@ -141,10 +141,10 @@ class Directs(Part):
     def to_json(self) -> Iterable[Any]:
         return ((key.decode(), self._openers[key], self.people[key]) for key in in_order(self.people))
 
-    def load(self, value: Any, state: ChatState) -> None:
+    def load_members(self, document: Mapping[str, Any], rows: memoryview, state: ChatState) -> None:
         shared = {id: id for id in state.accounts.by_id}
-        for name, opener, given in value:
+        for name, opener, given in elements(document, self.member) if self.member in document else ():
             key, people = state.rooms.shared_key(name), tuple(shared.get(id, id) for id in _people(given))
             if key not in state.access.rooms or key in self.people or people in self._keys or type(opener) is not int:
                 raise ValueError(f"not a chat state: direct room {name!r} is invalid")
-            self._add(key, shared.get(opener, opener), people)
+            self._add(key, shared.get(opener, opener), state.access.rooms[key].people(people))

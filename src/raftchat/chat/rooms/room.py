@@ -6,10 +6,10 @@ from __future__ import annotations
 class Room:
     """A room from its first message until it is removed. Its messages are those posted to it from `floor` on."""
 
-    __slots__ = ("bytes", "count", "first_id", "floor", "last_id", "last_time_ms", "name", "trimmed_time_ms")
+    __slots__ = ("bytes", "count", "first_id", "floor", "key", "last_id", "last_time_ms", "trimmed_time_ms")
 
     def __init__(self, name: str, floor: int) -> None:
-        self.name = name
+        self.key = name.encode()
         self.floor = floor
         """Entries below this index are not, or no longer, messages of this room."""
         self.first_id = 0
@@ -24,3 +24,7 @@ class Room:
         """Log time of the message `last_id`."""
         self.trimmed_time_ms = 0
         """Log time at which messages were last removed. 0: never."""
+
+    @property
+    def name(self) -> str:
+        return self.key.decode()

@@ -16,6 +16,7 @@ from raftchat.chat.entries import Entry, Run
 from raftchat.chat.errors import BadCommand, blame_entry
 from raftchat.chat.events import OF_EVERY_PART, MessagesRemoved, RoomRemoved
 from raftchat.chat.journal import Journal
+from raftchat.chat.long_json import elements
 from raftchat.chat.part import Part, command
 from raftchat.chat.rooms.room import Room
 
@@ -110,8 +111,10 @@ class Rooms(Part, dict[bytes, Room]):
             try:
                 room = self.get(run.key)
                 if room is None:
-                    room = self[run.key] = Room(names[run.key], run.indexes[0])
-                    state.tell(RoomAppeared(run.key, run.indexes[0]))
+                    room = Room(names[run.key], run.indexes[0])
+                    room.key = run.key
+                    self[run.key] = room
+                    state.tell(RoomAppeared(run.key, room.floor))
                 self._count_posts(room, run)
             except Exception as error:
                 blame_entry(KIND_POST, run.indexes[0], error)
@@ -121,7 +124,7 @@ class Rooms(Part, dict[bytes, Room]):
     def _count_posts(self, room: Room, run: Run) -> None:
         assert room.last_id < run.indexes[0]
         if not room.count:
-            room.first_id = run.indexes[0]
+            room.first_id = _shared(run.indexes[0], room.floor)
             self.empty.discard(run.key)
         room.last_id = run.indexes[-1]
         room.count += len(run.indexes)
@@ -214,10 +217,11 @@ class Rooms(Part, dict[bytes, Room]):
         return {self.member: rows}
 
     def load_members(self, document: Mapping[str, Any], rows: memoryview, state: ChatState) -> None:
-        for name, floor, *numbers in document[self.member]:
-            key = name.encode()
-            room = self[key] = Room(name, floor)
-            room.first_id, room.last_id, room.count, room.bytes, room.last_time_ms, room.trimmed_time_ms = numbers
+        for name, floor, *numbers in elements(document, self.member):
+            room = Room(name, floor)
+            self[key := room.key] = room
+            first_id, room.last_id, room.count, room.bytes, room.last_time_ms, room.trimmed_time_ms = numbers
+            room.first_id = _shared(first_id, floor)
             if room.count and floor <= room.first_id <= room.last_id <= state.applied_index and room.bytes > 0:
                 self.message_count += room.count
                 self.size_bytes += room.bytes
@@ -228,6 +232,11 @@ class Rooms(Part, dict[bytes, Room]):
             self._keys.append(key)
         if self._keys != sorted(self):
             raise ValueError("not a chat state: its rooms are not in order")
+
+
+def _shared(number: int, other: int) -> int:
+    """The same object if they are equal. That saves 32 bytes in nearly every room."""
+    return other if number == other else number
 
 
 def _key(text: str) -> bytes:
