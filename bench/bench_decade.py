@@ -368,7 +368,7 @@ def test_own_memory_with_five_times_the_direct_rooms(copy: History, tell: Tell) 
 
 def test_retention_removes_a_year(copy: History, tell: Tell) -> None:
     def left() -> int:
-        return int(re.findall(r"^raftchat_messages (\d+)", node.send(ADMIN, "GET", "/metrics").text, re.M)[0])
+        return round(float(re.findall(r"^raftchat_messages (\S+)", node.send(ADMIN, "GET", "/metrics").text, re.M)[0]))
 
     def retain() -> None:
         before = left()

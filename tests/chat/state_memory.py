@@ -10,6 +10,7 @@ from collections import Counter, deque
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.conversation._rows import Rows
 from raftchat.chat.journal import Journal
+from raftchat.chat.rooms.room import Room
 from raftchat.chat.state import PARTS
 from raftchat.table.keyspace import Keyspace
 
@@ -43,6 +44,8 @@ def _plain(value):
         return [_plain(each) for each in value]
     if callable(value) or isinstance(value, (Journal, Keyspace, Rows)):
         return None
+    if isinstance(value, Room):
+        return value.__reduce__()[1]
     names = getattr(value, "__slots__", None) or vars(value)
     # A session and its account refer to each other.
     return {name: _plain(getattr(value, name)) for name in names if (type(value), name) != (Session, "account")}

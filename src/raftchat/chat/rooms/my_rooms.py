@@ -368,9 +368,7 @@ class MyRooms(TablePart, RecordRows):
             if account not in state.accounts.by_id or account in self.first_record:
                 raise ValueError("not a chat state: records of an unknown or duplicate account")
             self.first_record[account] = first_record
-        for name, index in value["Appeared"]:
-            room = state.rooms.get(key := state.rooms.shared_key(name))
-            self.appeared[key] = room.floor if room and room.floor == index else index  # One object for both.
+        self.appeared = {state.rooms.shared_key(name): index for name, index in value["Appeared"]}
         for name, time_ms in value["Created"]:
             self._create(state.rooms.shared_key(name), time_ms)
         numbers = (*self.first_record.values(), *self.appeared.values(), *self.created.values())

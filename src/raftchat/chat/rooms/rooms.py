@@ -114,7 +114,7 @@ class Rooms(Part, dict[bytes, Room]):
                     room = Room(names[run.key], run.indexes[0])
                     room.key = run.key
                     self[run.key] = room
-                    state.tell(RoomAppeared(run.key, room.floor))
+                    state.tell(RoomAppeared(run.key, run.indexes[0]))
                 self._count_posts(room, run)
             except Exception as error:
                 blame_entry(KIND_POST, run.indexes[0], error)
@@ -124,7 +124,7 @@ class Rooms(Part, dict[bytes, Room]):
     def _count_posts(self, room: Room, run: Run) -> None:
         assert room.last_id < run.indexes[0]
         if not room.count:
-            room.first_id = _shared(run.indexes[0], room.floor)
+            room.first_id = run.indexes[0]
             self.empty.discard(run.key)
         room.last_id = run.indexes[-1]
         room.count += len(run.indexes)
@@ -220,8 +220,7 @@ class Rooms(Part, dict[bytes, Room]):
         for name, floor, *numbers in elements(document, self.member):
             room = Room(name, floor)
             self[key := room.key] = room
-            first_id, room.last_id, room.count, room.bytes, room.last_time_ms, room.trimmed_time_ms = numbers
-            room.first_id = _shared(first_id, floor)
+            room.first_id, room.last_id, room.count, room.bytes, room.last_time_ms, room.trimmed_time_ms = numbers
             if room.count and floor <= room.first_id <= room.last_id <= state.applied_index and room.bytes > 0:
                 self.message_count += room.count
                 self.size_bytes += room.bytes
@@ -232,11 +231,6 @@ class Rooms(Part, dict[bytes, Room]):
             self._keys.append(key)
         if self._keys != sorted(self):
             raise ValueError("not a chat state: its rooms are not in order")
-
-
-def _shared(number: int, other: int) -> int:
-    """The same object if they are equal. That saves 32 bytes in nearly every room."""
-    return other if number == other else number
 
 
 def _key(text: str) -> bytes:

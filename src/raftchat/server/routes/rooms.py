@@ -158,7 +158,7 @@ async def _detailed_page(
 
     async def read(_: TimeSlices) -> tuple[Sequence[Room], bool, int]:
         rooms, more = page_of_rooms(services, session, limit, after, prefix)
-        shown.update((room.name.encode(), room_json(services, session, room)) for room in rooms)
+        shown.update((room.key, room_json(services, session, room)) for room in rooms)
         return rooms, more, state.applied_index
 
     rooms, more, index = await services.lists.run(client_of(request), read)

@@ -85,7 +85,7 @@ class PageCache:
             and page.last_id == room.last_id
             and page.first_id == room.first_id
             and page.floor == room.floor
-            and (page.checked == self._count or self._is_unchanged(page, room.name.encode()))
+            and (page.checked == self._count or self._is_unchanged(page, room.key))
         ):
             return page
         return None

@@ -30,7 +30,7 @@ _LIST_LEVEL_WAIT_MS = 300
 
 
 def room_json(services: Services, session: Session | None, room: Room) -> dict[str, Any]:
-    state, key = services.replica.state, room.name.encode()
+    state, key = services.replica.state, room.key
     shown: dict[str, Any] = {
         "Name": room.name,
         "Messages": room.count - state.changes.deleted_in(key),
@@ -160,7 +160,7 @@ async def my_rooms_page(
         counts = UnreadCounts.of(services)
         for room in rooms:
             await slices.pause_if_due()
-            key = room.name.encode()
+            key = room.key
             if (record := await my_room_json(services, session, key, slices, counts)) is not None:
                 records[key] = orjson.dumps(record)
         return index, commands, rooms[-1].name if more else None

@@ -41,7 +41,7 @@ async def _list(call: Call) -> Json:
         while more:
             rooms, more = page_of_rooms(services, call.session, _STEP, after, "")
             for room in rooms:
-                if is_wanted(key := room.name.encode()):
+                if is_wanted(key := room.key):
                     if len(found) == limit:
                         return found, after
                     found[key] = _channel(call, key)
