@@ -6,6 +6,7 @@ resumes finds the messages that changed. The limits are not settings: nodes with
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import partial
 from itertools import count
@@ -22,7 +23,6 @@ from raftchat.chat.events import (
     AccountDeleted,
     Exported,
     MessageDeleted,
-    MessagesRemoved,
     ReactionChanged,
     ReadersChanged,
     Restored,
@@ -138,7 +138,8 @@ class Conversation(TablePart):
 
     def pins(self, key: bytes) -> Sequence[int]:
         """IDs, ascending."""
-        return self.rows.others(self.rooms.get(key, 0), 0, PINNED)
+        ids = self.rows.others(self.rooms.get(key, 0), 0, PINNED)
+        return ids[bisect_left(ids, self._dead.below(key)) :]
 
     def replies(self, key: bytes, root: int) -> Sequence[int]:
         """IDs, ascending."""
@@ -326,15 +327,11 @@ class Conversation(TablePart):
         self.rows.cut(room, message_id, (), (REPLY,))
         self.rows.cut(room, message_id, (FIRST_EMOJI,), ())
 
-    @on(MessagesRemoved)
-    def _forget_pins(self, state: ChatState, removed: MessagesRemoved) -> None:
-        if (room := self.rooms.get(removed.key)) is not None:
-            self.rows.cut(room, 0, (PINNED,), (PINNED, removed.last_id + 1))
-
     @on(VacuumMessages)
     def _vacuum_messages(self, state: ChatState, vacuum: VacuumMessages) -> None:
         key, below, budget = vacuum
         if (room := self.rooms.get(key)) is not None and budget:
+            self.rows.cut(room, 0, (PINNED,), (PINNED, below))
             budget.spend(self.rows.cut_messages(room, below, budget.rows))
             if budget and key not in state.rooms:
                 del self.rooms[key], self._keys[room]
