@@ -96,10 +96,10 @@ def main(*, strict: bool = False, brief: bool = False) -> int:
             floors.append(floor.measure(Path(name)))
         other = f"etcd {etcd_puts.status(etcd_urls[0])['version']}"
     print(f"3 nodes, beside {other} by gRPC\n")
-    exit_code = report(pairs := pairs_of(results, publishes, floors), strict=strict)
-    medians = ((statistics.median(pair.ours), statistics.median(pair.theirs)) for pair in pairs)
+    exit_code = report(pairs_of(results, publishes, floors), strict=strict)
+    medians = {count: (rate_of(results[f"clients {count}"]), rate_of(results[f"etcd {count}"])) for count in AIMS}
     PLOT.parent.mkdir(exist_ok=True)
-    PLOT.write_text(plot.svg(dict(zip(AIMS, medians, strict=False)), other))
+    PLOT.write_text(plot.svg(medians, other))
     print(f"\n{latencies(results)}")
     flushes_ms, trip_ms = (statistics.median(times_s) * 1e3 for times_s in zip(*floors, strict=True))
     print(f"\nThe floor: two flushes side by side take {flushes_ms:.3f} ms, a round trip {trip_ms:.3f} ms.")
@@ -112,6 +112,10 @@ def measure(load: Load, seconds: float) -> wrk.Rate:
     if rate.errors:
         raise RuntimeError(f"{rate.errors} requests failed")
     return rate
+
+
+def rate_of(rounds: list[wrk.Rate]) -> float:
+    return statistics.median(rate.per_s for rate in rounds)
 
 
 def pairs_of(results: dict[str, list[wrk.Rate]], publishes: list[float], floors: list[floor.Floor]) -> list[Pair]:
