@@ -8,10 +8,12 @@ from functools import partial
 import orjson
 import pytest
 
+from raftchat.backup.lost_rows import salvage_rows
+from raftchat.backup.table_repair import LostKeys
 from raftchat.chat import vacuum
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.apply import advance
-from raftchat.chat.attention.threads import KIND_THREAD, BeginThread
+from raftchat.chat.attention.threads import KIND_THREAD, BeginThread, mark_thread
 from raftchat.chat.commands import KIND_POST, KIND_RETENTION, Command, edit_message, remove_room, set_retention
 from raftchat.chat.conversation.commands import react
 from raftchat.chat.events import Budget
@@ -169,3 +171,25 @@ def test_the_files_of_a_removed_room_push_out_no_others(monkeypatch):
     kept += [post_file(story, b"b") for _ in range(6)]
     writes_of_each_step(story, VacuumStep(1).command())
     assert list(story.state.files.references.messages_below(b"b", END))[::-1] == kept[1:]
+
+
+def test_a_late_mark_of_a_dead_thread_leaves_nothing_that_a_snapshot_lacks(monkeypatch):
+    monkeypatch.setattr(vacuum, "FIRST_STEP_ROWS", 0)
+    story, ann = busy_room(4, 0)
+    post(story, b"a", Thread=(root := post(story, b"a")))
+    story.apply(remove_room(b"a"))
+    post(story, b"a")
+    story.apply(mark_thread(b"a", root, ann, True, None))
+    writes_of_each_step(story, VacuumStep(1).command())
+    assert story.state.threads.last_shared == story.state.copy().threads.last_shared == {}
+
+
+def test_salvage_does_not_take_a_half_vacuumed_thread_for_a_loss(monkeypatch):
+    monkeypatch.setattr(vacuum, "FIRST_STEP_ROWS", 0)
+    story, _ = busy_room(4, 0)
+    for root in [post(story, b"a") for _ in range(10)]:
+        post(story, b"a", Thread=root)
+    story.apply(remove_room(b"a"))
+    story.apply(VacuumStep(5).command())
+    unused = LostKeys(bytes([15]), bytes([15, 1]))
+    assert salvage_rows(story.state, [unused], None, [], has_gaps=False, spill=lambda: None) == []

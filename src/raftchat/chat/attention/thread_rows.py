@@ -151,7 +151,7 @@ class ThreadRows:
             thread = thread._replace(listed_at=bound_ahead(root, thread.last_reply))
         if thread != old:
             self._threads.put((key, root), tuple(thread))
-        if thread.last_shared > self.last_shared.get(key, 0):
+        if thread.last_shared > self.last_shared.get(key, 0) and not self._dead.has(key, thread.last_shared):
             self.last_shared[key] = thread.last_shared
         if old is None:
             self._by_end.put((key, max(root, thread.last_reply), root))

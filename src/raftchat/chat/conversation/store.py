@@ -258,7 +258,9 @@ class Conversation(TablePart):
         rows = self.rows = Rows(state.table)
         floor_of = {room: floors.get(key, 0) for key, room in self.rooms.items()}
         for room, message, tag, other, stamp in remains.rows(Space.CONVERSATION):
-            if tag == PINNED:
+            if self._dead.has(self._keys[room], message or other):
+                is_whole = True  # The vacuum may have taken one of the two.
+            elif tag == PINNED:
                 is_whole = old.has(room, other, PINNED, message)
             elif tag == THREAD:
                 is_whole = other < floor_of[room] or old.has(room, other, REPLY, message)
