@@ -78,6 +78,7 @@ export class Nodes {
 }
 
 export class Stream {
+  shown = []; // rooms that the next socket gets from its start
   #io;
   #nodes;
   #filter;
@@ -252,6 +253,7 @@ export class Stream {
     const url = new URL("ws", this.#nodes.current);
     url.protocol = url.protocol === "https:" ? "wss:" : "ws:";
     for (const room of this.#filter) url.searchParams.append("room", room);
+    for (const room of this.shown) url.searchParams.append("show", room);
     for (const [name, value] of Object.entries(this.#query)) if (value) url.searchParams.set(name, value);
     if (this.#position !== null) {
       url.searchParams.set("since", this.#position);

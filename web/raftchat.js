@@ -183,6 +183,11 @@ export class RaftChat extends Calls {
     this.#stream.request(flag, isOn);
   }
 
+  // With the flag `focus`: further rooms whose missed frames a reconnect brings.
+  resumeWith(rooms) {
+    this.#stream.shown = rooms;
+  }
+
   // Sends a frame if the stream is open and its Hello has that field, such as "Focus". Returns whether it did.
   sendFrame(confirmed, frame) {
     return this.#stream.send(confirmed, frame);

@@ -7,7 +7,10 @@ from contextlib import ExitStack
 
 import pytest
 
+from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.feature_level import raise_level
+from raftchat.chat.messages.message import encode_post
+from raftchat.server.websocket import claims
 from tests.server.social_team import team
 from tests.support.server.team import NAME
 
@@ -102,6 +105,23 @@ def test_a_message_for_the_account_brings_its_room(team, yan, how, resumes):
     assert (listed["later"], listed["hall"]) == (None if how == "thread" else True, None)
 
 
+def test_a_resume_brings_the_changes_of_the_rooms_that_its_url_shows(team, yan):
+    ids, since = {room: write(team, room, "x") for room in ("later", "left")}, team.state.applied_index
+    for room, number in ids.items():
+        team.ask("DELETE", f"/rooms/{room}/messages/{number}", team.zoe)
+    with team.socket(team.yan, f"{FLAGS}&since={since}&show=later&show=no+valid%00name") as resumed:
+        team.wait_subscribed(2)
+        assert [deleted["ID"] for deleted in team.told(resumed, "Deleted")] == [ids["later"]]
+        show(resumed, "later", "left")
+        assert [missed["Rooms"] for missed in team.told(resumed, "Missed")] == [["left"]]
+
+
+def test_a_scheduled_message_brings_its_writer_the_room_that_they_have_left(team, yan):
+    team.commit(Command(KIND_POST, b"left", encode_post("yan", "as planned", {"Scheduled": 1})))
+    write(team, "left", "an answer")
+    assert texts(team, yan) == ["as planned", "an answer"]
+
+
 def test_everybody_hears_the_first_message_of_a_new_room(team, yan):
     team.say("new", "first")
     team.told(yan, "Hello")
@@ -172,3 +192,17 @@ def test_of_an_accounts_sockets_one_wins_each_claim(team, level):
     assert (bob, guest) == ([False] * 3, [None] * 3)
     claim = {"RoomName": NAME, "ID": ids[1]}
     assert team.ask("POST", "/me/notifications", team.yan, claim).json() == {"Show": False}
+
+
+def test_one_socket_cannot_take_the_places_of_other_claims(team, monkeypatch):
+    monkeypatch.setattr(claims, "_WAITING_MAX", 20)
+    monkeypatch.setattr(claims, "_GATHER_S", 1)
+    team.commit(raise_level(4))
+    claim = json.dumps({"Claim": {"RoomName": NAME, "ID": write(team, NAME, "@all")}})
+    with team.socket(team.zoe, "?claims=true") as flood, team.socket(team.yan, "?claims=true") as other:
+        for socket, count in ((flood, 100), (other, 1)):
+            socket.recv(timeout=20)
+            for _ in range(count):
+                socket.send(claim)
+            answer = json.loads(socket.recv(timeout=20))["Claimed"]["Notify"]
+    assert answer is True

@@ -239,3 +239,12 @@ test("a silent socket is given up after 12 s only if the node has promised frequ
     assert.ok(socket.closed);
   }
 });
+
+test("a room that the stream has left out opens at its first unread message", async () => {
+  const chat = new Cluster("a");
+  chat.records.set("a", { Joined: false, ReadID: 3 });
+  const { store, session } = await tab(chat);
+  for (let n = 0; n < 200; n++) chat.post("a");
+  await session.open("a");
+  assert.deepEqual([store.timeline.divider, store.timeline.show], [3, { id: 4, mark: false }]);
+});

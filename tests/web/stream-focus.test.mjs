@@ -32,7 +32,7 @@ function tab(t, hello = { Focus: true, Claims: true }) {
 const draw = (store, count) => Array.from({ length: count }, (_, number) => store.online.has(`person${number}`));
 
 test("what is drawn together is asked for once, and again on a new socket", (t) => {
-  const { chat, store, greet, shown } = tab(t);
+  const { world, chat, store, greet, shown } = tab(t);
   assert.deepEqual(shown(), [{ Rooms: ["hall"], People: [] }]);
   const all = [{ Rooms: ["hall", "ops"], People: ["person0", "person1"] }];
   for (const expected of [all, []]) {
@@ -41,6 +41,7 @@ test("what is drawn together is asked for once, and again on a new socket", (t) 
     assert.deepEqual(shown(), expected);
   }
   chat.setFlag("other", true);
+  assert.deepEqual(world.socket.url.searchParams.getAll("show"), ["hall", "ops"]);
   greet();
   assert.deepEqual(shown(), all);
 });

@@ -4,6 +4,7 @@ import { Dialog } from "../dialogs/dialog.js";
 import { shownName } from "../files/kinds.js";
 import { allDrafts } from "../state/draft-marks.js";
 import { excerpt } from "../text/excerpt.js";
+import { soon } from "../ui/element.js";
 import { html, keyed } from "../ui/render.js";
 import { goTo, roomIcon } from "./parts.js";
 import { roomOf, titleOf } from "./rooms.js";
@@ -32,5 +33,6 @@ export function mountDrafts(app) {
     <ul class="drafts">${keyed(allDrafts(store.owner), (/** @type {Draft} */ { place }) => place, row)}</ul>`;
   const dialog = new Dialog({ name: "drafts", aboutID: "drafts-about", view });
   store.on("owner", () => dialog.close());
+  store.on("presence", soon(() => dialog.open && dialog.draw()));
   return () => dialog.show(".draft");
 }

@@ -12,7 +12,7 @@ import { whenText } from "../text/times.js";
 import { errorText } from "../text/words.js";
 import { rowMenu } from "../ui/controls.js";
 import { copyText } from "../ui/copy.js";
-import { permalink } from "../ui/element.js";
+import { permalink, soon } from "../ui/element.js";
 import { Form } from "../ui/form.js";
 import { icon } from "../ui/icons.js";
 import { html, keyed } from "../ui/render.js";
@@ -121,7 +121,7 @@ const dialog = new Dialog({ name: "scheduled", aboutID: "scheduled-about", view,
 export function showList(given) {
   if (dialog.open) return;
   [app, items] = [given, null];
-  cleanups = [app.store.on("scheduled", load), app.chat.on("hello", load)];
+  cleanups = [app.store.on("scheduled", load), app.chat.on("hello", load), app.store.on("presence", soon(() => dialog.draw()))];
   form.reset();
   dialog.show();
   load();

@@ -7,7 +7,7 @@ import { authorName, people } from "../state/people.js";
 import { postRefusal } from "../state/room-settings.js";
 import { excerpt } from "../text/excerpt.js";
 import { searchField } from "../ui/controls.js";
-import { permalink } from "../ui/element.js";
+import { permalink, soon } from "../ui/element.js";
 import { html, keyed } from "../ui/render.js";
 
 const PEOPLE_MAX = 5;
@@ -78,5 +78,6 @@ export function showForward(app, room, message) {
   const [reader, known] = [store.account?.ID, store.rooms.get(room)];
   const follow = () => (store.barred || store.account?.ID !== reader || store.rooms.get(room) !== known) && dialog.close();
   cleanups = ["account", "rooms"].map((topic) => store.on(topic, follow));
+  cleanups.push(store.on("presence", soon(() => dialog.draw())));
   dialog.show("input");
 }

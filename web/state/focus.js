@@ -5,6 +5,7 @@ const ROOMS_MAX = 200; // as on the server
 const RECENT_MAX = 60;
 const PEOPLE_MAX = 1000;
 const FRAME_MAX_BYTES = 60_000;
+const RESUMED_MAX_BYTES = 3000; // proxies limit the length of a URL
 const GATHER_MS = 30;
 const REDRAW_MS = 2000;
 
@@ -77,16 +78,20 @@ export class Focus {
     this.#isDue = true;
   }
 
+  // The most important come first.
   #rooms() {
     const { rooms } = this.#store;
     const invited = [...rooms].filter(([, room]) => room.isInvited).map(([name]) => name);
-    const others = [...this.#recent].filter((name) => !rooms.get(name)?.joined);
-    return [...new Set([...this.#openRooms(), ...invited, ...others])].sort();
+    const others = [...this.#recent].reverse().filter((name) => !rooms.get(name)?.joined);
+    return [...new Set([...this.#openRooms(), ...others, ...invited])];
   }
 
   #send() {
     this.#isDue = false;
-    const Show = { Rooms: this.#rooms(), People: [...this.#people] };
+    const rooms = this.#rooms();
+    let left = RESUMED_MAX_BYTES;
+    this.#chat.resumeWith(rooms.filter((show) => (left -= String(new URLSearchParams({ show })).length) > 0));
+    const Show = { Rooms: rooms.sort(), People: [...this.#people] };
     const text = JSON.stringify(Show);
     if (text === this.#sent || this.#takesAll) return;
     const fits = Show.Rooms.length <= ROOMS_MAX && Show.People.length <= PEOPLE_MAX && new Blob([text]).size < FRAME_MAX_BYTES;

@@ -118,7 +118,9 @@ export class History {
       // Without its mark the room opens at the end, which must not count as reading all of it.
       this.#isHeld = !isMarkKnown && seeksUnread && this.#store.account !== null;
       const seen = seeksUnread ? this.#unread.start(room) : seenInThread;
-      const isAllRead = seeksUnread && this.#unread.isShared && !this.#store.rooms.get(room)?.unread;
+      const { unread, joined, lastID } = this.#store.rooms.get(room) ?? {};
+      // The stream does not count in a room that was neither joined nor shown.
+      const isAllRead = seeksUnread && this.#unread.isShared && !unread && (joined || !(page.messages.at(-1)?.ID > lastID));
       if (seen !== null && !target && !isAllRead && page.hasOlder && page.messages[0]?.ID > seen) {
         page = await this.#messages(room, { around: seen + 1 }, PAGE);
       }

@@ -268,7 +268,7 @@ class Raft:
     # Outputs
 
     def spare_voters(self, is_needed: Callable[[int], bool]) -> list[int]:
-        """On a leader, the voters without which it commits just as fast."""
+        """On a leader, the voters that it does not need for a majority."""
         return [] if self._s.lead is None else replication.spare_voters(self._s, self._s.lead, is_needed)
 
     def ready(self, waiting: Container[int] = ()) -> Ready:

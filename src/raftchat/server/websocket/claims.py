@@ -6,8 +6,11 @@ This feed is not in `server/feeds/`, because the actions that it calls are above
 from __future__ import annotations
 
 import asyncio
+from collections import Counter
 from functools import cache, partial
 from typing import Annotated
+
+from msgspec import Meta
 
 from raftchat.chat.accounts.accounts import Session
 from raftchat.ipc.frames import SIGNAL_LEVEL
@@ -20,21 +23,22 @@ from raftchat.server.http import api
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.push.claims import Claims
+from raftchat.server.services.fanout.hub import Sink
 from raftchat.server.services.services import Services
 from raftchat.server.services.time_slices import TimeSlices
 
 _GATHER_S = 0.05
-_WAITING_MAX = 20_000
+_WAITING_MAX, _OF_SOCKET_MAX = 20_000, 16
 
 
 class Claim(Shape):
-    room_name: str
+    room_name: Annotated[str, Meta(max_length=255)]
     id: api.Id
     if_meant: bool = False
 
 
 class ClaimRequest(Frame):
-    meaning = "as `POST /me/notifications`. The answer is `Claimed`."
+    meaning = f"as `POST /me/notifications`. The answer is `Claimed`. At most {_OF_SOCKET_MAX} may wait."
     claim: Claim
 
 
@@ -57,12 +61,15 @@ class ClaimFeed(Feed):
     def __init__(self, services: Services) -> None:
         super().__init__(services)
         self._waiting: _Waiting = []
+        self._counts = Counter[Sink]()
         self._task: asyncio.Task[None] | None = None
 
     def received(self, subscription: Subscription, frame: ClaimRequest) -> None:
-        if (session := subscription.login.session) is None or len(self._waiting) >= _WAITING_MAX:
+        is_full = len(self._waiting) >= _WAITING_MAX or self._counts[subscription.socket] >= _OF_SOCKET_MAX
+        if (session := subscription.login.session) is None or is_full:
             subscription.send(ClaimedFrame(Decision(frame.claim.id, None)))
             return
+        self._counts[subscription.socket] += 1
         self._waiting.append((subscription, session, frame.claim))
         if self._task is None:
             self._task = asyncio.get_running_loop().create_task(self._run())
@@ -72,6 +79,7 @@ class ClaimFeed(Feed):
             while self._waiting:
                 await asyncio.sleep(_GATHER_S)
                 waiting, self._waiting = self._waiting, []
+                self._counts.clear()
                 try:
                     answers = await self._decide(waiting)
                 except (Problem, TimeoutError):

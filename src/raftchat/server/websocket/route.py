@@ -10,6 +10,7 @@ from starlette.responses import Response
 
 from raftchat.config import KIB, MIB, Config
 from raftchat.server.feeds.feed import declared_feeds
+from raftchat.server.feeds.focus import ROOMS_MAX
 from raftchat.server.feeds.frame import Frame
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
@@ -68,6 +69,12 @@ def _parameters(config: Config) -> list[Json]:
             " private.",
         ),
         *_flags(),
+        api.query(
+            "show",
+            {"type": "array", "items": {"type": "string"}},
+            "With `focus`: a room that counts as shown until the first `Show`, so that `since` applies to it too."
+            f" It can be given up to {ROOMS_MAX} times.",
+        ),
         api.flag(
             "compact",
             "`true`: the frames for large teams. `Present` replaces `Presence`, `Reacted` replaces `Changed` for"

@@ -26,7 +26,7 @@ from raftchat.server.access.respond import reject_socket
 from raftchat.server.access.rights import covers, require_rooms, settle_guest
 from raftchat.server.feeds.conversation import ConversationFeed
 from raftchat.server.feeds.feed import Feed, Subscription, declared_feeds
-from raftchat.server.feeds.focus import FocusFeed
+from raftchat.server.feeds.focus import ROOMS_MAX, FocusFeed
 from raftchat.server.feeds.me import MeFeed
 from raftchat.server.http.problems import Problem, no_leader, refused_name
 from raftchat.server.http.query import Query
@@ -59,6 +59,8 @@ class _StreamOptions(NamedTuple):
     heartbeat_s: int | None
     compact: bool
     feeds: list[Feed]
+    shown: frozenset[bytes]
+    """As in `Show`."""
 
 
 class Stream:
@@ -164,7 +166,7 @@ class Stream:
         """Not left to the feed, which hears of a socket only after its messages have started."""
         if FocusFeed.of(self._services) in options.feeds:
             session = login.session if options.rooms is None else None
-            self._services.focuses.add(socket, 0 if session is None else session.account.id)
+            self._services.focuses.add(socket, 0 if session is None else session.account.id, options.shown)
 
     async def _send_heartbeats(self, subscription: Subscription, interval_s: int) -> None:
         services, loop = self._services, asyncio.get_running_loop()
@@ -280,7 +282,10 @@ class Stream:
         if heartbeat_s is not None and not 1 <= heartbeat_s <= HEARTBEAT_MAX_S:
             raise Problem("invalid_query", f"heartbeat must be from 1 to {HEARTBEAT_MAX_S} seconds.")
         feeds = [feed for feed in self._feeds if query.flag(feed.flag)]
-        return _StreamOptions(rooms, since, epoch, query.flag("login"), heartbeat_s, query.flag("compact"), feeds)
+        if len(shown := frozenset(name.encode() for name in query.all("show"))) > ROOMS_MAX:
+            raise Problem("invalid_query", f"At most {ROOMS_MAX} rooms can be shown.")
+        login, compact = query.flag("login"), query.flag("compact")
+        return _StreamOptions(rooms, since, epoch, login, heartbeat_s, compact, feeds, shown)
 
     def _rooms(self, query: Query) -> Rooms:
         names = query.all("room")

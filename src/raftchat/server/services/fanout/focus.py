@@ -48,9 +48,9 @@ class Focuses:
         """Ascending. A newcomer has joined thousands of rooms, and no index should list them for each socket."""
         replica.subscribe(self._follow, Stage.RIGHTS)
 
-    def add(self, sink: Sink, account: int) -> None:
-        """Also after another login. What the socket shows stays."""
-        shown = self.of[sink].shown if sink in self.of else NONE
+    def add(self, sink: Sink, account: int, shown: frozenset[bytes]) -> None:
+        """Also after another login. Then what the socket shows stays."""
+        shown = self.of[sink].shown if sink in self.of else shown
         self.discard(sink)
         focus = self.of[sink] = Focus(sink)
         self.show(sink, shown)
@@ -121,14 +121,18 @@ class Focuses:
         return kept
 
     def _addressees(self, key: bytes, frame: bytes) -> list[int]:
-        """The accounts that a new or edited message names, and those that follow its thread."""
-        if b'"Mentions":' not in frame and b'"Thread":' not in frame:
+        """The accounts that a new or edited message names, and those that follow its thread.
+
+        Also whoever scheduled it: other writers join the room by posting.
+        """
+        if b'"Mentions":' not in frame and b'"Thread":' not in frame and b'"Scheduled":' not in frame:
             return []
         state = self._replica.state
         try:
             fields = orjson.loads(frame)
             message = fields.get("Post") or fields.get("Edited") or {}
-            named = [account.id for account in map(state.accounts.named, message.get("Mentions", ())) if account]
+            names = [*message.get("Mentions", ()), *([message.get("User")] if "Scheduled" in message else ())]
+            named = [account.id for account in map(state.accounts.named, names) if account]
             root = int(message.get("Thread", 0))
         except (ValueError, TypeError, AttributeError):
             return []  # No version halts at a malformed post.
