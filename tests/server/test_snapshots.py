@@ -171,7 +171,8 @@ def test_memory_does_not_grow_with_history(tmp_path: Path) -> None:
         assert worker.call(objects) - before < 500
         room = worker.call(lambda: worker.server._replica.state.room(b"a"))
         assert room is not None
-        assert not [name for name in type(room).__slots__ if hasattr(getattr(room, name), "__len__") and name != "name"]
+        fields = [name for name in dir(room) if not name.startswith("_")]
+        assert [name for name in fields if type(getattr(room, name)) is not int] == ["key", "name"]
 
 
 def test_what_administrators_did_before_a_snapshot_is_not_told_as_if_it_happened_now(
