@@ -10,7 +10,7 @@ from playwright.sync_api import Page, Route, expect
 from tests.browser import axe
 from tests.browser.notifications import NOTIFICATIONS, press
 from tests.support.browser.fixtures import NewContext
-from tests.support.browser.page import choose_for_room, enter, log_in, open_room, show_sidebar
+from tests.support.browser.page import choose_for_room, enter, log_in, open_room, received_frames, show_sidebar
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import asked, register, token_of
 from tests.support.nodes.posting import post_all
@@ -102,10 +102,10 @@ def test_names_that_are_entered_before_the_server_answers_are_not_lost(new_conte
 def test_one_of_two_devices_notifies(new_context: NewContext, node: Node) -> None:
     for user in ("Ada", "Grace"):
         register(node, user)
-    devices, claims = [new_context().pages[0] for _ in range(2)], list[str]()
+    devices = [new_context().pages[0] for _ in range(2)]
+    frames = [received_frames(page) for page in devices]
     for page in devices:
         page.add_init_script(NOTIFICATIONS + 'localStorage.setItem("raft-chat.notify", "true");')
-        page.on("requestfinished", lambda request: request.url.endswith("notifications") and claims.append(request.url))
         log_in(page, node, "Ada")
     grace = token_of(node, "Grace")
     room = asked(node, "POST", "/direct", grace, {"Users": ["Ada"]}).json()["Name"]
@@ -117,7 +117,10 @@ def test_one_of_two_devices_notifies(new_context: NewContext, node: Node) -> Non
     def shown() -> list[str]:
         return [text for page in devices for text in page.evaluate("notes.filter(n => !n.closed).map(n => n.text)")]
 
-    wait_for("both devices have asked", lambda: shown() and len(claims) == 2, 60)
+    def answers() -> list[bool]:
+        return sorted(frame["Claimed"]["Notify"] for each in frames for frame in each if "Claimed" in frame)
+
+    wait_for("both devices have asked", lambda: shown() and answers() == [False, True], 60)
     assert shown() == ["Grace: psst"]
     choose_for_room(devices[0], room, "Mark as read")
     wait_for("it is withdrawn", lambda: not shown(), 60)
