@@ -1,5 +1,6 @@
 """No mention is read unseen, no draft is lost, and nothing is posted that was meant otherwise."""
 
+from contextlib import suppress
 from pathlib import Path
 from random import Random
 
@@ -113,7 +114,9 @@ def test_a_draft_that_a_second_tab_has_sent_does_not_return(new_context, node, s
     expect(first.locator("#message")).to_have_value(sent)
     second.press("#message", "Enter")
     expect(first.locator("#message")).to_have_value("")
-    second.wait_for_function("() => !JSON.stringify(localStorage).includes('long thought')")
+    with suppress(TimeoutError):  # The assertion shows what is left.
+        wait_for("an empty storage", lambda: "long thought" not in second.evaluate("JSON.stringify(localStorage)"), 20)
+    assert {key: text for key, text in second.evaluate("({...localStorage})").items() if "long thought" in text} == {}
 
 
 def test_a_thread_s_draft_is_found_again(new_context, node):

@@ -28,7 +28,8 @@ export function read(name, fallback) {
 export function write(name, value) {
   try {
     if (value === null) localStorage.removeItem(PREFIX + name);
-    else localStorage.setItem(PREFIX + name, JSON.stringify(value));
+    // A tab reads from a cache. Writing the same value again could undo another tab's newer change.
+    else if (readText(name) !== JSON.stringify(value)) localStorage.setItem(PREFIX + name, JSON.stringify(value));
     return true;
   } catch {
     return false;
