@@ -101,7 +101,7 @@ MAY_IMPORT = {
     },
     "server.hooks": BELOW_DRIVERS | {"server.outgoing", "server.slack"},
     "server.slack": BELOW_DRIVERS | {"server.files", "server.websocket"},
-    "server.websocket": BELOW_DRIVERS | {"server.push"},
+    "server.websocket": BELOW_DRIVERS,
     "server.mcp": BELOW_DRIVERS,
     "server.health": BELOW_DRIVERS | {"server.hooks", "server.domain", "_log"},
     "server.timer": BELOW_DRIVERS | {"datadir"},

@@ -16,7 +16,7 @@ from raftchat.chat.rooms import access_commands, direct, topics
 from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.server.feeds.presence import EXPIRY_S, INTERVAL_S
 from raftchat.server.push import claims as notifications
-from raftchat.server.push.claims import Claims
+from raftchat.server.services.claims import Claims
 from tests.server.social_team import People, team
 from tests.support.server.people import FAST, member
 from tests.support.server.team import ADMIN

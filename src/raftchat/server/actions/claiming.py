@@ -1,4 +1,4 @@
-"""Whether a device may ask to notify of a message. `push/claims.py` then chooses among an account's devices."""
+"""Whether a device may ask to notify of a message. `services/claims.py` then chooses among an account's devices."""
 
 from __future__ import annotations
 

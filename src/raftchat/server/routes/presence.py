@@ -19,8 +19,8 @@ from raftchat.server.http import api
 from raftchat.server.http.body import read_shape
 from raftchat.server.http.problems import Problem, no_leader
 from raftchat.server.http.shape import Rule, Shape
-from raftchat.server.push.claims import REMEMBERED_MAX, Claims
 from raftchat.server.routes.request import own_session, room_of
+from raftchat.server.services.claims import REMEMBERED_MAX, Claims
 from raftchat.server.services.services import Services
 
 

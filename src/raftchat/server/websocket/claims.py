@@ -22,7 +22,7 @@ from raftchat.server.feeds.frame import Frame
 from raftchat.server.http import api
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.shape import Rule, Shape
-from raftchat.server.push.claims import Claims
+from raftchat.server.services.claims import Claims
 from raftchat.server.services.fanout.hub import Sink
 from raftchat.server.services.services import Services
 from raftchat.server.services.time_slices import TimeSlices
