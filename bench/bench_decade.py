@@ -312,14 +312,8 @@ def test_posts_go_on_during_a_full_merge(old: History, tell: Tell) -> None:
 
 
 def wait_vacuumed(node: Running) -> None:
-    """Until the log says so."""
-
-    def is_done() -> bool:
-        since_start = node.node.output.read_text().rpartition("--- start ")[2]
-        return since_start.count("Vacuuming the rows") == since_start.count("Vacuumed the rows")
-
     time.sleep(1)
-    wait_for("the vacuum", is_done, PATIENCE_S, 0.5)
+    wait_for("the vacuum", lambda: not node.store()["VacuumBacklog"], PATIENCE_S, 0.5)
 
 
 def longest_wait_s(node: Running, tell: Tell, what: str, remove: Callable[[], object]) -> float:

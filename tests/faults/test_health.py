@@ -119,6 +119,17 @@ def test_a_member_that_is_down_reaches_inbox_and_phone_and_a_new_leader_repeats_
     assert "`raft-chat status` shows" in admin.run("member", "invite").stderr
 
 
+def test_snapshots_that_keep_failing_are_told(new_cluster):
+    admin = Admin(new_cluster(1, "--segment-size", "260KiB"), store_retry_ms=200)
+    shutil.rmtree(folder := admin.node.data_dir / "snapshots", ignore_errors=True)
+    folder.touch()
+    for _ in range(20):
+        admin.node.must_post("general", "m" * 30_000)
+    admin.is_told("maintenance_stuck", "On node 1, the snapshot keeps failing")
+    folder.unlink()
+    admin.is_told_of_the_end("the snapshot keeps failing")
+
+
 def test_daily_backups_are_rotated_and_a_failure_is_told(new_cluster, tmp_path):
     folder = tmp_path / "backups"
     cluster = new_cluster(1, "--backup-dir", str(folder), "--backup-keep", "2")

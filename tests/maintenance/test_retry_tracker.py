@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
+import errno
 import math
+import os
 
 from raftchat.maintenance.interfaces import Counters
 from raftchat.maintenance.retry_tracker import RetryTracker
 
 
 class Rounds:
-    def __init__(self) -> None:
+    def __init__(self, error: int = errno.ENOSPC) -> None:
+        self.error = error
         self.now_ms = 1000.0
         self.retries = RetryTracker(10_000, lambda: self.now_ms, Counters())
 
@@ -19,7 +22,7 @@ class Rounds:
             if self.retries.may_try(what):
                 with self.retries.attempt(what):
                     if fails:
-                        raise OSError(28, "No space left on device")
+                        raise OSError(self.error, os.strerror(self.error))
         self.now_ms += takes_ms
         self.retries.forget(began_ms)
 
@@ -66,3 +69,14 @@ def test_what_lacks_room_is_tried_again_once_some_was_won() -> None:
     assert rounds.retries.may_try("roll")
     rounds.round("roll", fails=False)
     assert not rounds.retries.waits_for_space
+
+
+def test_a_step_is_stuck_from_its_second_failure_until_it_works_or_has_nothing_left_to_do() -> None:
+    stuck = "the indexing of a segment keeps failing: [Errno 5] Input/output error"
+    for error, reported in (errno.EIO, stuck), (errno.ENOSPC, ""):
+        rounds, seen = Rounds(error), []
+        for tried, fails in [("index", True)] * 2 + [("index", False)] + [("index", True)] * 2 + [("other", False)]:
+            rounds.now_ms += 10_000
+            rounds.round(tried, fails=fails)
+            seen.append(rounds.retries.stuck)
+        assert seen == ["", reported, "", "", reported, ""]

@@ -334,3 +334,22 @@ def test_the_leader_vacuums_in_steps_and_the_next_one_goes_on(tmp_path: Path, mo
         counts.append(store.state.changes.count_between(0, 10**6))
     assert {before - after for before, after in pairwise(counts)} == {0, 2}
     assert (counts[-1], bool(store.state.dead)) == (0, False)
+
+
+@pytest.mark.parametrize("why", ["waits for a snapshot", "cannot write to the log"])
+def test_a_vacuum_that_makes_no_step_for_a_minute_is_reported(tmp_path, monkeypatch, why):
+    monkeypatch.setattr(vacuum, "FIRST_STEP_ROWS", 0)
+    store = upgraded(tmp_path)
+    store.owner.append(_log.pack(*raise_level(4)))
+    talk(store, 1)
+    store.owner.append(_log.pack(*remove_room(b"r")))
+    counters, store.owner.takes_proposals = store.upkeep.counters, "snapshot" in why
+    with monkeypatch.context() as patched:
+        patched.setattr(tables.Tables, "is_crowded", lambda *_: "snapshot" in why)
+        store.rounds(3, ms=15_000)
+        assert (counters.vacuum_backlog, counters.stuck) == (1, "")
+        store.rounds(3, ms=15_000)
+        assert why in counters.stuck
+    store.owner.takes_proposals = True
+    store.rounds(3)
+    assert (counters.vacuum_backlog, counters.stuck) == (0, "")

@@ -54,7 +54,7 @@ def test_the_size_of_the_log_is_told_without_looking_at_its_files(
         raise AssertionError("a file was looked at")
 
     store = Counters(applied_index=40, snapshot_index=30, live_bytes=9, retired_bytes=8, compactions=2)
-    store.table_bytes, store.table_merges, store.damaged_files = 7, 3, 2
+    store.table_bytes, store.table_merges, store.damaged_files, store.vacuum_backlog = 7, 3, 2, 4
     with monkeypatch.context() as patched:
         for name in ("stat", "lstat", "fstat", "open", "listdir", "scandir"):
             patched.setattr(os, name, no_system_call)
@@ -70,6 +70,7 @@ def test_the_size_of_the_log_is_told_without_looking_at_its_files(
         "SearchLag": 0,
         "LiveBytes": 9,
         "TableBytes": 7,
+        "VacuumBacklog": 4,
         "RetiredBytes": 8,
     }
     assert told["Counters"]["compactions"] == 2

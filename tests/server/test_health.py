@@ -108,6 +108,8 @@ def test_the_verdict_follows_the_reports(team):
         ({"Role": "learner"}, "two_voters", "warning", 0),
         ({"Damage": {"Files": 2, "Reason": "nobody has it"}}, "damage", "warning", 1),
         ({"Contradicts": "entry 5"}, "damage", "warning", 1),
+        ({"Stuck": "the snapshot keeps failing"}, "maintenance_stuck", "warning", 1),
+        ({"Stuck": "the vacuum waits", "DiskFull": True}, "disk_full", "critical", 0),
         ({"Files": {"Gone": 1}}, "files_gone", "warning", 1),
         (disk(4), "disk_low", "warning", 1),
         (disk(50, percent_per_day=4), "disk_low", "warning", 1),

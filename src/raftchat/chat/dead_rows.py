@@ -17,8 +17,8 @@ class DeadRows:
         self.over_file_limit: set[bytes] = set()
         """The keys of the rooms that may exceed their `MaxFileBytes`; empty for the cluster. These rows are shown."""
 
-    def __bool__(self) -> bool:
-        return bool(self.messages or self.accounts or self.over_file_limit)
+    def __len__(self) -> int:
+        return len(self.messages) + len(self.accounts) + len(self.over_file_limit)
 
     def below(self, key: bytes) -> int:
         return self.messages.get(key, 0)

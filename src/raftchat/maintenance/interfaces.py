@@ -100,6 +100,10 @@ class Counters:
     """Gauge: size of the files in their grace period."""
     failures: int = 0
     """Steps that failed and were postponed."""
+    stuck: str = ""
+    """Why a step keeps failing or waiting. A full disk and damage are reported by other means."""
+    vacuum_backlog: int = 0
+    """Gauge: rooms and accounts with rows for the vacuum."""
     damaged_files: int = 0
     """Gauge: segments, snapshots and files of the table that are known to be damaged."""
     unrepaired: str = ""

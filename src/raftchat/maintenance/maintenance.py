@@ -181,6 +181,8 @@ class Maintenance:
             overdue=self._tables.is_overdue(self.state),
         )
         self._retries.forget(began_ms)
+        self.counters.stuck = self._retries.stuck or self._vacuuming.stuck
+        self.counters.vacuum_backlog = len(self.state.dead)
 
     @property
     def due_ms(self) -> float:

@@ -23,6 +23,8 @@ class RetryTracker:
         self._counters = counters
         self._not_before_ms: dict[str, float] = {}
         self._out_of_space: set[str] = set()
+        self._repeated: dict[str, str] = {}
+        """By step: the error, if its last two attempts failed, and not for lack of space."""
         self._damaged: set[tuple[str, str]] = set()
         """The step and the path of each damage to the table that was logged."""
 
@@ -38,6 +40,12 @@ class RetryTracker:
     def waits_for_space(self) -> bool:
         """Whether a step waits for a retry because the disk is full."""
         return not self._out_of_space.isdisjoint(self._not_before_ms)
+
+    @property
+    def stuck(self) -> str:
+        """For `Counters.stuck`."""
+        what = min(self._repeated.keys() & self._not_before_ms.keys(), default="")
+        return what and f"the {_NAMES.get(what, what)} keeps failing: {self._repeated[what]}"
 
     def space_freed(self) -> None:
         """Space was freed: retry the steps that wait for it in the next round."""
@@ -82,6 +90,10 @@ class RetryTracker:
         (self._out_of_space.add if lacks_space else self._out_of_space.discard)(what)
         first = what not in self._not_before_ms
         self._not_before_ms[what] = self._now_ms() + self._retry_ms
+        if first or error.errno in DISK_FULL:
+            self._repeated.pop(what, None)
+        else:
+            self._repeated[what] = str(error)
         if first:
             log.warning("The %s failed and will be retried: %s", _NAMES.get(what, what), error)
 

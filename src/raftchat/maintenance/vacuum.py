@@ -14,6 +14,7 @@ log = logging.getLogger(__name__)
 
 _STEPS_WHEN_FULL = 20
 """Files are deleted only after their rows, and on a full disk no post waits for these steps."""
+_WAIT_MAX_MS = 60_000
 
 
 class Vacuuming:
@@ -24,7 +25,10 @@ class Vacuuming:
         self._proposed = 0, 0
         """Term and index of the last step."""
         self._began_ms: float | None = None
+        self._waiting_since_ms = inf
         self.due_ms = inf
+        self.stuck = ""
+        """For `Counters.stuck`."""
 
     def round(self, view: LogView, state: ChatState, *, crowded: bool, full: bool) -> None:
         """`crowded`: see `Tables.is_crowded`."""
@@ -32,15 +36,22 @@ class Vacuuming:
         if not (view.leads and state.dead):
             if self._began_ms is not None and not state.dead:
                 log.info("Vacuumed the rows of what was removed", extra={"took_ms": round(now_ms - self._began_ms)})
-            self._began_ms = None
+            self._began_ms, self._waiting_since_ms, self.stuck = None, inf, ""
             return
         if self._began_ms is None:
             self._began_ms = now_ms
             log.info("Vacuuming the rows of what was removed")
-        if crowded or self._proposed > (view.term, state.applied_index):
-            return  # A snapshot or a commit brings the next round.
+        if self._proposed > (view.term, state.applied_index):
+            return  # Its commit brings the next round.
+        self._waiting_since_ms = min(self._waiting_since_ms, now_ms)
+        if now_ms >= (late_ms := self._waiting_since_ms + _WAIT_MAX_MS):
+            why = "waits for a snapshot" if crowded else "cannot write to the log"
+            self.stuck = f"the vacuum {why}, so reactions and files of removed messages stay on the disk"
+        if crowded:
+            self.due_ms = inf if self.stuck else late_ms
+            return
         index = self._owner.propose([VacuumStep(self._step_rows * (_STEPS_WHEN_FULL if full else 1)).command()])
         if index is None:
             self.due_ms = now_ms
         else:
-            self._proposed = view.term, index
+            self._proposed, self._waiting_since_ms, self.stuck = (view.term, index), inf, ""

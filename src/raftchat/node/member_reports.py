@@ -25,7 +25,10 @@ PROGRESS = frozenset(
 )
 """The fields of a member that the leader knows."""
 OWN = frozenset(
-    ("Files", "Options", "Recovering", "Waiting", "Version", "TimeMs", "Disk", "Damage", "Certificates", "Backup")
+    (
+        *("Files", "Options", "Recovering", "Waiting", "Version", "TimeMs", "Disk", "Damage", "Stuck"),
+        *("Certificates", "Backup"),
+    )
 )
 """The fields that a member reports about itself."""
 OWN_LEVEL = 3

@@ -82,6 +82,7 @@ def status_of(
             "LiveBytes": store.live_bytes,
             "RetiredBytes": store.retired_bytes,
             "TableBytes": store.table_bytes,
+            "VacuumBacklog": store.vacuum_backlog,
             "DamagedFiles": store.damaged_files,
         },
         "CatchUp": catch_up,

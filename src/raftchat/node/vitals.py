@@ -53,6 +53,7 @@ class Vitals:
             "TimeMs": _wall_ms(),
             "Options": self._options,
             "Damage": {"Files": self._store.damaged_files, "Reason": self._store.unrepaired},
+            "Stuck": self._store.stuck,
             **self._from_files,
         }
 

@@ -418,4 +418,6 @@ def tell_the_same(nodes: Sequence[Node]) -> None:
 def with_limits(node: Node, **limits: int) -> None:
     """From its next start on, the node has these values for fields of `Config` that no option sets."""
     runner = Path(__file__).with_name("run_with_limits.py")
-    node.command = [sys.executable, "-P", str(runner), json.dumps(limits), *node.command[1:]]
+    has_limits = str(runner) in node.command
+    earlier, arguments = (json.loads(node.command[3]), node.command[4:]) if has_limits else ({}, node.command[1:])
+    node.command = [sys.executable, "-P", str(runner), json.dumps(earlier | limits), *arguments]

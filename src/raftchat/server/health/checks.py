@@ -33,6 +33,7 @@ CODES = {
     "member_behind": "A member lacks entries that are no longer new.",
     "two_voters": "The cluster has two voters, so neither may fail.",
     "damage": "A member has damaged files, or data that contradicts the others'.",
+    "maintenance_stuck": "A member cannot write its snapshots or indexes, or cannot remove what is obsolete.",
     "files_gone": "No member has an intact copy of some uploaded files.",
     "disk_low": "A disk is nearly full, or will be full soon.",
     "disk_full": "A member has no space for posts.",
@@ -180,6 +181,16 @@ def _damage(facts: Facts, member: Member) -> Iterator[Finding]:
             remedy = "A single node cannot repair itself. Restore it: see “Damaged files” in docs/troubleshooting.md."
         detail = f"Node {member.id} has {_count(member.damage.files, 'damaged file')}. {why}"
         yield Finding("damage", member.id, detail, remedy)
+
+
+def _maintenance(facts: Facts, member: Member) -> Iterator[Finding]:
+    if member.stuck and not member.disk_full:
+        yield Finding(
+            "maintenance_stuck",
+            member.id,
+            f"On node {member.id}, {member.stuck}.",
+            f"Check its disk and the owner of its data directory, and {_READ_LOG}. The node tries again by itself.",
+        )
 
 
 def _disk(facts: Facts, member: Member) -> Iterator[Finding]:
@@ -431,7 +442,7 @@ def _dissenters(values: Mapping[int, str]) -> Iterator[tuple[int, int]]:
         yield node, next(other for other in values if values[other] == usual)
 
 
-_OF_MEMBER = (_availability, _damage, _disk, _certificates, _last_backup)
+_OF_MEMBER = (_availability, _damage, _maintenance, _disk, _certificates, _last_backup)
 _OF_CLUSTER = (
     _quorum,
     _files,

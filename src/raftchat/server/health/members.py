@@ -62,6 +62,7 @@ class Member(Shape):
     options: Options | None = None
     disk: MemberDisk | None = None
     damage: MemberDamage = field(default_factory=MemberDamage)
+    stuck: str = ""
     files: Files = field(default_factory=Files)
     backup: MemberBackup = field(default_factory=MemberBackup)
     certificates: dict[str, int] = field(default_factory=dict)

@@ -45,6 +45,7 @@ _STORE_GAUGES = {
     "LiveBytes": ("store_live_bytes", "Size of all messages in the log."),
     "RetiredBytes": ("store_retired_bytes", "Size of files that are kept only until --delete-grace ends."),
     "TableBytes": ("store_table_bytes", "Size of the files of the table: edits, reactions, threads and the like."),
+    "VacuumBacklog": ("store_vacuum_backlog", "Rooms and accounts whose removed rows are still in the table."),
     "DamagedFiles": (
         "store_damaged_files",
         "Files of the log, snapshots and table that are damaged and not repaired yet.",

@@ -321,10 +321,11 @@ def _member_shape() -> Json:
                 "description": "Its `--auth` and `--cluster`. Missing: it did not answer, or is older than 0.4.",
                 "properties": {"Auth": text, "Cluster": text, "SignOn": digest, "Domain": domain},
             },
-            "Version": {"type": "string", "description": "This and the next five are missing if `Options` is."},
+            "Version": {"type": "string", "description": "This and the next six are missing if `Options` is."},
             "TimeMs": number | {"description": "Its clock, in milliseconds since 1970."},
             "Disk": _DISK,
             "Damage": _DAMAGE,
+            "Stuck": text | {"description": "Why its maintenance makes no progress. Empty: it does."},
             "Backup": _BACKUP,
             "Certificates": {
                 "type": "object",
@@ -358,6 +359,7 @@ def _status_shape() -> Json:
         "SearchLag": number | {"description": "Committed entries without a term index. Searches scan them."},
         "LiveBytes": number | {"description": "The size of all messages."},
         "TableBytes": number | {"description": "The size of the files that hold edits, reactions and the like."},
+        "VacuumBacklog": number | {"description": "Rooms and accounts whose removed rows are still in the table."},
         "DamagedFiles": number | {"description": "Files of the log, snapshots and table that are not repaired yet."},
         "RetiredBytes": number | {"description": "Files that are kept only for `--delete-grace`."},
     }
