@@ -59,6 +59,9 @@ export type Feeds = {
   nodes: {
     Nodes: NodesFrame;
   };
+  removals: {
+    Removed: RemovedFrame;
+  };
   scheduled: {
     Schedule: ScheduleFrame;
   };
@@ -373,6 +376,11 @@ export type ReactionChange = {
 export type ReadMark = {
   RoomName: string;
   ID: number;
+};
+
+export type RemovedFrame = {
+  RoomName: string;
+  Removed: boolean;
 };
 
 export type ResetFrame = {

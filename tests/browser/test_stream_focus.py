@@ -53,3 +53,19 @@ def test_a_tab_gets_only_what_it_shows(new_context, node):
     expect(room_link(page, "sales")).to_have_attribute("data-unread", "3")
     say("sales", "after the reload")
     expect(room_link(page, "sales")).to_have_attribute("data-unread", "4")
+
+
+def test_a_room_that_is_deleted_past_the_trash_leaves_an_open_tab(new_context, node):
+    page = new_context().pages[0]
+    for room in ("ops", "sales"):
+        node.must_post(room, "old")
+    as_ada(page, node)
+    open_room(page, "ops")
+    expect(page.locator("#log .text")).to_have_text(["old"])
+    expect(room_link(page, "sales")).to_have_count(1)
+    with SyncClient([node.url]) as admin:
+        for room in ("ops", "sales"):
+            admin.delete_room(room)
+    node.must_post("ops", "new")
+    expect(page.locator("#log .text")).to_have_text(["new"])
+    expect(room_link(page, "sales")).to_have_count(0)

@@ -189,6 +189,8 @@ def live(day: Day) -> None:
     day.send("focused", Show={"Rooms": ["hall"], "People": ["bob", "nobody"]})
     last = day.ask("bob", "POST /rooms/hall", Message="@ada again")["ID"]
     day.send("focused", Claim={"RoomName": "hall", "ID": last}, answers=1)
+    day.open("removals", "ada", "removals=true")
+    day.ask("ada", "DELETE /rooms/hall")
 
 
 def test_frames_and_state_are_as_recorded(day: Day) -> None:

@@ -15,7 +15,7 @@ from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms import access_commands, direct, topics
 from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.server.feeds.presence import EXPIRY_S, INTERVAL_S
-from raftchat.server.push import claims as notifications
+from raftchat.server.services import claims as notifications
 from raftchat.server.services.claims import Claims
 from tests.server.social_team import People, team
 from tests.support.server.people import FAST, member

@@ -101,7 +101,7 @@ export class RoomList {
     });
   }
 
-  // No frame reports a deleted room, so a visible page reloads the list now and then.
+  // No frame reports what retention removes, so a visible page reloads the list now and then.
   refresh() {
     const awaitsUpgrade = this.#store.account && !this.#unread.isShared;
     if (!this.#store.barred && (awaitsUpgrade || this.#now() - this.#loadedAt >= AGE_MAX_MS)) this.load();

@@ -48,6 +48,12 @@ class Discarding(NamedTuple):
     room: Room
 
 
+class PublicRoomRemoved(NamedTuple):
+    """An event for the journal. Of a private room, `AccessChanged` tells."""
+
+    key: bytes
+
+
 class Rooms(Part, dict[bytes, Room]):
     """By key, in arbitrary order. A dict, because every request looks a room up; only this class changes it."""
 
@@ -191,6 +197,8 @@ class Rooms(Part, dict[bytes, Room]):
 
     def remove(self, state: ChatState, key: bytes) -> None:
         """Remove a room with all that belongs to it."""
+        if key not in state.access.rooms:
+            self._journal.note(PublicRoomRemoved(key))
         self.discard_messages(state, key)
         state.tell(RoomRemoved(key, by_retention=False))
 

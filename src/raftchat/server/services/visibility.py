@@ -70,9 +70,13 @@ class RoomVisibility:
 
     def sees(self, session: Session | None, key: bytes) -> bool:
         """Whether the room exists for this session."""
+        return self._replica.state.is_listed(key) and self.would_see(session, key)
+
+    def would_see(self, session: Session | None, key: bytes) -> bool:
+        """Like `sees`, also for a room that does not exist."""
         if session is not None and session.rooms is not None and key not in session.rooms:
             return False
-        return self._replica.state.is_listed(key) and not self.is_hidden(session, key)
+        return not self.is_hidden(session, key)
 
     def hides(self, session: Session | None) -> Container[bytes]:
         """A live view of the rooms hidden from the session. Empty and false if no private room exists."""
