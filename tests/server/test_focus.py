@@ -156,6 +156,14 @@ def test_presence_and_typing_come_only_of_what_is_shown(team, yan):
     assert team.told(yan, "Present") == [{"Online": [], "Offline": ["zoe"]}]
 
 
+def test_a_show_may_leave_out_a_list_and_spell_a_name_in_any_case(team, yan):
+    yan.send(json.dumps({"Show": {"People": ["YAN"]}}))
+    team.wait(2)
+    assert "yan" in [name for lists in team.told(yan, "Present") for name in lists["Online"]]
+    yan.send(json.dumps({"Show": {"Rooms": "hall"}}))
+    assert "flag of /ws" in json.loads(yan.recv(timeout=20))["Error"]["detail"]
+
+
 def test_a_guest_gets_everything_until_it_logs_in_and_a_closed_socket_leaves_nothing(team, yan):
     with team.socket("", FLAGS) as socket:
         show(socket, "hall", people=["yan"])
@@ -205,4 +213,6 @@ def test_one_socket_cannot_take_the_places_of_other_claims(team, monkeypatch):
             for _ in range(count):
                 socket.send(claim)
             answer = json.loads(socket.recv(timeout=20))["Claimed"]["Notify"]
+        for _ in range(99):  # With unread frames, closing would wait for its timeout.
+            flood.recv(timeout=20)
     assert answer is True

@@ -35,12 +35,13 @@ class Vacuuming:
         self.due_ms, now_ms = inf, self._clock.monotonic_ms()
         if not (view.leads and state.dead):
             if self._began_ms is not None and not state.dead:
-                log.info("Vacuumed the rows of what was removed", extra={"took_ms": round(now_ms - self._began_ms)})
+                log.info("Vacuumed what was removed", extra={"took_ms": round(now_ms - self._began_ms)})
             self._began_ms, self._waiting_since_ms, self.stuck = None, inf, ""
             return
         if self._began_ms is None:
             self._began_ms = now_ms
-            log.info("Vacuuming the rows of what was removed")
+            counts = {"rooms": len(state.dead.messages), "accounts": len(state.dead.accounts)}
+            log.info("Vacuuming reactions, edits and files of what was removed", extra=counts)
         if self._proposed > (view.term, state.applied_index):
             return  # Its commit brings the next round.
         self._waiting_since_ms = min(self._waiting_since_ms, now_ms)

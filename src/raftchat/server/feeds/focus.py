@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Annotated
 
-from msgspec import Meta
+from msgspec import Meta, field
 
 from raftchat.server.feeds.feed import Feed, Subscription
 from raftchat.server.feeds.frame import Frame
@@ -16,8 +16,8 @@ ROOMS_MAX, PEOPLE_MAX = 200, 1_000
 
 
 class Screen(Shape):
-    rooms: Annotated[list[str], Meta(max_length=ROOMS_MAX)]
-    people: Annotated[list[str], Meta(max_length=PEOPLE_MAX)]
+    rooms: Annotated[list[str], Meta(max_length=ROOMS_MAX)] = field(default_factory=list)
+    people: Annotated[list[str], Meta(max_length=PEOPLE_MAX)] = field(default_factory=list)
 
 
 class ShowRequest(Frame):
@@ -47,13 +47,15 @@ class FocusFeed(Feed):
     note = (
         "Without `room`, an account then gets only these of the public rooms: those that it has joined or starred,"
         " those of `Show`, the first message of a new room, and a room from the moment that a message in it names the"
-        " account or replies in a thread that it follows. That holds after `since` too. `Show` a"
-        " room whose record has `Invited`. An older node ignores the flag; its `Hello` lacks `Focus`."
+        " account or replies in a thread that it follows. The last lasts only as long as the socket, so the next one"
+        " needs `show` for such a room. An older node ignores the flag; its `Hello` lacks `Focus`."
     )
 
     def received(self, subscription: Subscription, frame: ShowRequest) -> None:
         services, rooms = self._services, frozenset(name.encode() for name in frame.show.rooms)
-        PresenceFeed.of(services).show(subscription, frozenset(frame.show.people))
+        named = services.replica.state.accounts.named
+        people = frozenset(account.name if (account := named(name)) else name for name in frame.show.people)
+        PresenceFeed.of(services).show(subscription, people)
         if missed := services.focuses.show(subscription.socket, rooms):
             subscription.send(MissedFrame(Missed([key.decode() for key in missed], services.replica.applied_index)))
         for key in missed:

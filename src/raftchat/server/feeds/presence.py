@@ -46,7 +46,7 @@ class PresenceChanges(Shape):
 class PresentFrame(Frame):
     meaning = (
         "it replaces `Presence` by lists of names. Changes are merged for up to a second. A frame has at most"
-        f" {NAMES_MAX:,} names."
+        f" {NAMES_MAX:,} names. With `focus`, it needs no `compact`."
     )
     is_compact = True
     present: PresenceChanges

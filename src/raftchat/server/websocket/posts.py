@@ -193,7 +193,10 @@ class SocketPosts:
         name = body.get("RoomName")
         if type(name) is not str:
             code = "room_wrong_type" if "RoomName" in body else "room_missing"
-            raise Problem(code, "RoomName must be a string, the name of a room.", kind="invalid_body")
+            detail = "RoomName must be a string, the name of a room."
+            if body.keys().isdisjoint(("RoomName", "Message")):
+                detail = "A post needs RoomName. Any other frame needs its flag of /ws, and valid fields."
+            raise Problem(code, detail, kind="invalid_body")
         try:
             return room_key(name, self._services.config)
         except Refused as refused:
