@@ -150,7 +150,7 @@ class Config:
     """Replaced and removed files stay on disk this long, for copies in progress. Younger segments are not compacted,
     for members that were away."""
     store_interval_ms: int = 200
-    """Maintenance looks at new entries at most this often."""
+    """Maintenance looks at new entries at most this often, except while the leader vacuums."""
     store_retry_ms: int = 10_000
     """A failed write is retried after this time."""
     full_disk_retry_ms: int = 1_000
@@ -166,8 +166,8 @@ class Config:
     """Rooms that one decision of retention changes. The next decision has the rest."""
     retention_messages_max: int = 50_000
     """Messages that one decision removes, once the table has files. Requests wait while their edits are counted."""
-    vacuum_step_rows: int = 5_000
-    """Rows of removed messages and accounts that go in each `store_interval_ms`. Requests wait meanwhile."""
+    vacuum_step_rows: int = 1_500
+    """Rows of removed messages and accounts that go in one entry. Requests wait meanwhile."""
     clock_leap_max_ms: int = 60_000
     """A wall clock that differs by more than this from the machine's monotonic clock is not trusted."""
     clock_settle_ms: int = 600_000

@@ -185,6 +185,11 @@ class Maintenance:
         self.counters.vacuum_backlog = len(self.state.dead)
 
     @property
+    def pause_ms(self) -> float:
+        """The least time until the next round. The vacuum makes one small step in each, so it gets more of them."""
+        return self._interval_ms / (4 if self._vacuuming.has_proposed else 1)
+
+    @property
     def due_ms(self) -> float:
         """When the next round is due even without a commit; inf: never."""
         dues = [

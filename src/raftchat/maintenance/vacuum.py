@@ -12,7 +12,7 @@ from raftchat.maintenance.interfaces import Clock, LogOwner, LogView
 
 log = logging.getLogger(__name__)
 
-_STEPS_WHEN_FULL = 20
+_STEPS_WHEN_FULL = 64
 """Files are deleted only after their rows, and on a full disk no post waits for these steps."""
 _WAIT_MAX_MS = 60_000
 
@@ -27,12 +27,14 @@ class Vacuuming:
         self._began_ms: float | None = None
         self._waiting_since_ms = inf
         self.due_ms = inf
+        self.has_proposed = False
+        """In the last round."""
         self.stuck = ""
         """For `Counters.stuck`."""
 
     def round(self, view: LogView, state: ChatState, *, crowded: bool, full: bool) -> None:
         """`crowded`: see `Tables.is_crowded`."""
-        self.due_ms, now_ms = inf, self._clock.monotonic_ms()
+        self.due_ms, self.has_proposed, now_ms = inf, False, self._clock.monotonic_ms()
         if not (view.leads and state.dead):
             if self._began_ms is not None and not state.dead:
                 log.info("Vacuumed what was removed", extra={"took_ms": round(now_ms - self._began_ms)})
@@ -52,6 +54,7 @@ class Vacuuming:
             self.due_ms = inf if self.stuck else late_ms
             return
         index = self._owner.propose([VacuumStep(self._step_rows * (_STEPS_WHEN_FULL if full else 1)).command()])
+        self.has_proposed = index is not None
         if index is None:
             self.due_ms = now_ms
         else:

@@ -371,7 +371,7 @@ class MaintenanceThread:
                     heap.trim()
                 files_due_ms = self.keep_files(self._maintenance.state)
                 self._indexer.wake()  # The round may have sealed or compacted a segment.
-                if self._stopping.wait(self._config.store_interval_ms / 1000):
+                if self._stopping.wait(self._maintenance.pause_ms / 1000):
                     return
                 due_ms = min(self._maintenance.due_ms, files_due_ms)
                 self._wake.wait(None if due_ms == math.inf else max(0.0, (due_ms - boot_ms()) / 1000))
