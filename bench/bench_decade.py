@@ -219,7 +219,7 @@ def test_costs_of_reading(node: Running, tell: Tell) -> None:
 
 
 def test_unread_rooms_cost_at_most_three_times_as_much_as_read_ones(node: Running, tell: Tell) -> None:
-    """The first list also fills the worker's cache for everybody."""
+    """The first list also fills the worker's cache for everybody, and an account's first count maps its files."""
     behind, up_to_date = range(200, 200 + ROUNDS), range(300, 300 + ROUNDS)
     first_s = node.cost_s(partial(node.get, behind[0], "/me/rooms", limit=10_000))
     for person in up_to_date:
@@ -228,11 +228,11 @@ def test_unread_rooms_cost_at_most_three_times_as_much_as_read_ones(node: Runnin
     tell(f"{sum(counts):,} unread in {len(counts):,} rooms; a worker's first list: {first_s * 1e3:,.0f} ms of CPU")
     ratios = []
     for what, path in ("a list of the rooms", "/me/rooms?limit=10000"), ("the inbox's count", "/me/inbox/count"):
-        unread_s, read_s = (
+        first_s, _, unread_s, read_s = (
             statistics.median(node.cost_s(partial(node.send, each, "GET", path)) for each in people)
-            for people in (behind, up_to_date)
+            for people in (behind, up_to_date) * 2
         )
-        tell(f"{what}: {unread_s * 1e3:.1f} ms of CPU; when all is read: {read_s * 1e3:.1f} ms")
+        tell(f"{what}: {unread_s * 1e3:.1f} ms of CPU, at first {first_s * 1e3:.1f}; all read: {read_s * 1e3:.1f} ms")
         ratios.append(unread_s / read_s)
     assert max(ratios) <= 3
 
