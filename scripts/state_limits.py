@@ -14,6 +14,8 @@ import raftchat.chat
 REFUSING = {
     "accounts.accounts.ACCOUNTS_MAX": "accounts",
     "accounts.accounts.SESSIONS_MAX": "API tokens of one account, and as many logins; a further login ends another",
+    "accounts.factors.PASSKEYS_MAX": "passkeys of one account",
+    "accounts.factors.FREE_GUESSES_MAX": "wrong codes in a row; each further one waits, from a minute to an hour",
     "bots.bots.BOTS_MAX": "bots",
     "bots.bots.COMMANDS_MAX": "slash commands of one bot",
     "join_tokens.TOKENS_MAX": "join tokens of the last day; a further one ends the oldest",

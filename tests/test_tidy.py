@@ -66,7 +66,8 @@ MAY_IMPORT = {
     "server.files": {"chat", "datadir", "ipc", "server.http", "server.services", "server.access"},
     "server.web_bundle": set(),
     "server.feeds": {"chat", "server.http", "server.services", "server.views"},
-    "server.actions": BELOW_DRIVERS | {"server.files"},
+    "server.factors": {"chat", "server.http", "server.services", "server.access"},
+    "server.actions": BELOW_DRIVERS | {"server.files", "server.factors"},
     "server.views": {"chat", "ipc", "log", "search", "server.http", "server.services"},
     "server.routes": {
         "server.mcp",
@@ -75,6 +76,7 @@ MAY_IMPORT = {
         *("server.actions", "server.views", "server.hooks", "server.outgoing", "server.oidc", "server.push"),
         "server.feeds",
         "server.files",
+        "server.factors",
         "server.slack",
         "slack_text",
         "search",

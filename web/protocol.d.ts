@@ -187,10 +187,12 @@ export type LoginUser = {
 export type Me = {
   ID: number;
   User: string;
-  Role: "admin" | "member";
+  Role: "admin" | "external" | "member";
   Disabled: boolean;
   CreatedAt: string;
   Session: Session;
+  Until?: string;
+  FactorRequired?: boolean;
 };
 
 export type Message = {
@@ -252,6 +254,7 @@ export type MyRoom = {
   Title?: string;
   Archived?: boolean;
   Announcements?: boolean;
+  External?: boolean;
   Notes?: boolean;
   New?: boolean;
   Invited?: boolean;
@@ -343,7 +346,7 @@ export type PresentFrame = {
 export type Profile = {
   ID: number;
   User: string;
-  Role: "admin" | "member";
+  Role: "admin" | "member" | "external";
   DisplayName?: string;
   Title?: string;
   Status?: string;

@@ -15,6 +15,11 @@ import { pageQuery, resultPage } from "./raftchat-search.js";
  * @typedef {{ ID: number, Kind: "message" | "reminder", At: string, Message: string, RoomName?: string, SavedID?: number,
  *   ReplyTo?: number, ThreadOnly?: boolean, Files?: { Name: string }[], Error?: string, ErrorDetail?: string }} Scheduled
  */
+/**
+ * @typedef {{ TOTP: boolean, RecoveryCodesLeft: number, Required: boolean, HasPassword: boolean,
+ *   Passkeys: { ID: number, Label: string, Site: string, CreatedAt: string, UsedAt: string | null }[] }} Factors
+ */
+/** @typedef {{ contains?: string, by?: string, since?: string, until?: string, before?: number }} AuditFilters */
 /** @typedef {Record<string, string | number | boolean | undefined>} Query */
 
 const part = encodeURIComponent;
@@ -244,6 +249,11 @@ export class Calls {
   /** Makes a colleague join a public room. @param {{ room: string, user: string }} person */
   addPerson({ room, user }) {
     return this.#call("PUT", `${roomPath(room)}/people/${part(user)}`);
+  }
+
+  /** Takes a public room away from an external person. @param {{ room: string, user: string }} who */
+  removePerson({ room, user }) {
+    return this.#call("DELETE", `${roomPath(room)}/people/${part(user)}`);
   }
 
   /** Removes a room and all its messages. @param {string} room @param {{ dryRun?: boolean }} [options] */
@@ -490,9 +500,9 @@ export class Calls {
     return this.#call("POST", `${userPath(user)}/enable`);
   }
 
-  /** @param {string} user @param {"admin" | "member"} role */
-  setRole(user, role) {
-    return this.#call("PUT", `${userPath(user)}/role`, { Role: role });
+  /** @param {string} user @param {"admin" | "member" | "external"} role @param {{ until?: Date }} [options] */
+  setRole(user, role, { until } = {}) {
+    return this.#call("PUT", `${userPath(user)}/role`, { Role: role, Until: until });
   }
 
   /** @param {string} user @param {string} password */
@@ -618,8 +628,82 @@ export class Calls {
     return this.#call("DELETE", retentionPath(room), undefined, { dry_run: dryRun });
   }
 
-  /** The newest acts of administrators and owners. */
-  audit(limit = 100) {
-    return this.#call("GET", "audit", undefined, { limit });
+  /** The newest acts of administrators and owners. @param {AuditFilters} [filters] */
+  audit(limit = 100, filters = {}) {
+    return this.#call("GET", "audit", undefined, { limit, ...filters });
+  }
+
+  /** @param {AuditFilters} [filters] @returns {Promise<Blob>} All that match, as CSV. */
+  async auditFile(filters = {}) {
+    const file = await this.#call("GET", "audit", undefined, { ...filters, format: "csv" });
+    if (file instanceof Blob) return file;
+    throw new Problem("This node is too old for that.", { status: 409, code: "upgrade_pending" });
+  }
+
+  // ---- second factors
+
+  /** @returns {Promise<Factors>} */
+  factors() {
+    return this.#call("GET", "me/factors");
+  }
+
+  /** { Secret, URI }. Nothing changes until `confirmTotp`. @param {string} password @param {{ qr?: boolean }} [options] */
+  beginTotp(password, { qr } = {}) {
+    return this.#call("POST", "me/totp", { Password: password }, { qr });
+  }
+
+  /** { RecoveryCodes } @param {string} code */
+  confirmTotp(code) {
+    return this.#call("PUT", "me/totp", { Code: code });
+  }
+
+  /** @param {string} password */
+  removeTotp(password) {
+    return this.#call("DELETE", "me/totp", { Password: password });
+  }
+
+  /** { Options }, for `navigator.credentials.create`. @param {string} password */
+  beginPasskey(password) {
+    return this.#call("POST", "me/passkeys/options", { Password: password });
+  }
+
+  /** @param {{ credential: object, label?: string }} passkey */
+  addPasskey({ credential, label }) {
+    return this.#call("POST", "me/passkeys", { Credential: credential, Label: label });
+  }
+
+  /** @param {number} id @param {string} password */
+  removePasskey(id, password) {
+    return this.#call("DELETE", `me/passkeys/${part(id)}`, { Password: password });
+  }
+
+  /** { Options }, for `navigator.credentials.get`. `login` takes the answer. */
+  beginPasskeyLogin() {
+    return this.#call("POST", "login/passkey/options");
+  }
+
+  /** @param {string} password */
+  replaceRecoveryCodes(password) {
+    return this.#call("POST", "me/recovery-codes", { Password: password });
+  }
+
+  /** { Code }, for one login where a passkey does not work. @param {string} password */
+  createLoginCode(password) {
+    return this.#call("POST", "me/login-code", { Password: password });
+  }
+
+  /** { Required, Missing } */
+  factorRule() {
+    return this.#call("GET", "team/factors");
+  }
+
+  /** @param {string} required nobody, administrators or everybody. */
+  requireFactor(required) {
+    return this.#call("PUT", "team/factors", { Required: required });
+  }
+
+  /** For somebody who has lost their device. @param {string} user */
+  removeFactors(user) {
+    return this.#call("DELETE", `${userPath(user)}/factors`);
   }
 }

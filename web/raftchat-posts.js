@@ -11,7 +11,7 @@ const MOVES_MAX = 3; // for a failure that may be the message's own
 const ITS_OWN_MAX = 4; // failures that may be a message's own, before those to other rooms go first
 const CANNOT = new Set([429, 503, 507]); // the node takes no post now, whichever it is
 const PERHAPS = new Set(["", "internal_error", "outcome_unknown"]); // codes that do not say that nothing was posted
-const ANOTHER_LOGIN = new Set(["login_required", "token_invalid", "name_registered", "user_not_yours"]);
+const ANOTHER_LOGIN = new Set(["login_required", "token_invalid", "factor_required", "name_registered", "user_not_yours"]);
 
 // An outbox in memory. A persistent one has the same methods.
 export class MemoryOutbox {

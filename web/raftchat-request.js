@@ -72,7 +72,8 @@ export async function ask(fetch, url, token, timeout, options = {}) {
     if (response.ok) {
       const { status, headers: received } = response;
       const isEmpty = status === 204 || (status === 202 && !received.get("Content-Type")?.includes("json"));
-      const value = isEmpty ? null : await response.json();
+      const isFile = received.get("Content-Type")?.startsWith("text/csv");
+      const value = isEmpty ? null : await (isFile ? response.blob() : response.json());
       return { status, headers: received, json: async () => value };
     }
   } catch (error) {

@@ -296,9 +296,9 @@ export class Stream {
       this.#take(frame);
       this.#tell("frame", frame);
     };
-    socket.onclose = ({ code } = {}) => {
+    socket.onclose = ({ code, reason } = {}) => {
       if (socket !== this.#socket) return;
-      this.#closed(code, opened);
+      this.#closed(code, opened, reason);
       this.#lost(socket);
     };
   }

@@ -125,7 +125,7 @@ export class RaftChat extends Calls {
       token: () => this.#tokenAt(this.node),
       tell: (event, ...details) => (event === "me" ? this.#renew(...details) : this.#relay(event, ...details)),
       // A refused handshake looks like a dead node, so ask whether the login has ended.
-      closed: (code, opened) => (code === POLICY_VIOLATION || (!opened && this.#account)) && this.#doubtLogin(),
+      closed: (code, opened, reason) => (code === POLICY_VIOLATION || (!opened && this.#account)) && this.#doubtLogin(reason),
       stays: (lostMs) => this.#isKnownHereAlone && lostMs < HOME_PATIENCE_MS,
       doubt: (isSilent, roundTrips) => this.#failover.escape(isSilent, roundTrips),
     });
@@ -641,13 +641,16 @@ export class RaftChat extends Calls {
   }
 
   // Resolves to the account. Reconnects the stream and retries posts that needed a login. Throws Problem.
-  async login({ user, password }) {
-    return this.#logIn("login", { User: user, Password: password });
+  // code: of its second factor. Or only passkey: the browser's answer to `beginPasskeyLogin`.
+  async login({ user, password, code = "", passkey = null }) {
+    if (passkey) return this.#logIn("login/passkey", { Credential: passkey });
+    return this.#logIn("login", { User: user, Password: password, Code: code || undefined });
   }
 
   // Chooses a password with a reset link, or the code at its end, and logs in like `login`. All other sessions end.
-  async useResetLink({ link, password }) {
-    return this.#logIn("login/reset", { Code: link.split("/").pop(), Password: password });
+  async useResetLink({ link, password, code = "", passkey = /** @type {object | null} */ (null) }) {
+    const factor = { FactorCode: code || undefined, Passkey: passkey ?? undefined };
+    return this.#logIn("login/reset", { Code: link.split("/").pop(), Password: password, ...factor });
   }
 
   async #logIn(path, body) {
@@ -700,7 +703,7 @@ export class RaftChat extends Calls {
 
   // problem: why the login ended, unless the user logged out here.
   #become(account, { problem = null } = {}) {
-    const changed = account?.ID !== this.#account?.ID || account?.Role !== this.#account?.Role;
+    const changed = ["ID", "Role", "FactorRequired"].some((name) => account?.[name] !== this.#account?.[name]);
     // A page that was loaded without its host has got its token before it knew the account.
     if (account?.ID !== this.#account?.ID && this.#isIdentified) this.#pageToken.drop();
     this.#isIdentified = true;
@@ -709,6 +712,7 @@ export class RaftChat extends Calls {
     else if (changed) this.#wantPageToken();
     if (changed || problem) this.#tell("account", account, problem);
     if (account === null) return;
+    if (account.FactorRequired) return void this.#stream.bar();
     this.#stream.unbar();
     this.#posts.retryAs(account.User);
     // Reconnect as this account, so that the node closes the stream when the login ends.
@@ -722,12 +726,17 @@ export class RaftChat extends Calls {
   }
 
   // A node has closed the stream, perhaps because the token is missing or invalid.
-  async #doubtLogin() {
+  async #doubtLogin(reason) {
+    // Every node would refuse it, so the stream must not move on.
+    const waits = reason === "factor_required" && this.#stream.bar();
     try {
       await this.identify();
       if (!this.#account) await this.rooms({ limit: 1 });
     } catch {
       // The requests report login problems themselves, and the stream notices all others.
+      if (!waits) return;
+      this.#stream.unbar();
+      this.wake();
     }
   }
 

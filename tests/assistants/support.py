@@ -1,4 +1,4 @@
-"""A team on one worker, and requests to `/mcp` without the SDK, whose import takes longer than all these tests."""
+"""A team on one worker, and its requests to `/mcp`."""
 
 from __future__ import annotations
 
@@ -15,17 +15,10 @@ from raftchat.chat.feature_level import raise_level
 from raftchat.config import Config
 from raftchat.server.mcp.methods import TOOLS
 from tests.support.rest import bearer
+from tests.support.server.mcp import META, MODERN, request
 from tests.support.server.people import FAST, member
 from tests.support.server.team import Team
 from tests.support.server.worker import Worker, running
-
-MODERN = "2026-07-28"
-VERSION = "io.modelcontextprotocol/protocolVersion"
-META = {VERSION: MODERN, "io.modelcontextprotocol/clientCapabilities": {}}
-
-
-def request(method: str, **params: Any) -> dict[str, Any]:
-    return {"jsonrpc": "2.0", "id": 7, "method": method, "params": params}
 
 
 class Office(Team):

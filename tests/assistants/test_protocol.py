@@ -12,7 +12,8 @@ from typing import Any
 import jsonschema_rs
 import pytest
 
-from tests.assistants.support import META, MODERN, VERSION, Office, office_in, request
+from tests.assistants.support import Office, office_in
+from tests.support.server.mcp import META, MODERN, VERSION, request
 from tests.support.server.people import FAST
 from tests.support.server.worker import running
 

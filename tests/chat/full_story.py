@@ -42,6 +42,7 @@ from raftchat.chat.vacuum import VacuumStep
 from raftchat.config import Config
 from tests.chat.account_story import DAY_MS
 from tests.chat.random_story import ROOMS, TEXT, URL, Story
+from tests.support.chat.identity_commands import about_externals, about_factors
 
 SHAPES = values._shapes()
 OPERATIONS = {(kind, act) for kind in COMMANDS for act in (kind in SHAPES and values._acts(SHAPES[kind])) or [None]}
@@ -91,7 +92,7 @@ class FullStory(Story):
             groups += [self._sign_on, self._bot_sockets] * 2
         if level >= 4:
             groups += [self._health, self._trash, self._join_tokens, self._domain, self._habits, self._vacuum]
-            groups += [self._schedule] * 2
+            groups += [self._schedule, self._externals, self._factors] * 2
         found = [each for each in random.choice(groups)() if _level_for(each) <= level]
         if not found:
             return []
@@ -125,7 +126,16 @@ class FullStory(Story):
         linked = [link.account for link in state.reset_links.links.values()]
         sender = [state.health.sender.id] if state.health.sender else []
         grouped = [id for group in state.groups.all() for id in group.accounts]
-        return [*linked, *state.renewals.grants, *state.bot_places.by_bot, *state.push.of, *sender, *grouped]
+        return [
+            *linked,
+            *state.renewals.grants,
+            *state.bot_places.by_bot,
+            *state.push.of,
+            *sender,
+            *grouped,
+            *state.externals.rooms,
+            *state.factors.by_account,
+        ]
 
     def _message(self):
         """The ID of a recent post to the room, which may be gone. 0: there was none."""
@@ -154,7 +164,7 @@ class FullStory(Story):
         return [
             *[accounts.begin_session(account, digest, SessionKind.LOGIN, **lasting)] * 4,
             accounts.begin_session(account, digest, SessionKind.API, read_only=read_only, by=by, **lasting),
-            accounts.register(pick(NAMES), "hash", pick([*Role]), by),
+            accounts.register(pick(NAMES), "hash", pick((Role.ADMIN, Role.MEMBER)), by),
             accounts.delete(self._one_of(self._owners()), by),
             accounts.set_password(account, "new", if_password=None, keep=self.session),
         ]
@@ -247,7 +257,7 @@ class FullStory(Story):
 
     def _arrival(self):
         pick, login = self.random.choice, reset_links.NewLogin(self._digest(), "browser", DAY_MS)
-        (issuer, former), role = pick(((URL, ""), (f"{URL}/new", URL))), pick((None, *Role))
+        (issuer, former), role = pick(((URL, ""), (f"{URL}/new", URL))), pick((None, Role.ADMIN, Role.MEMBER))
         return sign_on.Arrival(issuer, pick("123"), pick(NAMES), "", self._digest(), login, "::1", role, former)
 
     def _sign_on(self):
@@ -335,6 +345,18 @@ class FullStory(Story):
             *[profiles.set_profile(self.account, status=pick((None, "", "a", "b")), status_until_ms=now_ms + 1)] * 2,
             quiet.SetQuiet(self.account, quiet_days=pick((0, 96))).command(),
         ]
+
+    def _externals(self):
+        pick, by, until_ms = self.random.choice, self.by, self.random.choice((0, self.state.applied_time_ms + 50))
+        return [
+            team.set_closed(by, closed=True),
+            accounts.register(pick(NAMES), "hash", Role.EXTERNAL, by),
+            team.invite(pick("45"), DAY_MS, 0, [key.decode() for key in ROOMS], by, external=True, until_ms=until_ms),
+            *about_externals(self.random, self.state, self.account, by, self.key),
+        ]
+
+    def _factors(self):
+        return about_factors(self.random, self.state, self.account, self.by)
 
     def _vacuum(self):
         return [VacuumStep(self.random.choice((1, 3, 10, 100))).command()]

@@ -111,7 +111,7 @@ class Story:
             accounts.disable(self.other, by),
             accounts.enable(self.other, by),
             accounts.delete(self.other, by),
-            accounts.set_role(self.other, pick([*Role]), by),
+            accounts.set_role(self.other, pick((Role.ADMIN, Role.MEMBER)), by),
             accounts.revoke(account, pick((None, [self.session]))),
             accounts.record(TEXT, "of", by),
         ]
@@ -158,7 +158,9 @@ class Story:
     def _people(self) -> list[Command]:
         pick, account, by = self.random.choice, self.account, self.by
         code, login = pick("12"), reset_links.NewLogin(self._digest(), "browser", 200)
-        person = sign_on.Arrival(URL, pick("123"), "Name", "", self._digest(), login, "::1", pick((None, *Role)))
+        person = sign_on.Arrival(
+            URL, pick("123"), "Name", "", self._digest(), login, "::1", pick((None, Role.ADMIN, Role.MEMBER))
+        )
         return [
             profiles.SetProfile(account, title="ü").command(),
             purges.begin_purge(self.other, by),

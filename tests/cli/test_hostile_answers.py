@@ -63,6 +63,8 @@ ARGUMENTS = {
     **{f"hook {name}": [HOSTILE, "4"] for name in ("log", "retry", "remove")},
     "room add-member": [HOSTILE, HOSTILE],
     "room remove-member": [HOSTILE, HOSTILE],
+    **{f"room {name}-person": [HOSTILE, HOSTILE] for name in ("add", "remove")},
+    "factor remove": [HOSTILE],
     "room set": [HOSTILE, "--title", HOSTILE],
     "user reset-link": [HOSTILE],
     "user revoke": [HOSTILE],
@@ -79,7 +81,9 @@ ASKING = [command for command in every_command() if command.split()[0] not in OF
 
 
 def said(command: str, *more: str, password: Path) -> str:
-    files = ["--password-file", str(password)] * (command in {"token login", "user add", "user reset", "user password"})
+    files = ["--password-file", str(password)] * (
+        command in {"token login", "user add", "user reset", "user password", "factor add-app"}
+    )
     files += ["--new-password-file", str(password)] * (command == "user password")
     result = invoke(*command.split(), *ARGUMENTS.get(command, []), *files, *more)
     assert result.output

@@ -33,6 +33,10 @@ WITHOUT_A_CALL = {
     "POST /me/renew": "only a browser's cookie is renewed",
     "POST /me/page-token": "only a browser's cookie gets one",
     **dict.fromkeys(("POST /login/share", "POST /login/shared"), "only a browser's cookie is copied"),
+    **dict.fromkeys(
+        ("POST /me/passkeys/options", "POST /me/passkeys", "POST /login/passkey/options", "POST /login/passkey"),
+        "only browsers reach a passkey",
+    ),
     "GET /team/nodes": "the client asks by itself",
     "POST /hooks/{id}/{secret}": "for programs that speak Slack's format; a client posts",
     **dict.fromkeys(

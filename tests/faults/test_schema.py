@@ -67,6 +67,8 @@ CANNOT_BE_SAID = {
     "target_missing",
     "word_invalid",
     "body_unknown_member",  # which names count as misspellings
+    "until_invalid",  # that it goes with one role
+    "time_invalid",  # ISO 8601, in which the offset is optional
     "invalid_search",  # the query language, and the names of time zones
 }
 """Codes of what is refused although it is as the document says: limits that JSON Schema has no words for."""

@@ -19,6 +19,7 @@ from raftchat.server.access.commits import commit_change
 from raftchat.server.actions import posting
 from raftchat.server.actions.changing import delete, edit
 from raftchat.server.actions.login import log_in
+from raftchat.server.actions.proving import SecondFactor
 from raftchat.server.actions.reach import find_message, reach_message, reach_room
 from raftchat.server.actions.reacting import pin, react
 from raftchat.server.actions.writing import admit
@@ -98,7 +99,7 @@ def play(team: Team, scenario: Callable[[Services], Coroutine[Any, Any, None]]) 
 
 
 async def logged_in(services: Services, name: str) -> Caller:
-    return Caller((await log_in(services, Caller(None), name, PASSWORD, "test")).session)
+    return Caller((await log_in(services, Caller(None), name, PASSWORD, "test", SecondFactor())).session)
 
 
 async def refusal(action: Coroutine[Any, Any, Any]) -> str:

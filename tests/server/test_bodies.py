@@ -25,6 +25,7 @@ MARK = b"\xef\xbb\xbf"
 GOOD = '{"Message":"grün","User":"zoë"}'
 URL = "http://127.0.0.1:42379"
 POINT = "BCVxsr7N_eNgVRqvHtD0zTZsEc6-VV-JvLexhqUzORcxaOzi6-AYWXvTBHm4bjyPjs7Vd8pZGH6SRpkNtoIAiw4"
+PROOF = {"Password": PASSWORD}
 
 BODIES: dict[tuple[str, str], Any] = {
     ("post", "/rooms/{room}"): {"Message": "grün"},
@@ -68,6 +69,12 @@ BODIES: dict[tuple[str, str], Any] = {
     ("post", "/team/check"): {"Invite": "code"},
     ("put", "/team/profile"): {"Name": "grün"},
     ("put", "/me/password"): {"Password": PASSWORD, "NewPassword": PASSWORD},
+    **dict.fromkeys([("post", "/me/totp"), ("delete", "/me/totp"), ("delete", "/me/passkeys/{id}")], PROOF),
+    **{("post", f"/me/{path}"): PROOF for path in ("recovery-codes", "login-code", "passkeys/options")},
+    ("put", "/me/totp"): {"Code": "grün"},
+    ("post", "/me/passkeys"): {"Credential": {}, "Label": "grün"},
+    ("post", "/login/passkey"): {"Credential": {}},
+    ("put", "/team/factors"): {"Required": "nobody"},
     ("post", "/me/tokens"): {"Label": "grün"},
     ("post", "/users/{user}/tokens"): {"Label": "grün"},
     ("put", "/users/{user}/role"): {"Role": "member"},
@@ -76,6 +83,9 @@ BODIES: dict[tuple[str, str], Any] = {
 """One that is right for each route that takes JSON."""
 REFUSED_LATER = {
     "/team/setup": "setup_done",
+    **dict.fromkeys(("/me/passkeys", "/me/passkeys/options", "/login/passkey"), "passkeys_unavailable"),
+    **dict.fromkeys(("/me/recovery-codes", "/me/login-code"), "no_factor"),
+    "/me/passkeys/{id}": "passkey_not_found",
     "/login/reset": "reset_link_invalid",
     "/login/reset/check": "reset_link_invalid",
     "/login/oidc": "sign_on_off",
@@ -169,7 +179,9 @@ def test_what_is_no_json_in_utf8_is_told_for_what_it_is(house: House, route: tup
 @pytest.mark.parametrize("route", BODIES, ids=" ".join)
 def test_a_byte_order_mark_is_no_part_of_a_body(house: House, route: tuple[str, str]) -> None:
     marked = house.ask(route, MARK + to_bytes(BODIES[route], "utf-8") + b"\r\n", **{"Content-Encoding": "identity"})
-    if route[1] in REFUSED_LATER:
+    if route == ("put", "/me/totp"):
+        assert marked.json()["code"] in ("totp_not_begun", "code_wrong")
+    elif route[1] in REFUSED_LATER:
         assert marked.json()["code"] == REFUSED_LATER[route[1]]
     else:
         assert marked.status_code < 300, marked.text

@@ -291,7 +291,7 @@ def test_a_problem_does_not_end_while_its_member_is_silent_or_just_over_the_limi
 def test_a_new_leader_finishes_a_notice_without_repeating_it(team, monkeypatch):
     assert team.ask("PUT", "/users/zoe/role", team.ada, {"Role": "admin"}).is_success
     team.worker.call(team.worker.raft.know_keys)
-    post = notices._post
+    post = notices.post_once
 
     async def post_and_fail(*arguments):
         await post(*arguments)
@@ -300,7 +300,7 @@ def test_a_new_leader_finishes_a_notice_without_repeating_it(team, monkeypatch):
     team.reports[3] = None
     team.check()
     with monkeypatch.context() as patch, pytest.raises(Problem):  # noqa: PT012
-        patch.setattr(notices, "_post", post_and_fail)
+        patch.setattr(notices, "post_once", post_and_fail)
         team.check(5 * MINUTE_S)
     team.worker.raft.refuse = None
     assert (len(team.notices()), team.notices(team.zoe)) == (1, [])

@@ -402,6 +402,19 @@ def test_what_routes_answer_is_documented(shared: Worker) -> None:
         ("/me/settings", "get"): [("/me/settings", b"", 401)],
         ("/me/settings", "put"): [("/me/settings", b"{", 401)],
         ("/users/{user}/profile", "put"): [("/users/eve/profile", b"{", 400)],
+        ("/me/factors", "get"): [("/me/factors", b"", 401)],
+        **{("/me/totp", method): [("/me/totp", b"{}", 401)] for method in ("post", "put", "delete")},
+        **{
+            (path, "post"): [(path, b"{}", 401)]
+            for path in ("/me/recovery-codes", "/me/login-code", "/me/passkeys", "/me/passkeys/options")
+        },
+        ("/me/passkeys/{id}", "delete"): [("/me/passkeys/1", b"{}", 401)],
+        ("/login/passkey/options", "post"): [("/login/passkey/options", b"", 409)],
+        ("/login/passkey", "post"): [("/login/passkey", b"{}", 422)],
+        ("/team/factors", "get"): [("/team/factors", b"", 200)],
+        ("/team/factors", "put"): [("/team/factors", b"{", 400)],
+        ("/users/{user}/factors", "delete"): [("/users/eve/factors", b"", 404)],
+        ("/rooms/{room}/people/{user}", "delete"): [("/rooms/a/people/eve", b"", 401)],
         ("/me/grants", "get"): [("/me/grants", b"", 401)],
         ("/team/grants/{id}", "delete"): [("/team/grants/hook-1", b"", 404)],
         ("/users/{user}/grants", "get"): [("/users/eve/grants", b"", 404)],

@@ -34,18 +34,19 @@ def test_a_compact_socket_gets_parts_and_then_only_changes(monkeypatch: pytest.M
     monkeypatch.setattr(pictures, "FRAME_AVATARS_MAX", 4)
     monkeypatch.setattr(pictures, "_PART", 3)
     chat, compact, late, released = Chat(), Socket(), Socket(), Socket()
-    service = pictures.PictureFeed(SimpleNamespace(config=Config(), replica=SimpleNamespace(state=chat.state)))
+    replica, guest = SimpleNamespace(state=chat.state, subscribe=lambda *_: None), SimpleNamespace(session=None)
+    service = pictures.PictureFeed(SimpleNamespace(config=Config(), replica=replica))
     for account in chat.people:
         chat.do(set_picture(account, "a" * 64, 1))
-    service.opened(Subscription(compact, None, None, 0, is_compact=True, history=None))
-    service.opened(Subscription(released, None, None, 0, is_compact=False, history=None))
+    service.opened(Subscription(compact, guest, None, 0, is_compact=True, history=None))
+    service.opened(Subscription(released, guest, None, 0, is_compact=False, history=None))
     chat.do(remove_picture(chat.people[-1]))
     chat.do(set_picture(chat.people[0], "b" * 64, 1))
-    service.opened(Subscription(late, None, None, 0, is_compact=True, history=None))
+    service.opened(Subscription(late, guest, None, 0, is_compact=True, history=None))
     chat.do(set_picture(chat.people[0], "a" * 64, 1))
     for _ in range(4):
         service.tick()
-    whole = json.loads(service.body())["Avatars"]
+    whole = json.loads(service.body(None))["Avatars"]
     assert len(whole) == len(chat.people) - 1
     assert compact.avatars() == late.avatars() == whole
     assert all(len(frame["PicturesChanged"]["Avatars"]) <= 3 for frame in compact.frames[1:])

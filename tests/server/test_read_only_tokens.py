@@ -38,6 +38,8 @@ WITHOUT_TOKEN = {
     "POST /hooks/{id}/{secret}",
     "POST /login",
     "POST /login/oidc",
+    "POST /login/passkey",
+    "POST /login/passkey/options",
     "POST /login/reset",
     "POST /login/reset/check",
     "POST /login/shared",

@@ -24,7 +24,7 @@ from raftchat.config import Config
 from raftchat.ipc.outcome import Posted
 from raftchat.server.services.fanout.focus import Focuses
 from raftchat.server.services.fanout.hub import Hub
-from raftchat.server.services.visibility import RoomVisibility
+from raftchat.server.services.visibility import Visibility
 from raftchat.server.websocket.answers import SocketAnswers
 from raftchat.server.websocket.resume import Resume
 from tests.support.server.fake_raft import TIME_MS, record
@@ -77,7 +77,7 @@ class Node:
         # Pieces of some messages: a write for every few.
         config = Config(socket_chunk_bytes=300)
         replica = cast("Any", self)
-        visibility = RoomVisibility(replica, "open")
+        visibility = Visibility(replica, "open")
         self.services = SimpleNamespace(
             config=config, replica=self, hub=self._hub, visibility=visibility, clock_s=lambda: 0.0, features={}
         )

@@ -144,7 +144,16 @@ def test_only_these_paths_skip_a_check() -> None:
             paths.setdefault(route.access.name, set()).add(route.path)
     assert paths == {
         "GUESTS": {"/users", "/team/check", "/team/logo", "/team/manifest", "/team/nodes", "/team/profile"},
-        "LOGIN": {"/login", "/logout", "/login/oidc", "/login/oidc/callback", "/login/reset", "/login/reset/check"},
+        "LOGIN": {
+            "/login",
+            "/logout",
+            "/login/oidc",
+            "/login/oidc/callback",
+            "/login/reset",
+            "/login/reset/check",
+            "/login/passkey",
+            "/login/passkey/options",
+        },
         "SECRET_URL": {"/hooks/{id}/{secret}", "/login/shared", "/slack/commands/{secret}", "/slack/upload/{secret}"},
         "STATELESS": {"/", "/livez", "/metrics", "/openapi.json", "/readyz", "/web/{path:path}", "/slack/api/{method}"},
     }

@@ -16,6 +16,7 @@ from raftchat.chat.commands import Command, remove_room
 from raftchat.chat.rooms import access_commands as access
 from raftchat.chat.rooms.access_commands import RoomRole
 from tests.reference_log.log import pack
+from tests.support.chat.identity_commands import about_externals, about_factors
 
 from .client import Client
 from .worker import Post
@@ -136,7 +137,11 @@ class AccountClient(Client):
             accounts.begin_session(account, secret, SessionKind.API, lifetime_ms=20_000, by=by),
             accounts.set_password(account, "reset hash", if_password=None, by=by),
         ]
-        if any(node.maintenance.state.level >= MAKERS_LEVEL for node in self._simulation.up()):
+        states = (node.maintenance.state for node in self._simulation.up())
+        if state := next((state for state in states if state.level >= MAKERS_LEVEL), None):
+            # The team is open, so only a disabled account becomes external.
+            identity = about_externals(self._random, state, account, by, self._any_room())
+            commands += self._random.sample(identity + about_factors(self._random, state, account, by), 4)
             commands += (create_link(account, secret.hex(), 1 << 50, by), RevokeLink(account, *by).command())
         return self._random.choice(commands)
 
@@ -149,7 +154,7 @@ class AccountClient(Client):
                 accounts.disable(account, by),
                 accounts.enable(account, by),
                 accounts.delete(account, by),
-                accounts.set_role(account, self._random.choice((*Role,)), by),
+                accounts.set_role(account, self._random.choice((Role.ADMIN, Role.MEMBER)), by),
                 accounts.record("remove room", "room-0", by),
             )
         )

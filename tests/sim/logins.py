@@ -18,7 +18,7 @@ def about_logins(random: Random, state: ChatState, session: tuple[int, int]) -> 
     token = renewals.Token(random.randbytes(8).hex(), state.applied_time_ms)
     if state.renewals and random.random() < 0.6:
         account, grant = random.choice(sorted(state.renewals.grants.items()))
-        until_ms, role = state.applied_time_ms + 30_000, random.choice((None, *Role))
+        until_ms, role = state.applied_time_ms + 30_000, random.choice((None, Role.ADMIN, Role.MEMBER))
         commands = (
             renewals.Rotate(account, grant.revision, token).command(),
             renewals.Confirm(account, grant.revision, until_ms, "Ann", "", role).command(),

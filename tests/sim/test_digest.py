@@ -9,6 +9,7 @@ import pytest
 
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts.account_commands import LOOPBACK, By, Role, SessionKind
+from raftchat.chat.accounts.factor_commands import AddPasskey, Challenge, Credential
 from raftchat.chat.accounts.profiles import SetProfile, set_profile
 from raftchat.chat.accounts.purges import begin_purge
 from raftchat.chat.accounts.renewals import Token, Use
@@ -114,6 +115,9 @@ COMMANDS += (
     set_group("ops", [9, 10]).command(),
     SetEmoji("party", ("a" * 64, 100)).command(),
     set_calls("https://meet.example.org/{id}").command(),
+    team.set_closed(By(9, "::1"), closed=True),
+    accounts.register("ext", "hash", Role.EXTERNAL, By(9, "::1")),
+    AddPasskey(9, "::1", Credential("id", "key", "localhost", ""), Challenge("nonce", 50_000), []).command(),
 )
 ONLY_ROWS = ["saved", "threads"]
 STATELESS = ["clock"]
@@ -210,7 +214,7 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
         ({"StatusEnds": None, "TeamEmoji": None, "Calls": None}, ["status_ends", "emoji", "calls"]),
         (
             dict.fromkeys(("Private", "Accounts", "MyRooms", "Direct", "Profiles", "ResetLinks", "SignOn", "Renewals"))
-            | {"Trash": None, "Groups": None}
+            | dict.fromkeys(("Trash", "Groups", "Externals", "Factors", "Alerts"))
             | NO_BOTS,
             [
                 "accounts",
@@ -226,8 +230,12 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
                 "renewals",
                 "trash",
                 "groups",
+                "externals",
+                "factors",
+                "alerts",
             ],
         ),
+        (dict.fromkeys(("Externals", "Factors", "Alerts")), ["externals", "factors", "alerts"]),
         ({"MyRooms": None}, ["my_rooms"]),
         ({"RemovedBelow": [0, 0]}, ["removed"]),
         ({"RoomPolicies": []}, ["policies"]),

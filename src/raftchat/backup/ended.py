@@ -31,6 +31,11 @@ def ended_by_restore(state: ChatState) -> Iterator[str]:
     ):
         if count:
             yield f"ended: {what} ({count}); {remedy}"
+    if with_factor := sum(map(state.factors.is_on, state.factors.by_account)):
+        yield (
+            f"as in the copy: accounts with second factors ({with_factor}); those removed and recovery codes used since"
+            " then work again"
+        )
     if state.hooks.by_id:
         yield f"turned off: hooks ({len(state.hooks.by_id)}); `raft-chat hook outgoing --on` also starts incoming ones"
     if state.push.is_on and state.push.key:

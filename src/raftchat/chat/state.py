@@ -15,6 +15,9 @@ import xxhash
 
 from raftchat.chat import keyspaces
 from raftchat.chat.accounts.accounts import Accounts
+from raftchat.chat.accounts.alerts import Alerts
+from raftchat.chat.accounts.externals import Externals
+from raftchat.chat.accounts.factors import Factors
 from raftchat.chat.accounts.makers import Makers
 from raftchat.chat.accounts.profiles import Profiles
 from raftchat.chat.accounts.purges import Purges
@@ -118,6 +121,9 @@ class ChatState:
     emoji: TeamEmoji
     calls: Calls
     vacuum: Vacuum
+    externals: Externals
+    factors: Factors
+    alerts: Alerts
 
     def __init__(self) -> None:
         self.applied_index = 0
@@ -185,8 +191,11 @@ class ChatState:
         return room
 
     def may_read(self, account: int, key: bytes) -> bool:
-        """Whether the room is public, or the account is a member."""
-        return key not in self.access.rooms or self.access.role(key, account) is not None
+        """The one rule for who may see a room: a private one's members; for a public one all but external people who
+        were not added to it."""
+        if key in self.access.rooms:
+            return self.access.role(key, account) is not None
+        return (added := self.externals.rooms.get(account)) is None or key in added
 
     def may_be_live(self, key: bytes, message_id: int) -> bool:
         """False if the room has no such message any more. Only the log knows whether that entry is a post to it."""

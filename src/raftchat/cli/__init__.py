@@ -37,13 +37,14 @@ COMMANDS = {
     "token": "raftchat.cli.token",
     "trust": "raftchat.cli.trust",
     "user": "raftchat.cli.user",
+    "factor": "raftchat.cli.factor",
     "verify": "raftchat.cli.verify",
     "version": "raftchat.cli.version",
 }
 """Subcommand → its module, which defines the command under its own name."""
 COMMAND_GROUPS = {
     "Chat": ("post", "tail", "search", "room", "emoji"),
-    "People and programs": ("invite", "user", "token", "hook", "bot"),
+    "People and programs": ("invite", "user", "factor", "token", "hook", "bot"),
     "Nodes": ("serve", "status", "member", "service", "certificate", "key", "version"),
     "Data": ("backup", "restore", "verify", "trust", "import", "export"),
 }

@@ -302,6 +302,12 @@ def with_remedy(detail: str, code: str, *, retryable: bool = False) -> str:
     if code in ("login_required", "token_invalid"):
         remedy = "`raft-chat token login NAME --out FILE`, then `export RAFTCHAT_TOKEN_FILE=FILE`"
         return f"{detail.partition(':')[0].rstrip('.')}: {remedy}"
+    if code == "code_required":
+        return "This account has a second factor: give --code. With only a passkey, get a code in the web client."
+    if code == "factor_required":
+        detail += " Or run `raft-chat factor add-app`."
+    if code == "access_ended":
+        detail += " Run `raft-chat user role NAME external --until DAY`."
     if code == "no_leader":
         detail += " `raft-chat status` shows which nodes are missing."
     return f"{detail} This may be tried again." if retryable and "again" not in detail else detail

@@ -11,6 +11,7 @@ import segno
 from raftchat.cli import api, lookalikes, output
 from raftchat.cli.api import example
 from raftchat.cli.param_types import Number
+from raftchat.cli.until import end_text, until_option
 from raftchat.console import terminal
 from raftchat.peers.listen import is_loopback
 
@@ -18,6 +19,7 @@ EPILOG = """
 \b
 Examples:
   raft-chat invite create --uses 10 --room ops --qr
+  raft-chat invite create --external --room launch --until 2030-03-31
   raft-chat invite list
   raft-chat invite revoke 4711
 
@@ -40,16 +42,34 @@ def invite() -> None:
     "--room", "rooms", multiple=True, help="New accounts join this room, even a private one. May be repeated."
 )
 @click.option("--address", help="Where people reach the chat.  [default: from --public-urls of the node, else --url]")
+@click.option("--external", is_flag=True, help="Its accounts see only the rooms of --room, and the people in these.")
+@until_option
 @click.option("--qr", is_flag=True, help="Also draw the link as a QR code.")
 def create(
-    url: str, expires_in: str | None, uses: int | None, rooms: tuple[str, ...], address: str | None, qr: bool
+    url: str,
+    expires_in: str | None,
+    uses: int | None,
+    rooms: tuple[str, ...],
+    address: str | None,
+    external: bool,
+    until: str | None,
+    qr: bool,
 ) -> None:
     """Print a link with which people create their accounts."""
     body = {"ExpiresIn": expires_in, "Uses": uses, "Rooms": list(rooms), **({"Address": address} if address else {})}
+    if until and not external:
+        raise click.UsageError("--until is for --external. --expires-in limits the link itself.")
+    if external and not rooms:
+        raise click.UsageError("--external needs --room: its accounts see only these rooms.")
+    if external:
+        body |= {"Role": "external", "Until": until}
     with api.exit_on_error():
         for room in rooms:
             lookalikes.refuse_lookalike(url, room)
         made = api.require_object(url, api.send(url, "/invites", "POST", body), "ID", "URL", "ExpiresAt")
+        if external and made.get("Role") != "external":
+            api.send(url, f"/invites/{int(made['ID'])}", "DELETE")
+            raise api.RequestFailed("this node is too old for external people")
     output.echo(str(made["URL"]))
     if qr:
         segno.make_qr(made["URL"]).terminal(sys.stderr, compact=True)
@@ -74,7 +94,10 @@ def list_invites(url: str, as_json: bool) -> None:
     output.echo(row("ID", "STATE", "USED", "UNTIL", "BY", "ROOMS"))
     for each in invites:
         used = f"{each['Used']} of {each['Uses']}" if each["Uses"] else each["Used"]
-        output.echo(row(each["ID"], each["State"], used, each["ExpiresAt"], each["By"], ",".join(each["Rooms"])))
+        rooms = ",".join(each["Rooms"])
+        if each.get("Role") == "external":
+            rooms += f" (external, {end_text(each.get('Until'))})"
+        output.echo(row(each["ID"], each["State"], used, each["ExpiresAt"], each["By"], rooms))
 
 
 @invite.command(epilog=example("raft-chat invite revoke 4711"))

@@ -50,8 +50,8 @@ def _path(name: str) -> str:
     return f"/rooms/{quote(name, safe='')}"
 
 
-def _member_path(name: str, user: str) -> str:
-    return f"{_path(name)}/members/{quote(user, safe='')}"
+def _member_path(name: str, user: str, kind: str = "members") -> str:
+    return f"{_path(name)}/{kind}/{quote(user, safe='')}"
 
 
 @room.command(
@@ -149,6 +149,28 @@ def remove_member(url: str, name: str, user: str) -> None:
     """Remove USER from the private room NAME. Name yourself to leave."""
     with api.exit_on_error(), lookalikes.hints(url, room=name, user=user):
         api.send(url, _member_path(name, user), "DELETE")
+    output.echo(f"{user} is not in {name}.")
+
+
+@room.command("add-person", epilog=example("raft-chat room add-person launch eve"))
+@api.url_option
+@click.argument("name")
+@click.argument("user")
+def add_person(url: str, name: str, user: str) -> None:
+    """Add USER to the public room NAME. An external person can then read its whole history."""
+    with api.exit_on_error(), lookalikes.hints(url, room=name, user=user):
+        api.send(url, _member_path(name, user, "people"), "PUT")
+    output.echo(f"{user} is in {name}.")
+
+
+@room.command("remove-person", epilog=example("raft-chat room remove-person launch eve"))
+@api.url_option
+@click.argument("name")
+@click.argument("user")
+def remove_person(url: str, name: str, user: str) -> None:
+    """Take the public room NAME away from the external person USER."""
+    with api.exit_on_error(), lookalikes.hints(url, room=name, user=user):
+        api.send(url, _member_path(name, user, "people"), "DELETE")
     output.echo(f"{user} is not in {name}.")
 
 

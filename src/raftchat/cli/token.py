@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import sys
 from typing import Any
 
 import click
@@ -57,22 +58,34 @@ def _with_token(url: str, answer: Any) -> dict[str, Any]:
 @api.url_option
 @click.argument("name")
 @password_option()
+@click.option("--code", help="A code of the account's authenticator app, or a recovery code.  [default: a prompt]")
 @out_option
-def login(url: str, name: str, password_file: str | None, out: str | None) -> None:
-    """Log in as NAME, and get a token."""
+def login(url: str, name: str, password_file: str | None, code: str | None, out: str | None) -> None:
+    """Log in as NAME, and get a token.
+
+    If your second factor is a passkey, get a code in the web client, under "Two-step login".
+    """
     check_out(out)
     password = read_password(password_file)
-    with api.exit_on_error():
+
+    def send(password: str) -> Any:
         # Send no token: the current one may be invalid, or its file may be the one that is written here.
-        answer = try_password(
-            password_file,
-            password,
-            lambda password: api.send(url, "/login", "POST", {"User": name, "Password": password}, as_guest=True),
-        )
-        answer = _with_token(url, answer)
+        body = {"User": name, "Password": password} | ({"Code": code} if code else {})
+        try:
+            return api.send(url, "/login", "POST", body, as_guest=True)
+        except api.RequestFailed as error:
+            if error.code != "code_required" or not sys.stdin.isatty():
+                raise
+        body["Code"] = click.prompt("Code of your authenticator app, or a recovery code", err=True)
+        return api.send(url, "/login", "POST", body, as_guest=True)
+
+    with api.exit_on_error():
+        answer = _with_token(url, try_password(password_file, password, send))
     write_token(answer["Token"], out)
     used = "" if out is None else f" Commands use it by RAFTCHAT_TOKEN_FILE={out}."
     output.echo(f"Logged in as {answer['User']} until {answer['ExpiresAt']}.{used}", err=True)
+    if answer.get("FactorRequired"):
+        output.echo("The team requires a second factor. Set one up first: raft-chat factor add-app", err=True)
 
 
 @token.command(epilog=example("raft-chat token logout"))

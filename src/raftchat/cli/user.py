@@ -11,6 +11,7 @@ import click
 from raftchat.cli import api, grants, lookalikes, output
 from raftchat.cli.api import example
 from raftchat.cli.secrets import password_option, read_password, try_password
+from raftchat.cli.until import end_text, until_option
 from raftchat.config import Config
 from raftchat.console import terminal
 from raftchat.console.exits import RUNTIME
@@ -18,6 +19,7 @@ from raftchat.peers.listen import is_loopback
 
 PAGE = Config().users_limit_max
 _PROFILE = {"display_name": "DisplayName", "title": "Title", "status": "Status", "email": "Email"}
+_ROLES = {"admin": "an administrator", "member": "a member", "external": "external"}
 _REVOKED = {
     "account": "disabled. Check its grants too.",
     "bot": "revoked. To use the bot again: raft-chat bot new-tokens NAME",
@@ -90,6 +92,8 @@ def list_users(url: str, as_json: bool) -> None:
     for found in users:
         state = "disabled" if found["Disabled"] else "bot" if found.get("Bot") else "active"
         name = f"{found['User']} ({found['DisplayName']})" if "DisplayName" in found else found["User"]
+        name = f"{name}, {end_text(found['Until'])}" if "Until" in found else name
+        name += ", second factor" * bool(found.get("SecondFactor"))
         output.echo(f"{found['Role']:<8} {state:<9} {found['Sessions']:>8}  {found['CreatedAt']:<24}  {name}")
 
 
@@ -255,16 +259,21 @@ def revoke(url: str, ids: tuple[str, ...]) -> None:
         raise SystemExit(RUNTIME)
 
 
-@user.command(epilog=example("raft-chat user role bob admin"))
+@user.command(epilog=example("raft-chat user role bob admin", "raft-chat user role eve external --until 2030-03-31"))
 @api.url_option
 @click.argument("name")
-@click.argument("role", type=click.Choice(["admin", "member"], case_sensitive=False))
-def role(url: str, name: str, role: str) -> None:
-    """Make NAME an administrator or a plain member."""
-    report = grants.reported(url, name, "demote") if role == "member" else nullcontext()
+@click.argument("role", type=click.Choice([*_ROLES], case_sensitive=False))
+@until_option
+def role(url: str, name: str, role: str, until: str | None) -> None:
+    """Make NAME an administrator, a member, or external.
+
+    An external person keeps their private rooms, and loses the public ones: `room add-person` gives one back.
+    """
+    report = nullcontext() if role == "admin" else grants.reported(url, name, "demote")
     with api.exit_on_error(), lookalikes.hints(url, user=name), report:
-        api.send(url, f"{api.user_path(name)}/role", "PUT", {"Role": role})
-        output.echo(f"{name} is {'an administrator' if role == 'admin' else 'a member'}.")
+        api.send(url, f"{api.user_path(name)}/role", "PUT", {"Role": role} | ({"Until": until} if until else {}))
+        end = f", {end_text(until)}" if role == "external" else ""
+        output.echo(f"{name} is {_ROLES[role]}{end}.")
 
 
 @user.command(epilog=example("raft-chat user reset bob", "raft-chat user reset bob --password-file new.txt"))

@@ -22,6 +22,7 @@ from raftchat.client.accounts import Account, NewToken, ResetLink, Session
 from raftchat.client.bots import Bot
 from raftchat.client.client import Client
 from raftchat.client.errors import ClientError, Problem, Refused, Unknown, Unreachable
+from raftchat.client.factors import FactorRule, Factors, Passkey, TotpSecret
 from raftchat.client.hooks import Delivery, Hook, HookPolicy
 from raftchat.client.inbox import InboxItem, MyThread
 from raftchat.client.people import Grant, SoleRoom, UserHook
@@ -83,6 +84,8 @@ __all__ = [
     "Edited",
     "Ephemeral",
     "Event",
+    "FactorRule",
+    "Factors",
     "File",
     "Found",
     "Grant",
@@ -97,6 +100,7 @@ __all__ = [
     "MyThread",
     "NewToken",
     "Page",
+    "Passkey",
     "PeopleChanged",
     "Posted",
     "Presence",
@@ -125,6 +129,7 @@ __all__ = [
     "TeamProfile",
     "ThreadChanged",
     "TopicChanged",
+    "TotpSecret",
     "Typing",
     "Unknown",
     "Unreachable",

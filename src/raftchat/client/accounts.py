@@ -17,14 +17,17 @@ class Account:
     id: int
     user: str
     role: str
-    """`admin` or `member`."""
+    """`admin`, `member` or `external`."""
     disabled: bool
     created_at: datetime
+    until: datetime | None = None
+    """When an external account is disabled."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Account:
         created_at = datetime.fromisoformat(value["CreatedAt"])
-        return cls(value["ID"], value["User"], value["Role"], value["Disabled"], created_at)
+        until = datetime.fromisoformat(value["Until"]) if "Until" in value else None
+        return cls(value["ID"], value["User"], value["Role"], value["Disabled"], created_at, until)
 
 
 @dataclass(frozen=True, slots=True)
@@ -75,15 +78,17 @@ class ResetLink:
 
 
 class AccountCalls(Connection):
-    async def login(self, user: str, password: str) -> None:
-        """Use this account until `logout`, also in new streams."""
-        answer = await self._request("POST", "/login", json={"User": user, "Password": password})
+    async def login(self, user: str, password: str, *, code: str | None = None) -> None:
+        """Use this account until `logout`, also in new streams. `code`: of its second factor, if it has one."""
+        body = only_given({"User": user, "Password": password, "Code": code})
+        # A code works only once, so a repeated request would be refused for the wrong reason.
+        answer = await self._request("POST", "/login", json=body, idempotent=code is None)
         self._headers.update(authorization(answer.json()["Token"]))
         self._http.cookies.clear()  # The login cookie is for browsers.
 
-    async def use_reset_link(self, link: str, password: str) -> None:
+    async def use_reset_link(self, link: str, password: str, *, code: str | None = None) -> None:
         """Choose a password with a reset link, or the code at its end, and log in. All other sessions end."""
-        body = {"Code": link.rpartition("/")[2], "Password": password}
+        body = only_given({"Code": link.rpartition("/")[2], "Password": password, "FactorCode": code})
         answer = await self._request("POST", "/login/reset", json=body, idempotent=False)
         self._headers.update(authorization(answer.json()["Token"]))
         self._http.cookies.clear()
@@ -166,7 +171,7 @@ class AccountCalls(Connection):
         return Account.from_json(await self._get(user_path(user)))
 
     async def create_user(self, user: str, password: str, *, role: str | None = None) -> Account:
-        """Create an account for somebody else, who would use `register`. `role`: `admin` or `member`."""
+        """Create an account for somebody else, who would use `register`. `role`: as for `set_role`."""
         body = only_given({"User": user, "Password": password, "Role": role})
         return Account.from_json((await self._request("POST", "/users", json=body)).json())
 
@@ -182,9 +187,10 @@ class AccountCalls(Connection):
         """For administrators."""
         await self._request("POST", f"{user_path(user)}/enable")
 
-    async def set_role(self, user: str, role: str) -> None:
-        """`role`: `admin` or `member`. For administrators."""
-        await self._request("PUT", f"{user_path(user)}/role", json={"Role": role})
+    async def set_role(self, user: str, role: str, *, until: datetime | None = None) -> None:
+        """`admin`, `member` or `external`. An external account is disabled at `until`. For administrators."""
+        body = only_given({"Role": role, "Until": until and until.isoformat()})
+        await self._request("PUT", f"{user_path(user)}/role", json=body)
 
     async def set_password(self, user: str, password: str) -> None:
         """Set an account's password, and end all its sessions. For administrators."""

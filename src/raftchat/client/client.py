@@ -9,6 +9,7 @@ from raftchat.client.accounts import AccountCalls
 from raftchat.client.bots import BotCalls
 from raftchat.client.cluster import ClusterCalls
 from raftchat.client.conversation import Conversation
+from raftchat.client.factors import FactorCalls
 from raftchat.client.files import FileCalls, Files
 from raftchat.client.habits import HabitCalls
 from raftchat.client.hooks import HookCalls, Hooks
@@ -31,6 +32,7 @@ class Client(
     InboxCalls,
     ScheduleCalls,
     HabitCalls,
+    FactorCalls,
     PushCalls,
     FileCalls,
     RoomCalls,

@@ -76,9 +76,12 @@ class ClusterCalls(Connection):
         response = await self._request("DELETE", _retention_path(room), params={"dry_run": dry_run})
         return dict(response.json()) if dry_run else None
 
-    async def audit(self, *, limit: int = 100) -> tuple[Mapping[str, Any], ...]:
-        """The newest acts of administrators and owners, the newest last."""
-        return tuple(await self._get("/audit", limit=limit))
+    async def audit(
+        self, *, limit: int = 100, before: int | None = None, by: str | None = None, contains: str | None = None
+    ) -> tuple[Mapping[str, Any], ...]:
+        """The newest acts of administrators and owners that match, the newest last. `before`: an act's `ID`."""
+        filters = only_given({"before": before, "by": by, "contains": contains})
+        return tuple(await self._get("/audit", limit=limit, **filters))
 
     async def _change_nodes(self, method: str, path: str, **arguments: Any) -> None:
         # Such a change may wait for elections, so only `patience_s` ends it.

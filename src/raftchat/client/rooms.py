@@ -110,6 +110,10 @@ class RoomCalls(Connection):
         """Make a colleague join a public room. `add_member` is for private ones."""
         await self._request("PUT", f"{room_path(room)}/people/{segment(user)}")
 
+    async def remove_person(self, room: str, user: str) -> None:
+        """Take a public room away from an external person. For administrators."""
+        await self._request("DELETE", f"{room_path(room)}/people/{segment(user)}")
+
     async def set_private(self, room: str, private: bool = True) -> None:
         """Make a room private and become its owner, or make an empty room public again."""
         await self._request("PUT", room_path(room), json={"Private": private})

@@ -32,11 +32,22 @@ class Invite:
     rooms: tuple[str, ...]
     state: str
     """`valid`, `expired`, `used up`, or `void` if its creator no longer administers."""
+    external: bool = False
+    """It creates external accounts."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Invite:
         expires_at, rooms = datetime.fromisoformat(value["ExpiresAt"]), tuple(value["Rooms"])
-        return cls(value["ID"], value.get("URL"), expires_at, value["Uses"], value["Used"], rooms, value["State"])
+        return cls(
+            value["ID"],
+            value.get("URL"),
+            expires_at,
+            value["Uses"],
+            value["Used"],
+            rooms,
+            value["State"],
+            value.get("Role") == "external",
+        )
 
 
 class TeamCalls(Connection):
@@ -82,11 +93,26 @@ class TeamCalls(Connection):
         await self._request("POST", "/team/setup", json=_codes(None, setup))
 
     async def create_invite(
-        self, *, expires_in: str | int | None = None, uses: int | None = None, rooms: Sequence[str] = ()
+        self,
+        *,
+        expires_in: str | int | None = None,
+        uses: int | None = None,
+        rooms: Sequence[str] = (),
+        external: bool = False,
+        until: datetime | None = None,
     ) -> Invite:
-        """`expires_in`: seconds, or a text such as "30d". A retry may leave another invite whose link nobody has."""
+        """`expires_in`: seconds, or a text such as "30d". A retry may leave another invite whose link nobody has.
+
+        `external`: its accounts see only `rooms`, and are disabled at `until`.
+        """
         body = {"ExpiresIn": expires_in, "Uses": uses, "Rooms": names(rooms)}
-        return Invite.from_json((await self._request("POST", "/invites", json=body)).json())
+        body |= only_given({"Role": "external" if external else None, "Until": until and until.isoformat()})
+        invite = Invite.from_json((await self._request("POST", "/invites", json=body)).json())
+        if external and not invite.external:
+            # An older node ignores the role, and has made an invite for members.
+            await self.revoke_invite(invite.id)
+            raise Refused(Problem(409, "upgrade_pending", "This node is too old for external people."))
+        return invite
 
     async def invites(self) -> tuple[Invite, ...]:
         """Newest first."""

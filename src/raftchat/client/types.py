@@ -179,6 +179,8 @@ class Room:
     """To show instead of the name. Empty: none."""
     archived: bool = False
     announcements: bool = False
+    external: bool = False
+    """An external person may read it."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Room:
@@ -197,6 +199,7 @@ class Room:
             value.get("Title", ""),
             value.get("Archived", False),
             value.get("Announcements", False),
+            value.get("External", False),
         )
 
 

@@ -20,9 +20,11 @@ from raftchat.backup.copies import CLEAN_END, NO_CANDIDATE, Copy, RecoveryCandid
 from raftchat.backup.failed_entries import LeftOut, replayed
 from raftchat.backup.late_files import shortened
 from raftchat.backup.uploaded_files import LATE, copied_files
+from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.errors import EntryFailed, NewerState
 from raftchat.chat.events import AccountExported, Exported, MessageExported, RoomExported, TeamExported
 from raftchat.chat.messages.rendering import render_messages
+from raftchat.chat.rooms.people import people_seen_by
 from raftchat.chat.state import ChatState
 from raftchat.datadir.errors import CorruptFile, StorageError
 from raftchat.datadir.file_store import STEP_BYTES, FileStore
@@ -117,6 +119,9 @@ class _Export:
             raise StorageError(f"there is no account {seen_by}")
         private = state.access.rooms if self._is_whole else state.access.of(account.id if account else 0)
         public = (state.rooms.keys() | state.my_rooms.created.keys()) - state.access.rooms.keys()
+        self._people = None if account is None else people_seen_by(state, account.id)
+        if account is not None:
+            public = {key for key in public if state.may_read(account.id, key)}
         self._keys = sorted(public | {key for key in private if not state.access.is_vacant(key)})
         self._messages = 0
         self._orphaned: set[int] = set()
@@ -125,12 +130,16 @@ class _Export:
         self.missing: list[str] = []
 
     def counts(self) -> Counts:
-        return Counts(len(self._state.accounts), len(self._keys), self._messages, len(self._copied))
+        return Counts(len(self._accounts()), len(self._keys), self._messages, len(self._copied))
+
+    def _accounts(self) -> list[Account]:
+        return [one for id, one in self._state.accounts.by_id.items() if self._people is None or id in self._people]
 
     def lines(self, on_progress: OnProgress) -> Iterator[dict[str, Any]]:
         state = self._state
-        yield self._line(TeamExported({"Export": VERSION}, self._is_whole, self._copy))
-        for one in sorted(state.accounts.by_id.values(), key=lambda account: account.name):
+        team = self._line(TeamExported({"Export": VERSION}, self._is_whole, self._copy))
+        yield {name: value for name, value in team.items() if name != "Groups" or self._people is None}
+        for one in sorted(self._accounts(), key=lambda account: account.name):
             yield self._line(AccountExported({"Account": one.name}, self._is_whole, self._copy, one.id))
         for key in self._keys:
             yield self._line(RoomExported({"Room": key.decode()}, self._is_whole, self._copy, key))

@@ -64,12 +64,15 @@ class JsonlReader:
                 raise BadExport(f"{self._name} has the format {line['Export']}: import it with a newer raft-chat")
             logo = _file(line["Logo"]) if line.get("Logo") else None
             team = Team(text(line.get("Team")), logo, _retention(line, cluster=True), closed=bool(line.get("Closed")))
-            team.call_url = text(line.get("CallURL"))
+            team.call_url, team.require_factor = text(line.get("CallURL")), text(line.get("RequireFactor"))
             yield team
             yield from (Group(name, [*map(text, users)]) for name, users in (line.get("Groups") or {}).items())
             yield from (Emoji(name, _file(picture)) for name, picture in (line.get("Emoji") or {}).items())
         elif "Account" in line:
             person = Person(text(line["Account"]), line.get("Role") == "admin", bool(line.get("Disabled")))
+            person.external = line.get("Role") == "external"
+            person.until_ms = max(1, _ms(line["Until"])) if line.get("Until") else 0
+            person.factors = dict(line["Factors"]) if line.get("Factors") else None
             person.password_hash = text(line.get("PasswordHash"))
             person.avatar = _file(line["Avatar"]) if line.get("Avatar") else None
             person.profile = profile_of(**dict(zip(Profile._fields, map(line.get, MEMBERS), strict=True)))

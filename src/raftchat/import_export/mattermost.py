@@ -97,9 +97,8 @@ def _channel(given: dict[str, Any]) -> Iterator[Item]:
 def _user(given: dict[str, Any], *, is_bot: bool) -> Iterator[Item]:
     name, roles = text(given["username"]), text(given.get("roles")).split()
     is_guest = "system_guest" in roles
-    if is_guest and not given.get("delete_at"):
-        yield Loss("guest's account is disabled, as it would see all public rooms", name)
-    person = Person(name, admin="system_admin" in roles, disabled=is_bot or is_guest or bool(given.get("delete_at")))
+    person = Person(name, admin="system_admin" in roles, disabled=is_bot or bool(given.get("delete_at")))
+    person.external = is_guest
     person.avatar = _file(given["profile_image"]) if given.get("profile_image") else None
     person.teams = [] if is_guest else [text(team["name"]) for team in given.get("teams") or ()]
     full_name = " ".join(profile_of(first=given.get("first_name"), last=given.get("last_name")).values())

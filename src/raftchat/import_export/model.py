@@ -35,6 +35,7 @@ class Team:
     closed: bool = False
     """As `Closed` of `/team/profile`."""
     call_url: str = ""
+    require_factor: str = ""
 
 
 @dataclass(slots=True)
@@ -61,6 +62,11 @@ class Person:
     status_until_ms: int = 0
     is_cluster: bool = False
     """The bot that sends notices and reminders."""
+    external: bool = False
+    until_ms: int = 0
+    """When an external person's access ends."""
+    factors: dict[str, Any] | None = None
+    """As raft-chat's export has them. They may be malformed."""
 
 
 @dataclass(slots=True)

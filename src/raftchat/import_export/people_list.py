@@ -94,7 +94,7 @@ class PeopleList:
         """Fails now, instead of after hours of reading."""
         os.close(private_opener(self._path, os.O_CREAT | os.O_RDONLY))
 
-    def add(self, account: Account, profile: Profile) -> str:
+    def add(self, account: Account, profile: Profile, role: str) -> str:
         """Returns the code of the account's link; empty without links."""
         code = link = ""
         if self.with_links:
@@ -102,7 +102,7 @@ class PeopleList:
             code = given.rpartition("/")[2] or reset_links.new_import_code(secrets.token_bytes, self._now_ms)
             link = reset_links.link_url(self._address, code)
             self._changed_links += link != given
-        self._rows.append((account.name, profile.display_name, profile.email, account.role, link))
+        self._rows.append((account.name, profile.display_name, profile.email, role, link))
         return code
 
     def save(self) -> None:

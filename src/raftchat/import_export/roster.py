@@ -16,7 +16,7 @@ from typing import Any
 import xxhash
 
 from raftchat.chat import commands, invisible
-from raftchat.chat.accounts import account_commands, profiles, reset_links, sign_on
+from raftchat.chat.accounts import account_commands, externals, profiles, reset_links, sign_on
 from raftchat.chat.accounts.account_commands import DIGEST_SIZE_BYTES, LOCAL_ADMIN, By, Role, SessionKind
 from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.accounts.names import check_account_name, guards
@@ -32,6 +32,7 @@ from raftchat.chat.rooms import access_commands, direct, my_rooms, settings, top
 from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.team.commands import set_closed, set_name
 from raftchat.config import NAME_SIZE_MAX_BYTES
+from raftchat.import_export.factors import add_factors, add_rule
 from raftchat.import_export.look_alikes import look_alikes
 from raftchat.import_export.model import NAMELESS_BOT, BadExport, Member, Message, Person, Room, Team
 from raftchat.import_export.new_log import NewLog
@@ -56,6 +57,8 @@ class Roster:
         self.keys: dict[tuple[int, str], bytes] = {}
         """By the number of an export and a room's `ref`."""
         self._enabled: set[int] = set()
+        self._externals: dict[int, int] = {}
+        """The end of each one's access. They get their role last, so that their earlier reactions count."""
         self._marks: dict[tuple[int, bytes], Member] = {}
         self._sessions: dict[int, int] = {}
         self._visitors: list[tuple[bytes, int]] = []
@@ -83,6 +86,9 @@ class Roster:
             if (account := by_name.get(person.name) or self._register(person, hash_of)) is not None:
                 self.accounts[source, person.name] = by_name[person.name] = account
                 self._add_profile(account, person)
+                self._note_external(account, person)
+                if person.factors and (why := add_factors(self._log, account, person.factors)):
+                    self._lose(f"second factor: {why}", account.name)
                 if person.sign_on:
                     self._add_sign_on(account, *person.sign_on)
                 if person.quiet_hours:
@@ -97,6 +103,20 @@ class Roster:
             if (source, person.name) not in self.accounts and (account := self._register(person, hash_of)) is not None:
                 self.accounts[source, person.name] = account
                 self._add_profile(account, person)
+
+    def _note_external(self, account: Account, person: Person) -> None:
+        """Whoever is a guest in one export becomes external, which gives the fewest rights."""
+        if person.external and account.role is Role.ADMIN:
+            self._lose("role of a guest who is also an administrator", account.name)
+        elif person.external:
+            self._externals.setdefault(account.id, person.until_ms)
+
+    def _add_externals(self) -> None:
+        for id, until_ms in self._externals.items():
+            self._log.append(account_commands.set_role(id, Role.EXTERNAL, _IMPORT, until_ms))
+        for id, key in self._marks:
+            if id in self._externals and key not in self._state.access.rooms:
+                self._log.append(externals.AddToRoom(id, *_IMPORT).command(key))
 
     def _add_quiet_hours(self, account: Account, begin: str, end: str) -> None:
         known = self._state.quiet.of(account.id)
@@ -135,7 +155,9 @@ class Roster:
     def add_links(self, people: PeopleList) -> None:
         """List everybody who may log in."""
         for id in sorted(id for id in self._enabled if not self._state.accounts.by_id[id].is_bot):
-            code = people.add(self._state.accounts.by_id[id], self._state.profiles.of(id))
+            account = self._state.accounts.by_id[id]
+            role = Role.EXTERNAL if id in self._externals else account.role
+            code = people.add(account, self._state.profiles.of(id), role)
             if code and self._log.commit(reset_links.import_link(id, code)) is not None:
                 raise BadExport("two people in the list of people have the same link; delete the list")
 
@@ -316,7 +338,7 @@ class Roster:
             return key, "it is private, and none of its members has an account"
         if room.kind == "direct":
             self._lose("direct messages with a program or a stranger: now a private room", key.decode())
-        first = min(members, key=lambda id: (id not in self._enabled, not members[id].owner))
+        first = min(members, key=lambda id: (id not in self._enabled, not members[id].owner, id in self._externals))
         if refusal := self._log.commit(access_commands.make_private(key, _IMPORT._replace(account=first))):
             return key, refusal
         for id, member in members.items():
@@ -370,8 +392,13 @@ class Roster:
         team = next((team for _, team in self._staging.items(Team)), Team())
         if team.name:
             log.append(set_name(_readable(team.name), _IMPORT))
-        if closed or any(each.closed for _, each in self._staging.items(Team)):
+        closed = closed or any(each.closed for _, each in self._staging.items(Team))
+        if guests := self._externals.keys() & self._enabled if not closed else ():
+            self._lose("open team: it is closed, because it has external people", f"{len(guests)} guests")
+        if closed or guests:
             log.append(set_closed(_IMPORT, closed=True))
+        self._add_externals()
+        add_rule(log, (each.require_factor for _, each in self._staging.items(Team)))
         self._set_picture(LOGO, team.logo)
         for name in dict.fromkeys(other.name for _, other in self._staging.items(Team)):
             if name not in ("", team.name):

@@ -59,6 +59,7 @@ _OF_BOTS = ("bot_add", "bot_remove", "bot_enable", "bot_disable")
 _ADDED = re.compile(r"/services/(B[A-Z0-9]+)\|([^<>]+)>")
 """In the notice that somebody added, removed, enabled or disabled an integration."""
 _ID_DIGITS = "0123456789ABCDEFGHJKLMNPQRSTUVWXYZ"
+_YEAR_3000_S = 32_503_680_000
 # Where the name of an author comes from, the best first.
 _ACCOUNT, _PROFILE, _NOTICE, _LOG, _OTHER_MESSAGE, _NOWHERE = range(6)
 _BROADCASTS = ("thread_broadcast", "reply_broadcast")
@@ -142,12 +143,14 @@ class SlackReader:
             if profile.get("bot_id"):
                 yield Alias(text(profile["bot_id"]), name, _ACCOUNT)
             return
-        # Guests saw only some channels. Here they would see every public room.
-        is_guest = bool(user.get("is_restricted") or user.get("is_stranger"))
-        if is_guest and not user.get("deleted"):
-            yield Loss("guest's account is disabled, as it would see all public rooms", name)
+        is_stranger = bool(user.get("is_stranger"))
+        if is_stranger and not user.get("deleted"):
+            yield Loss("account from another workspace: it is external and disabled", name)
         is_admin = bool(user.get("is_admin") or user.get("is_owner"))
-        person = Person(name, admin=is_admin, disabled=is_guest or bool(user.get("deleted")))
+        person = Person(name, admin=is_admin, disabled=is_stranger or bool(user.get("deleted")))
+        person.external = is_stranger or bool(user.get("is_restricted") or user.get("is_ultra_restricted"))
+        if type(until_s := profile.get("guest_expiration_ts")) is int and 0 < until_s < _YEAR_3000_S:
+            person.until_ms = until_s * 1000
         if id in self._avatars:
             person.avatar = {"Path": self._avatars[id], "Name": f"the avatar of {name}"}
         elif profile.get("image_original"):

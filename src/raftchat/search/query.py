@@ -8,7 +8,7 @@ from __future__ import annotations
 import contextlib
 import re
 from bisect import bisect_left, bisect_right
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Container, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from datetime import UTC, date, datetime, time, tzinfo
 from itertools import islice
@@ -91,15 +91,17 @@ def _author(name: str) -> bytes:
     return field_term(b":u", name.encode(), folds=True)
 
 
-def parse(text: str, state: ChatState, me: Account | None = None, zone: tzinfo = UTC) -> Query:
-    """Dates are days in `zone`. Raises BadQuery."""
+def parse(
+    text: str, state: ChatState, me: Account | None = None, zone: tzinfo = UTC, people: Container[int] | None = None
+) -> Query:
+    """Dates are days in `zone`. `people`: the only accounts that `me` sees. Raises BadQuery."""
     if len(text) > QUERY_MAX_CHARACTERS:
         raise BadQuery(f"A search has at most {QUERY_MAX_CHARACTERS:,} characters.")
     parts = _PART.findall(text)
     if len(parts) > PARTS_MAX:
         raise BadQuery(f"A search has at most {PARTS_MAX} words, phrases and operators.")
-    parser = _Parser(state, me, zone)
-    for minus, operator, quoted, star, bare in _with_spaced_names(parts, state, me):
+    parser = _Parser(state, me, zone, people)
+    for minus, operator, quoted, star, bare in _with_spaced_names(parts, parser.resolve, me):
         if operator:
             parser.operator(operator.lower(), quoted or bare, negated=bool(minus))
         elif minus and bare.startswith("-"):
@@ -111,14 +113,16 @@ def parse(text: str, state: ChatState, me: Account | None = None, zone: tzinfo =
     return parser.finish()
 
 
-def _with_spaced_names(parts: list[tuple[str, ...]], state: ChatState, me: Account | None) -> list[tuple[str, ...]]:
+def _with_spaced_names(
+    parts: list[tuple[str, ...]], resolve: Callable[[str], Account | None], me: Account | None
+) -> list[tuple[str, ...]]:
     """`from: ada` is `from:ada` if there is such an account. Otherwise it may be pasted from a mail."""
     joined: list[tuple[str, ...]] = []
     for part in parts:
         minus, operator, quoted, _, bare = part
         name = (quoted or bare).removeprefix("@")
         spaced = _SPACED.fullmatch(joined[-1][4]) if joined and not (joined[-1][1] or minus or operator) else None
-        if spaced and ((me and name.lower() == "me") or state.accounts.resolve(name) is not None):
+        if spaced and ((me and name.lower() == "me") or resolve(name) is not None):
             joined[-1] = joined[-1][0], spaced[1], *part[2:]
         else:
             joined.append(part)
@@ -126,13 +130,21 @@ def _with_spaced_names(parts: list[tuple[str, ...]], state: ChatState, me: Accou
 
 
 class _Parser:
-    def __init__(self, state: ChatState, me: Account | None, zone: tzinfo) -> None:
+    def __init__(self, state: ChatState, me: Account | None, zone: tzinfo, people: Container[int] | None) -> None:
+        self._people = people
         self._state = state
         self._account = me
         self._zone = zone
         self._query = Query()
         self._alternatives: dict[str, list[bytes]] = {}
         """A message has one author and one room, so several of them mean any."""
+
+    def resolve(self, name: str) -> Account | None:
+        account = self._state.accounts.resolve(name)
+        return account if account is not None and self._sees(account) else None
+
+    def _sees(self, account: Account) -> bool:
+        return self._people is None or account.id in self._people
 
     def words(self, text: str) -> None:
         clauses, signed = self._query.clauses, spelling.signed_words(text)
@@ -184,9 +196,9 @@ class _Parser:
     def _shown_as(self, value: str) -> list[Account]:
         """By display name, which guests do not see. An account's own name wins, so nobody can slip into its results."""
         name = value.removeprefix("@")
-        if self._account is None or self._state.accounts.resolve(name) is not None:
+        if self._account is None or self.resolve(name) is not None:
             return []
-        if len(found := shown_as(self._state, name)) > _NAMESAKES_MAX:
+        if len(found := list(filter(self._sees, shown_as(self._state, name)))) > _NAMESAKES_MAX:
             raise BadQuery(f"Too many people are called {name}. Give the whole name, in quotation marks.")
         return found
 

@@ -26,9 +26,9 @@ from raftchat.server.access.identity import (
     credential_in,
     identify,
     is_current,
+    refusal_of,
     session_of,
     session_or_guest,
-    token_invalid,
 )
 from raftchat.server.access.origins import SAFE_METHODS, preflight_headers, require_origin, with_cors
 from raftchat.server.access.respond import api_headers, respond, text_headers
@@ -99,7 +99,7 @@ class App:
             return
         if credential is not None:
             if to_change:
-                receive = self._recheck_after_body(receive, credential)
+                receive = self._recheck_after_body(scope, receive, credential)
             else:
                 send = self._recheck_before_response(scope, send, credential)
         elif access is Access.USUAL and scope["method"] != "OPTIONS" and self._services.auth != "required":
@@ -122,7 +122,17 @@ class App:
         if access is Access.LOGIN or scope["method"] == "OPTIONS":
             return None
         credential = credential_in(services, scope)
-        scope[SESSION] = session = await session_or_guest(services, credential, to_change=to_change)
+        try:
+            session = await session_or_guest(
+                services, credential, to_change=to_change, before_factor=self._is_before_factor(scope)
+            )
+        except Problem as problem:
+            # The page that sets up the factor shows the team's name and logo, as a guest's does.
+            is_public = access is Access.GUESTS and not to_change and scope["raw_path"].startswith(b"/team/")
+            if problem.code != "factor_required" or not is_public:
+                raise
+            session = None
+        scope[SESSION] = session
         if session is not None:
             if to_change and session.read_only and not self._router.also_reads(scope["method"], scope["raw_path"]):
                 require_writable(session)
@@ -132,6 +142,9 @@ class App:
                 await settle_guest(services)
             self._admit_guest(scope)
         return None
+
+    def _is_before_factor(self, scope: Scope) -> bool:
+        return (scope["method"], scope["raw_path"]) in self._router.before_factor
 
     def _admit_guest(self, scope: Scope) -> None:
         """Raises Problem `login_required`."""
@@ -167,27 +180,27 @@ class App:
 
         return send_if_admitted
 
-    def _recheck_after_body(self, receive: Receive, credential: Credential) -> Receive:
+    def _recheck_after_body(self, scope: Scope, receive: Receive, credential: Credential) -> Receive:
         """Wrap `receive` to check the token again after the body: the session may end while a slow body arrives."""
 
         async def receive_if_known() -> Message:
             message = await receive()
             if message["type"] == "http.request" and not message["more_body"]:
-                await identify(self._services, credential, to_change=True)
+                await identify(self._services, credential, to_change=True, before_factor=self._is_before_factor(scope))
             return message
 
         return receive_if_known
 
     def _recheck_before_response(self, scope: Scope, send: Send, credential: Credential) -> Send:
         """Wrap `send` to answer `token_invalid` instead, if the session ended while the request waited."""
-        services, session = self._services, session_of(scope)
+        services, session, before = self._services, session_of(scope), self._is_before_factor(scope)
         refused = False
 
         async def send_if_current(message: Message) -> None:
             nonlocal refused
-            if message["type"] == "http.response.start" and not is_current(services, session):
+            if message["type"] == "http.response.start" and not is_current(services, session, before_factor=before):
                 refused = True
-                await self._answer(send, token_invalid(credential, session))
+                await self._answer(send, refusal_of(services, session, credential))
             if not refused:
                 await send(message)
 

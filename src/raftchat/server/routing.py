@@ -85,6 +85,13 @@ class Router:
         """In order of priority."""
         special = [resource for resource in self.others if resource.access is not Access.USUAL]
         self._access_by_path = {each.path.encode(): each.access for each in special if "{" not in each.path}
+        self.before_factor = {
+            (method, each.path.encode())
+            for each in self.others
+            for method, route in each.routes.items()
+            if route.before_factor
+        }
+        """Method and raw path of the routes with `Route.before_factor`."""
         self._access_by_pattern = [(_pattern(each.path), each.access) for each in special if "{" in each.path]
 
     def _bind(self, handler: Handler) -> Handler:

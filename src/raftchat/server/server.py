@@ -58,7 +58,8 @@ from raftchat.server.services.link.raft_link import Listener, RaftLink
 from raftchat.server.services.read_queue import ReadQueue
 from raftchat.server.services.services import Services
 from raftchat.server.services.signals import Signals
-from raftchat.server.services.visibility import RoomVisibility
+from raftchat.server.services.visibility import Visibility
+from raftchat.server.timer.accounts import AccountDuties
 from raftchat.server.timer.timer import Timer
 from raftchat.server.trash_expiry import TrashExpiry
 from raftchat.server.websocket.frames import HeartbeatFrame
@@ -70,7 +71,7 @@ _SWEEPS_PER_INDEX_CHECK = 600
 """A check reads the entries of all rooms in a segment, which a page of messages cannot afford each time."""
 _SWEEPS_PER_TRIM = 10
 """What a crowd of clients has used while it connected is returned to the system."""
-_OF_ONE_WORKER = (Purging, Refreshing, HealthWatch, TrashExpiry, Timer, Ordering, HttpPort)
+_OF_ONE_WORKER = (Purging, Refreshing, HealthWatch, TrashExpiry, Timer, AccountDuties, Ordering, HttpPort)
 
 
 class WorkerServer:
@@ -120,7 +121,7 @@ class WorkerServer:
             hub=self._hub,
             focuses=focuses,
             signals=self._signals,
-            visibility=RoomVisibility(replica, config.auth),
+            visibility=Visibility(replica, config.auth),
             searches=ReadQueue(config, counters, clock_s, config.searches_max, "search_busy"),
             lists=ReadQueue(config, counters, clock_s, config.lists_max, "lists_busy"),
             counters=counters,

@@ -31,6 +31,8 @@ MAKERS_LEVEL = 4
 class Role(StrEnum):
     ADMIN = "admin"
     MEMBER = "member"
+    EXTERNAL = "external"
+    """From feature level 4 on (`externals.py`)."""
 
 
 class SessionKind(StrEnum):
@@ -91,6 +93,8 @@ class Delete(OfAccount, tag="delete"): ...
 
 class SetRole(OfAccount, tag="role"):
     role: Role
+    until_ms: Natural = 0
+    """For an external account: the log time at which it is disabled. 0: never."""
 
 
 class BeginSession(OfAccount, tag="session"):
@@ -101,6 +105,8 @@ class BeginSession(OfAccount, tag="session"):
     rooms: list[str] | None
     lifetime_ms: Positive = field(name="Lifetime")
     read_only: bool = False
+    proved: bool = False
+    """The client has passed a second factor (`factors.py`)."""
 
 
 class Revoke(OfAccount, tag="revoke"):
@@ -144,8 +150,8 @@ def delete(account: int, by: By) -> Command:
     return Delete(account, **requester(by)).command()
 
 
-def set_role(account: int, role: Role, by: By) -> Command:
-    return SetRole(account, role, **requester(by)).command()
+def set_role(account: int, role: Role, by: By, until_ms: int = 0) -> Command:
+    return SetRole(account, role, until_ms, **requester(by)).command()
 
 
 def begin_session(

@@ -52,6 +52,7 @@ from raftchat.chat.events import (
 )
 from raftchat.chat.journal import Journal
 from raftchat.chat.part import Part, command, on
+from raftchat.units import rfc3339
 
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
@@ -77,6 +78,7 @@ class Account:
         "password_id",
         "role",
         "sessions",
+        "until_ms",
     )
 
     def __init__(self, id: int, name: str, guards: tuple[str, ...], role: Role, created_ms: int) -> None:
@@ -95,6 +97,15 @@ class Account:
         self.created_ms = created_ms
         """Log time."""
         self.sessions: dict[int, Session] = {}
+        self.until_ms = 0
+        """The log time at which an external account is disabled. 0: never. Set by `externals.py`."""
+
+    @property
+    def is_external(self) -> bool:
+        return self.role is Role.EXTERNAL
+
+    def has_ended(self, time_ms: float) -> bool:
+        return 0 < self.until_ms <= time_ms
 
     @property
     def is_admin(self) -> bool:
@@ -150,10 +161,21 @@ class AuditRecord(NamedTuple):
         return {"entry": self.id, "by": self.by or "loopback", "from": self.address, "what": self.what, "of": self.of}
 
 
-class Registering(NamedTuple):
-    """An event: somebody is about to register themselves. A part prevents that by adding an error code."""
+class Requesting(NamedTuple):
+    """An event: a command about an account is about to be applied. A part prevents that by adding an error code."""
 
+    given: AccountAct
+    account: Account | None
+    """The one that it is about, if that exists."""
+    time_ms: int
     refusals: list[str]
+
+
+class RoleSet(NamedTuple):
+    """An event: an account was registered or got a role, perhaps the one that it had."""
+
+    account: int
+    until_ms: int = 0
 
 
 class AccountChanged(NamedTuple):
@@ -377,12 +399,14 @@ class Accounts(Part):
     @command(KIND_ACCOUNT)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         given = AccountAct.parse(entry)
-        if isinstance(given, Register) and given.by is None:
-            state.tell(registering := Registering([]))
-            if registering.refusals:
-                return registering.refusals[0]
+        account = given.account if isinstance(given, OfAccount) else entry.index
+        state.tell(requesting := Requesting(given, self._by_id.get(account), entry.time_ms, []))
+        if requesting.refusals:
+            return requesting.refusals[0]
         admins = self.admins
         refusal = self.apply(entry, given)
+        if isinstance(given, Register | SetRole) and refusal is None:
+            state.tell(RoleSet(account, given.until_ms if isinstance(given, SetRole) else 0))
         if self.admins < admins:
             state.tell(AdminLost(entry))
         elif self.admins > admins:
@@ -396,8 +420,7 @@ class Accounts(Part):
         if isinstance(given, Delete) and refusal is None:
             state.tell(AccountDeleted(given.account, entry.index))
         if given.by is not None and refusal is None:
-            account = given.account if isinstance(given, OfAccount) else entry.index
-            if type(given) in _MEANS and not (isinstance(given, SetRole) and given.role is Role.MEMBER):
+            if type(given) in _MEANS and not (isinstance(given, SetRole) and given.role is not Role.ADMIN):
                 state.tell(Granted(account, _MEANS[type(given)], given.by, entry, given.session))
             if isinstance(given, SetPassword) and state.level >= MAKERS_LEVEL:
                 state.tell(AccountReset(account, entry))
@@ -446,6 +469,8 @@ class Accounts(Part):
                 of = self._by_id[given.account].name
         if isinstance(given, Register | SetRole):
             what = f"{what} {given.role}"
+        if isinstance(given, SetRole) and given.until_ms:
+            what = f"{what} until {rfc3339(given.until_ms).decode()}"
         name = self._by_id[by].name if by in self._by_id else ""
         return AuditRecord(entry.index, entry.time_ms, name, given.address, what, of)
 
@@ -604,6 +629,7 @@ class Accounts(Part):
         return {
             "Accounts": (
                 (a.id, a.name, a.guards, a.role, a.disabled, a.password_hash, a.password_id, a.created_ms)
+                + ((a.until_ms,) if a.until_ms else ())
                 for a in sorted(self._by_id.values(), key=lambda account: account.id)
             ),
             "Sessions": (
@@ -624,8 +650,9 @@ class Accounts(Part):
         }
 
     def load(self, value: Any, state: ChatState) -> None:
-        for id, name, guards, role, disabled, password_hash, password_id, created_ms in value["Accounts"]:
+        for id, name, guards, role, disabled, password_hash, password_id, created_ms, *until in value["Accounts"]:
             account = Account(id, name, tuple(guards), Role(role), created_ms)
+            (account.until_ms,) = until or (0,)
             account.disabled, account.password_hash, account.password_id = disabled, password_hash, password_id
             if id in self._by_id or not guards or type(disabled) is not bool:
                 raise ValueError("an account has a duplicate ID, no guards, or an invalid disabled flag")

@@ -65,10 +65,22 @@ class NewLogin(Value):
     digest: Digest
     label: str
     lifetime_ms: Positive = field(name="Lifetime")
+    proved: bool = False
+    """As in `BeginSession`."""
 
     def of(self, account: int) -> BeginSession:
         kind = SessionKind.LOGIN
-        return BeginSession(account, None, self.digest, kind, self.label, None, self.lifetime_ms, **_NO_ADMINISTRATOR)
+        return BeginSession(
+            account,
+            None,
+            self.digest,
+            kind,
+            self.label,
+            None,
+            self.lifetime_ms,
+            proved=self.proved,
+            **_NO_ADMINISTRATOR,
+        )
 
 
 class LinkAct(Requested, tag_field="Act"):
@@ -167,6 +179,12 @@ class ResetLinks(Part):
             return "reset_link_invalid"
         return "reset_link_expired" if link.expires_ms <= time_ms else None
 
+    def use_refusal(self, state: ChatState, digest: str, login: NewLogin, time_ms: int) -> str | None:
+        """Why the link does not begin this login. It replaces the password, but not the second factor."""
+        if refusal := self.refusal(state.accounts, digest, time_ms):
+            return refusal
+        return "code_required" if state.factors.is_on(self.links[digest].account) and not login.proved else None
+
     def spend(self, state: ChatState, entry: Entry, digest: str, address: str, password_hash: str = "") -> Account:
         """End a valid link, and the password and all sessions of its account: a thief may have them."""
         link = self.links[digest]
@@ -218,7 +236,7 @@ class ResetLinks(Part):
 
     def _use(self, state: ChatState, entry: Entry, given: UseLink) -> str | None:
         accounts = state.accounts
-        if refusal := self.refusal(accounts, given.digest, entry.time_ms):
+        if refusal := self.use_refusal(state, given.digest, given.login, entry.time_ms):
             return refusal
         if bytes.fromhex(given.login.digest) in accounts.sessions:
             return "token_in_use"

@@ -23,6 +23,7 @@ from raftchat.chat.accounts.account_commands import (
     requester,
 )
 from raftchat.chat.accounts.accounts import Account, AdminGained, AdminLost, AuditRecord, Session
+from raftchat.chat.accounts.alerts import Alert, Alerting
 from raftchat.chat.accounts.profiles import SetProfile
 from raftchat.chat.accounts.reset_links import NewLogin
 from raftchat.chat.commands import Command
@@ -204,6 +205,8 @@ class SignOn(Part):
             self._unlink(state, entry, account.id)
             if not isinstance(given, LogIn):
                 done.append("link sign-on" if known is None else f"move sign-on from {known.name}")
+                who = person.email or person.subject
+                state.tell(Alerting(account.id, Alert.SIGN_ON_LINKED, entry, person.address, who))
         before = self._drop(account.id) or Identity(person.issuer, person.subject)
         login = _begin_or_extend(state, entry, given, account)
         logins = (*(id for id in before.logins if id in account.sessions and id != login), login)
@@ -227,7 +230,7 @@ class SignOn(Part):
             registration = Register(given.new.user, given.new.guards, "", Role.MEMBER, **requester(None))
             return accounts.apply(entry, registration) or accounts.by_id[entry.index]
         if isinstance(given, LinkByCode):
-            if refusal := state.reset_links.refusal(accounts, given.digest, entry.time_ms):
+            if refusal := state.reset_links.use_refusal(state, given.digest, given.person.login, entry.time_ms):
                 return refusal
             account = accounts.by_id[state.reset_links.links[given.digest].account]
         elif isinstance(given, Continue) and given.session is not None:
@@ -236,6 +239,10 @@ class SignOn(Part):
                 return "sign_on_other_person"
         else:
             return "token_invalid"
+        # The freed identity would get a new account, as a member.
+        is_bound = account.is_external and account.id in self.identities and not isinstance(given, LinkByCode)
+        if account is not known and (is_bound or (known is not None and known.is_external)):
+            return "sign_on_other_person"
         # Who has proved both may move, as after signing on before opening the link to an imported account.
         is_left = known is not None and known is not account and known.is_admin and not known.password_hash
         if is_left and accounts.admins == 1 and given.person.role is not Role.ADMIN:
@@ -298,8 +305,8 @@ def _begin_or_extend(state: ChatState, entry: Entry, given: Arriving, account: A
 
 
 def _set_role(state: ChatState, entry: Entry, account: Account, role: Role | None) -> bool:
-    """Whether it changed. The last administrator stays one."""
-    if role is None or role is account.role:
+    """Whether it changed. The last administrator stays one, and only an administrator lets an external person in."""
+    if role is None or role is account.role or Role.EXTERNAL in (role, account.role):
         return False
     if state.accounts.apply(entry, SetRole(account.id, role, by=LOCAL_ADMIN, address="")):
         return False

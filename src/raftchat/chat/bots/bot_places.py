@@ -36,6 +36,7 @@ from raftchat.chat.events import (
 )
 from raftchat.chat.journal import Journal
 from raftchat.chat.part import Part, command, on
+from raftchat.chat.rooms.people import is_in_room
 from raftchat.chat.values import Digest, Natural, Positive, Value
 
 if TYPE_CHECKING:
@@ -58,13 +59,6 @@ _NUMBER = attrgetter("number")
 def end_of(index: int) -> int:
     """The highest number that an event of this entry can have."""
     return (index + 1) * SLOTS - 1
-
-
-def is_in_room(state: ChatState, account: int, key: bytes) -> bool:
-    """Whether the account is a member of a private room, or has joined a public one."""
-    if key in state.access.rooms:
-        return state.may_read(account, key)
-    return state.my_rooms.record(account, key).joined
 
 
 class PlaceAct(Value, tag_field="Act"):

@@ -329,6 +329,8 @@ class MyRooms(TablePart, RecordRows):
         members = {member["User"]: member for member in exported.line["Members"]}
         private = state.access.rooms.get(exported.key)
         for account in private.members if private else state.accounts.by_id:
+            if not state.may_read(account, exported.key):
+                continue
             name, own = state.accounts.by_id[account].name, self.record(account, exported.key)
             # Whoever is not listed gets the defaults, by which only a bot has joined.
             if private or own.joined or own.starred or own.notify != _NOT_JOINED.notify or account in state.bots.by_id:

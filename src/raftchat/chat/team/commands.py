@@ -64,6 +64,9 @@ class CreateInvite(ByAdmin, tag="invite"):
     lifetime_ms: Positive = field(name="Lifetime")
     uses: Natural
     rooms: list[str]
+    external: bool = False
+    until_ms: Natural = 0
+    """Both as in `Invite`, and from feature level 4 on."""
 
 
 class RevokeInvite(ByAdmin, tag="revoke"):
@@ -101,9 +104,13 @@ def set_up(name: str, password_hash: str, by: By, *, closed: bool) -> Command:
     return SetUp(registration(name, password_hash, Role.ADMIN, by), closed, **requester(by)).command()
 
 
-def invite(code: str, lifetime_ms: int, uses: int, rooms: Iterable[str], by: By) -> Command:
+def invite(
+    code: str, lifetime_ms: int, uses: int, rooms: Iterable[str], by: By, *, external: bool = False, until_ms: int = 0
+) -> Command:
     """`uses`: how many accounts it may create; 0: any number. The accounts join `rooms`."""
-    return CreateInvite(code_digest(code), lifetime_ms, uses, list(rooms), **requester(by)).command()
+    return CreateInvite(
+        code_digest(code), lifetime_ms, uses, list(rooms), external, until_ms, **requester(by)
+    ).command()
 
 
 def revoke(invite_id: int, by: By) -> Command:

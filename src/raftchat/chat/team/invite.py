@@ -24,6 +24,10 @@ class Invite(NamedTuple):
     """0: no limit."""
     used: int
     rooms: list[str]
+    external: bool = False
+    """It creates external accounts."""
+    until_ms: int = 0
+    """Their `Account.until_ms`. The invite expires by then."""
 
     def refusal(self, accounts: Accounts, time_ms: float) -> str | None:
         """Why it creates no account at that log time. A former administrator's links must not let them back in."""

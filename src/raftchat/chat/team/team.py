@@ -11,7 +11,17 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from msgspec import convert
 
-from raftchat.chat.accounts.accounts import Account, AccountReset, AdminLost, AuditRecord, Granted, Means, Registering
+from raftchat.chat.accounts.account_commands import Register, Role
+from raftchat.chat.accounts.accounts import (
+    Account,
+    AccountReset,
+    AdminLost,
+    AuditRecord,
+    Granted,
+    Means,
+    Requesting,
+    RoleSet,
+)
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
@@ -78,26 +88,30 @@ class Team(Part):
             return "token_invalid"
         if isinstance(given, ByAdmin) and not state.accounts.may_administer(given.by):
             return "forbidden"
+        if isinstance(given, SetClosed | SetProfile | SetUp) and not given.closed and self._has_externals(state, entry):
+            return "externals_exist"
         return _HANDLERS[type(given)](state, entry, given)
+
+    def _has_externals(self, state: ChatState, entry: Entry) -> bool:
+        invites = (each for each in self.invites.values() if not each.refusal(state.accounts, entry.time_ms))
+        return any(state.externals.enabled(state)) or any(each.external for each in invites)
 
     @on(LevelRaised)
     def _keep_setup_code(self, state: ChatState, raised: LevelRaised) -> None:
         self.setup_code = self.setup_code or raised.setup_code
 
-    @on(Registering)
-    def _refuse_if_closed(self, state: ChatState, registering: Registering) -> None:
+    @on(Requesting)
+    def _refuse_if_closed(self, state: ChatState, requesting: Requesting) -> None:
         """The node that proposed it may not have known yet that the team is closed."""
-        if self.closed:
-            registering.refusals.append("registration_closed")
+        if self.closed and isinstance(requesting.given, Register) and requesting.given.by is None:
+            requesting.refusals.append("registration_closed")
 
     @on(RoomRemoved)
     def _forget_room(self, state: ChatState, removed: RoomRemoved) -> None:
         """A later room of this name is not the one that an invite was made for."""
-        if removed.by_retention:
-            return
         name = removed.key.decode(errors="replace")
         for invite in self.invites.values():
-            while name in invite.rooms:
+            while name in invite.rooms and (invite.external or not removed.by_retention):
                 invite.rooms.remove(name)
 
     @on(AdminLost)
@@ -121,7 +135,8 @@ class Team(Part):
         return {
             "Name": self.name,
             "Setup": self.setup_code,
-            "Invites": [(digest, *invite) for digest, invite in self.invites.items()],
+            # Other invites keep the bytes that older nodes write.
+            "Invites": [(digest, *(each if each.external else each[:-2])) for digest, each in self.invites.items()],
             # An open team must give the same bytes as on nodes of feature level 2.
             **({"Closed": True} if self.closed else {}),
         }
@@ -172,6 +187,8 @@ def _invite(state: ChatState, entry: Entry, given: CreateInvite) -> str | None:
     invites, now_ms = state.team.invites, entry.time_ms
     if given.digest in invites:
         return "token_in_use"
+    if given.external and not state.team.closed:
+        return "team_not_closed"
     most = state.team.limit(INVITES_MAX, old=OLD_INVITES_MAX)
     if len(invites) >= min(most, INVITES_KEPT):
         ended = next((digest for digest, each in invites.items() if each.refusal(state.accounts, now_ms)), None)
@@ -179,16 +196,19 @@ def _invite(state: ChatState, entry: Entry, given: CreateInvite) -> str | None:
             del invites[ended]
         elif len(invites) >= most:
             return "too_many_invites"
-    expires_ms = now_ms + given.lifetime_ms
-    invites[given.digest] = Invite(entry.index, given.by, now_ms, expires_ms, given.uses, 0, given.rooms)
+    invite = Invite(entry.index, given.by, now_ms, now_ms + given.lifetime_ms, given.uses, 0, given.rooms)
+    if given.external:
+        expires_ms = min(invite.expires_ms, given.until_ms or invite.expires_ms)
+        invite = invite._replace(expires_ms=expires_ms, external=True, until_ms=given.until_ms)
+    invites[given.digest] = invite
     # An administrator must not get into a private room without a trace.
-    private = ", ".join(room for room in given.rooms if room.encode() in state.access.rooms)
+    private = ", ".join(room for room in given.rooms if given.external or room.encode() in state.access.rooms)
     _audit(
         state,
         entry,
         given.by,
         given.address,
-        "create invite",
+        "create external invite" if given.external else "create invite",
         f"{entry.index} for {private}" if private else entry.index,
     )
     return None
@@ -212,6 +232,9 @@ def _accept(state: ChatState, entry: Entry, given: AcceptInvite) -> str | None:
         return refusal
     account = accounts.by_id[entry.index]
     state.team.invites[given.digest] = invite._replace(used=invite.used + 1)
+    if invite.external:
+        account.role = Role.EXTERNAL
+        state.tell(RoleSet(account.id, invite.until_ms))
     _join_rooms(state, entry, invite, account)
     _audit(state, entry, invite.by, given.address, f"register by invite {invite.id}", account.name)
     state.tell(Granted(account.id, Means.INVITED, invite.by, entry))
@@ -222,7 +245,9 @@ def _join_rooms(state: ChatState, entry: Entry, invite: Invite, account: Account
     for room in invite.rooms:
         key = room.encode()
         private = state.access.rooms.get(key)
-        if private is None and state.is_listed(key):
+        if private is None and state.is_listed(key) and account.is_external:
+            state.externals.add_to_room(state, entry, account.id, key)
+        elif private is None and state.is_listed(key):
             state.my_rooms.apply(entry.index, Mark(account.id, 0, room, joined=True), 0)
         # A room that became private after the invite is not the one that the administrator chose.
         elif private is not None and private.made_ms <= invite.created_ms:

@@ -35,7 +35,7 @@ from raftchat.server.http.rate_limits import address_key
 from raftchat.server.http.security import Headers
 from raftchat.server.services.read_queue import Requester
 from raftchat.server.services.services import Services
-from raftchat.server.services.web_sessions import is_alive
+from raftchat.server.services.web_sessions import is_alive, is_usable
 
 TOKEN_SIZE_BYTES = 32
 TOKEN_PREFIX = "rct_"
@@ -125,14 +125,18 @@ def forget_cookies(credential: Credential | None, ended: Session | None = None) 
     return headers
 
 
-def live_session(services: Services, credential: Credential) -> Session | None:
+def live_session(services: Services, credential: Credential, *, before_factor: bool = False) -> Session | None:
     """The credential's live session; None if there is none, or this worker has not applied it yet."""
     # No generator here: this runs for every logged-in request on the fast path.
     replica = services.replica
     session = replica.state.accounts.sessions.get(credential.digest)
-    if session is not None and is_alive(replica, session):
+    if session is not None and is_usable(replica, session, before_factor=before_factor):
         return session
-    return None if credential.fallback is None else live_session(services, credential.fallback)
+    return (
+        None
+        if credential.fallback is None
+        else live_session(services, credential.fallback, before_factor=before_factor)
+    )
 
 
 def _stored_sessions(services: Services, credential: Credential) -> Iterator[Session]:
@@ -145,44 +149,55 @@ def _stored_sessions(services: Services, credential: Credential) -> Iterator[Ses
         candidate = candidate.fallback
 
 
-async def identify(services: Services, credential: Credential, *, to_change: bool = False) -> Session:
-    """The session of a credential. Raises Problem `token_invalid`, and those of `wait_current`.
+async def identify(
+    services: Services, credential: Credential, *, to_change: bool = False, before_factor: bool = False
+) -> Session:
+    """The session of a credential. Raises Problem `token_invalid`, `factor_required`, and those of `wait_current`.
 
     An unknown token may just have been created through another node, so this worker catches up first. It also does so
     for a write (`to_change`), unless `Replica.caught_up`. Reads check again when they are answered (`is_current`).
     """
-    session = live_session(services, credential)
+    session = live_session(services, credential, before_factor=before_factor)
     if session is None or (to_change and not services.replica.caught_up):
         await services.wait_current()
-        session = live_session(services, credential)
+        session = live_session(services, credential, before_factor=before_factor)
+    if session is None and live_session(services, credential, before_factor=True):
+        raise Problem("factor_required")
     if session is None:
         raise token_invalid(credential, next(_stored_sessions(services, credential), None))
     return session
 
 
 async def session_or_guest(
-    services: Services, credential: Credential | None, *, to_change: bool = False
+    services: Services, credential: Credential | None, *, to_change: bool = False, before_factor: bool = False
 ) -> Session | None:
     """The client's session; None for a guest. Raises Problem as `identify` does."""
     if credential is None:
         return None
     try:
-        return await identify(services, credential, to_change=to_change)
+        return await identify(services, credential, to_change=to_change, before_factor=before_factor)
     except Problem as problem:
         if problem.code != "token_invalid" or not credential.marks_guest:
             raise
         return None
 
 
-def is_current(services: Services, session: Session | None) -> bool:
+def is_current(services: Services, session: Session | None, *, before_factor: bool = False) -> bool:
     """Whether a session that was looked up earlier is still valid. Always true for a guest (None)."""
-    return session is None or is_alive(services.replica, session)
+    return session is None or is_usable(services.replica, session, before_factor=before_factor)
 
 
 def require_current(services: Services, session: Session | None) -> None:
-    """Check the session again before a write that had to wait. Raises Problem `token_invalid`."""
-    if not is_current(services, session):
-        raise token_invalid()
+    """Check the session again before a write that had to wait. Raises Problem as `refusal_of`."""
+    if session is not None and not is_current(services, session):
+        raise refusal_of(services, session)
+
+
+def refusal_of(services: Services, session: Session | None, credential: Credential | None = None) -> Problem:
+    """For a session that is no longer current: `token_invalid` or `factor_required`."""
+    if session is not None and is_alive(services.replica, session):
+        return Problem("factor_required")
+    return token_invalid(credential, session)
 
 
 def token_invalid(credential: Credential | None = None, ended: Session | None = None) -> Problem:

@@ -51,12 +51,12 @@ async def begin_attempt(services: Services, caller: Caller, name: str) -> Attemp
     if wait_ms:
         services.counters.logins_refused += 1
         seconds = math.ceil(wait_ms / 1000)
-        raise Problem(
-            "too_many_logins",
-            f"Too many wrong passwords; try again in {seconds} s.",
-            headers=[(b"retry-after", b"%d" % seconds)],
-        )
+        raise too_many("too_many_logins", f"Too many wrong passwords; try again in {seconds} s.", seconds)
     return attempt
+
+
+def too_many(code: str, detail: str, wait_s: int) -> Problem:
+    return Problem(code, detail, headers=[(b"retry-after", b"%d" % wait_s)])
 
 
 def _account(name: str) -> bytes:

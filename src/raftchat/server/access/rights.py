@@ -7,6 +7,7 @@ from raftchat.chat.accounts.accounts import Session
 from raftchat.server.access.identity import require_current
 from raftchat.server.http.problems import Problem
 from raftchat.server.services.services import Services
+from raftchat.server.services.visibility import is_external
 from raftchat.server.services.web_sessions import login_of
 
 
@@ -23,6 +24,12 @@ def refuse_api_token(session: Session | None) -> None:
             "This needs a login with a password. An API token or page token cannot create or revoke other tokens, "
             "set passwords that it could log in with, or create administrators.",
         )
+
+
+def refuse_external(session: Session | None) -> None:
+    """Raises Problem `not_for_externals`."""
+    if is_external(session):
+        raise Problem("not_for_externals")
 
 
 def require_writable(session: Session | None) -> None:
@@ -73,8 +80,10 @@ def require_all_rooms(session: Session | None) -> None:
 
 
 def require_visible(services: Services, session: Session | None, key: bytes) -> None:
-    """Raises Problem `room_private` if the room is private and the poster is not a member; or `room_in_trash`."""
+    """Raises Problem `room_private` if the room is hidden from the poster; or `room_in_trash`."""
     if services.visibility.is_hidden(session, key):
+        if is_external(session):  # One answer for all names, so that it does not tell which exist.
+            raise Problem("room_private", "You can post only in the rooms to which you were added.")
         if key in services.replica.state.trash.rooms:
             raise Problem("room_in_trash")
         raise Problem("room_private", "This is a private room: only its members may post there.")

@@ -50,7 +50,7 @@ async def edit(
     if not _is_author(services, session, found):
         raise Problem("not_author", "Only the account that posted a message may edit it.")
     members = found.members | {"Mentions": [], "EditedAt": "", "Call": ""}
-    members |= conversation_members(services, room, {"Message": text}, mentioning)
+    members |= conversation_members(services, session, room, {"Message": text}, mentioning)
     try:
         command = edit_message(room, message_id, session.account.id, found.user, text, services.config, members)
     except Refused as refused:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from msgspec import Struct, to_builtins
 
-from raftchat.chat.accounts.accounts import Account
+from raftchat.chat.accounts.accounts import Account, Session
 from raftchat.chat.bots.bot_passes import IssuePass
 from raftchat.chat.bots.bots import Bot
 from raftchat.chat.errors import Refused
@@ -33,9 +33,13 @@ class Use(Struct):
     text: str
 
 
-def bots_in(services: Services, room: bytes) -> list[Bot]:
-    """The enabled bots that can read the room."""
-    bots = services.replica.state.bots.by_id.values()
+def bots_in(services: Services, session: Session, room: bytes) -> list[Bot]:
+    """The enabled bots that can read the room, and that the session sees."""
+    bots = (
+        bot
+        for bot in services.replica.state.bots.by_id.values()
+        if services.visibility.sees_person(session, bot.account)
+    )
     return [bot for bot in bots if bot.session is not None and services.visibility.sees(bot.session, room)]
 
 
@@ -54,7 +58,7 @@ async def run_command(services: Services, writer: Writer, room: bytes, name: str
     if text := text.strip():
         _check(services, text)
     state = services.replica.state
-    if (bot := state.bots.by_command(name)) is None or bot not in bots_in(services, room):
+    if (bot := state.bots.by_command(name)) is None or bot not in bots_in(services, writer.session, room):
         raise Problem("command_not_found")
     _holder(services, bot)
     secret, digest = new_secret(services)
@@ -71,7 +75,9 @@ async def show_to(services: Services, writer: Writer, room: bytes, person: Accou
     await reach_room(services, writer, room)
     require_unarchived(services, room)
     _check(services, text)
-    if not services.replica.state.may_read(person.id, room):
+    if not (
+        services.replica.state.may_read(person.id, room) and services.visibility.sees_person(writer.session, person)
+    ):
         raise Problem("account_not_found", "That account cannot read this room.")
     author = writer.session.account.name
     EphemeralFeed.of(services).show(person.id, room, author, text, _thread_of(services, room, thread))

@@ -62,7 +62,7 @@ async def keep_invitations(services: Services, session: Session) -> None:
     state, account, slices = services.replica.state, session.account, TimeSlices(services.clock_s)
     marks = []
     state.my_rooms.read_ahead(account.id)
-    for key in services.visibility.public_keys():
+    for key in services.visibility.public_keys(session):
         if not (record := state.my_rooms.record(account.id, key)).joined:
             unread = await UnreadCounts.of(services).count(account, key, room_read_id(state, account.id, key), slices)
             if unread.last_personal > record.left_at:

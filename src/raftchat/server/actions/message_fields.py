@@ -6,6 +6,7 @@ post back what they were served, so members that do not apply are left out, not 
 
 from __future__ import annotations
 
+from collections.abc import Container
 from typing import Any
 
 from raftchat.chat.accounts.accounts import Session
@@ -49,7 +50,7 @@ async def prepare_members(
 
 
 def conversation_members(
-    services: Services, room: bytes, body: dict[str, Any], mentioning: str | None = None
+    services: Services, session: Session | None, room: bytes, body: dict[str, Any], mentioning: str | None = None
 ) -> dict[str, Any]:
     """`ReplyTo`, `Thread`, `ThreadOnly` and `Mentions` of a post. Raises Problem `unreadable`, `upgrade_pending`.
 
@@ -75,22 +76,28 @@ def conversation_members(
     text = body.get("Message") if mentioning is None else mentioning
     # A longer text is about to be refused.
     if type(text) is str and "@" in text and len(text) <= services.config.message_size_max_bytes:
-        members["Mentions"] = mentions_of(state, room, text, quotes_too=mentioning is not None)
+        people = services.visibility.people(session)
+        members["Mentions"] = mentions_of(state, room, text, quotes_too=mentioning is not None, only=people)
     return members
 
 
-def mentions_of(state: ChatState, room: bytes, text: str, *, quotes_too: bool = False) -> list[str]:
-    """The `Mentions` of a text in this room. A group stands for its people."""
+def mentions_of(
+    state: ChatState, room: bytes, text: str, *, quotes_too: bool = False, only: Container[int] | None = None
+) -> list[str]:
+    """The `Mentions` of a text in this room. A group stands for its people.
+
+    `only`: the accounts that an external writer sees. Then other names and groups are plain text.
+    """
     accounts, groups = state.accounts, state.groups
     readers: set[str] = set(EVERYBODY)
     named_groups: dict[str, Group] = {}
 
     def name_of(typed: str) -> str | None:
-        if (account := accounts.resolve(typed)) is not None:
+        if (account := accounts.resolve(typed)) is not None and (only is None or account.id in only):
             if state.may_read(account.id, room):
                 readers.add(account.name)
             return account.name
-        if groups and (group := groups.resolve(typed)) is not None:
+        if groups and only is None and (group := groups.resolve(typed)) is not None:
             named_groups[group.name] = group
             return group.name
         return None

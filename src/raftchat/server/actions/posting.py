@@ -70,7 +70,7 @@ async def post_as_hook(
 
     `mentioning`: the part of the text that may mention somebody. `hook`: the message's member `Hook`.
     """
-    members = conversation_members(services, room, body, mentioning)
+    members = conversation_members(services, None, room, body, mentioning)
     try:
         value = post_value(body, services.config, members := members | {"Hook": hook})
     except Refused as refused:
@@ -111,7 +111,7 @@ def _checked_value(
 ) -> bytes:
     _require_right(services, session, room)
     if members is not None:
-        members = {**conversation_members(services, room, body, mentioning), **members}
+        members = {**conversation_members(services, session, room, body, mentioning), **members}
     if session is None:
         if services.watches_guests:
             members = {**(members or {}), "Guest": True}
@@ -140,7 +140,7 @@ def _require_right(services: Services, session: Session | None, room: bytes) -> 
         require_login(services, session)
     else:
         require_room(session, room)
-    if services.replica.state.access.rooms:
+    if services.replica.state.access.rooms or services.replica.state.externals.rooms:
         require_visible(services, session, room)
         if lacks_recipient(services, session, room):
             raise Problem("recipient_disabled")

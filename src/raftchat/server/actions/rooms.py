@@ -32,7 +32,7 @@ async def open_direct(services: Services, writer: Writer, read_names: Callable[[
     require_direct_rooms(services, session)
     await services.wait_current()
     await services.require_level(direct.LEVEL)
-    state, people = services.replica.state, _people(services, session.account, read_names())
+    state, people = services.replica.state, _people(services, session, read_names())
     if len(people) == 1:
         await services.require_level(direct.NOTES_LEVEL)
     room = state.directs.key_of(people)
@@ -47,11 +47,11 @@ async def open_direct(services: Services, writer: Writer, read_names: Callable[[
     return room
 
 
-def _people(services: Services, me: Account, names: list[str]) -> dict[int, Account]:
+def _people(services: Services, session: Session, names: list[str]) -> dict[int, Account]:
     """By ID. Raises Problem `users_invalid`, `account_not_found`."""
-    people = {me.id: me}
+    people = {session.account.id: session.account}
     for name in names:
-        if (account := services.replica.state.accounts.resolve(name)) is None:
+        if (account := services.visibility.person(session, services.replica.state.accounts.resolve(name))) is None:
             raise Problem("account_not_found", f"There is no account {name[:80]!r}.")
         people[account.id] = account
     if len(people) > direct.PEOPLE_MAX:

@@ -1,14 +1,19 @@
-"""The cluster's own account, and its direct room with each person. Notices and reminders are posted there."""
+"""The cluster's own account, and its direct room with each person. Notices, alerts and reminders are posted there."""
 
 from __future__ import annotations
 
+from functools import partial
 from itertools import chain, count
 
 from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.accounts.names import guards
+from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.health import CreateSender
 from raftchat.chat.rooms import direct
-from raftchat.server.access.commits import commit_account_change
+from raftchat.ipc.outcome import Failure
+from raftchat.server.access.commits import commit_account_change, outcome_of
+from raftchat.server.actions.writing import propose
+from raftchat.server.http.problems import failed_change
 from raftchat.server.services.services import Services
 
 SENDER = "raft-chat"
@@ -30,3 +35,13 @@ async def direct_room(services: Services, people: set[int]) -> bytes:
     while (room := state.directs.key_of(people)) is None or state.access.is_vacant(room):
         await commit_account_change(services, None, direct.open_direct(direct.new_key(services.random_bytes), people))
     return room
+
+
+async def post_once(services: Services, people: set[int], value: bytes, label: str) -> None:
+    """Post in their direct room. A second call with the same `label` within a day posts nothing. Raises Problem."""
+    room = await direct_room(services, people)
+    # All clients share the idempotency keys. The room's name is random, so nobody else can use this one up.
+    key = b"%b/%b" % (room, label.encode())
+    outcome = await outcome_of(partial(propose, services, key), Command(KIND_POST, room, value))
+    if isinstance(outcome, Failure) and outcome is not Failure.KEY_REUSED:
+        raise failed_change(outcome)

@@ -20,6 +20,7 @@
 | `RoomFeed` | the sockets that watch a room and may read it |
 | `RoomValueFeed` | the same, for one value of a room. A resumed socket gets the values that changed meanwhile |
 | `AccountFeed` | the sockets of one account |
+| `DirectoryFeed` | all sockets, but external people only what is about those in their rooms |
 | `Feed` | whoever the feed chooses, such as all sockets |
 """
 
@@ -33,13 +34,14 @@ from importlib import import_module
 from typing import Any, ClassVar, Protocol
 
 from raftchat.chat.accounts.accounts import Session
+from raftchat.chat.accounts.externals import ExternalChanged
 from raftchat.server.feeds.frame import Frame
 from raftchat.server.http import api
 from raftchat.server.services.applying.applied import Slice, Stage
 from raftchat.server.services.fanout.hub import Rooms, Sink
 from raftchat.server.services.feature import FEATURES, Feature
 from raftchat.server.services.services import Services
-from raftchat.server.services.visibility import Login
+from raftchat.server.services.visibility import Login, is_external
 
 _RELEASED_ORDER = (
     *("topics", "room_settings", "presence", "pictures", "team", "people"),
@@ -70,6 +72,11 @@ class Subscription:
     history: asyncio.Task[None] | None
     """Sends the messages after `since`."""
     _tasks: list[asyncio.Task[None]] = field(default_factory=list)
+
+    @property
+    def may_list_people(self) -> bool:
+        """A guest may not, nor a token that is limited to rooms."""
+        return self.login.session is not None and self.login.session.rooms is None
 
     def watches(self, key: bytes) -> bool:
         return self.rooms is None or key in self.rooms
@@ -147,6 +154,67 @@ class Feed(Feature, abstract=True):
         data = frame.encoded()
         for each in list(self._subscriptions):
             each.socket.write(data)
+
+
+class DirectoryFeed(Feed, abstract=True):
+    """A feed that names people. An external person's socket gets its own view instead of the shared frames."""
+
+    stage = Stage.LOGINS
+
+    def __init__(self, services: Services) -> None:
+        super().__init__(services)
+        self._views: dict[Subscription, Any] = {}
+        """The sockets of external people, with the last result of `tell_external`."""
+        self._shared: dict[Subscription, None] = {}
+        """The sockets for which `share` was called."""
+
+    def share(self, subscription: Subscription) -> None:
+        """Start the frames that name everybody. It is called again after each login."""
+        raise NotImplementedError
+
+    def stop_sharing(self, subscription: Subscription) -> None:
+        self._subscriptions.pop(subscription, None)
+
+    def tell_external(self, subscription: Subscription, people: frozenset[int], told: Any) -> Any:
+        """Send what has changed among `people`. `told`: its last result, at first None. Called once a second."""
+        raise NotImplementedError
+
+    def opened(self, subscription: Subscription) -> None:
+        if subscription.login.session is None:
+            self._follow_role(subscription)
+
+    def logged_in(self, subscription: Subscription, session: Session) -> None:
+        self._follow_role(subscription)
+
+    def closed(self, subscription: Subscription) -> None:
+        self.stop_sharing(subscription)
+        self._views.pop(subscription, None)
+        self._shared.pop(subscription, None)
+
+    def applied(self, applied: Slice) -> None:
+        if applied.events(ExternalChanged):
+            for each in [*self._shared, *self._views]:
+                if is_external(each.login.session) != (each in self._views):
+                    self._follow_role(each)
+
+    def tick(self) -> None:
+        for each in list(self._views):
+            self._tell(each)
+
+    def _follow_role(self, subscription: Subscription) -> None:
+        if is_external(subscription.login.session):
+            self.stop_sharing(subscription)
+            self._shared.pop(subscription, None)
+            self._views[subscription] = None
+            self._tell(subscription)
+        else:
+            self._views.pop(subscription, None)
+            self._shared[subscription] = None
+            self.share(subscription)
+
+    def _tell(self, subscription: Subscription) -> None:
+        if (people := self._services.visibility.people(subscription.login.session)) is not None:
+            self._views[subscription] = self.tell_external(subscription, people, self._views[subscription])
 
 
 class RoomFeed(Feed, abstract=True):

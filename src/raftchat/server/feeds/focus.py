@@ -11,6 +11,7 @@ from raftchat.server.feeds.frame import Frame
 from raftchat.server.feeds.me import MeFeed
 from raftchat.server.feeds.presence import PresenceFeed
 from raftchat.server.http.shape import Shape
+from raftchat.server.services.visibility import is_external
 
 ROOMS_MAX, PEOPLE_MAX = 200, 1_000
 
@@ -56,7 +57,9 @@ class FocusFeed(Feed):
         named = services.replica.state.accounts.named
         people = frozenset(account.name if (account := named(name)) else name for name in frame.show.people)
         PresenceFeed.of(services).show(subscription, people)
-        if missed := services.focuses.show(subscription.socket, rooms):
+        missed = services.focuses.show(subscription.socket, rooms)
+        # An external person gets all their rooms, and the answer would tell which other names are private.
+        if missed := [] if is_external(subscription.login.session) else missed:
             subscription.send(MissedFrame(Missed([key.decode() for key in missed], services.replica.applied_index)))
         for key in missed:
             MeFeed.of(services).send_record(subscription, key)

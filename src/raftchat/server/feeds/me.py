@@ -28,8 +28,8 @@ from raftchat.server.views.rooms import my_room_json
 
 class MyRoomFrame(Frame):
     meaning = (
-        "a record of `GET /me/rooms`, because the account changed it (also after `since`), or somebody created the"
-        " room. New messages do not cause it. `Index` is the applied index."
+        "a record of `GET /me/rooms`, because the account changed it (also after `since`), somebody created the"
+        " room, or its `External` changed. New messages do not cause it. `Index` is the applied index."
     )
     my_room: Annotated[Any, Rule(schema=api.ref("MyRoom"))]
     index: int
@@ -58,6 +58,7 @@ class MeFeed(AccountFeed):
         super().__init__(services)
         self._due: dict[Subscription, _Due] = {}
         self._revision = 0
+        self._with_externals: frozenset[bytes] = frozenset()
 
     def logged_in(self, subscription: Subscription, session: Session) -> None:
         super().logged_in(subscription, session)
@@ -80,6 +81,8 @@ class MeFeed(AccountFeed):
         for key, account in applied.events(RecordChanged):
             for each in self._due if account is None else self._by_account.get(account, ()):
                 self.send_record(each, key)
+        if state.externals or self._with_externals:
+            self._follow_externals()
         for account, _ in applied.events(AllRead):
             for each in self._by_account.get(account, ()):
                 state.my_rooms.read_ahead(account)
@@ -92,6 +95,12 @@ class MeFeed(AccountFeed):
             for due in self._due.values():
                 due.woken.set()
 
+    def _follow_externals(self) -> None:
+        before, self._with_externals = self._with_externals, self._services.visibility.with_externals()
+        for key in () if before is self._with_externals else before ^ self._with_externals:
+            for each in self._due:
+                self.send_record(each, key)
+
     async def _follow(self, subscription: Subscription, session: Session, role: Role, due: _Due) -> None:
         account = session.account
         due.rooms.update(self._services.replica.state.my_rooms.changed_after(account.id, subscription.since))
@@ -101,7 +110,7 @@ class MeFeed(AccountFeed):
                 due.woken.clear()
                 if account.role is not role:
                     role = account.role
-                    subscription.send(AccountFrame(me_of(session)))
+                    subscription.send(AccountFrame(me_of(self._services.replica.state, session)))
                 await self._send_records(subscription, session, due.rooms)
                 await due.woken.wait()
         except Problem:

@@ -10,13 +10,12 @@ from typing import Annotated, Any
 
 from msgspec import UNSET, Raw, UnsetType
 
-from raftchat.chat.accounts.accounts import Session
-from raftchat.server.feeds.feed import Feed, Subscription
+from raftchat.server.feeds.feed import DirectoryFeed, Subscription
 from raftchat.server.feeds.frame import Frame
 from raftchat.server.http import api
 from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.services.services import Services
-from raftchat.server.views.directory import Directory
+from raftchat.server.views.directory import Directory, version_of
 
 _CHANGED_MAX = 200
 """Rows in a frame. For more, sockets are told to fetch the list, which is compressed."""
@@ -43,7 +42,7 @@ class PeopleFrame(Frame):
     people: PeopleChanges
 
 
-class PeopleFeed(Feed):
+class PeopleFeed(DirectoryFeed):
     flag, frames = "people", (PeopleFrame,)
     note = "It needs a login whose token is not limited to rooms."
 
@@ -51,12 +50,9 @@ class PeopleFeed(Feed):
         super().__init__(services)
         self._directory = Directory.of(services)
 
-    def opened(self, subscription: Subscription) -> None:
-        """A guest gets nothing."""
-
-    def logged_in(self, subscription: Subscription, session: Session) -> None:
-        self.closed(subscription)
-        if session.rooms is not None:
+    def share(self, subscription: Subscription) -> None:
+        self.stop_sharing(subscription)
+        if not subscription.may_list_people:
             return
         directory = self._directory
         directory.refresh()
@@ -66,8 +62,25 @@ class PeopleFeed(Feed):
         is_small = len(directory.encoded) <= _SMALL_BYTES
         subscription.send(self._frame(all=Raw(directory.encoded) if is_small else UNSET))
 
+    def tell_external(self, subscription: Subscription, people: frozenset[int], told: Any) -> Any:
+        source = people, self._directory.version
+        if not subscription.may_list_people or (told and told[0] == source):
+            return told
+        rows = self._directory.part(people)
+        changes = PeopleChanges(version_of(rows), self._services.replica.applied_index)
+        if told is None:
+            changes.all = list(rows.values()) if len(rows) <= _CHANGED_MAX else UNSET
+        elif len(changed := [row for user, row in rows.items() if told[1].get(user) != row]) <= _CHANGED_MAX:
+            changes.changed, changes.removed = changed, sorted(told[1].keys() - rows.keys())
+        if told is None or rows != told[1]:
+            subscription.send(PeopleFrame(changes))
+        return source, rows
+
     def tick(self) -> None:
         directory = self._directory
+        if self._views:
+            directory.refresh()
+            super().tick()
         if not self._subscriptions:
             directory.changed.clear()
             return

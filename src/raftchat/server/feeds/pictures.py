@@ -13,7 +13,7 @@ import orjson
 from msgspec import Raw
 
 from raftchat.chat.files.commands import LOGO
-from raftchat.server.feeds.feed import Feed, Subscription
+from raftchat.server.feeds.feed import DirectoryFeed, Subscription
 from raftchat.server.feeds.frame import Frame
 from raftchat.server.http import api
 from raftchat.server.http.shape import Rule, Shape
@@ -40,13 +40,13 @@ class PictureChanges(Shape):
 class PicturesChangedFrame(Frame):
     meaning = (
         "it replaces each `Pictures` but the first, and has the avatars that changed or did not fit into that."
-        " `null`: the account has none."
+        " `null`: the account has none. External people get `Pictures` instead."
     )
     is_compact = True
     pictures_changed: PictureChanges
 
 
-class PictureFeed(Feed):
+class PictureFeed(DirectoryFeed):
     flag, frames = "pictures", (PicturesFrame, PicturesChangedFrame)
 
     def __init__(self, services: Services) -> None:
@@ -62,24 +62,39 @@ class PictureFeed(Feed):
         self._sent_revision = -1
         self._sent: dict[str, str] = {}
 
-    def body(self) -> bytes:
-        """The answer of `GET /team/pictures`."""
+    def body(self, people: frozenset[int] | None) -> bytes:
+        """The answer of `GET /team/pictures`. `people`: as from `Visibility.people`."""
         self._refresh()
-        return self._body
+        if people is None:
+            return self._body
+        accounts, pictures = self._replica.state.accounts.by_id, self._replica.state.files.pictures
+        owners = sorted(people & pictures.keys())[:FRAME_AVATARS_MAX]
+        return self._encoded({accounts[owner].name: pictures[owner][0] for owner in owners})
 
-    def opened(self, subscription: Subscription) -> None:
+    def tell_external(self, subscription: Subscription, people: frozenset[int], told: Any) -> Any:
+        source = people, self._replica.state.files.pictures_revision
+        if told and told[0] == source:
+            return told
+        if (body := self.body(people)) != (told and told[1]):
+            subscription.send(PicturesFrame(Raw(body)))
+        return source, body
+
+    def share(self, subscription: Subscription) -> None:
+        if subscription in self._subscriptions:
+            return
         self._send_changes()  # So that all sockets' next changes have the same base.
-        super().opened(subscription)
+        self._subscriptions[subscription] = None
         if subscription.is_compact and len(self._names) > FRAME_AVATARS_MAX:
             self._owed[subscription] = self._names, FRAME_AVATARS_MAX
         subscription.socket.write(self._frame)
 
-    def closed(self, subscription: Subscription) -> None:
-        super().closed(subscription)
+    def stop_sharing(self, subscription: Subscription) -> None:
+        super().stop_sharing(subscription)
         self._owed.pop(subscription, None)
 
     def tick(self) -> None:
         """All changes of a second share one frame."""
+        super().tick()
         if not self._subscriptions:
             return
         self._send_changes()
@@ -116,7 +131,11 @@ class PictureFeed(Feed):
         owners = sorted(files.pictures.keys() - {LOGO}, key=lambda owner: (accounts[owner].disabled, owner))
         self._avatars = {accounts[owner].name: files.pictures[owner][0] for owner in owners}
         self._names = list(self._avatars)
-        shown = {"Logo": files.logo, "Avatars": self._avatars, "MaxUpload": self._config.upload_max_bytes}
-        self._body = orjson.dumps(shown, option=orjson.OPT_SORT_KEYS)
-        first = shown | {"Avatars": dict(islice(self._avatars.items(), FRAME_AVATARS_MAX))}
-        self._frame = PicturesFrame(Raw(orjson.dumps(first, option=orjson.OPT_SORT_KEYS))).encoded()
+        self._body = self._encoded(self._avatars)
+        self._frame = PicturesFrame(
+            Raw(self._encoded(dict(islice(self._avatars.items(), FRAME_AVATARS_MAX))))
+        ).encoded()
+
+    def _encoded(self, avatars: dict[str, str]) -> bytes:
+        shown = {"Logo": self._replica.state.files.logo, "Avatars": avatars, "MaxUpload": self._config.upload_max_bytes}
+        return orjson.dumps(shown, option=orjson.OPT_SORT_KEYS)

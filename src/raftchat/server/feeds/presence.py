@@ -9,9 +9,10 @@ from __future__ import annotations
 from collections.abc import Iterable
 from itertools import islice
 from math import inf
+from typing import Any
 
 from raftchat.chat.accounts.accounts import Session
-from raftchat.server.feeds.feed import Feed, Subscription
+from raftchat.server.feeds.feed import DirectoryFeed, Subscription
 from raftchat.server.feeds.frame import Frame
 from raftchat.server.http.shape import Shape
 from raftchat.server.services.fanout.hub import Sink, SinksBy
@@ -65,7 +66,7 @@ def _lists(changes: Iterable[tuple[str, bool]]) -> bytes:
     return b"".join(frames)
 
 
-class PresenceFeed(Feed):
+class PresenceFeed(DirectoryFeed):
     flag, frames = "presence", (PresenceFrame, PresentFrame)
     note = "The account counts as online, unless the token is read-only."
 
@@ -99,17 +100,33 @@ class PresenceFeed(Feed):
         """When an account went offline, for `INTERVAL_S`."""
         services.signals.on("online", self._on_signal, str, list)
 
-    def opened(self, subscription: Subscription) -> None:
-        """A guest gets nothing."""
+    def online_among(self, people: frozenset[int] | None) -> list[str]:
+        """`people`: as from `Visibility.people`."""
+        return [*self.online.values()] if people is None else [self.online[id] for id in self.online.keys() & people]
 
     def logged_in(self, subscription: Subscription, session: Session) -> None:
         """Count the socket for the session's account, and tell it who is online."""
-        sink, compact = subscription.socket, subscription.is_compact
-        self._sockets[sink] = session
+        self._sockets[subscription.socket] = session
         self._send_at_s = -inf
+        super().logged_in(subscription, session)
+
+    def tell_external(self, subscription: Subscription, people: frozenset[int], told: Any) -> Any:
+        """They see few people, so `focus` does not narrow it further."""
+        now, before = set(self.online_among(people) if subscription.may_list_people else ()), told or set()
+        came, went = sorted(now - before), sorted(before - now)
+        if subscription.is_compact or subscription.socket in self._services.focuses.of:
+            data = _lists([*((name, True) for name in came), *((name, False) for name in went)])
+        else:
+            data = _frames(came, online=True) + _frames(went, online=False)
+        if data:
+            subscription.socket.write(data)
+        return now
+
+    def share(self, subscription: Subscription) -> None:
+        sink, compact = subscription.socket, subscription.is_compact
         told = self._told[compact]
-        if session.rooms is not None:
-            self._stop_telling(subscription)  # A token that is limited to rooms may not list people.
+        if not subscription.may_list_people:
+            self.stop_sharing(subscription)
         elif sink in self._services.focuses.of:
             self._shown.setdefault(sink, frozenset())
         elif sink not in told:
@@ -129,7 +146,7 @@ class PresenceFeed(Feed):
             self._showing.add(name, sink)
         sink.write(_lists((name, name in self._in_lists) for name in added))
 
-    def _stop_telling(self, subscription: Subscription) -> None:
+    def stop_sharing(self, subscription: Subscription) -> None:
         for name in self._shown.pop(subscription.socket, ()):
             self._showing.discard(name, subscription.socket)
         for told in self._told.values():
@@ -141,10 +158,9 @@ class PresenceFeed(Feed):
         return _frames(self.online.values(), online=True)
 
     def closed(self, subscription: Subscription) -> None:
-        sink = subscription.socket
-        if self._sockets.pop(sink, None) is not None:
+        super().closed(subscription)
+        if self._sockets.pop(subscription.socket, None) is not None:
             self._send_at_s = -inf
-            self._stop_telling(subscription)
 
     def tick(self) -> None:
         now_s = self._clock_s()
@@ -161,6 +177,7 @@ class PresenceFeed(Feed):
         self._send([self.online.pop(id) for id in gone], online=False)
         self._holds = False
         self._arrive(listed)
+        super().tick()
 
     def _on_signal(self, worker: str, given: list[object]) -> None:
         if worker not in self._lists and self._sockets:

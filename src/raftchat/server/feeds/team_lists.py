@@ -7,6 +7,7 @@ from typing import Annotated, Any, ClassVar
 import orjson
 import xxhash
 
+from raftchat.chat.accounts.externals import ExternalChanged
 from raftchat.chat.team.emoji import EmojiChanged
 from raftchat.chat.team.groups import GroupsChanged
 from raftchat.server.feeds.feed import Feed, Subscription
@@ -14,6 +15,7 @@ from raftchat.server.feeds.frame import Frame
 from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.services.applying.applied import Slice, Stage
 from raftchat.server.services.services import Services
+from raftchat.server.services.visibility import is_external
 
 
 class ListVersion(Shape):
@@ -57,6 +59,9 @@ class _ListFeed(Feed, abstract=True):
     def opened(self, subscription: Subscription) -> None:
         self._send_change()
         super().opened(subscription)
+        self._tell(subscription)
+
+    def _tell(self, subscription: Subscription) -> None:
         subscription.send(self.frames[0](ListVersion(self._version)))
 
     def tick(self) -> None:
@@ -67,11 +72,23 @@ class _ListFeed(Feed, abstract=True):
         self.body()
         if self._version != self._sent_version:
             self._sent_version = self._version
-            self._broadcast(self.frames[0](ListVersion(self._version)))
+            for each in list(self._subscriptions):
+                self._tell(each)
 
 
 class GroupsFeed(_ListFeed):
     flag, frames, event = "groups", (GroupsFrame,), GroupsChanged
+
+    def applied(self, applied: Slice) -> None:
+        super().applied(applied)
+        if changed := {each.account for each in applied.events(ExternalChanged)}:
+            for each in list(self._subscriptions):
+                if each.login.session is not None and each.login.session.account.id in changed:
+                    self._tell(each)
+
+    def _tell(self, subscription: Subscription) -> None:
+        """For external people, the list is empty."""
+        subscription.send(GroupsFrame(ListVersion("" if is_external(subscription.login.session) else self._version)))
 
     def _listed(self) -> list[Any]:
         state = self._services.replica.state

@@ -3,19 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from functools import partial
 
 from raftchat.chat.accounts.accounts import Account
-from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.health import OpenProblem
 from raftchat.chat.messages.message import encode_post
-from raftchat.ipc.outcome import Failure
-from raftchat.server.access.commits import outcome_of
-from raftchat.server.actions.telling import SENDER, direct_room, sender_account
-from raftchat.server.actions.writing import propose
+from raftchat.server.actions.telling import SENDER, post_once, sender_account
 from raftchat.server.health.checks import Finding, format_time
 from raftchat.server.health.report import Assessment
-from raftchat.server.http.problems import failed_change
 from raftchat.server.services.services import Services
 from raftchat.slack_text.markdown import literal
 
@@ -53,23 +47,14 @@ async def deliver(services: Services, text: str, label: str) -> None:
     """Post as the cluster's sender. A second call with the same `label` within a day posts nothing. Raises Problem."""
     sender = await sender_account(services)
     for admin in _administrators(services):
-        await _post(services, {sender.id, admin.id}, encode_post(sender.name, text), label)
+        await post_once(services, {sender.id, admin.id}, encode_post(sender.name, text), label)
 
 
 async def deliver_without_sender(services: Services, text: str, label: str) -> None:
     """`deliver` below the feature level that has a sender. It posts like a hook into each administrator's own notes."""
     for admin in _administrators(services):
-        await _post(services, {admin.id}, encode_post(f"{SENDER} (health)", text, {"Hook": {"ID": 0}}), label)
+        await post_once(services, {admin.id}, encode_post(f"{SENDER} (health)", text, {"Hook": {"ID": 0}}), label)
 
 
 def _administrators(services: Services) -> list[Account]:
     return [account for account in services.replica.state.accounts.by_id.values() if account.is_admin]
-
-
-async def _post(services: Services, people: set[int], value: bytes, label: str) -> None:
-    room = await direct_room(services, people)
-    # All clients share the idempotency keys. The room's name is random, so nobody else can use this one up.
-    key = b"%b/%b" % (room, label.encode())
-    outcome = await outcome_of(partial(propose, services, key), Command(KIND_POST, room, value))
-    if isinstance(outcome, Failure) and outcome is not Failure.KEY_REUSED:
-        raise failed_change(outcome)

@@ -99,7 +99,9 @@ def _active_hook(services: Services, request: Request) -> Hook:
     if hook.key in services.replica.state.trash.rooms:
         raise Problem("room_in_trash")
     if hook_status(services, hook) != "active":
-        raise Problem("account_disabled", "The account that created this hook is disabled, or cannot see its room.")
+        raise Problem(
+            "account_disabled", "The account that created this hook is disabled or external, or cannot see its room."
+        )
     return hook
 
 

@@ -10,7 +10,7 @@ from raftchat.server.services.services import Services
 
 STATUSES = {
     "active": "it works",
-    "suspended": "its creator is disabled or cannot see the room",
+    "suspended": "its creator is disabled or external, or cannot see the room",
     "off": "hooks are off after a restore, or outgoing ones were turned off",
     "not_allowed": "its origin was taken off the allow list",
     "stopped": "its receiver answered 410, or failed for days",
@@ -28,7 +28,8 @@ def session_for(services: Services, hook: Hook) -> Session | None:
 def hook_status(services: Services, hook: Hook) -> str:
     """One of STATUSES. A hook works only while it is `active`."""
     hooks, session = services.replica.state.hooks, session_for(services, hook)
-    if (session is not None and session.account.disabled) or services.visibility.is_hidden(session, hook.key):
+    is_out = session is not None and (session.account.disabled or session.account.is_external)
+    if is_out or services.visibility.is_hidden(session, hook.key):
         return "suspended"
     if not hook.url:
         return "off" if hook.stopped else "active"

@@ -81,6 +81,8 @@ class Route:
     also_reads: bool = False
     """A POST that carries both reads and writes, as the calls of another protocol do. Only such a route is open to a
     read-only token, and its handler must begin each write with `admit`."""
+    before_factor: bool = False
+    """It is open to a login that has yet to set up the second factor which the team requires."""
     exclusive: bool = False
     """Other methods of this path get 405, even if a route such as `GET /{room}` matches."""
     extra_slashes: bool = False

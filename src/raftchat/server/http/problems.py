@@ -69,7 +69,9 @@ KINDS = {
     "loopback_only": Kind(
         403, False, "There is no administrator yet: only root and the node's user may do this, at a loopback address."
     ),
+    "factor_required": Kind(403, False, "The team requires a second factor. Set one up in the web client to go on."),
     "not_for_bots": Kind(403, False, "A bot has no password, role, further token or device."),
+    "not_for_externals": Kind(403, False, "External people create no rooms or hooks, and add nobody to a public room."),
     "not_author": Kind(
         403,
         False,
@@ -135,6 +137,14 @@ KINDS = {
     "key_reused": Kind(
         409, False, "This idempotency key was used for another message, or in another room. Nothing was posted."
     ),
+    "team_not_closed": Kind(
+        409, False, "External people need a closed team, or they could read all public rooms as guests. Close it first."
+    ),
+    "externals_exist": Kind(
+        409, False, "The team has external people or invites for them. Disable or revoke these before you open it."
+    ),
+    "not_external": Kind(409, False, "This is only for external people. Others leave a public room by themselves."),
+    "access_ended": Kind(409, False, "This account's access has ended. Give its role a later end, or none, first."),
     "last_admin": Kind(409, False, "There must be an administrator: make somebody else one first."),
     "last_owner": Kind(
         409, False, "A room with members needs an owner: make somebody else one first, or remove the room."
@@ -232,6 +242,7 @@ KINDS = {
         "- an account: `password_…` with `missing`, `wrong_type`, `too_short` or `too_long`; `newpassword_…`;\n"
         "- a profile and settings: `profile_character`, `profile_too_long`, `email_invalid`, `time_zone_unknown`,"
         " `quiet_invalid`, `quiet_days_invalid`, `paused_until_invalid`;\n"
+        "- a role: `until_invalid`;\n"
         "- a token: `label_…` with `too_long`, `control_character` or `invisible_character`; `rooms_…`,"
         " `expires_in_invalid`;\n"
         "- the team and invites: `name_…`, `setup_…`, `invite_…`, `uses_invalid`, `address_…`;\n"

@@ -46,6 +46,8 @@ class Attempt(msgspec.Struct, array_like=True, frozen=True):
     """The digest of its code."""
     offline: bool = False
     """It asks for a refresh token that outlasts the person's session at the provider."""
+    proved: bool = False
+    """The holder of the reset link has passed its account's second factor."""
 
     @property
     def redirect_uri(self) -> str:

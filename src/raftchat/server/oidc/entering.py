@@ -33,7 +33,7 @@ async def enter(
     """Raises Problem as a commit does."""
     config = services.config
     person.require_admitted()
-    token, login = new_login(services, label, config.oidc_login_age_ms)
+    token, login = new_login(services, label, config.oidc_login_age_ms, proved=attempt.proved)
     arrival = sign_on.Arrival(
         issuer=config.oidc_issuer,
         subject=person.subject,

@@ -7,6 +7,7 @@ from starlette.responses import Response
 
 from raftchat.chat.accounts import account_commands as commands
 from raftchat.chat.accounts.account_commands import MAKERS_LEVEL, By, SessionKind
+from raftchat.chat.accounts.factor_commands import RemovePasskey
 from raftchat.chat.accounts.reset_links import RevokeLink
 from raftchat.chat.accounts.sign_on import unlink
 from raftchat.chat.commands import Command
@@ -45,7 +46,9 @@ async def _get_own(services: Services, request: Request) -> Response:
     require_all_rooms(session)
     await settle_read(services, request)
     only_own = not session.account.is_admin
-    return json_response(services, grants_of(replica.state, session.account, replica.log_time_ms, only_own=only_own))
+    grants = grants_of(replica.state, session.account, replica.log_time_ms, only_own=only_own)
+    # Removing one's own passkey takes the password.
+    return json_response(services, [grant for grant in grants if grant.kind is not GrantKind.PASSKEY])
 
 
 @api.Route(
@@ -55,8 +58,8 @@ async def _get_own(services: Services, request: Request) -> Response:
     answers=_GRANTS,
     errors=(400, 401, 403, 404, 503),
     description=(
-        f"{api.ADMINISTRATORS} Tokens, invites, reset links, hooks, bots' tokens, its sign-on, and the accounts that it"
-        " let in. An administrator's list also has the tokens whose maker is unknown or deleted."
+        f"{api.ADMINISTRATORS} Tokens, invites, reset links, hooks, bots' tokens, its sign-on and passkeys, and"
+        " the accounts that it let in. An administrator's list also has the tokens whose maker is unknown or deleted."
     ),
 )
 async def _get_grants(services: Services, request: Request) -> Response:
@@ -111,6 +114,12 @@ async def _revocation(services: Services, caller: Caller, by: By | None, kind: s
         case GrantKind.RESET_LINK if by and any(link.account == id for link in state.reset_links.links.values()):
             await services.require_level(MAKERS_LEVEL)
             return RevokeLink(id, *by).command()
+        case GrantKind.PASSKEY if by:
+            for owner, own in state.factors.by_account.items():
+                if any(passkey.id == id for passkey in own.passkeys):
+                    if owner == by.account:
+                        raise Problem("own_factors")
+                    return RemovePasskey(owner, by.address, id, by.account).command()
         case GrantKind.BOT if by and id in state.bots.by_id:
             return commands.revoke(id, None, by)
         case GrantKind.ACCOUNT if by and id in state.accounts.by_id:

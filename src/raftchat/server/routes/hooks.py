@@ -19,7 +19,7 @@ from raftchat.server.access.administration import administrator, room_manager
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import TOKEN_SIZE_BYTES, caller_of, digest_of, session_of
 from raftchat.server.access.respond import json_response, no_content
-from raftchat.server.access.rights import is_api_token, login_required, require_room, require_visible
+from raftchat.server.access.rights import is_api_token, login_required, refuse_external, require_room, require_visible
 from raftchat.server.hooks.incoming import HOOK_ID
 from raftchat.server.hooks.outgoing import SECRET_PREFIX, OutgoingHooks
 from raftchat.server.hooks.status import STATUSES, hook_status
@@ -192,8 +192,9 @@ def _key(services: Services, request: Request) -> bytes:
 
 
 def _requester(services: Services, request: Request) -> int:
-    """An account's ID, or `By.account` of a guest who administers. Raises Problem `login_required`."""
+    """An account's ID, or `By.account` of a guest who administers. Raises Problem."""
     if (session := session_of(request.scope)) is not None:
+        refuse_external(session)
         return session.account.id
     try:
         return administrator(services, caller_of(request.scope)).account

@@ -126,8 +126,15 @@ async def _put_my_room(services: Services, request: Request) -> Response:
     )
     if not mark.only_reads:
         services.post_limit.check(request.scope.get("client"), session)
+    left = None
+    if mark.joined is False and session.account.is_external:
+        # They cannot see a public room once they have left it.
+        await services.wait_current()
+        left = await my_room_json(services, session, key, TimeSlices(services.clock_s))
     await change_record(services, session, key, mark)
-    shown = await my_room_json(services, session, key, TimeSlices(services.clock_s))
+    shown = await my_room_json(services, session, key, TimeSlices(services.clock_s)) or (
+        left and left | {"Joined": False}
+    )
     require_current(services, session)
     if shown is None:
         raise room_not_found(key)

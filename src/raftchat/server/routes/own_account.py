@@ -8,6 +8,7 @@ from __future__ import annotations
 from typing import Annotated, ClassVar
 from urllib.parse import quote
 
+from msgspec import UNSET
 from starlette.requests import Request
 from starlette.responses import Response
 
@@ -29,10 +30,10 @@ from raftchat.server.access.identity import (
     login_cookies,
     session_of,
 )
-from raftchat.server.access.login_attempts import begin_attempt
 from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.access.rights import login_required, require_writable
 from raftchat.server.actions.login import log_in, name_taken
+from raftchat.server.actions.proving import confirm_password
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.http.body import read_object, read_shape
@@ -42,14 +43,16 @@ from raftchat.server.http.problems import Problem, refused_name
 from raftchat.server.http.rate_limits import RegistrationLimit
 from raftchat.server.http.security import Headers
 from raftchat.server.http.shape import Rule, Shape, parse
+from raftchat.server.routes.end_of_access import checked_end_ms
 from raftchat.server.routes.request import own_session, settle_read
+from raftchat.server.routes.second_factor import FactorCode, second_factor
 from raftchat.server.routes.team.closing import Closing
 from raftchat.server.routes.team.links import LinkCode, has_code, register_by_link
 from raftchat.server.services.feature import Feature
 from raftchat.server.services.link.pending import rfc3339
 from raftchat.server.services.services import Services
-from raftchat.server.services.web_sessions import login_of, together
-from raftchat.server.views.accounts import AccountShape, Me, Token, UserName, me_of
+from raftchat.server.services.web_sessions import lacks_factor, login_of, together
+from raftchat.server.views.accounts import AccountShape, FactorRequired, Me, Token, UserName, me_of
 
 
 def check_name(name: str, config: Config) -> None:
@@ -72,6 +75,7 @@ class NewAccount(Shape):
 class Credentials(Shape):
     user: UserName
     password: TypedPassword
+    code: FactorCode = None
 
 
 class NewPassword(Shape):
@@ -82,6 +86,7 @@ class NewPassword(Shape):
 class Login(AccountShape):
     token: Token
     expires_at: api.Time
+    factor_required: FactorRequired = UNSET
 
 
 class _Registrations(Feature):
@@ -113,11 +118,12 @@ async def _register(services: Services, request: Request) -> Response:
     new = parse(NewAccount, body, services.config)
     parse(Closing, body, services.config)  # Only setup uses it, but its type is the same for all.
     name, password, role = new.user, new.password, new.role
-    if services.config.oidc_only and body.get("Setup") is None and (has_code(body) or role is not Role.ADMIN):
+    if services.config.oidc_only and role is Role.MEMBER and not has_code(body):
         raise Problem("passwords_off")
     if has_code(body):
         return _created(services, await register_by_link(services, request.scope, body, name, password))
     by = _registrar(services, request, role)
+    await checked_end_ms(services, session_of(request.scope), role)
     if by is None:
         services.post_limit.check(request.scope.get("client"), session_of(request.scope))
     if services.replica.state.accounts.is_taken(name):
@@ -141,7 +147,7 @@ def _registrar(services: Services, request: Request, role: Role) -> By | None:
     """The administrator who creates the account; None if the client registers itself. Raises Problem."""
     session = session_of(request.scope)
     is_admin = session is not None and session.account.is_admin and session.rooms is None
-    if role is Role.ADMIN or is_admin:
+    if role is not Role.MEMBER or is_admin:
         by = administrator(services, caller_of(request.scope))
         if role is Role.ADMIN:
             require_password_login(by, caller_of(request.scope))
@@ -164,7 +170,8 @@ def _registrar(services: Services, request: Request, role: Role) -> By | None:
         f"The token is valid on every node, for {config.session_age_ms // 86_400_000} days. The answer also sets a"
         " cookie. A wrong name and a wrong password get the same answer after the same time: 401 `login_failed`."
         f" An account has at most {SESSIONS_MAX} logins; one more ends the one that would expire first. The label"
-        " of the login is the readable part of the first 100 characters of `User-Agent`."
+        " of the login is the readable part of the first 100 characters of `User-Agent`. With the right password, an"
+        " account that has a second factor gets 401 `code_required` unless the body has `Code`."
     ),
     body=api.json_body(Credentials),
     access=api.Access.LOGIN,
@@ -173,7 +180,8 @@ def _registrar(services: Services, request: Request, role: Role) -> By | None:
 async def _login(services: Services, request: Request) -> Response:
     config = services.config
     credentials, agent = await read_shape(request, config, Credentials), request.headers.get("user-agent", "")
-    login = await log_in(services, caller_of(request.scope), credentials.user, credentials.password, agent)
+    factor = second_factor(services, request, credentials.code)
+    login = await log_in(services, caller_of(request.scope), credentials.user, credentials.password, agent, factor)
     return logged_in(services, request, login)
 
 
@@ -182,6 +190,7 @@ def logged_in(services: Services, request: Request, login: tuple[str, Session]) 
     token, session = login
     cookies = login_cookies(services, request.scope, token, services.config.session_age_ms // 1000)
     value = Login.of(session.account, token=token, expires_at=rfc3339(session.expires_ms).decode())
+    value.factor_required = lacks_factor(services.replica.state, session) or UNSET
     return json_response(services, value, headers=cookies)
 
 
@@ -202,7 +211,7 @@ async def _logout(services: Services, request: Request) -> Response:
         raise login_required()
     session = None
     try:
-        session = await identify(services, credential)
+        session = await identify(services, credential, before_factor=True)
     except Problem as problem:
         if problem.code != "token_invalid":
             raise
@@ -220,11 +229,14 @@ async def _logout(services: Services, request: Request) -> Response:
     "The account and the session of the token",
     answers=api.answer(Me),
     errors=(400, 401, 503),
+    before_factor=True,
 )
 async def _me(services: Services, request: Request) -> Response:
     session = own_session(request)
     await settle_read(services, request)
-    return json_response(services, me_of(session), headers=_own_cookie(services, request, session))
+    return json_response(
+        services, me_of(services.replica.state, session), headers=_own_cookie(services, request, session)
+    )
 
 
 def _own_cookie(services: Services, request: Request, session: Session) -> Headers:
@@ -255,12 +267,8 @@ async def _change_password(services: Services, request: Request) -> Response:
     session = own_session(request, login=True)
     account = session.account
     change = await read_shape(request, services.config, NewPassword)
-    # Attempts are limited here too, so that a stolen token does not help to guess the password.
-    attempt = await begin_attempt(services, caller_of(request.scope), account.name)
     password_id = account.password_id
-    if not await services.passwords.verify(account.password_hash, change.password):
-        raise attempt.failed()
-    attempt.succeeded()
+    await confirm_password(services, caller_of(request.scope), account, change.password)
     password_hash = await services.passwords.hash(change.new_password)
     command = commands.set_password(account.id, password_hash, if_password=password_id, keep=session.id)
     await commit_account_change(services, session, command)

@@ -7,7 +7,7 @@ from functools import partial
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.accounts.accounts import Account
+from raftchat.chat.accounts.accounts import Account, Session
 from raftchat.chat.accounts.people_search import plain
 from raftchat.config import NAME_SIZE_MAX_BYTES, Config
 from raftchat.server.access.identity import require_current
@@ -19,7 +19,7 @@ from raftchat.server.routes.request import client_of, own_session, query_of, set
 from raftchat.server.routes.static import accepts_gzip
 from raftchat.server.services.services import Services
 from raftchat.server.services.time_slices import TimeSlices
-from raftchat.server.views.directory import LISTED_MAX, Directory
+from raftchat.server.views.directory import LISTED_MAX, Directory, version_of
 from raftchat.server.views.people import people_json, sees_email
 
 CONTAINS = api.query(
@@ -36,7 +36,7 @@ _STEP = 500
     "Find people by a part of their name, display name or title",
     answers=api.answer({"type": "array", "items": api.ref("Profile")}, "In order of `User`"),
     errors=(400, 401, 403, 503),
-    description="For every account. Disabled accounts are left out.",
+    description="For every account. Disabled accounts are left out. External people find those in their rooms.",
     parameters=lambda config: [
         CONTAINS,
         api.limit(config.users_limit_default, config.users_limit_max),
@@ -48,7 +48,7 @@ async def _find_people(services: Services, request: Request) -> Response:
     query = query_of(services, request)
     limit = query.limit(services.config.users_limit_default, services.config.users_limit_max)
     await services.wait_readable(query.local(), query.min_index())
-    find = partial(find_accounts, services, query.text("contains") or "", None, limit, disabled=False)
+    find = partial(find_accounts, services, query.text("contains") or "", None, limit, disabled=False, reader=session)
     found, _ = await services.lists.run(client_of(request), find)
     require_current(services, session)
     return json_response(services, people_json(services, found, sees_email(session.account)))
@@ -66,6 +66,7 @@ async def _find_people(services: Services, request: Request) -> Response:
     description=(
         f"For every account. The first {LISTED_MAX:,} accounts, disabled ones too, without e-mail addresses. A"
         " WebSocket with `people=true` keeps it current: apply the frames whose `AsOf` is not below `X-Raft-Index`."
+        " External people get those in their rooms."
     ),
     parameters=api.CONSISTENCY,
 )
@@ -73,13 +74,23 @@ async def _get_people(services: Services, request: Request) -> Response:
     require_all_rooms(session := own_session(request))
     await settle_read(services, request)
     require_current(services, session)
+    if (people := services.visibility.people(session)) is not None:
+        rows = Directory.of(services).part(people)
+        return json_response(services, {"Version": version_of(rows), "People": list(rows.values())})
     gzip = accepts_gzip(request)
     headers = [(b"content-encoding", b"gzip")] if gzip else []
     return json_response(services, Directory.of(services).body(gzip=gzip), headers=headers)
 
 
 async def find_accounts(
-    services: Services, part: str, after: str | None, limit: int, slices: TimeSlices | None = None, *, disabled: bool
+    services: Services,
+    part: str,
+    after: str | None,
+    limit: int,
+    slices: TimeSlices | None = None,
+    *,
+    disabled: bool,
+    reader: Session | None = None,
 ) -> tuple[list[Account], bool]:
     """Like `Accounts.after`, but only those with `part` in a name or the title. `disabled`: include leavers."""
     if len(part) > NAME_SIZE_MAX_BYTES:
@@ -93,7 +104,8 @@ async def find_accounts(
     found: list[Account] = []
     while True:
         accounts, more = services.replica.state.accounts.after(after, _STEP)
-        found += [each for each in accounts if (disabled or not each.disabled) and has_part(each)]
+        seen = (each for each in accounts if services.visibility.sees_person(reader, each))
+        found += [each for each in seen if (disabled or not each.disabled) and has_part(each)]
         if len(found) > limit or not more:
             return found[:limit], len(found) > limit
         after = accounts[-1].name

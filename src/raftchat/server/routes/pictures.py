@@ -50,7 +50,7 @@ def formats(config: Config) -> str:
 )
 async def _get_pictures(services: Services, request: Request) -> Response:
     await settle_read(services, request)
-    return json_response(services, PictureFeed.of(services).body())
+    return json_response(services, PictureFeed.of(services).body(services.visibility.people(session_of(request.scope))))
 
 
 @api.Route(

@@ -49,9 +49,10 @@ class Notification(Shape):
     ),
 )
 async def _get_presence(services: Services, request: Request) -> Response:
-    require_all_rooms(own_session(request))
+    require_all_rooms(session := own_session(request))
     await services.require_level(SIGNAL_LEVEL)
-    return json_response(services, [{"User": name} for name in sorted(PresenceFeed.of(services).online.values())])
+    names = PresenceFeed.of(services).online_among(services.visibility.people(session))
+    return json_response(services, [{"User": name} for name in sorted(names)])
 
 
 @api.Route(

@@ -24,7 +24,14 @@ from raftchat.server.access.administration import administrator, owner_only
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import caller_of, session_of
 from raftchat.server.access.respond import json_response, no_content
-from raftchat.server.access.rights import auth_open, login_required, require_all_rooms, require_room, require_visible
+from raftchat.server.access.rights import (
+    auth_open,
+    login_required,
+    refuse_external,
+    require_all_rooms,
+    require_room,
+    require_visible,
+)
 from raftchat.server.actions.rooms import leave_private
 from raftchat.server.actions.writing import admit
 from raftchat.server.http import api
@@ -107,6 +114,7 @@ async def _put_room(services: Services, scope: Scope, receive: Receive, send: Se
     if services.auth == "open" and (private or not create):
         raise auth_open()
     await services.wait_current()
+    refuse_external(session)
     if private:
         response = await _make_private(services, scope, key, session)
     elif create and (private is None or key not in services.replica.state.access.rooms):
@@ -214,7 +222,7 @@ async def _put_room_member(services: Services, request: Request) -> Response:
     key, session = await _prepare_change(services, request)
     by = _owner_or_admin(services, request.scope, key, session, refusal=Problem("room_not_found"))
     account = services.replica.state.accounts.resolve(user_of_segment(request.path_params["user"]))
-    if account is None:
+    if account is None or not services.visibility.sees_person(session, account):
         raise Problem("account_not_found")
     await commit_account_change(services, session, commands.set_member(key, account.id, role, by))
     private = services.replica.state.access.rooms.get(key)
@@ -254,7 +262,7 @@ async def _remove_room_member(services: Services, request: Request) -> Response:
 
 def _account(services: Services, request: Request) -> Account:
     account = services.replica.state.accounts.named(user_of_segment(request.path_params["user"]))
-    if account is None:
+    if account is None or not services.visibility.sees_person(session_of(request.scope), account):
         raise Problem("account_not_found")
     return account
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Annotated
 
-from msgspec import UNSET, field
+from msgspec import UNSET, UnsetType, field
 from starlette.requests import Request
 from starlette.responses import Response
 
@@ -22,6 +22,7 @@ from raftchat.server.http.passwords import ChosenPassword
 from raftchat.server.http.paths import proxy_prefix
 from raftchat.server.http.shape import Rule, Shape, parse
 from raftchat.server.routes.own_account import Login, logged_in
+from raftchat.server.routes.second_factor import FactorCode, OptionalPasskey, second_factor
 from raftchat.server.routes.sessions import LifetimeMs
 from raftchat.server.routes.team.invites import WebAddress, own_address
 from raftchat.server.routes.user_admin import admin_and_account
@@ -48,12 +49,15 @@ class ResetCode(Shape):
 
 class Reset(ResetCode):
     password: ChosenPassword
+    factor_code: FactorCode = None
+    passkey: OptionalPasskey = None
 
 
 class ResetFacts(Shape):
     user: str
     display_name: str
     may_use_password: Annotated[bool, Rule("False: the account logs in only through single sign-on.")]
+    second_factor: Annotated[bool | UnsetType, Rule("Only if using the link needs `FactorCode` or `Passkey`.")] = UNSET
 
 
 @api.Route(
@@ -94,7 +98,9 @@ async def _create(services: Services, request: Request) -> Response:
 async def _check(services: Services, request: Request) -> Response:
     account = await account_of_link(services, (await read_shape(request, services.config, ResetCode)).code)
     display_name = services.replica.state.profiles.of(account.id).display_name
-    return json_response(services, ResetFacts(account.name, display_name, may_use_password(services, account)))
+    facts = ResetFacts(account.name, display_name, may_use_password(services, account))
+    facts.second_factor = services.replica.state.factors.is_on(account.id) or UNSET
+    return json_response(services, facts)
 
 
 @api.Route(
@@ -102,12 +108,16 @@ async def _check(services: Services, request: Request) -> Response:
     "useResetLink",
     "Choose a password with a reset link, and log in",
     answers=api.answer(Login),
-    errors=(400, 403, 409, 413, 415, 422, 503, 507),
-    description="It works once, and answers as `POST /login`. All earlier logins and API tokens of the account end.",
+    errors=(400, 401, 403, 409, 413, 415, 422, 429, 503, 507),
+    description=(
+        "It works once, and answers as `POST /login`. All earlier logins and API tokens of the account end. A second"
+        " factor stays, and is needed here too (401 `code_required`)."
+    ),
     body=api.json_body(Reset),
     access=api.Access.LOGIN,
 )
 async def _use(services: Services, request: Request) -> Response:
     reset, agent = await read_shape(request, services.config, Reset), request.headers.get("user-agent", "")
-    login = await log_in_by_link(services, caller_of(request.scope), reset.code, reset.password, agent)
+    factor = second_factor(services, request, reset.factor_code, reset.passkey)
+    login = await log_in_by_link(services, caller_of(request.scope), reset.code, reset.password, agent, factor)
     return logged_in(services, request, login)

@@ -9,13 +9,16 @@ from msgspec import UNSET, UnsetType
 from starlette.requests import Request
 from starlette.responses import Response
 
+from raftchat.chat.accounts.accounts import Account, Session
+from raftchat.chat.accounts.externals import AddToRoom, RemoveFromRoom
 from raftchat.chat.rooms.my_rooms import ADDING_LEVEL, Mark, set_marks
+from raftchat.chat.rooms.people import is_in_room, takes_part
 from raftchat.chat.rooms.settings import LEVEL, TITLE_MAX_CHARACTERS, ChangeSettings, Settings, checked_title
-from raftchat.server.access.administration import room_manager
+from raftchat.server.access.administration import administrator, room_manager
 from raftchat.server.access.commits import commit_account_change, commit_change
 from raftchat.server.access.identity import caller_of, require_current
 from raftchat.server.access.respond import json_response, no_content
-from raftchat.server.access.rights import require_room, require_unarchived
+from raftchat.server.access.rights import refuse_external, require_room, require_unarchived
 from raftchat.server.actions.reach import reach_room
 from raftchat.server.actions.writing import admit
 from raftchat.server.http import api
@@ -140,11 +143,10 @@ def _acts(old: Settings, new: Settings) -> list[str]:
     ],
 )
 async def _get_people(services: Services, request: Request) -> Response:
-    own_session(request)
-    query, key = query_of(services, request), room_of(services, request)
+    session, query, key = own_session(request), query_of(services, request), room_of(services, request)
     limit, after = query.limit(_PEOPLE_DEFAULT, _PEOPLE_MAX), query.text("after", strict=True) or ""
     await reach_room(services, caller_of(request.scope), key, query)
-    names = [account.name for account in people_in(services, key)]
+    names = [account.name for account in people_in(services, session, key)]
     return json_response(services, RoomPeople(len(names), nsmallest(limit, (name for name in names if name > after))))
 
 
@@ -156,22 +158,53 @@ async def _get_people(services: Services, request: Request) -> Response:
     errors=(400, 401, 403, 404, 409, 422, 429, 503, 507),
     description=(
         "For accounts. The colleague joins the room as if by choice, and can leave it. Private rooms have"
-        " `/rooms/{room}/members` instead (403 `room_private`). It counts for `--post-rate`."
+        " `/rooms/{room}/members` instead (403 `room_private`). It counts for `--post-rate`. Only administrators add an"
+        " external person, who can then read the room's whole history."
     ),
 )
 async def _add_person(services: Services, request: Request) -> Response:
-    session, caller, key = own_session(request), caller_of(request.scope), room_of(services, request)
-    admit(services, caller)
-    await reach_room(services, caller, key, level=ADDING_LEVEL)
-    state = services.replica.state
-    if key in state.access.rooms:
-        raise Problem("room_private", "This room is private. Its owners add members.")
+    session, key, account = await _person_and_public_room(services, request)
     require_unarchived(services, key)
-    account = state.accounts.resolve(user_of_segment(request.path_params["user"]))
-    if account is None or account.disabled:
+    state = services.replica.state
+    # External people do not see somebody who is in the room only by default.
+    is_there = takes_part if state.externals else is_in_room
+    if account.is_external:
+        if not session.account.is_admin:
+            raise Problem("admin_only", "Only administrators add an external person to a public room.")
+        by = administrator(services, caller_of(request.scope))
+        await commit_account_change(services, session, AddToRoom(account.id, *by).command(key))
+    elif account.disabled:
         raise Problem("account_not_found")
-    if not state.my_rooms.record(account.id, key).joined:
+    elif not is_there(state, account.id, key):
         mark = Mark(account.id, session.id, key.decode(), joined=True, added_by=session.account.id)
         await commit_change(services, set_marks([mark]))
         require_current(services, session)
     return no_content(services)
+
+
+@api.Route(
+    "DELETE /rooms/{room}/people/{user}",
+    "removeRoomPerson",
+    "Take a public room away from an external person",
+    answers=api.COMMITTED,
+    errors=(400, 401, 403, 404, 409, 422, 429, 503, 507),
+    description=f"{api.ADMINISTRATORS} Other people leave by themselves (409 `not_external`).",
+)
+async def _remove_person(services: Services, request: Request) -> Response:
+    by = administrator(services, caller_of(request.scope))
+    session, key, account = await _person_and_public_room(services, request)
+    await commit_account_change(services, session, RemoveFromRoom(account.id, *by).command(key))
+    return no_content(services)
+
+
+async def _person_and_public_room(services: Services, request: Request) -> tuple[Session, bytes, Account]:
+    """Raises Problem."""
+    session, caller, key = own_session(request), caller_of(request.scope), room_of(services, request)
+    admit(services, caller)
+    await reach_room(services, caller, key, level=ADDING_LEVEL)
+    refuse_external(session)
+    if key in services.replica.state.access.rooms:
+        raise Problem("room_private", "This room is private. Its owners add members.")
+    if (account := services.replica.state.accounts.resolve(user_of_segment(request.path_params["user"]))) is None:
+        raise Problem("account_not_found")
+    return session, key, account

@@ -53,6 +53,7 @@ def details_shape(config: Config, more: Json) -> Json:
         Title={"type": "string", "description": "Only if the room has one, and you may read it."},
         Archived={"type": "boolean", "description": "`true` for an archived room."},
         Announcements={"type": "boolean", "description": "`true`: only owners and administrators post; others reply."},
+        External={"type": "boolean", "description": "`true` if an external person may read the room."},
         Notes={"type": "boolean", "description": "`true` for the direct room of one person."},
         New={
             "type": "boolean",

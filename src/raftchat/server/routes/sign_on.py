@@ -25,11 +25,13 @@ from raftchat.server.access.origins import is_own
 from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.access.rights import login_required, refuse_api_token
 from raftchat.server.actions.login import account_of_link
+from raftchat.server.actions.proving import confirm_password, pass_second_factor
 from raftchat.server.http import api
 from raftchat.server.http.body import read_shape
 from raftchat.server.http.host_and_tls import request_origin, uses_tls
+from raftchat.server.http.passwords import TypedPassword
 from raftchat.server.http.paths import proxy_prefix
-from raftchat.server.http.problems import Problem
+from raftchat.server.http.problems import Kind, Problem, declare
 from raftchat.server.http.security import Headers
 from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.oidc.attempt import AGE_S, Attempt, Jar, Purpose, new_secret
@@ -39,6 +41,7 @@ from raftchat.server.oidc.people import Person
 from raftchat.server.oidc.provider import Claims, Provider, refresh_token_in
 from raftchat.server.oidc.vault import Secret, Vault
 from raftchat.server.routes.request import own_session, query_of, settle_read
+from raftchat.server.routes.second_factor import FactorCode, OptionalPasskey, second_factor
 from raftchat.server.routes.user_admin import admin_and_account
 from raftchat.server.services.services import Services
 from raftchat.server.services.web_sessions import login_of
@@ -54,6 +57,9 @@ _WARNINGS_PER_S, _WARNINGS_BURST = 1, 60
 _ABOUT_RETURN = "The web client's URL on this host, or only its `#fragment`. The browser ends there."
 _REDIRECT: api.Json = {"303": {"description": "To the provider or the web client"}}
 _TEXT: api.Json = {"type": "string"}
+_FRESH_MINUTES = 10
+
+declare("proof_required", Kind(403, False, "This adds a way into your account. Give your password, or log in again."))
 
 
 class NewSignOn(Shape):
@@ -66,6 +72,15 @@ class NewSignOn(Shape):
         ),
     ] = Purpose.LOGIN
     code: Annotated[str, Rule("For `link`: the end of a reset link.")] = ""
+    factor_code: FactorCode = None
+    passkey: OptionalPasskey = None
+    password: Annotated[
+        TypedPassword | None,
+        Rule(
+            f"For `link` without `Code`: the account's, unless the login is at most {_FRESH_MINUTES} minutes old (403"
+            " `proof_required`)."
+        ),
+    ] = None
 
 
 class ProviderAddress(Shape):
@@ -119,7 +134,7 @@ class SignOnRoutes:
         "beginSignOn",
         "Begin to sign on, to link an account, or to renew a login",
         answers=api.answer(ProviderAddress),
-        errors=(400, 401, 403, 404, 409, 413, 415, 422, 503),
+        errors=(400, 401, 403, 404, 409, 413, 415, 422, 429, 503, 507),
         description=f"For the web client. The answer sets a cookie that lasts {AGE_S // 60} minutes.",
         body=api.json_body(NewSignOn),
         access=api.Access.LOGIN,
@@ -137,16 +152,20 @@ class SignOnRoutes:
         services, provider = self._services, self._provider
         address, fragment = _place_of(services, request, wish.return_)
         await services.require_level(sign_on.LEVEL)
-        login = reset_link = ""
+        login, reset_link, proved = "", "", False
         if wish.purpose is Purpose.LINK and wish.code:
-            await account_of_link(services, wish.code)
+            account = await account_of_link(services, wish.code)
+            factor = second_factor(services, request, wish.factor_code, wish.passkey)
+            proved = await pass_second_factor(services, caller_of(request.scope), account, factor)
             reset_link = code_digest(wish.code)
         elif extend or wish.purpose is not Purpose.LOGIN:
             session = await _own_login(services, request, wish.purpose)
             login = session.digest.hex() if session else ""
+            if session and wish.purpose is Purpose.LINK:
+                await _require_fresh_proof(services, request, session, wish.password)
         is_wanted = _keeps_token(services, wish.purpose) and not services.config.oidc_no_offline_access
         offline = is_wanted and await provider.offers_offline_access()
-        attempt = Attempt("", "", "", 0, wish.purpose, address, fragment, login, reset_link, offline)
+        attempt = Attempt("", "", "", 0, wish.purpose, address, fragment, login, reset_link, offline, proved)
         return await self._start(request, attempt)
 
     async def _start(self, request: Request, attempt: Attempt) -> tuple[str, Headers]:
@@ -272,11 +291,19 @@ async def _own_login(services: Services, request: Request, purpose: Purpose) -> 
             raise login_required()
         session = await identify(services, credential, to_change=True)
     except Problem as problem:
-        if purpose is not Purpose.LINK and problem.status == 401:
+        if purpose is not Purpose.LINK and (problem.status == 401 or problem.code == "factor_required"):
             return None
         raise
     refuse_api_token(session)
     return session
+
+
+async def _require_fresh_proof(services: Services, request: Request, login: Session, password: str | None) -> None:
+    """Otherwise a stolen cookie would become a way in that outlasts it. Raises Problem."""
+    if password:
+        await confirm_password(services, caller_of(request.scope), login.account, password)
+    elif login.created_ms + _FRESH_MINUTES * 60_000 < services.replica.log_time_ms:
+        raise Problem("proof_required")
 
 
 @api.Route(

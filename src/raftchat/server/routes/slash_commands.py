@@ -40,10 +40,9 @@ class CommandUse(Shape):
     parameters=api.CONSISTENCY,
 )
 async def _get_commands(services: Services, request: Request) -> Response:
-    own_session(request)
-    room = room_of(services, request)
+    session, room = own_session(request), room_of(services, request)
     found = await find_room(services, caller_of(request.scope), room, query_of(services, request))
-    bots = [] if found is None else bots_in(services, room)
+    bots = [] if found is None else bots_in(services, session, room)
     commands = sorted((name, bot.account.name) for bot in bots for name in bot.commands)
     return json_response(services, [SlashCommand(*each) for each in commands])
 

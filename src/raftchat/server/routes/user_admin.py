@@ -1,4 +1,4 @@
-"""Account administration: `/users` lists, disables, enables, resets and deletes accounts and sets roles; `/audit`.
+"""Account administration: `/users` lists, disables, enables, resets and deletes accounts and sets roles.
 
 Does not know registration (`own_account.py`) or sessions (`sessions.py`).
 """
@@ -14,9 +14,9 @@ from starlette.responses import Response
 
 from raftchat.chat.accounts import account_commands as commands
 from raftchat.chat.accounts.account_commands import By, Role
-from raftchat.chat.accounts.accounts import AUDIT_MAX, Account, AuditRecord
+from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.commands import Command
-from raftchat.chat.rooms.access import ACTS_MAX
+from raftchat.chat.state import ChatState
 from raftchat.server.access.administration import administrator, require_password_login, settled_administrator
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import caller_of, session_of
@@ -28,12 +28,12 @@ from raftchat.server.http.problems import Problem
 from raftchat.server.http.query import user_of_segment
 from raftchat.server.http.security import Headers
 from raftchat.server.http.shape import Rule, Shape
+from raftchat.server.routes.end_of_access import Until, checked_end_ms
 from raftchat.server.routes.people import CONTAINS, find_accounts
 from raftchat.server.routes.request import query_of
-from raftchat.server.services.link.pending import rfc3339
 from raftchat.server.services.services import Services
 from raftchat.server.services.web_sessions import listed
-from raftchat.server.views.accounts import AccountShape
+from raftchat.server.views.accounts import AccountShape, EndOfAccess, end_of_access
 
 _ACT_ERRORS = (400, 401, 403, 404, 409, 503, 507)
 _GRANTS = "`GET /users/{user}/grants` tells what else stops, and what goes on working."
@@ -48,35 +48,20 @@ class AccountWithSessions(AccountShape):
     email: str | UnsetType = UNSET
     bot: Annotated[bool | UnsetType, Rule("Only for a bot.")] = UNSET
     deleting_messages: Annotated[bool | UnsetType, Rule("Only while its messages are being deleted.")] = UNSET
+    until: EndOfAccess = UNSET
+    rooms: Annotated[list[str] | UnsetType, Rule("Only for an external account: its rooms, but for direct ones.")] = (
+        UNSET
+    )
+    second_factor: Annotated[bool | UnsetType, Rule("Only if it has one.")] = UNSET
 
 
 class NewRole(Shape):
     role: Role
+    until: Until = None
 
 
 class Password(Shape):
     password: ChosenPassword
-
-
-class Act(Shape):
-    id: int
-    at: api.Time
-    by: Annotated[str, Rule("Empty: a client on a node's own machine.")]
-    from_: Annotated[str, Rule("The client's address.")]
-    what: str
-    of: Annotated[str, Rule("The account, room or member that it is about.")]
-    detail: Annotated[str | UnsetType, Rule("A human-readable explanation, if `What` needs one.")] = UNSET
-
-
-def _act(record: AuditRecord) -> Act:
-    # Programs compare `What`, so it stays "disable" when that also ends tokens.
-    what, _, ended = record.what.partition(" and end token ")
-    act = Act(record.id, rfc3339(record.time_ms).decode(), record.by, record.address, what, record.of)
-    if ended:
-        act.detail = f"Also ended the API token {ended}."
-    if record.what == "session":
-        act.detail = f"Created the API token {record.id}, which acts as {record.of}."
-    return act
 
 
 async def admin_and_account(services: Services, request: Request) -> tuple[By, Account]:
@@ -149,36 +134,6 @@ async def _delete_user(services: Services, request: Request) -> Response:
     return await _commit(services, request, commands.delete(account.id, by))
 
 
-@api.Route(
-    "GET /audit",
-    "getAudit",
-    "The audit log, the newest record last",
-    answers=api.answer(api.array(Act)),
-    errors=(400, 401, 403, 503),
-    description=(
-        f"{api.ADMINISTRATORS} The newest {AUDIT_MAX} operations of administrators, and {ACTS_MAX} of owners of private"
-        " rooms. Each record says who did what, and from which address. An operation is recorded before it runs, so"
-        " the log can list one that was then refused. Each node also logs it."
-    ),
-    parameters=lambda config: [
-        api.query(
-            "limit",
-            api.LIMIT | {"default": config.users_limit_default},
-            f"The newest records. More than {config.users_limit_max} means {config.users_limit_max}.",
-        )
-    ],
-)
-async def _get_audit(services: Services, request: Request) -> Response:
-    """The audit records of administrators and of room owners, the newest last."""
-    query = query_of(services, request)
-    limit = query.limit(services.config.users_limit_default, services.config.users_limit_max)
-    await settled_administrator(services, caller_of(request.scope), query)
-    state = services.replica.state
-    # Owners' records are stored separately, so that they cannot push out those of administrators.
-    records = sorted((*state.accounts.audit, *state.access.acts))
-    return json_response(services, [_act(record) for record in records[-limit:]])
-
-
 def _shown(services: Services, account: Account) -> AccountWithSessions:
     state = services.replica.state
     texts = {
@@ -186,7 +141,20 @@ def _shown(services: Services, account: Account) -> AccountWithSessions:
     }
     deleting = state.purges.is_purging(account.id) or UNSET
     return AccountWithSessions.of(
-        account, sessions=len(listed(account)), bot=account.is_bot or UNSET, deleting_messages=deleting, **texts
+        account,
+        sessions=len(listed(account)),
+        bot=account.is_bot or UNSET,
+        deleting_messages=deleting,
+        until=end_of_access(account.until_ms),
+        second_factor=state.factors.is_on(account.id) or UNSET,
+        rooms=_rooms_of(state, account) if account.is_external else UNSET,
+        **texts,
+    )
+
+
+def _rooms_of(state: ChatState, account: Account) -> list[str]:
+    return sorted(
+        key.decode() for key in state.externals.rooms_of(state, account.id) if key not in state.directs.people
     )
 
 
@@ -226,16 +194,19 @@ async def _enable(services: Services, request: Request) -> Response:
     errors=(*_ACT_ERRORS, 413, 415, 422),
     description=(
         f"{api.ADMINISTRATORS} An API token cannot give `admin`. The last administrator stays one (409 `last_admin`)."
+        " `external` needs a closed team (409 `team_not_closed`). The account keeps its private rooms and loses the"
+        " public ones, and its hooks are suspended."
     ),
     body=api.json_body(NewRole),
 )
 async def _set_role(services: Services, request: Request) -> Response:
     administrator(services, caller_of(request.scope))
-    role = (await read_shape(request, services.config, NewRole)).role
+    new = await read_shape(request, services.config, NewRole)
     by, account = await admin_and_account(services, request)
-    if role is Role.ADMIN:
+    if new.role is Role.ADMIN:
         require_password_login(by, caller_of(request.scope))
-    return await _commit(services, request, commands.set_role(account.id, role, by))
+    until_ms = await checked_end_ms(services, session_of(request.scope), new.role, new.until)
+    return await _commit(services, request, commands.set_role(account.id, new.role, by, until_ms))
 
 
 @api.Route(

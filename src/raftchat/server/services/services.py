@@ -19,7 +19,7 @@ from raftchat.server.services.fanout.hub import Hub
 from raftchat.server.services.link.raft_link import RaftLink
 from raftchat.server.services.read_queue import ReadQueue
 from raftchat.server.services.signals import Signals
-from raftchat.server.services.visibility import RoomVisibility, auth_mode
+from raftchat.server.services.visibility import Visibility, auth_mode
 
 _LEVEL_PAUSE_S = 0.05
 
@@ -34,7 +34,7 @@ class Services:
     hub: Hub
     focuses: Focuses
     signals: Signals
-    visibility: RoomVisibility
+    visibility: Visibility
     searches: ReadQueue
     lists: ReadQueue
     """Of rooms and accounts. A page needs them to start, so they do not wait behind searches."""

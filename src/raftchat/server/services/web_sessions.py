@@ -9,6 +9,8 @@ from __future__ import annotations
 
 from raftchat.chat.accounts.account_commands import SessionKind
 from raftchat.chat.accounts.accounts import Account, Session
+from raftchat.chat.accounts.factor_commands import Required
+from raftchat.chat.state import ChatState
 from raftchat.server.services.applying.replica import Replica
 
 _LABEL = "page of login\u00a0"
@@ -43,3 +45,18 @@ def is_alive(replica: Replica, session: Session) -> bool:
         and replica.state.accounts.is_active(session)
         and login_of(session) is not None
     )
+
+
+def lacks_factor(state: ChatState, session: Session) -> bool:
+    """Whether it is a login by password, of an account that has yet to set up the second factor that it needs."""
+    factors = state.factors
+    if factors.required is Required.NOBODY or session.kind is not SessionKind.LOGIN:
+        return False
+    if factors.is_on(session.account.id) or not factors.is_required(session.account):
+        return False
+    return not state.sign_on.has_login(login_of(session) or session)
+
+
+def is_usable(replica: Replica, session: Session, *, before_factor: bool = False) -> bool:
+    """Whether the session may act. `before_factor`: in a request that helps to set up a second factor."""
+    return is_alive(replica, session) and (before_factor or not lacks_factor(replica.state, session))

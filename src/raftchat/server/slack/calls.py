@@ -20,7 +20,7 @@ from typing import Any, NamedTuple, TypeVar
 import orjson
 from starlette.types import Scope
 
-from raftchat.chat.accounts.accounts import Session
+from raftchat.chat.accounts.accounts import Account, Session
 from raftchat.server.access.caller import Caller
 from raftchat.server.actions.reach import reach_room, stored_message
 from raftchat.server.actions.writing import Writer, admit
@@ -145,6 +145,10 @@ class Call:
         if not all(isinstance(word, str) for word in words):
             raise invalid_argument(f"must provide strings [json-pointer:/{name}]")
         return [word.strip() for word in words if word.strip()]
+
+    def person(self, user: str) -> Account | None:
+        """The account with this ID, if the caller may see it."""
+        return self.services.visibility.person(self.session, ids.account_of(self.services.replica.state, user))
 
     async def content(self, room: bytes, text_name: str = "text") -> Converted:
         """The message that the text, the blocks and the attachments make in this room."""

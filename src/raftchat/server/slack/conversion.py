@@ -14,7 +14,7 @@ from typing import Any
 import orjson
 
 from raftchat.chat.accounts.accounts import Session
-from raftchat.chat.bots.bot_places import is_in_room
+from raftchat.chat.rooms.people import is_in_room
 from raftchat.server.services.services import Services
 from raftchat.server.slack import ids
 from raftchat.server.slack.clipping import Clipper
@@ -56,7 +56,7 @@ async def to_message(services: Services, session: Session | None, room: bytes, p
 
 def _user_name(services: Services, session: Session | None, room: bytes, user: str) -> str | None:
     state = services.replica.state
-    if (account := ids.account_of(state, user)) is None:
+    if (account := services.visibility.person(session, ids.account_of(state, user))) is None:
         # With `--auth open`, the owners of accounts have such IDs too.
         name = ids.stranger_of(user)
         return name if name is None or services.auth == "open" else GuestName(name)

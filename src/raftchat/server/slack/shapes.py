@@ -144,7 +144,7 @@ class Shapes:
         return {"name": emoji_name(served["Emoji"]), "users": users, "count": served["Count"]}
 
     def _user(self, name: str) -> str | None:
-        account = self._services.replica.state.accounts.resolve(name)
+        account = self._services.visibility.person(self._session, self._services.replica.state.accounts.resolve(name))
         return None if account is None else ids.user_id(account.id)
 
     def _channel(self, name: str) -> str | None:

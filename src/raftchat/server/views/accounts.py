@@ -14,12 +14,20 @@ from raftchat.server.http import api
 from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.services.link.pending import rfc3339
 from raftchat.server.services.services import Services
-from raftchat.server.services.web_sessions import listed, login_of
+from raftchat.server.services.web_sessions import lacks_factor, listed, login_of
 
 UserName = Annotated[
     str, Rule(lambda config: f"At most {config.name_size_max_bytes} bytes of UTF-8.", schema=api.name_shape)
 ]
 Token = Annotated[str, Rule("For `Authorization: Bearer`. It is shown only once.")]
+
+
+EndOfAccess = Annotated[api.Time | UnsetType, Rule("Only if an external account is disabled at a set time.")]
+FactorRequired = Annotated[bool | UnsetType, Rule("Only while the login can do nothing but set up a second factor.")]
+
+
+def end_of_access(until_ms: int) -> str | UnsetType:
+    return rfc3339(until_ms).decode() if until_ms else UNSET
 
 
 class AccountShape(Shape):
@@ -82,11 +90,18 @@ def sessions_of(state: ChatState, account: Account, own: Session | None, now_ms:
 
 class Me(AccountShape):
     session: SessionShape
+    until: EndOfAccess = UNSET
+    factor_required: FactorRequired = UNSET
 
 
-def me_of(session: Session) -> Me:
+def me_of(state: ChatState, session: Session) -> Me:
     login = login_of(session) or session
-    return Me.of(session.account, session=SessionShape.of(login, login))
+    return Me.of(
+        session.account,
+        session=SessionShape.of(login, login),
+        until=end_of_access(session.account.until_ms),
+        factor_required=lacks_factor(state, session) or UNSET,
+    )
 
 
 def settings_json(services: Services, account: int) -> dict[str, str | list[str] | None]:

@@ -39,6 +39,10 @@ def row_of(state: ChatState, account: Account, *, ambiguous: bool) -> Row:
     return {"ID": account.id, "User": account.name, "Role": account.role} | {k: v for k, v in optional.items() if v}
 
 
+def version_of(rows: dict[str, Row]) -> str:
+    return xxhash.xxh3_64_hexdigest(orjson.dumps(list(rows.values())))
+
+
 class Directory(Feature):
     """Its attributes are as of the last `refresh`."""
 
@@ -69,6 +73,11 @@ class Directory(Feature):
         state = self._replica.state
         return [self.by_name.get(each.name) or row_of(state, each, ambiguous=bool(state.profiles)) for each in accounts]
 
+    def part(self, people: frozenset[int]) -> dict[str, Row]:
+        """`by_name` for somebody who sees only these accounts."""
+        by_id = self._replica.state.accounts.by_id
+        return {row["User"]: row for row in self.rows([by_id[id] for id in sorted(people) if id in by_id])}
+
     def body(self, *, gzip: bool) -> bytes:
         """The answer of `GET /team/people`."""
         self.refresh()
@@ -94,6 +103,8 @@ class Directory(Feature):
         # An account that is not listed could have any name.
         is_whole = len(listed) == len(state.accounts)
         marked = mistakable(shown, others) if is_whole and state.profiles else {user for user in shown if shown[user]}
+        # Otherwise an external person could try names, and learn from the mark who else has them.
+        marked |= {each.name for each in listed if each.is_external and shown[each.name]}
         rows = {each.name: row_of(state, each, ambiguous=each.name in marked) for each in listed}
         before = self.by_name
         self.changed.update(user for user in rows.keys() | before.keys() if rows.get(user) != before.get(user))

@@ -27,6 +27,7 @@ class GrantKind(StrEnum):
     BOT = "bot"
     SIGN_ON = "sign-on"
     ACCOUNT = "account"
+    PASSKEY = "passkey"
 
 
 class AccountChange(StrEnum):
@@ -52,7 +53,7 @@ def grants_of(state: ChatState, account: Account, now_ms: float, *, only_own: bo
     """Newest first, and accounts last. `only_own`: without what only an administrator may revoke."""
     grants = [*_sign_on(state, account, now_ms, only_own), *_own(state, account, now_ms)]
     if not only_own:
-        grants += (*_links(state, account, now_ms), *_for_others(state, account, now_ms))
+        grants += (*_links(state, account, now_ms), *_for_others(state, account, now_ms), *_passkeys(state, account))
     return sorted(grants, key=lambda grant: (grant.kind is not GrantKind.ACCOUNT, grant.created_at or ""), reverse=True)
 
 
@@ -80,14 +81,22 @@ def _token_text(token: Session) -> str:
 
 def _sign_on(state: ChatState, account: Account, now_ms: float, only_own: bool) -> Iterator[Grant]:
     """Only beside another way in: a password, or a reset link, which the person may not have received yet."""
-    # The identity is what keeps a disabled person from signing on to a new account.
-    if (identity := state.sign_on.identities.get(account.id)) is None or account.disabled:
+    # The identity is what keeps a disabled or external person from signing on to a new account.
+    is_kept = account.disabled or (only_own and account.is_external)
+    if (identity := state.sign_on.identities.get(account.id)) is None or is_kept:
         return
     links = state.reset_links
     digests = (digest for digest, link in links.links.items() if link.account == account.id)
     if account.password_hash or (not only_own and any(not links.refusal(state.accounts, d, now_ms) for d in digests)):
         text = f"Sign-on as {identity.subject}" + (f" ({identity.email})" if identity.email else "")
         yield _grant(GrantKind.SIGN_ON, account.id, text, None, _LEAVING)
+
+
+def _passkeys(state: ChatState, account: Account) -> Iterator[Grant]:
+    """A passkey logs in without the password, so a thief's outlasts a reset."""
+    for passkey in () if account.disabled else state.factors.of(account.id).passkeys:
+        text = _labelled("Passkey", passkey.credential.label)
+        yield _grant(GrantKind.PASSKEY, passkey.id, text, passkey.created_ms, _LEAVING)
 
 
 def _own(state: ChatState, account: Account, now_ms: float) -> Iterator[Grant]:

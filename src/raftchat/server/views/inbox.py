@@ -176,7 +176,7 @@ class Inbox:
         private = [key for key in state.access.of(account.id) if key not in state.directs.people]
         unread = UnreadCounts.of(self._services)
         name = unread.tails.number_of(account)
-        for number, key in enumerate((*self._services.visibility.public_keys(), *private), 1):
+        for number, key in enumerate((*self._services.visibility.public_keys(self._session), *private), 1):
             if number % _ROOMS_PER_STEP == 0:
                 await self._slices.pause_if_due()
             if (room := state.rooms.get(key)) is None or room.last_id <= candidates.floor:

@@ -10,6 +10,7 @@ import orjson
 
 from raftchat.chat.accounts.accounts import Account, Session
 from raftchat.chat.rooms.my_rooms import LEVEL
+from raftchat.chat.rooms.people import is_in_room
 from raftchat.chat.rooms.room import Room
 from raftchat.server.services.link.pending import rfc3339
 from raftchat.server.services.read_queue import Requester
@@ -45,6 +46,8 @@ def room_json(services: Services, session: Session | None, room: Room) -> dict[s
             shown["Direct"] = people
             if state.directs.is_notes(key):
                 shown["Notes"] = True
+    if state.externals and key in services.visibility.with_externals():
+        shown["External"] = True
     # Administrators also list rooms that they may not read.
     if (topic := state.topics.text(key)) and services.visibility.sees(session, key):
         shown["Topic"] = topic
@@ -55,12 +58,13 @@ def room_json(services: Services, session: Session | None, room: Room) -> dict[s
     return shown
 
 
-def people_in(services: Services, key: bytes) -> list[Account]:
-    """Those who joined a public room, or the members of a private one, without disabled accounts."""
+def people_in(services: Services, session: Session | None, key: bytes) -> list[Account]:
+    """Those who joined a public room and whom the session sees, or a private one's members. None is disabled."""
     state = services.replica.state
     accounts, private = state.accounts.by_id, state.access.rooms.get(key)
-    ids = private.members if private else (id for id in accounts if state.my_rooms.record(id, key).joined)
-    return [accounts[id] for id in ids if not accounts[id].disabled]
+    seen = services.visibility.people(session)
+    ids = private.members if private else accounts if seen is None else seen
+    return [accounts[id] for id in ids if is_in_room(state, id, key) and not accounts[id].disabled]
 
 
 def is_recent(services: Services, key: bytes) -> bool:
@@ -126,10 +130,12 @@ def page_of_rooms(
     state, visibility = services.replica.state, services.visibility
     found: list[Room] = []
     more = False
-    if session is not None and session.rooms is not None:
+    if session is not None and session.account.is_external:
+        others = list(visibility.external_rooms(session))
+    elif session is not None and session.rooms is not None:
         others = [key for key in session.rooms if visibility.sees(session, key)]
     else:
-        found, more = state.rooms.after(limit, after, prefix, None if everything else visibility.public_keys())
+        found, more = state.rooms.after(limit, after, prefix, None if everything else visibility.public_keys(session))
         private = state.access.rooms if everything else visibility.private_rooms(session)
         created = state.my_rooms.created_after(limit + 1, after, prefix, state.trash.rooms)
         others = [key for key in created if state.room(key) is None]

@@ -25,7 +25,8 @@ _SHARES_MAX = 40
 def parse_search(services: Services, session: Session | None, text: str, zone: tzinfo) -> language.Query:
     """`zone`: of its dates. Raises Problem `invalid_search`."""
     try:
-        return language.parse(text, services.replica.state, session.account if session else None, zone)
+        account, people = session.account if session else None, services.visibility.people(session)
+        return language.parse(text, services.replica.state, account, zone, people)
     except language.BadQuery as error:
         raise Problem("invalid_search", str(error)) from None
 

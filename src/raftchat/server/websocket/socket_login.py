@@ -7,7 +7,7 @@ from typing import Protocol
 from raftchat.chat.accounts.accounts import Session
 from raftchat.server.services.applying.applied import Slice, Stage
 from raftchat.server.services.applying.replica import Replica
-from raftchat.server.services.web_sessions import is_alive
+from raftchat.server.services.web_sessions import is_alive, is_usable
 
 POLICY_VIOLATION = 1008
 
@@ -84,7 +84,9 @@ class SocketLogins:
     def _check(self, login: SocketLogin) -> None:
         session = login.session
         assert session is not None
-        if not is_alive(self._replica, session):
+        if not is_usable(self._replica, session):
             self._open.discard(login)
             login.revoked = True
-            login.socket.end(POLICY_VIOLATION, "token_invalid")
+            login.socket.end(
+                POLICY_VIOLATION, "factor_required" if is_alive(self._replica, session) else "token_invalid"
+            )

@@ -47,14 +47,14 @@ class Group(Shape):
     "The team's groups",
     answers=api.answer(api.array(Group), "In order of name"),
     errors=(400, 401, 403, 503),
-    description="For every account.",
+    description="For every account. External people get an empty list.",
     parameters=api.CONSISTENCY,
 )
 async def _get_groups(services: Services, request: Request) -> Response:
     require_all_rooms(session := own_session(request))
     await settle_read(services, request)
     require_current(services, session)
-    return json_response(services, GroupsFeed.of(services).body())
+    return json_response(services, [] if session.account.is_external else GroupsFeed.of(services).body())
 
 
 @api.Route(

@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
-import asyncio
 import re
 from collections.abc import Sequence
-from typing import Annotated, Any, Self
+from typing import Annotated, Any, Literal, Self
 
 from msgspec import UNSET, Meta, UnsetType, field
 from starlette.requests import Request
 from starlette.responses import Response
 
+from raftchat.chat.accounts.account_commands import Role
 from raftchat.chat.accounts.accounts import ACCOUNTS_MAX
 from raftchat.chat.errors import Refused
 from raftchat.chat.team import commands
@@ -24,14 +24,17 @@ from raftchat.server.http import api
 from raftchat.server.http.body import read_object
 from raftchat.server.http.host_and_tls import request_origin
 from raftchat.server.http.problems import Problem
+from raftchat.server.http.qr import QrRows, qr_rows
 from raftchat.server.http.query import whole_number
 from raftchat.server.http.shape import Rule, Shape, parse
+from raftchat.server.routes.end_of_access import Until, checked_end_ms
 from raftchat.server.routes.request import query_of
 from raftchat.server.routes.rooms import redirect_to_room
 from raftchat.server.routes.sessions import ROOMS, LifetimeMs
 from raftchat.server.routes.team.links import inviter
 from raftchat.server.services.link.pending import rfc3339
 from raftchat.server.services.services import Services
+from raftchat.server.views.accounts import EndOfAccess, end_of_access
 
 _LIFETIME_DAYS = 7
 _ADDRESS_MAX = 300
@@ -48,6 +51,7 @@ def _checked_address(address: str, config: Config) -> str:
 
 
 _Uses = Annotated[Annotated[int, Meta(ge=1, le=ACCOUNTS_MAX)] | None, Rule("null: no limit.")]
+_Role = Literal["member", "external"]
 _JOINED = Rule("New accounts join these, even private ones.", schema=lambda config: {"items": api.room_shape(config)})
 
 
@@ -64,9 +68,17 @@ class InviteWish(Shape):
     lifetime_ms: Annotated[LifetimeMs, Rule(f"Missing: {_LIFETIME_DAYS}d.")] = field(default=None, name="ExpiresIn")
     uses: Annotated[_Uses, Rule(code="uses_invalid", restricts=True)] = None
     rooms: Annotated[list[str] | None, ROOMS, _JOINED] = None
+    role: Annotated[
+        _Role,
+        Rule(
+            "`external` needs a closed team. A node of version 0.3.0 ignores this field, so look for it in the answer.",
+            restricts=True,
+        ),
+    ] = "member"
+    until: Until = None
 
 
-class InviteShape(Shape):
+class InviteShape(Shape, kw_only=True):
     id: api.Id
     by: str
     created_at: api.Time
@@ -75,6 +87,8 @@ class InviteShape(Shape):
     used: int
     rooms: Sequence[str]
     state: Annotated[str, Rule("`void`: its creator no longer administers.", schema={"enum": list(_STATES.values())})]
+    role: Annotated[_Role | UnsetType, Rule("Only for an invite for external people.")] = UNSET
+    until: EndOfAccess = UNSET
 
     @classmethod
     def of(cls, services: Services, invite: Invite, **more: Any) -> Self:
@@ -87,15 +101,15 @@ class InviteShape(Shape):
             used=invite.used,
             rooms=invite.rooms,
             state=_STATES[invite.refusal(services.replica.state.accounts, services.replica.log_time_ms)],
+            role="external" if invite.external else UNSET,
+            until=end_of_access(invite.until_ms),
             **more,
         )
 
 
-class NewInvite(InviteShape):
+class NewInvite(InviteShape, kw_only=True):
     url: Annotated[str, Rule("It ends with the code.")]
-    qr: Annotated[
-        list[str] | UnsetType, Rule("With `qr`: the rows of the link's QR code, `1` for dark, with its margin.")
-    ] = UNSET
+    qr: QrRows = UNSET
 
 
 @api.Route(
@@ -139,17 +153,19 @@ async def _create_invite(services: Services, request: Request) -> Response:
     require_password_login(by, caller_of(request.scope))
     wants_qr = query_of(services, request).flag("qr", strict=True)
     wish = parse(InviteWish, {"Address": own_address(request, config)} | await read_object(request, config), config)
-    await _require_joinable(services, wish.rooms or [])
+    await _require_joinable(services, wish.rooms or [], must_exist=wish.role == "external")
+    until_ms = await checked_end_ms(services, session_of(request.scope), Role(wish.role), wish.until)
     code = commands.new_code(services.random_bytes)
     url = f"{wish.address}/#//invite/{code}"
+    lifetime_ms, is_external = wish.lifetime_ms or _LIFETIME_DAYS * 86_400_000, wish.role == "external"
     command = commands.invite(
-        code, wish.lifetime_ms or _LIFETIME_DAYS * 86_400_000, wish.uses or 0, wish.rooms or [], by
+        code, lifetime_ms, wish.uses or 0, wish.rooms or [], by, external=is_external, until_ms=until_ms
     )
     await commit_account_change(services, session_of(request.scope), command)
     invite = services.replica.state.team.invites.get(commands.code_digest(code))
     if invite is None:
         raise Problem("invite_not_found", "The invite was created, but somebody else revoked it at once.")
-    qr = await asyncio.to_thread(_qr_rows, url) if wants_qr else UNSET
+    qr = await qr_rows(url, is_wanted=wants_qr)
     return json_response(services, NewInvite.of(services, invite, url=url, qr=qr), 201)
 
 
@@ -171,21 +187,15 @@ async def _revoke_invite(services: Services, request: Request) -> Response:
     return no_content(services)
 
 
-async def _require_joinable(services: Services, rooms: list[str]) -> None:
+async def _require_joinable(services: Services, rooms: list[str], *, must_exist: bool) -> None:
     await services.wait_current()
     state = services.replica.state
     for room in rooms:
-        if state.access.is_vacant(room.encode()) or room.encode() in state.directs.people:
+        key = room.encode()
+        if state.access.is_vacant(key) or key in state.directs.people or (must_exist and not state.is_listed(key)):
             raise Problem("room_not_found", f"There is no room {room!r} that people can join.")
 
 
 def own_address(request: Request, config: Config) -> str:
     own = request_origin(config, request.scope)
     return config.public_urls[0] if config.public_urls and own not in config.public_urls else own
-
-
-def _qr_rows(url: str) -> list[str]:
-    # Imported late: it is rarely needed, and would delay every start.
-    import segno
-
-    return ["".join(map(str, row)) for row in segno.make_qr(url, error="m").matrix_iter()]

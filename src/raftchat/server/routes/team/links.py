@@ -26,6 +26,7 @@ from raftchat.server.http.problems import Problem, refused_command
 from raftchat.server.http.shape import Rule, Shape, missing, parse
 from raftchat.server.routes.team.closing import closed_of, commit_closing
 from raftchat.server.services.services import Services
+from raftchat.server.views.accounts import EndOfAccess, end_of_access
 
 log = logging.getLogger(__name__)
 log.setLevel(logging.INFO)  # The setup link is the way in, so no --log-level hides it.
@@ -48,6 +49,8 @@ class LinkFacts(Shape):
             " a node of version 0.2.0 ignores `Closed`."
         ),
     ] = UNSET
+    external: Annotated[bool | UnsetType, Rule("Only if the invite creates external accounts.")] = UNSET
+    until: EndOfAccess = UNSET
 
 
 async def announce_setup(services: Services, url: str) -> None:
@@ -113,7 +116,8 @@ async def _check_link(services: Services, request: Request) -> Response:
     if invite is None:
         may_close = services.replica.state.level >= CLOSED_LEVEL
         return json_response(services, LinkFacts("", [], may_close))
-    return json_response(services, LinkFacts(inviter(services, invite), invite.rooms))
+    by, until = inviter(services, invite), end_of_access(invite.until_ms)
+    return json_response(services, LinkFacts(by, invite.rooms, external=invite.external or UNSET, until=until))
 
 
 async def register_by_link(services: Services, scope: Scope, body: dict[str, Any], name: str, password: str) -> int:
@@ -122,8 +126,12 @@ async def register_by_link(services: Services, scope: Scope, body: dict[str, Any
     `--registrations` does not apply: a whole office may come from one address, and an invite has its own limit.
     """
     invite = await require_valid(services, body)
+    if invite is not None and services.config.oidc_only and not invite.external:
+        raise Problem("passwords_off")
     if invite is not None and body.get("Role") == Role.ADMIN:
         raise Problem("admin_only", "An invite creates a member. An administrator can change the role afterwards.")
+    if body.get("Role") == Role.EXTERNAL and not (invite and invite.external):
+        raise Problem("admin_only", "This link does not create an external account.")
     if services.replica.state.accounts.is_taken(name):
         raise name_taken(services, name)
     closed = await closed_of(services, body) if invite is None else None

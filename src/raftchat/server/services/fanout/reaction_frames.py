@@ -19,7 +19,7 @@ from raftchat.server.services.applying.applied import Slice
 from raftchat.server.services.applying.replica import Replica
 from raftchat.server.services.fanout.conversation_frames import differences
 from raftchat.server.services.fanout.hub import Rooms, Sink, text_frame
-from raftchat.server.services.visibility import Login, RoomVisibility
+from raftchat.server.services.visibility import Login, Visibility
 
 HOLD_MIN_S, HOLD_MAX_S = 0.25, 1
 """The time doubles while reactions keep coming. The first after a quiet time is not held, and nobody's own is."""
@@ -35,7 +35,7 @@ class ReactionFrames:
     def __init__(
         self,
         replica: Replica,
-        visibility: RoomVisibility,
+        visibility: Visibility,
         sockets_of: Callable[[int], Iterable[Sink]],
         gets: Callable[[Sink, bytes], bool],
     ) -> None:

@@ -52,7 +52,7 @@ async def destination(call: Call, channel: str) -> bytes:
     state, session = services.replica.state, call.session
     if session.rooms is None:
         person = state.accounts.resolve(channel[1:]) if channel.startswith("@") else ids.account_of(state, channel)
-        if person is not None:
+        if person is not None and services.visibility.sees_person(session, person):
             return await open_direct(services, call.writer, lambda: [person.name])
     room = ids.room_of(channel)
     if room is None or not services.visibility.sees(session, room):  # A name in capitals may look like an ID.

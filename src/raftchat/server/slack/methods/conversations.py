@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from heapq import nsmallest
 
-from raftchat.chat.bots.bot_places import is_in_room
 from raftchat.chat.rooms.direct import PEOPLE_MAX
 from raftchat.chat.rooms.my_rooms import Mark
+from raftchat.chat.rooms.people import is_in_room
 from raftchat.server.actions.marking import change_record
 from raftchat.server.actions.rooms import leave_private, open_direct, set_topic
 from raftchat.server.services.time_slices import TimeSlices
@@ -62,7 +62,7 @@ async def _info(call: Call) -> Json:
 @method("conversations.members")
 async def _members(call: Call) -> Json:
     room, limit, after = await call.room(), limit_of(call), cursor_of(call) or ""
-    people = (account for account in people_in(call.services, room) if account.name > after)
+    people = (account for account in people_in(call.services, call.session, room) if account.name > after)
     page = nsmallest(limit + 1, people, key=lambda account: account.name)
     last = page[limit - 1].name if len(page) > limit else None
     return {"members": [ids.user_id(account.id) for account in page[:limit]], **next_cursor(last)}
@@ -84,7 +84,7 @@ async def _open(call: Call) -> Json:
 
         def names() -> list[str]:
             nonlocal was_open
-            people = [account for user in users if (account := ids.account_of(state, user))]
+            people = [account for user in users if (account := call.person(user))]
             if len(people) < len(users):
                 raise SlackError("user_not_found")
             was_open = state.directs.key_of(each.id for each in (*people, call.session.account)) is not None
@@ -174,5 +174,5 @@ def _channel(call: Call, room: bytes) -> Json:
         "topic": {"value": call.shapes.text(state.topics.text(room)), "creator": "", "last_set": 0},
         "purpose": {"value": escaped(settings.title or "") if settings else "", "creator": "", "last_set": 0},
         "previous_names": [],
-        "num_members": len(people_in(call.services, room)),
+        "num_members": len(people_in(call.services, call.session, room)),
     }

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from raftchat.server.actions.commanding import show_to
-from raftchat.server.slack import ids
 from raftchat.server.slack.calls import Call, method
 from raftchat.server.slack.errors import SlackError
 from raftchat.server.slack.methods.chat import destination, thread_members
@@ -20,7 +19,7 @@ async def _post_ephemeral(call: Call) -> Json:
     text, _ = await call.content(room)
     if not text:
         raise SlackError("no_text")
-    if (person := ids.account_of(services.replica.state, user)) is None:
+    if (person := call.person(user)) is None:
         raise SlackError("user_not_in_channel")
     await show_to(services, call.writer, room, person, text, thread_members(call, room).get("ReplyTo", 0))
     return {"message_ts": f"{services.time_ms() / 1000:.6f}"}

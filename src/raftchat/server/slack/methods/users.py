@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from datetime import datetime
+from heapq import nsmallest
 from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
 
 from raftchat.chat.accounts.accounts import Account
@@ -22,9 +23,16 @@ _IMAGE_SIZES = (24, 32, 48, 72, 192, 512)
 @method("users.list")
 async def _list(call: Call) -> Json:
     require_all_rooms(call.session)
-    accounts, more = call.services.replica.state.accounts.after(
-        cursor_of(call), limit_of(call, _LISTED_MAX, _LISTED_MAX)
+    known, after, limit = (
+        call.services.replica.state.accounts,
+        cursor_of(call),
+        limit_of(call, _LISTED_MAX, _LISTED_MAX),
     )
+    if (people := call.services.visibility.people(call.session)) is None:
+        accounts, more = known.after(after, limit)
+    else:
+        seen = [known.by_id[id] for id in people if known.by_id[id].name > (after or "")]
+        accounts, more = nsmallest(limit, seen, key=lambda account: account.name), len(seen) > limit
     now_s = call.services.time_ms() // 1000
     return {"members": _users(call, accounts), "cache_ts": now_s, **next_cursor(accounts[-1].name if more else None)}
 
@@ -33,7 +41,7 @@ async def _list(call: Call) -> Json:
 async def _info(call: Call) -> Json:
     require_all_rooms(call.session)
     user = call.text("user")
-    if (account := ids.account_of(call.services.replica.state, user)) is not None:
+    if (account := call.person(user)) is not None:
         return {"user": _users(call, [account])[0]}
     if (name := ids.stranger_of(user)) is None:
         raise SlackError("user_not_found")
@@ -44,7 +52,7 @@ async def _info(call: Call) -> Json:
 async def _bot_info(call: Call) -> Json:
     require_all_rooms(call.session)
     state, number = call.services.replica.state, ids.decoded("B", call.text("bot"))
-    if (bot := state.bots.by_id.get(number or 0)) is not None:
+    if (bot := state.bots.by_id.get(number or 0)) and call.services.visibility.sees_person(call.session, bot.account):
         return {"bot": call.shapes.bot(bot.account)}
     hook = state.hooks.by_id.get(number or 0)
     if hook is None or hook.url or not call.services.visibility.sees(call.session, hook.key):
@@ -85,7 +93,8 @@ def _user(call: Call, user: str, row: Json, account: Account | None) -> Json:
         "profile": profile,
         "is_admin": account is not None and account.is_admin,
         "is_bot": row.get("Bot", False),
-        **dict.fromkeys(("is_owner", "is_primary_owner", "is_restricted", "is_ultra_restricted", "is_app_user"), False),
+        "is_restricted": account is not None and account.is_external,
+        **dict.fromkeys(("is_owner", "is_primary_owner", "is_ultra_restricted", "is_app_user"), False),
         "updated": 0 if account is None else account.created_ms // 1000,
     }
 

@@ -11,10 +11,11 @@ from bisect import bisect_left
 import orjson
 
 from raftchat.chat.accounts.accounts import Session
-from raftchat.chat.bots.bot_places import KEPT_MS, SLOTS, Note, end_of, is_in_room
+from raftchat.chat.bots.bot_places import KEPT_MS, SLOTS, Note, end_of
 from raftchat.chat.commands import KIND_EDIT, KIND_POST
 from raftchat.chat.entries import Entry
 from raftchat.chat.messages.message import fields_of
+from raftchat.chat.rooms.people import is_in_room
 from raftchat.config import KIB
 from raftchat.server.services.services import Services
 from raftchat.server.slack import ids

@@ -1,0 +1,73 @@
+"""On the leader: disables external accounts whose access has ended, and posts security alerts."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+
+from raftchat.chat.accounts.alerts import Alert, AlertPosted, Pending
+from raftchat.chat.accounts.externals import EndAccess
+from raftchat.chat.messages.message import encode_post
+from raftchat.server.access.commits import commit_change
+from raftchat.server.actions.telling import post_once, sender_account
+from raftchat.server.http.problems import Problem
+from raftchat.server.services.services import Services
+from raftchat.slack_text.markdown import literal
+
+log = logging.getLogger(__name__)
+
+_LOOK_S = 0.5
+_TEXTS = {
+    Alert.TOTP_ADDED: "An authenticator app was set up for your account.",
+    Alert.TOTP_REMOVED: "The authenticator app was removed from your account.",
+    Alert.PASSKEY_ADDED: "The passkey “{}” was added to your account.",
+    Alert.PASSKEY_REMOVED: "The passkey “{}” was removed from your account.",
+    Alert.RECOVERY_REPLACED: "Your account got new recovery codes. The old ones no longer work.",
+    Alert.RECOVERY_USED: "A recovery code of your account was used. Unused codes: {}.",
+    Alert.ALL_REMOVED: "An administrator removed the second factors of your account. Set up a new one.",
+    Alert.WRONG_CODES: "Somebody who has your password or a reset link entered {} wrong codes.",
+    Alert.SIGN_ON_LINKED: "Single sign-on as {} was connected to your account.",
+}
+_ADVICE = "If you did not expect this, change your password, check Settings › Two-step login and tell an administrator."
+
+
+def alert_text(pending: Pending) -> str:
+    origin = f" The request came from {literal(pending.address)}." if pending.address else ""
+    return f"🔐 {_TEXTS[pending.alert].format(literal(pending.detail))}{origin} {_ADVICE}"
+
+
+class AccountDuties:
+    def __init__(self, services: Services) -> None:
+        self._services = services
+
+    async def run(self) -> None:
+        """For one worker of each node."""
+        services, failure = self._services, ""
+        while True:
+            await asyncio.sleep(_LOOK_S)
+            if not (services.replica.replayed and services.is_ready and services.link.leads):
+                continue
+            try:
+                await self._end_access()
+                await self._post_alerts()
+                failure = ""
+            except Problem as problem:
+                if problem.code != failure:
+                    log.warning("Ends of external people's access and security alerts wait: %s", problem.code)
+                failure = problem.code
+
+    async def _end_access(self) -> None:
+        services, state = self._services, self._services.replica.state
+        # The estimate of the log's time stands still while the machine is suspended.
+        now_ms = max(services.replica.log_time_ms, services.time_ms())
+        for account in [each for each in state.externals.enabled(state) if each.has_ended(now_ms)]:
+            await commit_change(services, EndAccess(account.id).command())
+
+    async def _post_alerts(self) -> None:
+        services, alerts = self._services, self._services.replica.state.alerts
+        while alerts.pending:
+            id, pending = next(iter(alerts.pending.items()))
+            sender = await sender_account(services)
+            value = encode_post(sender.name, alert_text(pending))
+            await post_once(services, {sender.id, pending.account}, value, f"alert {id}")
+            await commit_change(services, AlertPosted(id).command())

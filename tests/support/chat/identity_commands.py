@@ -1,0 +1,43 @@
+"""Random commands about external people and second factors, for the random story and the simulator."""
+
+from raftchat.chat.accounts import account_commands as accounts
+from raftchat.chat.accounts import alerts, externals
+from raftchat.chat.accounts import factor_commands as factor
+from raftchat.chat.accounts.account_commands import Role
+
+
+def about_externals(random, state, account, by, key):
+    external = random.choice([*state.externals.rooms] or [account])
+    until_ms = random.choice((0, state.applied_time_ms + 50))
+    return [
+        *[accounts.set_role(account, Role.EXTERNAL, by, until_ms)] * 2,
+        *[externals.AddToRoom(external, *by).command(key)] * 2,
+        externals.RemoveFromRoom(external, *by).command(key),
+        externals.EndAccess(external).command(),
+    ]
+
+
+def about_factors(random, state, account, by):
+    pick = random.choice
+    account = pick((account, *[pick([*state.factors.by_account] or [account])] * 3))
+    own, who, digest = state.factors.of(account), (account, "::1"), pick("12") * 64
+    recovery, passkey = ["1" * 64, "3" * 64], pick([each.id for each in own.passkeys] or [1])
+    credential = factor.Credential(str(random.randrange(30)), "key", "localhost", "“label”")
+    challenge = factor.Challenge(str(random.randrange(100)), state.applied_time_ms + 86_400_000)
+    begun, totp = (each.id if each else 1 for each in (own.unconfirmed, own.totp))
+    found = [
+        *[factor.BeginTotp(*who, "SECRET"), factor.ConfirmTotp(*who, begun, 1, recovery)] * 3,
+        *[factor.AddPasskey(*who, credential, challenge, recovery)] * 2,
+        factor.RemoveTotp(*who),
+        factor.RemovePasskey(*who, passkey, pick((None, by.account))),
+        factor.SetRecoveryCodes(*who, recovery),
+        factor.SetLoginCode(*who, digest),
+        factor.RemoveFactors(*who, by.account),
+        *[factor.ProveTotp(*who, totp, random.randrange(4))] * 2,
+        factor.ProveCode(*who, digest),
+        factor.ProvePasskey(*who, passkey, challenge),
+        factor.ImportFactor(*who, recovery, *pick((("SECRET",), ("", credential)))),
+        factor.RequireFactor(pick([*factor.Required]), *by),
+        *[alerts.AlertPosted(pick([*state.alerts.pending] or [1]))] * 2,
+    ]
+    return [each.command() for each in found]
