@@ -36,8 +36,7 @@ _PICTURES = "return [...document.querySelectorAll('#log .files img')].slice(-1).
 
 
 @contextlib.contextmanager
-def _chromium(net, home, playwright):
-    """Yields a function that runs a script in the page, and one that opens a URL."""
+def chromium_page(net, home, playwright):
     program = shutil.which("chromium-headless-shell") or shutil.which("chromium")
     (wrapper := home / "chromium").write_text(f'#!/bin/sh\nexec {" ".join(net.hub.inside)} {program} "$@"\n')
     wrapper.chmod(0o755)
@@ -45,7 +44,13 @@ def _chromium(net, home, playwright):
     pin = base64.b64encode(hashlib.sha256(key.public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)).digest())
     arguments = [*ARGUMENTS, "--no-proxy-server", f"--ignore-certificate-errors-spki-list={pin.decode()}"]
     with contextlib.closing(playwright.chromium.launch(executable_path=wrapper, args=arguments)) as browser:
-        page = browser.new_page()
+        yield browser.new_page()
+
+
+@contextlib.contextmanager
+def _chromium(net, home, playwright):
+    """Yields a function that runs a script in the page, and one that opens a URL."""
+    with chromium_page(net, home, playwright) as page:
         yield (lambda script, *given: page.evaluate(f"(all) => (function () {{ {script} }})(...all)", given)), page.goto
 
 

@@ -24,6 +24,8 @@ NAME_GAP = """(row) => row.querySelector("bdi").getBoundingClientRect().left
 SETTINGS = {
     "profile": "#profile-facts",
     "appearance": "[name=theme]",
+    "two-step": "#add-app",
+    "login-rules": "[name=required]",
     "groups": "#add-group",
     "emoji": "#add-emoji",
     "calls": "#calls-url",

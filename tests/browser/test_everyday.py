@@ -30,11 +30,23 @@ def test_settings_are_in_two_places(page, node):
     device(node, "root")("PUT", "/team/profile", Name="<b>Acme")
     page.click("#to-account")
     links = page.locator(".settings-nav a")
-    expect(links).to_have_text(["Profile", "Notifications", "Appearance", "Account"])
+    expect(links).to_have_text(["Profile", "Notifications", "Appearance", "Account", "Two-step login"])
     open_main_menu(page)
     page.get_by_role("menuitem", name="Team settings").click()
     expect(links).to_have_text(
-        ["Team", "Users", "Groups", "Bots", "Emoji", "Calls", "Retention", "Push services", "Audit log", "Cluster"]
+        [
+            "Team",
+            "Users",
+            "Login rules",
+            "Groups",
+            "Bots",
+            "Emoji",
+            "Calls",
+            "Retention",
+            "Push services",
+            "Audit log",
+            "Cluster",
+        ]
     )
     choose_settings(page, "Audit log")
     expect(page.locator("#audit li").first).to_contain_text("root: ")

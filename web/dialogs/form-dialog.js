@@ -4,20 +4,23 @@ import { Form } from "../ui/form.js";
 import { html } from "../ui/render.js";
 import { Dialog } from "./dialog.js";
 
+const textOf = (given) => (typeof given === "function" ? given() : given);
+
 export class FormDialog {
+  // `title` and `yes` are texts, or functions that give them.
   // `fields(form)` draws the fields, `send(values)` makes the request, `done(values, answer)` follows its success.
   // `check(values)` may return errors by field name. `failed(problem)` gets a failure that comes after closing.
   constructor({ name, title, yes, fields, send, done, failed, check = () => null }, Host = Dialog) {
     Object.assign(this, { send, done, failed, check });
     const form = (this.form = new Form(name, () => this.dialog.draw()));
     const view = () => html`
-      ${this.dialog.heading(title)}
+      ${this.dialog.heading(textOf(title))}
       ${form.view((values) => this.submit(values), html`
         ${fields(form)}
         ${form.status()}
         <div class="buttons trailing">
           <button type="button" @click=${() => this.dialog.close()}>Cancel</button>
-          ${form.submitButton(yes)}
+          ${form.submitButton(textOf(yes))}
         </div>
       `)}
     `;
@@ -26,7 +29,7 @@ export class FormDialog {
 
   show() {
     if (!this.form.busy) this.form.reset();
-    this.dialog.show("input:not([hidden])");
+    this.dialog.show("input:not([hidden], [data-secret])");
   }
 
   // Closes the dialog, and drops the answer to a request that is under way.

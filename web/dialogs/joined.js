@@ -1,5 +1,6 @@
 // Who has joined a public room, and adding others to it.
 
+import { externalTag, isExternal } from "../people/external.js";
 import { people } from "../state/people.js";
 import { roomLabel } from "../state/room-settings.js";
 import { byName } from "../text/names.js";
@@ -28,7 +29,7 @@ export function mountJoined({ store, chat }) {
     dialog.draw();
   };
   const row = (/** @type {string} */ user) => html`<li>
-    <span class="who">${avatar(user)}<span class="name">${nameView(user)}</span>
+    <span class="who">${avatar(user)}<span class="name">${nameView(user)}</span>${externalTag(people.get(user))}
       ${user === store.name && html`<small>you</small>`}</span>
   </li>`;
   const view = () => {
@@ -36,7 +37,7 @@ export function mountJoined({ store, chat }) {
     const count = `${found.length.toLocaleString()} ${found.length === 1 ? "person" : "people"}`;
     return html`
       ${dialog.heading(html`People in <bdi>${roomLabel(store, room)}</bdi>`)}
-      ${!store.rooms.get(room)?.archived && adding.view(room)}
+      ${!store.rooms.get(room)?.archived && !isExternal(store.account) && adding.view(room)}
       <section>
         <div class="section-head">
           <h3 aria-live="polite">${users ? count : problem || "Loading…"}</h3>

@@ -1,6 +1,7 @@
 // A room's settings: its title and topic, who can see it and write in it, how long it keeps messages, and its end.
 // A person sees only the buttons that they may use (`rights.js`).
 
+import { isExternal } from "../people/external.js";
 import { retentionCalls } from "../state/lookups.js";
 import { aboutText, loadRoomAccess, rights } from "../state/rights.js";
 import { roomLabel } from "../state/room-settings.js";
@@ -12,6 +13,8 @@ import { html } from "../ui/render.js";
 import { Dialog } from "./dialog.js";
 
 const REFRESH_MS = 3000; // no frame announces that retention has emptied a room
+
+const WITH_EXTERNALS = "The whole team, and the external people who were added to it.";
 
 export class RoomSettings {
   room = "";
@@ -167,11 +170,12 @@ export class RoomSettings {
     `;
     const showMembers = () => this.#app.members.show(this.room, !may.role && Boolean(keep));
     const showHooks = () => this.#app.hooks.show(this.room, may.role === "owner");
-    const membersOnly = may.isPrivate && !may.role ? "Only members can add webhooks." : "";
+    const isOutside = (may.isPrivate && !may.role) || isExternal(this.#app.store.account);
+    const membersOnly = isOutside ? "Only members can add webhooks." : "";
     const noHooks = this.#app.store.account ? membersOnly : "Webhooks need an account.";
     const listed = this.#app.store.rooms.get(this.room);
     const { account } = this.#app.store;
-    const audience = may.isPrivate ? "Only its members." : "Everyone who can use this chat.";
+    const audience = may.isPrivate ? "Only its members." : listed?.external ? WITH_EXTERNALS : "Everyone who can use this chat.";
     const manages = !may.keep;
     // A guest is told what stands in the way, since a login or another address may remove it.
     const explains = manages || !account;

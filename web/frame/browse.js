@@ -1,5 +1,6 @@
 // The dialog that lists all rooms, to open, join or leave them.
 
+import { isExternal } from "../people/external.js";
 import { closeButton } from "../dialogs/closing.js";
 import { noteRoomsSeen, unseenRooms } from "../state/room-settings.js";
 import { cleanName, lookalikeKey } from "../text/names.js";
@@ -77,7 +78,7 @@ export function mountBrowse(app) {
         <ul id="browse-rooms">${keyed(found.slice(0, limit), (name) => name, row)}</ul>
         <button type="button" ?hidden=${found.length <= limit && !isPartial} @click=${showMore}>Show more</button>
       </div>
-      <div class="acts">
+      <div class="acts" ?hidden=${isExternal(store.account)}>
         <button type="button" @click=${create}>Create a room</button>
       </div>
       ${closeButton(dialog)}

@@ -1,6 +1,7 @@
 // The header above a room or page, and the title of the tab.
 
 import { PAGES } from "../pages/index.js";
+import { externalRoomTag, isForeign } from "../people/external.js";
 import { partnerView } from "../people/partner.js";
 import { filesButton } from "../room/files.js";
 import { pinsButton } from "../room/pins.js";
@@ -49,7 +50,7 @@ export function mountHeader(app) {
   const options = { label: "Options", opens: "menu", run: openMenu };
 
   function draw() {
-    const hidden = store.shown !== "room";
+    const hidden = store.shown !== "room" || isForeign(store, store.room);
     const room = roomOf(store, store.room);
     const isLogin = store.shown === "account" && !store.account;
     const title = isLogin ? "Log in" : PAGES.get(store.shown)?.title ?? titleOf(store, store.room);
@@ -60,6 +61,7 @@ export function mountHeader(app) {
         ${!hidden && roomIcon(store, room)}
         <h1 class="title" id="title" dir="auto">${partner ? nameView(partner) : title}</h1>
         ${statusView(people.get(partner))}
+        ${!hidden && !partner && externalRoomTag(room)}
         ${iconButton({ id: "room-menu", sign: "down", label: "Room options", opens: "menu", run: openMenu, hidden })}
         <button id="to-members" type="button" aria-haspopup="dialog" aria-label="Members ${members}" title="Members"
           ?hidden=${hidden || !room.role || room.direct}

@@ -1,6 +1,7 @@
 // Everything around the room or page that is shown: sidebar, header, their dialogs, notifications and focus.
 
 import { mountCalls } from "../calls/index.js";
+import { followOwnRole } from "../people/external.js";
 import { mountProfileForm } from "../people/profile-form.js";
 import { mountWelcome } from "../people/welcome.js";
 import { mountZoneOffer } from "../people/zone-offer.js";
@@ -43,6 +44,7 @@ export function mountFrame(app) {
   app.zoneOffer = mountZoneOffer(app);
   app.newDirect = () => direct.show();
   app.openDirect = (users) => openDirect(app, users).catch((problem) => app.notice(errorText(problem)));
+  followOwnRole(app);
   mountTyping(app);
   mountShell(app);
   mountHeader(app);

@@ -1,5 +1,6 @@
 // The menu of a room, and the main menu at the foot of the sidebar.
 
+import { isExternal } from "../people/external.js";
 import { later } from "../later/index.js";
 import { logOut } from "../pages/account.js";
 import { PAGES } from "../pages/index.js";
@@ -79,6 +80,8 @@ export function showRoomMenu(app, opener, name) {
   showMenu(opener, [{ heading: titleOf(store, name) }, ...items]);
 }
 
+const LEAVING = { explain: "You cannot read it again until an administrator adds you.", yes: "Leave", danger: true };
+
 async function leave(app, name) {
   const { store, chat, ask } = app;
   if (roomOf(store, name).role && !roomOf(store, name).direct) {
@@ -86,6 +89,8 @@ async function leave(app, name) {
     const question = `Leave ${titleOf(store, name)}?`;
     if (!(await ask(question, { explain, yes: "Leave", danger: true })) || !store.account) return;
     if (!(await attempt(app, chat.removeMember({ room: name, user: store.account.User })))) return;
+  } else if (isExternal(store.account) && !roomOf(store, name).direct && !(await ask(`Leave ${titleOf(store, name)}?`, LEAVING))) {
+    return;
   } else if (!(await changeRoom(app, name, { Joined: false, Starred: false }))) {
     return;
   }
@@ -109,6 +114,6 @@ export function showMainMenu(app, opener) {
     // Not last: on a phone that row lies over the opener, where a double tap would hit it.
     store.account && { label: "Log out", icon: "leave", run: () => attempt(app, logOut(app)) },
     "-",
-    !store.barred && { label: "Invite people", icon: "plus", id: "to-invite", run: app.invite },
+    !store.barred && !isExternal(store.account) && { label: "Invite people", icon: "plus", id: "to-invite", run: app.invite },
   ]);
 }

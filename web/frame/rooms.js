@@ -1,5 +1,6 @@
 // How rooms are grouped, sorted, ranked and described. Does not know the document.
 
+import { isForeign } from "../people/external.js";
 import { shownName } from "../state/people.js";
 import { isDirect, roomLabel } from "../state/room-settings.js";
 import { byName, lookalikeKey, sortedNames } from "../text/names.js";
@@ -76,7 +77,7 @@ const isKept = (name, room) => room.joined && !isUnused(name, room) && (!(room.a
 export function sections(store, sorted, byActivity) {
   const listed = new Set();
   store.rooms.forEach((room, name) => (room.starred || isKept(name, room) || store.threadNews.has(name)) && listed.add(name));
-  if (store.room && !store.timeline.refused && !store.barred) listed.add(store.room);
+  if (store.room && !store.timeline.refused && !store.barred && !isForeign(store, store.room)) listed.add(store.room);
   const found = { starred: [], rooms: [], direct: [] };
   for (const name of sorted(listed)) {
     const { starred, direct } = roomOf(store, name);

@@ -1,6 +1,7 @@
 // The sidebar: the rooms in their sections, and the row with the account. The rooms are one tab stop: Up, Down, Home
 // and End move among them, and Right opens a room's menu. Alt+Up and Alt+Down change rooms, with Shift to unread ones.
 
+import { isExternal } from "../people/external.js";
 import { later } from "../later/index.js";
 import { roomsWithDraft } from "../state/draft-marks.js";
 import { people } from "../state/people.js";
@@ -99,7 +100,7 @@ export function mountSidebar(app) {
     const section = (id, title, button) => [heading(id, title, button), list(id, groups[id])];
     const buttons = [
       iconButton({ id: "to-browse", sign: "search", label: "Browse rooms", opens: "dialog", run: app.browseRooms }),
-      iconButton({ id: "to-create", sign: "plus", label: "New room", opens: "dialog", run: () => app.createRoom() }),
+      iconButton({ id: "to-create", sign: "plus", label: "New room", opens: "dialog", run: () => app.createRoom(), hidden: isExternal(store.account) }),
     ];
     const view = html`
       <nav class="rooms" id="rooms" aria-label="Rooms" ?hidden=${store.barred} @keydown=${onKey}

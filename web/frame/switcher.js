@@ -1,5 +1,6 @@
 // Ctrl+K: one field that finds rooms, people and messages. It also lists the user's mentions.
 
+import { isExternal } from "../people/external.js";
 import { Finder, HERE, MENTIONS } from "../state/finder.js";
 import { people } from "../state/people.js";
 import { withOtherForms } from "../text/word-forms.js";
@@ -129,6 +130,7 @@ export class Switcher {
   }
 
   get #offersRoom() {
+    if (isExternal(this.#app.store.account)) return false;
     return !this.#options.length && !this.#chips.length && !/[:"*]/.test(this.#text);
   }
 

@@ -1,7 +1,9 @@
 // One's own account. Guests log in or register here; others change their password and manage logins and tokens.
 
+import { untilText } from "../people/external.js";
 import { FormDialog } from "../dialogs/form-dialog.js";
 import { NewToken } from "../dialogs/token.js";
+import { askPasskey, CODE, passkeyButton } from "../factors/login.js";
 import { showGrants } from "../people/grants.js";
 import { people } from "../state/people.js";
 import { OR } from "../sign-on/provider.js";
@@ -30,6 +32,10 @@ const KEPT = "Your drafts are kept, and unsent messages go out when you log in."
 const OWN_NAME = { ...NAME, autocomplete: "username" };
 const PASSWORD = { type: "password", autocomplete: "current-password", codes: /^login_failed/ };
 
+export function asOwnPassword(problem) {
+  throw problem.code === "login_failed" ? { code: "login_failed_own" } : problem;
+}
+
 function backToRoom(store) {
   if (store.page === "account" || store.page === "profile") location.hash = permalink(store.room || "general");
 }
@@ -50,6 +56,9 @@ export class AccountPage {
   #login;
   #register;
   #signOn;
+  #passkey;
+  #needsCode = false;
+  #connect;
   #own = null; // { Linked, HasPassword }, where there is single sign-on
   #profile;
   #sessions;
@@ -62,6 +71,7 @@ export class AccountPage {
     this.#login = new Form("login", draw);
     this.#register = new Form("register", draw);
     this.#signOn = new Form("sign-on", draw);
+    this.#passkey = new Form("passkey-login", draw);
     this.#profile = new Form("profile", draw);
     this.#sessions = new SessionList(app, "own-sessions", draw);
     const failed = (problem) => this.#profile.fail(problem);
@@ -77,14 +87,21 @@ export class AccountPage {
         ${form.field(REPEAT_PASSWORD)}
       `,
       check: passwordMismatch,
-      send: ({ old, password }) => chat.changePassword({ password: old, newPassword: password }).catch((problem) => {
-        throw problem.code === "login_failed" ? { code: "login_failed_own" } : problem;
-      }),
+      send: ({ old, password }) => chat.changePassword({ password: old, newPassword: password }).catch(asOwnPassword),
       done: () => {
         this.#profile.setStatus("Your password was changed. All your other logins have ended.");
         showGrants(app, undefined, "password");
         this.#sessions.load();
       },
+      failed,
+    });
+    this.#connect = new FormDialog({
+      name: "connect-sign-on",
+      title: "Connect single sign-on",
+      yes: "Continue",
+      fields: (form) => form.field({ ...PASSWORD, name: "password", label: "Your password" }),
+      send: ({ password }) => app.signOn.begin({ purpose: "link", password }).catch(asOwnPassword),
+      done: () => {},
       failed,
     });
     store.on("account", draw);
@@ -107,7 +124,10 @@ export class AccountPage {
 
   leave() {
     this.#chosen = this.#own = null;
+    this.#needsCode = false;
     this.#signOn.reset();
+    this.#passkey.reset();
+    this.#connect.discard();
     this.#password.discard();
     this.#token.request.dialog.close();
     this.#sessions.reset();
@@ -126,11 +146,20 @@ export class AccountPage {
       if (form === this.#register) {
         await (store.mayCreateFirstAdmin ? chat.createUser({ ...given, role: "admin" }) : chat.register(given));
       }
-      await chat.login(given);
-      // The hidden form may hold a password too.
-      for (const { id } of [this.#login, this.#register]) this.#app.find(id).reset();
-      backToRoom(store);
+      await this.#enter({ ...given, code: values.code });
     });
+  }
+
+  async #enter(credentials) {
+    await this.#app.chat.login(credentials).catch((problem) => {
+      // The field must be there to show the refusal.
+      this.#needsCode ||= problem.code === "code_required";
+      this.#draw();
+      throw problem;
+    });
+    // The hidden form may hold a password too.
+    for (const { id } of [this.#login, this.#register]) this.#app.find(id).reset();
+    backToRoom(this.#app.store);
   }
 
   view() {
@@ -166,9 +195,15 @@ export class AccountPage {
       ${login.view((values) => this.#logIn(login, values), html`
         ${login.field(OWN_NAME)}
         ${login.field({ ...PASSWORD, name: "password", label: "Password" })}
+        ${this.#needsCode && login.field({ ...CODE, optional: true })}
         ${login.submitButton("Log in")}
         ${login.status()}
       `)}
+      ${passkeyButton(this.#passkey, {
+        label: "Log in with a passkey",
+        run: async () => this.#enter({ passkey: await askPasskey(this.#app.chat) }),
+        explains: this.#needsCode,
+      })}
       <p class="help" id="login-forgot">${FORGOT}</p>`;
     return html`
       ${logo(store)}
@@ -177,7 +212,7 @@ export class AccountPage {
       <div class="form" ?hidden=${registers} @input=${() => (this.#chosen = login)}>
         ${signOn.button(this.#signOn)}
         ${signOn.isOnly
-          ? html`<details><summary>Administrators: use a password</summary><div class="form">${byPassword}</div></details>`
+          ? html`<details><summary>Administrators and external people: use a password</summary><div class="form">${byPassword}</div></details>`
           : [signOn.isOn && OR, byPassword]}
       </div>
       <div ?hidden=${!registers}>
@@ -200,16 +235,20 @@ export class AccountPage {
   #signOnView({ Linked }) {
     const [{ signOn }, form] = [this.#app, this.#profile];
     const about = Linked ? "This account is connected to" : "Connect this account, and from then on log in with";
+    const askPassword = (problem) => {
+      if (problem.code !== "proof_required" || !this.#own.HasPassword) throw problem;
+      this.#connect.show();
+    };
     return html`<section id="own-sign-on">
       <div class="section-head">
         <div><h2>Single sign-on</h2><p class="help">${about} ${signOn.label}.</p></div>
         <button type="button" ?hidden=${Linked} aria-disabled=${form.busy}
-          @click=${() => form.run(() => signOn.begin({ purpose: "link" }))}>Connect</button>
+          @click=${() => form.run(() => signOn.begin({ purpose: "link" }).catch(askPassword))}>Connect</button>
       </div>
     </section>`;
   }
 
-  #ownView({ User, Role, CreatedAt }) {
+  #ownView({ User, Role, CreatedAt, Until }) {
     const handle = people.get(User)?.DisplayName && html`<bdi>@${User}</bdi> · `;
     return html`<div id="account-own">
       <div class="section-head">
@@ -217,7 +256,7 @@ export class AccountPage {
           ${avatar(User)}
           <div>
             <h2>${nameView(User)}</h2>
-            <p class="help">${handle}${roleText(Role)} · joined ${dateText(new Date(CreatedAt))}</p>
+            <p class="help">${handle}${roleText(Role)}${Until && ` ${untilText(Until)}`} · joined ${dateText(new Date(CreatedAt))}</p>
           </div>
         </div>
         <div class="buttons">

@@ -1,5 +1,6 @@
 // The pages behind links: #//setup/CODE creates the first administrator, #//invite/CODE a member.
 
+import { untilText } from "../people/external.js";
 import { OR } from "../sign-on/provider.js";
 import { cleanName } from "../text/names.js";
 import { errorText } from "../text/words.js";
@@ -143,7 +144,7 @@ class LinkPage {
         <button type="button" @click=${() => this.#showForm()}>Create another account</button>`;
     }
     const { signOn } = this.app;
-    const viaProvider = this.#kind === "invite" && signOn.button(this.#signOn);
+    const viaProvider = this.#kind === "invite" && !this.#facts.External && signOn.button(this.#signOn);
     if (viaProvider && signOn.isOnly) return viaProvider;
     return html`
       ${viaProvider && [viaProvider, OR]}
@@ -210,7 +211,8 @@ export class InvitePage extends LinkPage {
     return html`Join <bdi>${teamName(this.app.store)}</bdi>`;
   }
 
-  intro({ InvitedBy }) {
-    return html`<bdi>${InvitedBy || "An administrator"}</bdi> invited you. Choose a name and a password.`;
+  intro({ InvitedBy, External, Until }) {
+    const limits = External && ` to some of its rooms${Until ? `, ${untilText(Until)}` : ""}`;
+    return html`<bdi>${InvitedBy || "An administrator"}</bdi> invited you${limits}. Choose a name and a password.`;
   }
 }

@@ -13,7 +13,6 @@ import { AccountPage } from "./account.js";
 import { ClusterPage } from "./cluster.js";
 import { InvitePage, SetupPage } from "./entrance.js";
 import { TeamPage } from "./team.js";
-import { UsersPage } from "./users.js";
 
 const loadInbox = async () => (await import("../inbox/page.js")).InboxPage;
 const InboxPage = lazyPage(loadInbox);
@@ -26,6 +25,9 @@ const AppearancePage = lazyPage(async () => (await import("../settings/appearanc
 const GroupsPage = lazyPage(async () => (await import("../settings/groups-page.js")).GroupsPage);
 const EmojiPage = lazyPage(async () => (await import("../settings/emoji-page.js")).EmojiPage);
 const CallsPage = lazyPage(async () => (await import("../settings/calls-page.js")).CallsPage);
+const TwoStepPage = lazyPage(async () => (await import("../factors/page.js")).TwoStepPage);
+const LoginRulesPage = lazyPage(async () => (await import("../factors/rule-page.js")).LoginRulesPage);
+const UsersPage = lazyPage(async () => (await import("./users.js")).UsersPage);
 const AuditPage = lazyPage(async () => (await import("../settings/audit-page.js")).AuditPage);
 
 // place: the settings whose navigation lists it, with that icon. needsAccount: not for guests.
@@ -34,6 +36,7 @@ export const PAGES = new Map([
   ["notifications", { title: "Notifications", icon: "bell", Page: NotificationsPage, place: "own" }],
   ["appearance", { title: "Appearance", icon: "eye", Page: AppearancePage, place: "own" }],
   ["account", { title: "Account", icon: "lock", Page: AccountPage, place: "own", needsAccount: true }],
+  ["two-step", { title: "Two-step login", icon: "check", Page: TwoStepPage, place: "own", needsAccount: true }],
   ["setup", { title: "Setup", Page: SetupPage }],
   ["invite", { title: "Invitation", Page: InvitePage }],
   ["reset", { title: "Your account", Page: ResetPage }],
@@ -42,6 +45,7 @@ export const PAGES = new Map([
   ["people", { title: "People", Page: PeoplePage }],
   ["team", { title: "Team", icon: "gear", Page: TeamPage, place: "team" }],
   ["users", { title: "Users", icon: "users", Page: UsersPage, place: "team" }],
+  ["login-rules", { title: "Login rules", icon: "lock", Page: LoginRulesPage, place: "team", needsAccount: true }],
   ["groups", { title: "Groups", icon: "at", Page: GroupsPage, place: "team", needsAccount: true }],
   ["bots", { title: "Bots", icon: "bot", Page: BotsPage, place: "team", needsAccount: true }],
   ["emoji", { title: "Emoji", icon: "smile", Page: EmojiPage, place: "team" }],

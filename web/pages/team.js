@@ -1,5 +1,6 @@
 // The administrators' page of the team: its name, its logo, who gets in, and the invite links.
 
+import { untilText } from "../people/external.js";
 import { pictureButtons } from "../files/picture-buttons.js";
 import { isRefusal } from "../state/rights.js";
 import { sortedNames } from "../text/names.js";
@@ -119,11 +120,12 @@ export class TeamPage {
     </section>`;
   }
 
-  #inviteView({ ID, By, CreatedAt, ExpiresAt, Uses, Used, Rooms, State }) {
+  #inviteView({ ID, By, CreatedAt, ExpiresAt, Uses, Used, Rooms, State, Role, Until }) {
     const action = State === "valid" ? "Revoke" : "Remove";
     const created = momentText(new Date(CreatedAt));
     const facts = [
       ENDED[State] ?? `Valid until ${momentText(new Date(ExpiresAt))}`,
+      ...(Role === "external" ? [`External${Until ? `, ${untilText(Until)}` : ""}`] : []),
       `${Used}${Uses ? ` of ${Uses}` : ""} joined`,
       ...sortedNames(Rooms).map((room) => `#${room}`),
     ];

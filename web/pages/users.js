@@ -1,5 +1,6 @@
 // All accounts, for administrators: find and add people, and change their roles, passwords and logins.
 
+import { untilText } from "../people/external.js";
 import { Dialog } from "../dialogs/dialog.js";
 import { FormDialog } from "../dialogs/form-dialog.js";
 import { notRenewedView } from "../sign-on/not-renewed.js";
@@ -39,6 +40,23 @@ const actions = (chat, user) => ({
     explain: "They will lose their administrator rights.",
     call: () => chat.setRole(user, "member"),
     done: `${user} is now a member.`,
+  },
+  admit: {
+    yes: "Make member",
+    question: `Make ${user} a regular member?`,
+    explain: "They will see all public rooms and all people, with no last day.",
+    danger: true,
+    call: () => chat.setRole(user, "member"),
+    done: `${user} is now a member.`,
+  },
+  factors: {
+    yes: "Remove two-step login",
+    question: `Remove the passkeys and the authenticator app of ${user}?`,
+    explain: "For a lost device. Make sure that it is really they who ask: afterwards the password alone opens the account. " +
+      "Their logins end.",
+    danger: true,
+    call: () => chat.removeFactors(user),
+    done: `${user} logs in with the password alone.`,
   },
   unlink: {
     yes: "Disconnect sign-on",
@@ -170,8 +188,9 @@ export class UsersPage {
     if (answer && (await this.#form.run(() => call(answer).then(() => this.#load()), done))) await grants?.after();
   }
 
-  #menu({ User, Role, Disabled, Bot }) {
-    const { promote, demote, unlink, password, disable, enable, remove } = actions(this.#app.chat, User);
+  #menu(user) {
+    const { User, Role, Disabled, Bot, SecondFactor } = user;
+    const { promote, demote, admit, factors, unlink, password, disable, enable, remove } = actions(this.#app.chat, User);
     const item = (action) => ({ label: action.yes, danger: action === remove, run: () => this.#change(action, User) });
     if (Bot) return [{ label: "Manage bots", href: "#//bots" }, item(Disabled ? enable : { ...disable, explain: PAUSED })];
     const showSessions = () => {
@@ -179,12 +198,15 @@ export class UsersPage {
       this.#sessionsDialog.show();
       this.#sessions.load();
     };
-    const changes = [password, Role === "admin" ? demote : promote, Disabled ? enable : disable, remove];
+    const changes = [password, { admin: demote, external: admit }[Role] ?? promote, Disabled ? enable : disable, remove];
+    if (SecondFactor && User !== this.#app.store.account?.User) changes.splice(1, 0, factors);
+    const edit = async () => (await import("../people/external-dialogs.js")).editExternal(this.#app, user, () => this.#load());
+    const access = { label: Role === "external" ? "Rooms and last day" : "Make external", run: () => this.#form.run(edit) };
     if (this.#app.signOn.isOn) changes.splice(1, 0, unlink);
     const showLink = async () => (await import("../sign-on/link-dialog.js")).showResetLink(this.#app, User);
     const link = Disabled ? [] : [{ label: "Create reset link", run: () => this.#form.run(showLink) }];
     const grants = { label: "Access given", run: () => this.#form.run(() => showGrants(this.#app, User)) };
-    return [{ label: "Logins and tokens", run: showSessions }, grants, ...link, ...changes.map(item)];
+    return [{ label: "Logins and tokens", run: showSessions }, grants, ...link, ...(Role === "admin" ? [] : [access]), ...changes.map(item)];
   }
 
   #row(user) {
@@ -195,6 +217,8 @@ export class UsersPage {
       <td class="picture">${avatar(User)}</td>
       <th scope="row"><bdi>${User}</bdi>${known && html`<small><bdi>${known}</bdi></small>`}</th>
       <td>${user.Bot ? "Bot" : roleText(Role)} ${Disabled && html`<span class="tag bad">Disabled</span>`}
+        ${user.Until && html`<small>${untilText(user.Until)}</small>`}
+        ${user.SecondFactor && html`<small>Two-step login</small>`}
         ${DeletingMessages && html`<small>Deleting messages…</small>`}</td>
       <td data-label="Logins">${numberText(Sessions)}</td>
       <td data-label="Joined"><time datetime=${CreatedAt} title=${fullText(created)}>${dateText(created)}</time></td>

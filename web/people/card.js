@@ -1,6 +1,7 @@
 // A person's card: picture, names, title, local time and status, and what one can do with them.
 // Like a menu, it is a modal dialog beside what opened it, or a bottom sheet on phones.
 
+import { externalTag } from "./external.js";
 import { botTag } from "../bots/tag.js";
 import { presenceAvatar } from "../frame/parts.js";
 import { partnerOf, roomOf } from "../frame/rooms.js";
@@ -32,7 +33,7 @@ function factsView(store, author) {
   }
   const presence = person.Disabled ? "Deactivated" : store.online.has(User) && "Online";
   return html`${presenceAvatar(store, User)}<div>
-    <h2><bdi>${person.DisplayName || User}</bdi> ${botTag(author)}</h2>
+    <h2><bdi>${person.DisplayName || User}</bdi> ${botTag(author)}${externalTag(person)}</h2>
     <p>${line([`@${User}`, person.Title])}</p>
     <p class="soft">
       ${line([presence, person.Role === "admin" && "Administrator", !person.Disabled && localTime(person.TimeZone)])}

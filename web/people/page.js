@@ -1,5 +1,6 @@
 // Everybody in the team, for everybody: found by name or title. A click opens the person's card.
 
+import { externalTag } from "./external.js";
 import { botTag } from "../bots/tag.js";
 import { presenceAvatar } from "../frame/parts.js";
 import { people } from "../state/people.js";
@@ -53,7 +54,7 @@ export class PeoplePage {
     return html`<li><button type="button" aria-haspopup="dialog" @click=${open}>
       ${presenceAvatar(store, User)}
       <span>
-        <strong>${nameView(User)} ${botTag({ User })}</strong>
+        <strong>${nameView(User)} ${botTag({ User })}${externalTag(people.get(User))}</strong>
         <span class="hidden">${store.online.has(User) && " online"}</span>
         <small><bdi>${Disabled ? "Deactivated" : Title || `@${User}`}</bdi></small>
         ${Status && !Disabled && html`<small><bdi>${Status}</bdi></small>`}

@@ -1,11 +1,12 @@
 // The header's button for a room's files, and their list, which is loaded when it is first opened.
 
+import { isForeign } from "../people/external.js";
 import { iconButton } from "../ui/controls.js";
 
 /** @param {import("../app.js").App} app */
 export function filesButton({ store, beside }) {
   const run = () => (beside.shown === "files" ? beside.close() : beside.open("files"));
-  return iconButton({ id: "to-files", sign: "file", label: "Files of this room", run, hidden: store.shown !== "room" });
+  return iconButton({ id: "to-files", sign: "file", label: "Files of this room", run, hidden: store.shown !== "room" || isForeign(store, store.room) });
 }
 
 export class LazyFilesView {

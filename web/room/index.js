@@ -1,5 +1,6 @@
 // The page of the open room: its messages, the composer, and the view beside them (`app.beside`).
 
+import { isExternal, isForeign } from "../people/external.js";
 import { acceptDrops } from "../files/drop.js";
 import { titleOf } from "../frame/rooms.js";
 import { people } from "../state/people.js";
@@ -42,6 +43,12 @@ function welcome(app) {
       <h2>Your conversation with <bdi>${titleOf(app.store, room)}</bdi></h2>
       <p>Nobody else can join it. Write the first message below.</p>`;
   }
+  if (isForeign(app.store, room)) {
+    return html`
+      <span class="emblem">${icon("lock")}</span>
+      <h2>${rooms.size ? "This is not one of your rooms" : "You are in no room yet"}</h2>
+      <p>You see only the rooms to which you were added. Ask whoever invited you.</p>`;
+  }
   const isFirst = !rooms.size || (rooms.size === 1 && room === "general" && rooms.has(room));
   const mayAdd = !isFirst && rooms.has(room) && app.store.account && people.size > 1;
   return html`
@@ -49,7 +56,7 @@ function welcome(app) {
     <h2>Welcome to ${isFirst ? teamName(app.store) : html`#<bdi>${titleOf(app.store, room)}</bdi>`}</h2>
     <p>No messages yet.${!postRefusal(app.store, room, false) && " Write the first one below."}</p>
     ${setupHint(app.store)}
-    <div class="offers">
+    <div class="offers" ?hidden=${isExternal(app.store.account)}>
       <button class="yes" type="button" @click=${() => (role ? app.showMembers() : mayAdd ? app.showJoined() : app.invite())}>
         ${icon("users")}<span>${role === "member" ? "Show members" : role || mayAdd ? "Add people" : "Invite people"}</span>
       </button>

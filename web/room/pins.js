@@ -1,5 +1,6 @@
 // The list of the open room's pinned messages, and the header's button for it.
 
+import { isForeign } from "../people/external.js";
 import { Pins } from "../state/pins.js";
 import { iconButton } from "../ui/controls.js";
 import { briefText, element, fullText } from "../ui/element.js";
@@ -11,7 +12,7 @@ import { keepingFocus } from "./walk.js";
 
 export function pinsButton({ store, beside }) {
   const run = () => (beside.shown === "pins" ? beside.close() : beside.open("pins"));
-  return iconButton({ id: "to-pins", sign: "pin", label: "Pinned messages", run, hidden: store.shown !== "room" });
+  return iconButton({ id: "to-pins", sign: "pin", label: "Pinned messages", run, hidden: store.shown !== "room" || isForeign(store, store.room) });
 }
 
 export class PinsView {

@@ -1,13 +1,16 @@
-// For administrators: who changed what, the newest first.
+// For administrators: who changed what, the newest first. The server filters, so a download has what the page shows.
 
 import { isRefusal } from "../state/rights.js";
 import { errorText } from "../text/words.js";
 import { refusalView, searchField } from "../ui/controls.js";
+import { saveFile } from "../ui/download.js";
 import { momentText } from "../ui/element.js";
+import { Form } from "../ui/form.js";
+import { icon } from "../ui/icons.js";
 import { html, keyed } from "../ui/render.js";
 
-const LOADED_MAX = 10_000;
-const SHOWN_MAX = 200;
+const PAGE_SIZE = 100;
+const NO_FILTERS = { contains: "", by: "", first: "", last: "" };
 
 /** @typedef {{ ID: number, At: string, By: string, From: string, What: string, Of: string, Detail?: string }} Act */
 
@@ -17,61 +20,95 @@ const actView = ({ At, By, From, What, Of, Detail }) => html`<li><div>
   <small><time datetime=${At}>${momentText(new Date(At))}</time>${From && ` · from ${From}`}${Detail && html` · <bdi>${Detail}</bdi>`}</small>
 </div></li>`;
 
+/** The start of a day here, so many days later. @param {string} day */
+function startOf(day, later = 0) {
+  const start = new Date(`${day}T00:00`);
+  start.setDate(start.getDate() + later);
+  return start.getFullYear() >= 1970 && start.getFullYear() < 10_000 ? start.toISOString() : undefined; // It is being typed.
+}
+
 export class AuditPage {
   #chat;
   #draw;
+  #form;
   /** @type {Act[] | null} */
   #acts = null;
+  #hasMore = false;
   /** @type {any} */
   #problem = null;
-  #query = "";
+  #filters = NO_FILTERS;
   #turn = 0;
 
   /** @param {import("../app.js").App} app @param {() => void} draw */
   constructor({ chat }, draw) {
     this.#chat = chat;
     this.#draw = draw;
+    this.#form = new Form("audit-filters", draw);
   }
 
-  async enter() {
-    const turn = ++this.#turn;
-    const [acts, problem] = await this.#chat.audit(LOADED_MAX).then((found) => [found.reverse(), null], (failure) => [null, failure]);
-    if (turn !== this.#turn) return;
-    [this.#acts, this.#problem] = [acts, problem];
-    this.#draw();
+  enter() {
+    this.#load([]);
   }
 
   leave() {
     this.#turn += 1;
-    [this.#acts, this.#problem, this.#query] = [null, null, ""];
+    [this.#acts, this.#problem, this.#filters] = [null, null, NO_FILTERS];
+    this.#form.reset();
+  }
+
+  get #query() {
+    const { contains, by, first, last } = this.#filters;
+    return { contains: contains.trim() || undefined, by: by.trim() || undefined, since: startOf(first), until: startOf(last, 1) };
+  }
+
+  /** @param {Act[]} kept The records before the next page. */
+  async #load(kept) {
+    const turn = ++this.#turn;
+    const asked = this.#chat.audit(PAGE_SIZE + 1, { ...this.#query, before: kept.at(-1)?.ID });
+    const [found, problem] = await asked.then((acts) => [acts.reverse(), null], (failure) => [null, failure]);
+    if (turn !== this.#turn) return;
+    this.#problem = problem;
+    if (found) [this.#acts, this.#hasMore] = [[...kept, ...found.slice(0, PAGE_SIZE)], found.length > PAGE_SIZE];
     this.#draw();
   }
 
+  /** @param {keyof typeof NO_FILTERS} name @param {string} value */
+  #filter(name, value) {
+    this.#filters = { ...this.#filters, [name]: value };
+    this.#load([]);
+  }
+
   view() {
-    const [problem, wanted] = [this.#problem, this.#query.trim().toLowerCase()];
+    const [problem, acts, form] = [this.#problem, this.#acts, this.#form];
     if (problem && isRefusal(problem)) return refusalView("audit", problem);
-    if (problem) {
-      return html`<p class="status-line bad" role="alert">
-        ${errorText(problem)} <button type="button" @click=${() => this.enter()}>Try again</button></p>`;
-    }
-    if (!this.#acts) return html`<p class="help">Loading…</p>`;
-    const found = this.#acts.filter(({ By, From, What, Of, Detail }) => [By, What, Of, From, Detail].join(" ").toLowerCase().includes(wanted));
-    const search = (/** @type {string} */ text) => {
-      this.#query = text;
-      this.#draw();
-    };
+    if (!acts && !problem) return html`<p class="help">Loading…</p>`;
+    const field = (/** @type {keyof typeof NO_FILTERS} */ name, /** @type {string} */ label, /** @type {string} */ type) =>
+      form.labelled({ name, label, hint: "", codes: null }, (/** @type {any} */ { id }) => html`
+        <input id=${id} type=${type} maxlength="255" autocomplete="off" autocapitalize="none"
+          @input=${(/** @type {any} */ event) => this.#filter(name, event.target.value)} />`);
+    const download = async () => saveFile(await this.#chat.auditFile(this.#query), "audit.csv");
+    const isFiltered = Object.values(this.#query).some(Boolean);
     return html`
       <div class="section-head">
         <div>
           <h2>What administrators and owners did</h2>
-          <p class="help">An action is recorded before it runs, so it may have been refused.</p>
+          <p class="help">An action is recorded before it runs, so it may have been refused. The newest 1,000 records of
+            administrators are kept, and as many of others.</p>
         </div>
-        ${searchField("find-act", "Find a record", this.#query, search)}
+        <button id="audit-download" type="button" aria-disabled=${form.busy} @click=${() => form.run(download)}>
+          ${icon("download")}Download CSV</button>
       </div>
-      <ul class="entries sessions" id="audit">${keyed(found.slice(0, SHOWN_MAX), (/** @type {Act} */ { ID }) => ID, actView)}</ul>
-      <p class="help" role="status">
-        ${!found.length && (wanted ? "No record matches." : "Nothing is recorded yet.")}
-        ${found.length > SHOWN_MAX && `These are the newest ${SHOWN_MAX} of ${found.length.toLocaleString()}. Search to find the others.`}
-      </p>`;
+      <div class="audit-search">
+        ${searchField("find-act", "Find a record", this.#filters.contains, (/** @type {string} */ text) => this.#filter("contains", text))}
+      </div>
+      <div class="form audit-filters">
+        ${field("by", "By the account", "text")}${field("first", "From", "date")}${field("last", "To", "date")}
+      </div>
+      ${form.status()}
+      ${problem && html`<p class="status-line bad" role="alert">
+        ${errorText(problem)} <button type="button" @click=${() => this.enter()}>Try again</button></p>`}
+      <ul class="entries sessions" id="audit">${keyed(acts ?? [], (/** @type {Act} */ { ID }) => ID, actView)}</ul>
+      <p class="help" role="status">${acts?.length === 0 && (isFiltered ? "No record matches." : "Nothing is recorded yet.")}</p>
+      ${this.#hasMore && html`<button id="audit-more" type="button" @click=${() => this.#load(acts ?? [])}>Show older</button>`}`;
   }
 }

@@ -1,5 +1,7 @@
 // The page behind a reset link, #//reset/CODE: choose a password, or connect the account to single sign-on.
 
+import { askPasskey, CODE } from "../factors/login.js";
+import { whyNoPasskeys } from "../factors/support.js";
 import { showGrants } from "../people/grants.js";
 import { read } from "../state/storage.js";
 import { logo, teamName } from "../team/brand.js";
@@ -20,7 +22,7 @@ export class ResetPage {
   #signOn;
   /** @type {string | null} */
   #code = null;
-  /** @type {{ User: string, DisplayName: string, MayUsePassword: boolean } | null} */
+  /** @type {{ User: string, DisplayName: string, MayUsePassword: boolean, SecondFactor?: boolean } | null} */
   #facts = null;
   /** @type {Problem | null} */
   #problem = null;
@@ -56,7 +58,8 @@ export class ResetPage {
     if (code !== this.#code) return;
     [this.#facts, this.#problem] = outcome;
     this.#draw();
-    const first = this.#app.signOn.isOn ? this.#signOn.id : "reset-form-password";
+    const way = this.#app.signOn.isOn ? this.#signOn.id : "reset-form-password";
+    const first = this.#facts?.SecondFactor ? "reset-form-code" : way;
     if (hasMouse()) document.getElementById(first)?.focus();
   }
 
@@ -72,11 +75,18 @@ export class ResetPage {
     return true;
   }
 
+  /** The typed code, or else a passkey's answer. @returns {Promise<import("./provider.js").Factor>} */
+  async #factor() {
+    const field = /** @type {HTMLInputElement | null} */ (document.getElementById("reset-form-code"));
+    if (!field || field.value.trim() || whyNoPasskeys()) return { code: field?.value };
+    return { passkey: await askPasskey(this.#app.chat) };
+  }
+
   /** @param {string} password */
   async #getIn(password) {
     const { chat } = this.#app;
     try {
-      await chat.useResetLink({ link: this.#code, password });
+      await chat.useResetLink({ link: this.#code, password, ...(await this.#factor()) });
     } catch (thrown) {
       const problem = /** @type {Problem} */ (thrown);
       if (problem.passing) this.#isUnsure = true;
@@ -108,14 +118,15 @@ export class ResetPage {
 
   #choices() {
     if (!this.#facts) return html`<p class="help" role="status">Checking the link…</p>`;
-    const [{ User, DisplayName, MayUsePassword }, { signOn }, form] = [this.#facts, this.#app, this.#form];
+    const [{ User, DisplayName, MayUsePassword, SecondFactor }, { signOn }, form] = [this.#facts, this.#app, this.#form];
     const name = html`<b><bdi>${User}</bdi></b>`;
     return html`
       <p class="help" id="reset-about">
         This link is for ${DisplayName ? html`<bdi>${DisplayName}</bdi>, whose name here is ${name}` : name}.
         ${signOn.isOn ? "Connect the account to the way you log in." : "Choose a password."} The link works once.
       </p>
-      ${signOn.button(this.#signOn, { purpose: "link", code: this.#code ?? "" })}
+      ${SecondFactor && form.field({ ...CODE, optional: true, hint: `${CODE.hint} ${whyNoPasskeys() || "Leave it empty to use a passkey."}` })}
+      ${signOn.button(this.#signOn, { purpose: "link", code: this.#code ?? "", factor: () => this.#factor() })}
       ${signOn.isOn && MayUsePassword && OR}
       ${MayUsePassword && form.view((/** @type {any} */ values) => this.#submit(values), html`
         <input name="username" autocomplete="username" hidden .value=${User} />

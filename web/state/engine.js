@@ -122,6 +122,7 @@ export class Engine {
     const { chat, session, store } = this;
     chat.on("account", (account, problem) => {
       session.accountChanged(account, problem);
+      if (account?.FactorRequired) session.bar();
       this.#owner.changed();
       this.#findGuestAdmin();
       // Tabs share the cookie: this makes the others ask who they are now.

@@ -31,7 +31,7 @@ const folded = (/** @type {string} */ text) =>
 const letters = (/** @type {string} */ key) => key.replace(/[^\p{L}\p{N}]/gu, "");
 const nameOf = (/** @type {Person} */ { DisplayName, User }) => DisplayName || User;
 const looksOf = (/** @type {Person | undefined} */ person) =>
-  person && JSON.stringify([person.ID, nameOf(person), person.Ambiguous, person.Disabled, person.Status]);
+  person && JSON.stringify([person.ID, nameOf(person), person.Ambiguous, person.Disabled, person.Status, person.Role]);
 
 /** @param {string} name */
 export function hueOf(name) {

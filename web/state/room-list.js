@@ -188,6 +188,7 @@ export class RoomList {
     if (!room.isTopicLive) room.topic = listed.Topic ?? "";
     if (!room.areSettingsLive) takeSettings(this.#store, Name, listed);
     Object.assign(room, { isNotes: Boolean(listed.Notes), isNew: Boolean(listed.New), isInvited: Boolean(listed.Invited) });
+    room.external = Boolean(listed.External);
     room.firstID = FirstID;
     if (LastID > room.lastID) Object.assign(room, { lastID: LastID, lastAt: LastPostedAt ?? "" });
     this.#unread.listed(listed, index);

@@ -61,6 +61,7 @@ export function roomLabel({ rooms, titleChanges }, name) {
  */
 export function postRefusal({ rooms, account }, name, isReply) {
   const room = rooms.get(name);
+  if (!room && account?.Role === "external") return "room_foreign";
   if (room?.archived) return "room_archived";
   const others = room?.direct?.filter((/** @type {string} */ user) => user !== account?.User) ?? [];
   const haveLeft = others.every((/** @type {string} */ user) => people.get(user)?.Disabled);

@@ -197,9 +197,10 @@ export class Session {
     } else {
       Object.assign(store.noteRoom(room), { role, joined: true });
       store.changed("rooms");
-      this.#reloadRooms();
       for (const { history, window } of this.#showing(room)) if (!window.messages.length) history.loadAgain();
     }
+    // Also after a loss: a list that is on its way would bring the room back.
+    this.#reloadRooms();
     store.changed("rights", room);
   }
 

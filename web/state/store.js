@@ -19,6 +19,7 @@ const newRoom = () => ({
   archived: false,
   announcements: false,
   areSettingsLive: false, // the stream has told these three
+  external: false, // an external person can read it
   isNotes: false, // a direct room of the user alone
   isNew: false, // somebody else began it lately
   readID: 0,
@@ -101,6 +102,7 @@ export class Store {
 
   // The page to show: the login page if nothing else is allowed.
   get shown() {
+    if (this.account?.FactorRequired && !LINK_PAGES.includes(this.page)) return "two-step";
     return this.barred && !LINK_PAGES.includes(this.page) ? "account" : this.page;
   }
 

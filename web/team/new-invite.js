@@ -22,9 +22,9 @@ const ROOM = "room/"; // starts the name of a room's checkbox
 
 const ownAddress = () => new URL("./", document.baseURI);
 
-function qrCode(rows) {
+export function qrCode(rows, label = "QR code of the link") {
   const runs = (row, y) => [...row.matchAll(/1+/g)].map(({ index, 0: { length } }) => `M${index} ${y + 0.5}h${length}`);
-  return html`<svg class="qr" viewBox="0 0 ${rows.length} ${rows.length}" role="img" aria-label="QR code of the link">
+  return html`<svg class="qr" viewBox="0 0 ${rows.length} ${rows.length}" role="img" aria-label=${label}>
     <path d=${rows.flatMap(runs).join("")}></path>
   </svg>`;
 }
@@ -34,23 +34,30 @@ export class NewInvite {
   #result;
   #invite = null;
 
-  constructor({ store, chat, notice }) {
+  constructor(app) {
+    const { store, chat, notice } = app;
+    const created = (invite) => {
+      this.#invite = invite;
+      this.#result.show("#invite-copy");
+      store.changed("invites");
+    };
+    const inviteExternal = () => this.#request.form.run(async () => {
+      const dialogs = await import("../people/external-dialogs.js");
+      this.#request.dialog.close();
+      dialogs.inviteExternal(app, created);
+    });
     const view = () => this.#resultView();
     this.#result = new Dialog({ name: "invite-link", view, closed: () => (this.#invite = null) });
     this.#request = new FormDialog({
       name: "new-invite",
       title: "Invite people",
       yes: "Create link",
-      fields: (form) => fieldsView(form, store),
+      fields: (form) => fieldsView(form, store, inviteExternal),
       send: ({ expires, uses, address = ownAddress().href, ...checked }) => {
         const rooms = Object.keys(checked).map((name) => name.slice(ROOM.length));
         return chat.team.invite({ expiresIn: expires, uses: Number(uses) || null, rooms, address, qr: true });
       },
-      done: (_, invite) => {
-        this.#invite = invite;
-        this.#result.show("#invite-copy");
-        store.changed("invites");
-      },
+      done: (_, invite) => created(invite),
       failed: (problem) => notice(problem.message),
     });
     store.on("account", () => {
@@ -67,13 +74,13 @@ export class NewInvite {
   }
 
   #resultView() {
-    const { URL: url, QR, ExpiresAt, Uses } = this.#invite;
+    const { URL: url, QR, ExpiresAt, Uses, Role } = this.#invite;
     const { hostname } = new URL(url);
     return html`
       ${this.#result.heading("Your invite link")}
       <div class="form">
         <p class="help">
-          ${Uses ? USES[Uses] : "Anyone"} with this link can create an account until ${momentText(new Date(ExpiresAt))}.
+          ${Uses ? USES[Uses] : "Anyone"} with this link can create an ${Role === "external" && "external "}account until ${momentText(new Date(ExpiresAt))}.
           Copy it now: it is shown only once.
         </p>
         ${copyField("invite", "Invite link", url)}
@@ -89,7 +96,7 @@ export class NewInvite {
   }
 }
 
-function fieldsView(form, store) {
+function fieldsView(form, store, inviteExternal) {
   const select = (name, label, options, chosen) => form.labelled({ name, label }, ({ id }) => html`
     <select id=${id} name=${name}>
       ${Object.entries(options).map(([value, text]) =>
@@ -98,6 +105,7 @@ function fieldsView(form, store) {
   const rooms = [...store.rooms].filter(([, { role, direct }]) => role && !direct).map(([name]) => name);
   return html`
     <p class="help">People open the link, choose a name and a password, and see all public rooms.</p>
+    <button id="to-invite-external" type="button" @click=${inviteExternal}>Invite an external person instead</button>
     ${select("expires", "Valid for", LIFETIMES, "7d")}
     ${select("uses", "Number of people", USES, "0")}
     ${LOOPBACK.test(ownAddress().hostname) && form.labelled(ADDRESS, ({ id, invalid, noteID }) => html`

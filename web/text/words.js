@@ -21,6 +21,11 @@ const ERRORS = {
   token_invalid: "Your login has ended.",
   login_failed: "The name or the password is wrong.",
   login_failed_own: "This is not your current password.", // the page's own code, where the name is certain
+  code_required: "Enter the code from your authenticator app, or a recovery code.",
+  factor_required: "Your team requires two-step login.",
+  own_factor_first: "Set up two-step login for your own account first.",
+  team_not_closed: "External people need a closed team. Close it first, under Team settings › Team.",
+  access_ended: "Their access has ended. Choose a later last day first, under “Rooms and last day”.",
   too_many_logins: "Too many wrong passwords. Try again later.",
   too_many_registrations: "Too many accounts were created from your network. Try again later.",
   password_too_long: "This password is too long.",
@@ -50,6 +55,7 @@ const ERRORS = {
   file_unknown: "The upload has expired. Trying again repeats it.",
   file_not_stored: "Too few servers could store the file.",
   too_many_rooms: "This chat has reached its limit of rooms. An administrator can delete some.",
+  room_foreign: "You can write only in the rooms to which you were added.", // the page's own code
   room_archived: "This room is archived. You can read and search it, but not write in it.",
   announcements_only: "This room is for announcements. You can reply to them, but not begin a message.",
   topic_too_long: "This topic is too long.",
@@ -78,7 +84,7 @@ export function endedText(problem, node) {
   return "Your login has ended: it expired, or was ended elsewhere.";
 }
 
-export const roleText = (role) => (role === "admin" ? "Administrator" : "Member");
+export const roleText = (role) => ({ admin: "Administrator", external: "External" })[role] ?? "Member";
 
 // The order matters: each browser and system also claims to be some of the later ones.
 const BROWSERS = { Edge: /Edg/, Opera: /OPR/, Firefox: /Firefox|FxiOS/, Chrome: /Chrome|CriOS/, Safari: /Safari/ };

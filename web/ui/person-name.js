@@ -1,5 +1,6 @@
 // A person's name in a line that may be cut off. The name is shortened first, so the `@User` beside it stays in sight.
 
+import { externalTag } from "../people/external.js";
 import { people } from "../state/people.js";
 import { statusEmoji } from "../text/profile.js";
 import { html } from "./render.js";
@@ -18,10 +19,10 @@ export const nameView = (user) => view(people.parts(user));
 /** @param {import("../state/people.js").Signed} message */
 export const authorView = (message) => view(people.authorParts(message));
 
-/** What follows a name: that the person has left, or the emoji of their status. @param {Person | undefined} person */
+/** What follows a name: that the person has left or is external, and the emoji of their status. @param {Person | undefined} person */
 export function statusView(person) {
   if (person?.Disabled) return html`<span class="left-tag">deactivated</span>`;
   const status = person?.Status;
   const emoji = statusEmoji(status);
-  return emoji && html`<span class="status-emoji" role="img" aria-label=${status} title=${status}>${emoji}</span>`;
+  return [externalTag(person), emoji && html`<span class="status-emoji" role="img" aria-label=${status} title=${status}>${emoji}</span>`];
 }

@@ -1,0 +1,113 @@
+// For administrators: inviting external people, and choosing an external person's rooms and last day.
+
+import { FormDialog } from "../dialogs/form-dialog.js";
+import { sortedNames } from "../text/names.js";
+import { errorText } from "../text/words.js";
+import { html, keyed } from "../ui/render.js";
+
+/** @typedef {import("../app.js").App} App */
+/** @typedef {import("../ui/form.js").Form} Form */
+/** @typedef {Record<string, string>} Values */
+
+const ROOM = "room/"; // starts the name of a room's checkbox
+const LAST_DAY = { name: "until", label: "Last day", hint: "The account is disabled afterwards. Empty: no end.", codes: /^time_/ };
+const ABOUT = "External people see only their rooms, with the whole history, and the people in these.";
+
+/** The end of that day here. @param {string} day */
+function endOf(day) {
+  if (!day) return undefined;
+  const end = new Date(`${day}T00:00`);
+  end.setDate(end.getDate() + 1);
+  return end;
+}
+
+/** The last day before that time, for a date field. @param {string} [until] */
+function dayBefore(until) {
+  const last = new Date(Date.parse(until ?? "") - 1);
+  return until ? new Date(last.getTime() - last.getTimezoneOffset() * 60_000).toISOString().slice(0, 10) : "";
+}
+
+const roomsIn = (/** @type {Values} */ values) =>
+  Object.keys(values).filter((name) => name.startsWith(ROOM)).map((name) => name.slice(ROOM.length));
+
+/** @param {Form} form @param {string} legend @param {string[]} rooms @param {string[]} chosen @param {string} [until] */
+const fieldsView = (form, legend, rooms, chosen, until) => html`
+  ${form.labelled(LAST_DAY, (/** @type {any} */ { id, invalid, noteID }) => html`
+    <input id=${id} name="until" type="date" value=${dayBefore(until)} aria-invalid=${invalid} aria-describedby=${noteID} />`)}
+  <fieldset class="invite-rooms">
+    <legend>${legend}</legend>
+    ${keyed(sortedNames(rooms), String, (/** @type {string} */ name) => html`<label class="form-check">
+      <input name=${ROOM + name} type="checkbox" ?checked=${chosen.includes(name)} /><bdi>${name}</bdi></label>`)}
+  </fieldset>`;
+
+/** @type {FormDialog | undefined} */
+let dialog;
+/** @type {{ title: string, yes: string, fields: (form: Form) => unknown, send: (values: Values) => Promise<unknown> }} */
+let shown;
+
+/** @param {App} app @param {typeof shown} content */
+function show(app, content) {
+  shown = content;
+  if (!dialog) app.store.on("account", () => app.store.account?.Role === "admin" || dialog?.discard());
+  dialog ??= new FormDialog({
+    name: "external",
+    title: () => shown.title,
+    yes: () => shown.yes,
+    fields: (/** @type {Form} */ form) => shown.fields(form),
+    send: (/** @type {Values} */ values) => shown.send(values),
+    done: () => {},
+    failed: (/** @type {Error} */ problem) => app.notice(errorText(problem)),
+  });
+  dialog.show();
+}
+
+/** The rooms that the administrator sees. @param {App} app */
+const ownRooms = ({ store }) => [...store.rooms].filter(([, { direct }]) => !direct).map(([name]) => name);
+
+/** @param {App} app @param {(invite: object) => void} created */
+export function inviteExternal(app, created) {
+  show(app, {
+    title: "Invite an external person",
+    yes: "Create link",
+    fields: (form) => html`
+      <p class="help">${ABOUT} The link works for one person, within 7 days.</p>
+      ${fieldsView(form, "Their rooms", ownRooms(app), [])}`,
+    send: async (values) => {
+      const rooms = roomsIn(values);
+      if (!rooms.length) throw new Error("Choose at least one room.");
+      const address = new URL("./", document.baseURI).href;
+      created(await app.chat.createInvite({ external: true, until: endOf(values.until), uses: 1, rooms, address, qr: true }));
+    },
+  });
+}
+
+/**
+ * Makes an account external, or changes an external one.
+ * @param {App} app @param {{ User: string, Role: string, Until?: string, Rooms?: string[] }} account @param {() => void} changed
+ */
+export function editExternal(app, { User: user, Role, Until, Rooms = [] }, changed) {
+  const { chat, store } = app;
+  const open = ownRooms(app).filter((name) => !store.rooms.get(name).role);
+  const others = Rooms.filter((name) => !open.includes(name));
+  show(app, {
+    title: Role === "external" ? `Access of ${user}` : `Make ${user} external?`,
+    yes: Role === "external" ? "Save" : "Make external",
+    fields: (form) => html`
+      <p class="help">${ABOUT} They create no rooms, and their webhooks are suspended. Private rooms and conversations
+        stay as they are, also those that they own${others.length ? `: ${others.join(", ")}` : ""}.</p>
+      ${fieldsView(form, "Their public rooms", open, Rooms, Until)}`,
+    send: async (values) => {
+      const wanted = roomsIn(values);
+      // An unchanged day keeps its hour, and may have passed.
+      if (Role !== "external" || values.until !== dayBefore(Until)) await chat.setRole(user, "external", { until: endOf(values.until) });
+      try {
+        for (const room of open) {
+          if (wanted.includes(room) === Rooms.includes(room)) continue;
+          await (wanted.includes(room) ? chat.addPerson({ room, user }) : chat.removePerson({ room, user }));
+        }
+      } finally {
+        changed();
+      }
+    },
+  });
+}
