@@ -37,6 +37,10 @@ export type Feeds = {
   saved: {
     Saved: SavedFrame;
   };
+  answers: {
+    Growth: GrowthFrame;
+    Hint: HintFrame;
+  };
   calls: {
     Calls: CallsFrame;
   };
@@ -51,6 +55,12 @@ export type Feeds = {
   };
   groups: {
     Groups: GroupsFrame;
+  };
+  interactions: {
+    Bots: BotsFrame;
+    View: ViewFrame;
+    Withdrawn: WithdrawnFrame;
+    Click: ClickFrame;
   };
   me: {
     MyRoom: MyRoomFrame;
@@ -85,6 +95,24 @@ export type AllReadMark = {
   UpTo: number;
 };
 
+export type BotOffers = {
+  User: string;
+  InvitedOnly: boolean;
+  Home: boolean;
+  Assistant: boolean;
+  Shortcuts: BotShortcut[];
+};
+
+export type BotShortcut = {
+  Label: string;
+  Name: string;
+  OnMessage?: boolean;
+};
+
+export type BotsFrame = {
+  Bots: BotOffers[];
+};
+
 export type CallsFrame = {
   Calls: CallsState;
 };
@@ -101,6 +129,20 @@ export type ChangedFrame = {
 
 export type ClaimedFrame = {
   Claimed: Decision;
+};
+
+export type Click = {
+  RoomName: string;
+  ID: number;
+  User: string;
+  Block: string;
+  Control: string;
+  Values: string[];
+  State: Record<string, Record<string, string[]>>;
+};
+
+export type ClickFrame = {
+  Click: Click;
 };
 
 export type Decision = {
@@ -133,6 +175,10 @@ export type EphemeralMessage = {
   User: string;
   Text: string;
   Thread?: number;
+  ID?: string;
+  Replaces?: boolean;
+  Layout?: Layout;
+  Offer?: string;
 };
 
 export type ErrorFrame = {
@@ -164,12 +210,82 @@ export type GroupsFrame = {
   Groups: ListVersion;
 };
 
+export type Growth = {
+  RoomName: string;
+  ID: number;
+  Text: string;
+  Whole: boolean;
+};
+
+export type GrowthFrame = {
+  Growth: Growth;
+};
+
 export type HeartbeatFrame = {
   Heartbeat: number;
 };
 
 export type HelloFrame = {
   Hello: StreamStart;
+};
+
+export type Hint = {
+  RoomName: string;
+  User: string;
+  Thread?: number;
+  Status?: string;
+  Loading?: string[];
+  Title?: string;
+  Prompts?: Prompt[];
+};
+
+export type HintFrame = {
+  Hint: Hint;
+};
+
+export type Layout = LayoutBlock[];
+
+export type LayoutBlock = {
+  Type: "controls" | "input" | "note" | "rule" | "text" | "unsupported";
+  Name?: string;
+  Text?: string;
+  Controls?: LayoutControl[];
+  Hint?: string;
+  Optional?: boolean;
+  Sends?: boolean;
+  Card?: number;
+};
+
+export type LayoutControl = {
+  Type: "button" | "buttons" | "checkboxes" | "date" | "datetime" | "decimal" | "email" | "integer" | "line" | "lines" | "menu" | "people" | "radios" | "rooms" | "select" | "time" | "unsupported" | "url";
+  Name: string;
+  Label?: string;
+  Value?: string;
+  URL?: string;
+  Style?: "" | "danger" | "primary";
+  Options?: LayoutOption[];
+  Initial?: string[];
+  Multiple?: boolean;
+  Least?: number | null;
+  Most?: number | null;
+  Confirm?: LayoutQuestion | null;
+  StartsHere?: boolean;
+  TakesAnswer?: boolean;
+};
+
+export type LayoutOption = {
+  Value: string;
+  Label: string;
+  Description?: string;
+  Group?: string;
+  URL?: string;
+};
+
+export type LayoutQuestion = {
+  Title?: string;
+  Text?: string;
+  Yes?: string;
+  No?: string;
 };
 
 export type ListVersion = {
@@ -216,6 +332,13 @@ export type Message = {
     ID: number;
   };
   Call?: string;
+  Layout?: Layout;
+  Fallback?: boolean;
+  Source?: string;
+  Streaming?: "open" | "ended" | "interrupted";
+  Assistant?: {
+    Context: string;
+  };
   Guest?: boolean;
   Files?: File[];
   Pinned?: boolean;
@@ -358,6 +481,11 @@ export type Profile = {
   Ambiguous?: boolean;
 };
 
+export type Prompt = {
+  Label: string;
+  Text: string;
+};
+
 export type PublicFrame = {
   RoomName: string;
   Private: boolean;
@@ -484,4 +612,26 @@ export type TypingFrame = {
 export type Typist = {
   RoomName: string;
   User: string;
+};
+
+export type View = {
+  ID: string;
+  User: string;
+  Act: "home" | "open" | "push" | "update";
+  Trigger: string;
+  Title: string;
+  Submit: string;
+  Close: string;
+  ClosesAll: boolean;
+  TellsOfClosing: boolean;
+  Layout: Layout;
+  Offer: string;
+};
+
+export type ViewFrame = {
+  View: View;
+};
+
+export type WithdrawnFrame = {
+  Withdrawn: string;
 };

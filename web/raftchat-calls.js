@@ -9,7 +9,22 @@ import { pageQuery, resultPage } from "./raftchat-search.js";
  * @typedef {{ RoomName: string, ID: number, Following: boolean, ReadID: number, Unread: number, Replies: number,
  *   LastReplyAt: string | null, People: string[] }} MyThread
  */
-/** @typedef {{ ID: number, Name: string, Commands: string[], Disabled: boolean, HasTokens: boolean }} Bot */
+/**
+ * @typedef {{ ID: number, Name: string, Commands: string[], Disabled: boolean, HasTokens: boolean, InvitedOnly?: boolean,
+ *   ReadsEmails?: boolean, Home?: boolean, Assistant?: boolean, Shortcuts?: import("./protocol.js").BotShortcut[] }} Bot
+ */
+/**
+ * @typedef {{ commands?: string[], invitedOnly?: boolean, readsEmails?: boolean, home?: boolean, assistant?: boolean,
+ *   shortcuts?: import("./protocol.js").BotShortcut[], manifest?: object }} BotSettings `manifest`: of a Slack app.
+ */
+/**
+ * @typedef {{ Connected: boolean, Waiting: number, Unacknowledged: number,
+ *   Refused: { At: string, Call: string, Error: string, Detail: string }[] }} BotStatus
+ */
+/**
+ * @typedef {{ block?: string, control?: string, values?: string[], state?: Record<string, Record<string, string[]>>,
+ *   trigger?: string }} ControlUse
+ */
 /** @typedef {{ Token: string, AppToken: string }} BotTokens */
 /**
  * @typedef {{ ID: number, Kind: "message" | "reminder", At: string, Message: string, RoomName?: string, SavedID?: number,
@@ -27,6 +42,10 @@ const indexOf = (/** @type {Response} */ response) => Number(response.headers.ge
 const roomPath = (/** @type {string} */ room) => `rooms/${part(room)}`;
 const userPath = (/** @type {string} */ user) => `users/${part(user)}`;
 const botPath = (/** @type {string} */ name) => `team/bots/${part(name)}`;
+const botBody = (/** @type {BotSettings} */ { commands, invitedOnly, readsEmails, home, assistant, shortcuts, manifest }) =>
+  ({ Commands: commands, InvitedOnly: invitedOnly, ReadsEmails: readsEmails, Home: home, Assistant: assistant, Shortcuts: shortcuts, Manifest: manifest });
+const useBody = (/** @type {ControlUse} */ { block, control, values, state, trigger }) =>
+  ({ Block: block, Control: control, Values: values, State: state, Trigger: trigger });
 const accountPath = (/** @type {string | undefined} */ user) => (user === undefined ? "me" : userPath(user));
 const retentionPath = (/** @type {string | undefined} */ room) =>
   room === undefined ? "retention" : `${roomPath(room)}/retention`;
@@ -135,10 +154,61 @@ export class Calls {
 
   /**
    * An answer for this account alone comes as the event "ephemeral".
-   * @param {{ room: string, command: string, text?: string, thread?: number }} use
+   * @param {{ room: string, command: string, text?: string, thread?: number, trigger?: string }} use
    */
-  runCommand({ room, command, text = "", thread }) {
-    return this.#call("POST", `${roomPath(room)}/commands`, { Command: command, Text: text, Thread: thread });
+  runCommand({ room, command, text = "", thread, trigger }) {
+    return this.#call("POST", `${roomPath(room)}/commands`, { Command: command, Text: text, Thread: thread, Trigger: trigger });
+  }
+
+  // ---- using what a bot offers; each call waits for the bot
+
+  /** @param {MessageKey & ControlUse} use */
+  click({ room, id, ...use }) {
+    return this.#call("POST", `${roomPath(room)}/messages/${part(id)}/clicks`, useBody(use));
+  }
+
+  /**
+   * In a form, a home or an ephemeral message.
+   * @param {{ offer: string, act?: "click" | "submit" | "close" } & ControlUse} use
+   * @returns {Promise<{ Mistakes: Record<string, string>, Closes: "" | "form" | "all" }>}
+   */
+  useOffer({ offer, act, ...use }) {
+    return this.#call("POST", "me/offers", { Offer: offer, Act: act, ...useBody(use) });
+  }
+
+  /** @param {{ bot: string, name: string, room?: string, id?: number, trigger?: string }} use `id`: of a message. */
+  useShortcut({ bot, name, room, id, trigger }) {
+    return this.#call("POST", `me/bots/${part(bot)}/shortcuts`, { Name: name, RoomName: room, ID: id, Trigger: trigger });
+  }
+
+  /** It comes as a `View` frame. @param {string} bot */
+  openBotHome(bot) {
+    return this.#call("POST", `me/bots/${part(bot)}/home`);
+  }
+
+  /** @param {{ bot: string, context?: string, thread?: number }} visit @returns {Promise<{ RoomName: string, ID: number }>} */
+  openAssistantThread({ bot, context, thread }) {
+    return this.#call("POST", `me/bots/${part(bot)}/threads`, { Context: context, Thread: thread });
+  }
+
+  // ---- for bots: answers that grow
+
+  /**
+   * @param {{ room: string, text?: string, replyTo?: number, threadOnly?: boolean, key?: string }} answer
+   * @returns {Promise<{ ID: number }>}
+   */
+  startAnswer({ room, text, replyTo, threadOnly, key = randomKey() }) {
+    return this.#postOnce(`${roomPath(room)}/answers`, key, { Text: text, ReplyTo: replyTo, ThreadOnly: threadOnly });
+  }
+
+  /** One piece at a time. @param {MessageKey & { text?: string, end?: boolean, layout?: object[], key?: string }} piece */
+  addToAnswer({ room, id, text, end, layout, key = randomKey() }) {
+    return this.#postOnce(`${roomPath(room)}/answers/${part(id)}`, key, { Text: text, End: end, Layout: layout });
+  }
+
+  /** @param {{ room: string, thread?: number, status?: string, prompts?: import("./protocol.js").Prompt[] }} hint */
+  giveHint({ room, thread, status, prompts }) {
+    return this.#call("POST", `${roomPath(room)}/hints`, { Thread: thread, Status: status, Prompts: prompts });
   }
 
   // ---- saved messages
@@ -251,7 +321,7 @@ export class Calls {
     return this.#call("PUT", `${roomPath(room)}/people/${part(user)}`);
   }
 
-  /** Takes a public room away from an external person. @param {{ room: string, user: string }} who */
+  /** Takes a public room away from an external person or a bot. @param {{ room: string, user: string }} who */
   removePerson({ room, user }) {
     return this.#call("DELETE", `${roomPath(room)}/people/${part(user)}`);
   }
@@ -541,14 +611,19 @@ export class Calls {
     return this.#call("GET", "team/bots");
   }
 
-  /** @param {{ name: string, commands?: string[] }} bot @returns {Promise<Bot & BotTokens>} */
-  createBot({ name, commands }) {
-    return this.#call("POST", "team/bots", { Name: name, Commands: commands });
+  /** @param {{ name: string } & BotSettings} bot @returns {Promise<Bot & BotTokens>} */
+  createBot({ name, ...settings }) {
+    return this.#call("POST", "team/bots", { Name: name, ...botBody(settings) });
   }
 
-  /** Changes what is given. @param {{ name: string, commands?: string[], disabled?: boolean }} bot */
-  setBot({ name, commands, disabled }) {
-    return this.#call("PATCH", botPath(name), { Commands: commands, Disabled: disabled });
+  /** Changes what is given. @param {{ name: string, disabled?: boolean } & BotSettings} bot */
+  setBot({ name, disabled, ...settings }) {
+    return this.#call("PATCH", botPath(name), { ...botBody(settings), Disabled: disabled });
+  }
+
+  /** @param {string} name @returns {Promise<BotStatus>} */
+  botStatus(name) {
+    return this.#call("GET", `${botPath(name)}/status`);
   }
 
   /** The old tokens end at once. @param {string} name @returns {Promise<Bot & BotTokens>} */

@@ -36,6 +36,8 @@ def test_features_work_on_an_aged_cluster(
             check_history(node)
     with subtests.test("pushes, hooks and bots"):
         check_backlogs(cluster)
+    with subtests.test("an open answer and buttons"):
+        check_answer(cluster)
     with subtests.test("habits"):
         habits = take_up_habits(cluster)
     for out, back in (["backup"], ["restore"]), (["export"], ["import", "jsonl"]):
@@ -81,6 +83,24 @@ def check_backlogs(cluster: Cluster) -> None:
     node.must_post("news", "last")
     with socket_of(bot, node) as socket:
         assert "message for the bot" in gists(socket.until("last"))
+
+
+def check_answer(cluster: Cluster) -> None:
+    """Its beginning is compacted, and one node gets it with a snapshot."""
+    layout = ({"Type": "controls", "Controls": [{"Type": "button", "Name": "go", "Label": "Go"}]},)
+    with SyncClient(cluster[1].url) as admin:
+        token = admin.create_bot("agent", invited_only=True).token
+        admin.create_room("answers")
+    with SyncClient([node.url for node in cluster], token=token) as bot:
+        id = bot.start_answer("answers", "a")
+        for piece in ("b" * 600, "c"):
+            bot.add_to_answer("answers", id, piece)
+        compact(cluster, cluster[1].must_post("news", "meanwhile"))
+        bot.add_to_answer("answers", id, "d")
+        cluster.replace_disk(cluster[1])
+        bot.add_to_answer("answers", id, "e", end=True, layout=layout)
+    (answer,) = cluster[1].history("answers")
+    assert (answer["Message"], answer["Streaming"], answer["Layout"]) == (f"a{'b' * 600}cde", "ended", [*layout])
 
 
 def take_up_habits(cluster: Cluster) -> dict[str, Any]:

@@ -15,7 +15,8 @@ from raftchat.chat.accounts import names, profiles, purges, renewals, reset_link
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, LOOPBACK, By, Role, SessionKind
 from raftchat.chat.addresses import target_of
 from raftchat.chat.attention import push, quiet, threads
-from raftchat.chat.bots import bot_passes, bot_places, bots
+from raftchat.chat.bots import answers, bot_passes, bot_places, bots
+from raftchat.chat.bots.options import Options
 from raftchat.chat.commands import KIND_MEMBERSHIP, KIND_NOOP, KIND_POST, Command
 from raftchat.chat.conversation.commands import pin
 from raftchat.chat.feature_level import FIRST, KNOWN, raise_level
@@ -92,7 +93,7 @@ class FullStory(Story):
             groups += [self._sign_on, self._bot_sockets] * 2
         if level >= 4:
             groups += [self._health, self._trash, self._join_tokens, self._domain, self._habits, self._vacuum]
-            groups += [self._schedule, self._externals, self._factors] * 2
+            groups += [self._schedule, self._externals, self._factors, self._answers] * 2
         found = [each for each in random.choice(groups)() if _level_for(each) <= level]
         if not found:
             return []
@@ -406,6 +407,18 @@ class FullStory(Story):
             bot_places.TakeOver(bot, pick((holder, 0))).command(),
             bot_places.Progress(bot, pick([*numbers, last]), unacknowledged, settled, pick((holder, 0))).command(),
             set_marks([Mark(bot, login.id if login else 1, self.key.decode(), pick((True, False)))]),
+        ]
+
+    def _answers(self):
+        pick, state, by = self.random.choice, self.state, accounts.requester(self.by)
+        bot, id = self._one_of([*state.bots.by_id]), pick([*state.answers.open] or [self._message()])
+        key = state.answers.open[id].key if id in state.answers.open else self.key
+        ended = {"Streaming": answers.ENDED}
+        return [
+            Command(KIND_POST, self.key, encode_post(self._name(bot), TEXT, {"Streaming": answers.OPEN})),
+            answers.AddText(id or 1, pick((0, 0, 1, 1000)), TEXT).command(key),
+            commands.edit_message(key, id or 1, bot, "u1", TEXT, Config(), pick((ended, {})), [bot]),
+            bots.ChangeBot(bot, options=Options(pick((True, False)), home=True), **by).command(),
         ]
 
 

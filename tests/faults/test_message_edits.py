@@ -9,10 +9,13 @@ import json
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
+import httpx2
 import pytest
 from websockets.sync.client import connect
 
 from tests.faults.edited_room import SMALL, Chat, ask, files_with
+from tests.support.blocks import actions, button
+from tests.support.bots import bot_client, make_bot
 from tests.support.nodes.cluster import Cluster, Node, command
 from tests.support.waiting import wait_for
 
@@ -83,6 +86,15 @@ def test_the_old_text_is_in_no_file_of_any_node_and_copies_show_what_is_left(tmp
             chat.edit(number, number, f"final-{number}")
         for number in ids[10:20]:
             chat.delete(number, number)
+        with httpx2.Client(base_url=cluster[1].url) as http:
+            bot = bot_client(cluster[1].url, make_bot(http).token)
+        cluster[1].must_post("bots", "first")
+        blocks = [actions(button("go", "of-a-bot", value="of-a-bot"))]
+        streamed = bot.chat_startStream(channel="bots", thread_ts=None)
+        bot.chat_appendStream(channel=streamed["channel"], ts=streamed["ts"], markdown_text="of-a-bot " * 100)
+        for posted in (streamed, bot.chat_postMessage(channel="bots", text="hi", blocks=blocks)):
+            bot.chat_delete(channel=posted["channel"], ts=posted["ts"])
+        assert files_with(cluster.leader().data_dir, [b"of-a-bot"])
         # One that was away gets it like the others.
         away = cluster.followers()[0]
         away.stop()
@@ -96,6 +108,7 @@ def test_the_old_text_is_in_no_file_of_any_node_and_copies_show_what_is_left(tmp
         for number in range(80):
             assert cluster[1 + number % 3].post("filler", "f" * 30_000).status_code == 201
         old = [b"secret-%d-" % number for number in range(30)] + [b"draft-%d" % number for number in ids[:30]]
+        old.append(b"of-a-bot")
 
         def gone() -> bool:
             return not any(files_with(node.data_dir, old) for node in cluster)

@@ -23,6 +23,7 @@ from raftchat.client import Client
 from raftchat.server.outgoing import sender
 from raftchat.server.slack.shapes import time_ms_of
 from raftchat.server.views.slack_ts import ts_of
+from tests.support.bots import make_bot
 from tests.support.server.hooks import Office
 from tests.support.server.operator import Operator
 from tests.support.server.people import FAST, member
@@ -213,6 +214,19 @@ def test_a_new_leader_begins_with_the_message_that_was_refused(office: Office, s
     worker.call(worker.raft.lead)
     wait_for("the rest", lambda: "later" in receiver.texts[before:])
     assert list(dict.fromkeys(receiver.texts[before:])) == ["refused", "later"]
+
+
+def test_a_streamed_answer_is_sent_whole_and_in_its_place(office: Office) -> None:
+    office.commit(raise_level(4))
+    office.outgoing()
+    token = make_bot(office.worker.client, token=office.root).token
+    office.say("ops", "before")
+    id = office.ask("POST", "/rooms/ops/answers", token, {"Text": "It"}).json()["ID"]
+    office.say("ops", "after")
+    office.arrives("before")
+    assert office.ask("POST", f"/rooms/ops/answers/{id}", token, {"Text": " is done.", "End": True}).is_success
+    office.arrives("after")
+    assert office.receiver.texts == ["before", "It is done.", "after"]
 
 
 def test_the_allow_list_and_the_switch_hold_for_existing_hooks(office: Office) -> None:

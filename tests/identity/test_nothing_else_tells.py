@@ -115,7 +115,7 @@ def walk_routes(company, token, room, user, text="hi"):
     }
     body = {"Message": text, "Users": [user], "RoomName": room, "ID": id, "At": "2035-01-01T00:00Z"}
     body |= {"Topic": "t", "Title": "t", "Following": True, "Starred": True, "Create": True, "Command": "/secret"}
-    body |= {"Password": PASSWORD}
+    body |= {"Password": PASSWORD, "Offer": "x", "Context": room}
     texts = {"q": "hello", "at": "2001-01-01T00:00:00Z", "time": "2001-01-01T00:00:00Z", "ids": id}
     for route, _ in sorted(declared_routes(), key=lambda each: each[0].method != "GET"):
         path = re.sub(r"{(\w+)[^}]*}", lambda found: quote(str(values.get(found[1], "x"))), route.path)
@@ -125,7 +125,7 @@ def walk_routes(company, token, room, user, text="hi"):
         flags = [each["name"] for each in parameters if each["schema"].get("type") == "boolean"]
         known = {each["name"]: texts[each["name"]] for each in parameters if each["name"] in texts}
         for query in [known, *(known | {flag: "true"} for flag in flags if route.method == "GET")]:
-            sent = None if route.method == "GET" else body
+            sent = None if route.method == "GET" else body | ({"Name": "x"} if "shortcuts" in path else {})
             answer = company.ask(route.method, f"{path}?{urlencode(query)}", token, sent)
             assert answer.status_code < 500 or route.path in ("/readyz", "/metrics"), (route.request, answer.text)
             yield f"{route.request} {query}", answer

@@ -34,3 +34,19 @@ def test_a_bot_and_a_person_of_one_name_stay_two_accounts(tmp_path):
     imported(tmp_path / "team", ("jsonl", bot), ("jsonl", person))
     accounts = map(json.loads, exported(tmp_path / "team").read_text().splitlines()[1:])
     assert [(line["Account"] == "kim", "Bot" in line) for line in accounts] == [(True, False), (False, True)]
+
+
+def test_options_and_buttons_survive_and_what_is_invalid_is_named(tmp_path):
+    options = {"Commands": [], "InvitedOnly": True, "Home": True, "Shortcuts": [{"Label": "Order", "Name": "order"}]}
+    layout = [{"Type": "controls", "Controls": [{"Type": "button", "Name": "go", "Label": "Go"}]}]
+    parts = {"Layout": layout, "Fallback": True, "Source": '{"metadata":{"event_type":"x"}}'}
+    posts = POST | parts, POST | {"Streaming": "open"}, POST | {"Layout": [{"Type": "script"}]}
+    accounts = {"Account": "ann"}, {"Account": "odd", "Bot": {"Home": 1}}, {"Account": "robot", "Bot": options}
+    done = imported(tmp_path / "team", ("jsonl", lines(tmp_path / "a.jsonl", {"Export": 1}, *accounts, BOARD, *posts)))
+    assert done.losses["buttons or blocks of a message: invalid or too large"] == 1
+    assert done.losses["options of a bot: invalid"] == 1
+
+    _, _, odd, robot, _, *posts = map(json.loads, exported(tmp_path / "team").read_text().splitlines())
+    assert (odd["Bot"], robot["Bot"]) == ({"Commands": [], "InvitedOnly": True}, options)
+    kept = [{name: post[name] for name in (*parts, "Streaming") if name in post} for post in posts]
+    assert kept == [parts, {"Streaming": "interrupted"}, {}]

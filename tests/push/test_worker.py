@@ -7,14 +7,16 @@ from functools import partial
 
 import pytest
 
-from raftchat.chat.accounts.account_commands import LOCAL_ADMIN
+from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By
 from raftchat.chat.accounts.sign_on import Identity
 from raftchat.chat.addresses import allow_list, is_allowed, target_of
 from raftchat.chat.attention.push import SERVICES, SetPolicy
+from raftchat.chat.bots.bots import Tokens, create_bot
 from raftchat.chat.events import Restored
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.chat.team.calls import set_calls
+from raftchat.server.access.identity import digest_of, new_token
 from raftchat.server.outgoing import sender
 from raftchat.server.push import backlog, devices
 from tests.support.rest import problem
@@ -60,6 +62,19 @@ def test_a_direct_call_stays_on_the_screen_and_keeps_its_link_out_of_the_push(aw
     (push,) = wait_for("a push", lambda: away.phone.pushes)
     assert (push["notification"]["title"], push["notification"]["requireInteraction"]) == ("zoe is calling", True)
     assert link not in str(push)
+
+
+def test_a_streamed_answer_is_pushed_once_with_its_whole_text(away: Away) -> None:
+    token = new_token(bytes(32))
+    away.commit(
+        raise_level(4), create_bot("robot", [], Tokens(digest_of(token.encode()).hex(), "a" * 64), By(LOCAL_ADMIN, ""))
+    )
+    room = away.ask("POST", "/direct", token, {"Users": ["yan"]}).json()["Name"]
+    id = away.ask("POST", f"/rooms/{room}/answers", token, {"Text": "It"}).json()["ID"]
+    wait_for("it is queued", lambda: away.worker.call(lambda: any(each.queues for each in BACKLOGS)))
+    for piece in ({"Text": " is"}, {"Text": " done.", "End": True}):
+        assert away.ask("POST", f"/rooms/{room}/answers/{id}", token, piece).is_success
+    assert away.texts_until_last() == ["It is done."]
 
 
 def test_what_is_read_deleted_muted_or_lost_while_it_waits_is_not_pushed(away: Away) -> None:

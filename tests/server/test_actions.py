@@ -19,6 +19,7 @@ from raftchat.server.access.commits import commit_change
 from raftchat.server.actions import posting
 from raftchat.server.actions.changing import delete, edit
 from raftchat.server.actions.login import log_in
+from raftchat.server.actions.message_fields import Draft
 from raftchat.server.actions.proving import SecondFactor
 from raftchat.server.actions.reach import find_message, reach_message, reach_room
 from raftchat.server.actions.reacting import pin, react
@@ -109,8 +110,8 @@ async def refusal(action: Coroutine[Any, Any, Any]) -> str:
 
 
 def test_a_message_is_posted_edited_marked_and_deleted_without_a_request(team: Team) -> None:
-    async def new_text() -> str:
-        return "better"
+    async def new_text() -> Draft:
+        return Draft("better")
 
     async def scenario(services: Services) -> None:
         yan, room = admit(services, await logged_in(services, "yan")), NAME.encode()

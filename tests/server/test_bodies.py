@@ -43,6 +43,13 @@ BODIES: dict[tuple[str, str], Any] = {
     ("put", "/users/{user}/profile"): {"Title": "grün"},
     ("put", "/me/threads/{room}/{id}"): {"Following": True},
     ("post", "/rooms/{room}/commands"): {"Command": "/grün"},
+    ("post", "/rooms/{room}/answers"): {"Text": "grün"},
+    ("post", "/rooms/{room}/answers/{id}"): {"Text": "grün", "End": True},
+    ("post", "/rooms/{room}/hints"): {"Status": "grün"},
+    ("post", "/rooms/{room}/messages/{id}/clicks"): {"Control": "grün"},
+    ("post", "/me/offers"): {"Offer": "grün"},
+    ("post", "/me/bots/{user}/shortcuts"): {"Name": "grün"},
+    ("post", "/me/bots/{user}/threads"): {"Context": "grün"},
     ("post", "/me/scheduled"): {"Message": "grün", "RoomName": "a", "At": "2030-01-01T00:00Z"},
     ("post", "/me/reminders"): {"Message": "grün", "At": "2030-01-01T00:00Z"},
     ("patch", "/me/scheduled/{id}"): {"Message": "grün"},
@@ -92,8 +99,12 @@ REFUSED_LATER = {
     "/me/devices": "push_not_allowed",
     "/rooms/{room}/commands": "command_not_found",
     "/me/scheduled/{id}": "scheduled_not_found",
+    "/rooms/{room}/answers/{id}": "not_author",
+    "/me/offers": "offer_ended",
+    **dict.fromkeys(("/me/bots/{user}/shortcuts", "/me/bots/{user}/threads"), "not_offered"),
+    "/rooms/{room}/messages/{id}/clicks": "not_offered",
 }
-"""These understand their body, but the house has no such link, provider, push service, command or item."""
+"""These understand their body, but the house has no such link, provider, push service, command, item or offer."""
 
 
 class House:
@@ -110,7 +121,9 @@ class House:
         self.headers = bearer(login(worker, "alice"))
         worker.client.put("/rooms/board", json={"Private": True}, headers=self.headers)
         posted = worker.client.post("/rooms/a", json={"Message": "m"}, headers=self.headers)
-        worker.client.post("/team/bots", json={"Name": "robot"}, headers=self.headers)
+        self.bot = bearer(
+            worker.client.post("/team/bots", json={"Name": "robot"}, headers=self.headers).json()["Token"]
+        )
         self.id = posted.json()["ID"]
         self.hook = worker.client.post("/rooms/a/hooks", json={}, headers=self.headers).json()["URL"]
 
@@ -119,7 +132,8 @@ class House:
         room = "board" if "members" in path else "a"
         user = "robot" if "bots" in path else "zoe"
         url = self.hook if "{secret}" in path else path.format(room=room, user=user, id=self.id, name="ours")
-        return self.worker.client.request(method, url, content=body, headers={**self.headers, **headers})
+        login = self.bot if "/answers" in path or "/hints" in path else self.headers
+        return self.worker.client.request(method, url, content=body, headers={**login, **headers})
 
 
 @pytest.fixture(scope="module")

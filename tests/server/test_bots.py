@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -201,6 +202,15 @@ def test_the_command_line_prints_the_variables_of_a_bolt_program(shop: Workshop,
     run("enable", "dice")
     run("delete", "robot")
     assert [(each["Name"], each["Disabled"]) for each in json.loads(run("list", "--json"))] == [("dice", False)]
+
+    shop.commit(raise_level(4))
+    features = {"shortcuts": [{"name": "Roll again", "callback_id": "again"}]}
+    (manifest := tmp_path / "manifest.json").write_text(json.dumps({"display_information": {}, "features": features}))
+    changed = run("options", "dice", "--invited-only", "--manifest", str(manifest))
+    assert {"must be invited yes", "shortcuts Roll again"} <= {" ".join(line.split()) for line in changed.splitlines()}
+    assert run("options", "dice") == changed
+    shop.ask("POST", "/slack/api/stars.add", second.token, {})
+    assert re.match(r"dice is not connected. .*\n.* stars.add: unknown_method\n", run("status", "dice"))
 
 
 def test_the_python_client_manages_bots(shop: Workshop) -> None:

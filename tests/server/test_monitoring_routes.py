@@ -386,6 +386,17 @@ def test_what_routes_answer_is_documented(shared: Worker) -> None:
         ("/me/activity", "put"): [("/me/activity", b"{", 401)],
         ("/team/push", "get"): [("/team/push?consistency=x", b"", 400)],
         ("/team/push", "put"): [("/team/push", b"{", 400)],
+        ("/team/bots/{user}/status", "get"): [("/team/bots/a/status", b"", 404)],
+        **{
+            (path, "post"): [(path.format(room="a", id=1, user="a"), b"{}", 401)]
+            for path in (
+                *(f"/rooms/{{room}}/{end}" for end in ("answers", "answers/{id}", "hints", "messages/{id}/clicks")),
+                *(
+                    f"/me/{end}"
+                    for end in ("offers", "bots/{user}/shortcuts", "bots/{user}/home", "bots/{user}/threads")
+                ),
+            )
+        },
         ("/rooms/{room}/commands", "get"): [("/rooms/a/commands", b"", 401)],
         ("/rooms/{room}/commands", "post"): [("/rooms/a/commands", b"", 401)],
         ("/me/saved", "get"): [("/me/saved", b"", 401)],

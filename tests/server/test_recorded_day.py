@@ -11,6 +11,7 @@ from collections.abc import Iterator
 from contextlib import ExitStack, suppress
 from pathlib import Path
 from typing import Any
+from unittest.mock import patch
 
 import jsonschema_rs
 import pytest
@@ -22,6 +23,8 @@ from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role, Sessi
 from raftchat.chat.attention.quiet import SetQuiet
 from raftchat.chat.attention.read_before import ReadAll
 from raftchat.chat.attention.threads import mark_thread
+from raftchat.chat.bots.bots import Tokens, create_bot
+from raftchat.chat.bots.options import Options
 from raftchat.chat.commands import Command
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.files.commands import set_picture
@@ -35,6 +38,7 @@ from raftchat.ipc.frames import encode_signal
 from raftchat.server import server
 from raftchat.server.access.identity import digest_of, new_token
 from raftchat.server.feeds.feed import declared_feeds
+from raftchat.server.feeds.interactions import InteractionsFeed, View
 from raftchat.server.openapi import document
 from raftchat.server.websocket.frames import FROM_NODE
 from tests.support.server.worker import Worker, running
@@ -43,7 +47,7 @@ RECORDING = Path(__file__).with_name("recorded_day.txt")
 FLAGS = "conversation settings presence pictures team people me saved threads inbox ephemeral"
 EVERYTHING = "&".join(f"{flag}=true" for flag in FLAGS.split())
 TEXT = 'a "quoted" \\ / ü \U0001f600'
-TOKENS = {name: new_token(name.encode().ljust(32)) for name in ("ada", "bob", "script")}
+TOKENS = {name: new_token(name.encode().ljust(32)) for name in ("ada", "bob", "script", "robot")}
 
 
 class Day:
@@ -189,8 +193,34 @@ def live(day: Day) -> None:
     day.send("focused", Show={"Rooms": ["hall"], "People": ["bob", "nobody"]})
     last = day.ask("bob", "POST /rooms/hall", Message="@ada again")["ID"]
     day.send("focused", Claim={"RoomName": "hall", "ID": last}, answers=1)
+    use_a_bot(day)
     day.open("removals", "ada", "removals=true")
     day.ask("ada", "DELETE /rooms/hall")
+
+
+def use_a_bot(day: Day) -> None:
+    tokens = Tokens(digest_of(TOKENS["robot"].encode()).hex(), "c" * 64)
+    day.commit(create_bot("robot", [], tokens, By(day.account("ada"), ""), Options(home=True)))
+    day.open("with-bots", "ada", "room=lab&answers=true&interactions=true")
+    day.open("robot", "robot", "room=lab&interactions=true")
+    day.ask("ada", "PUT /rooms/lab", Create=True)
+    day.ask("robot", "POST /rooms/lab/hints", Status="is thinking", Prompts=[{"Label": "More", "Text": TEXT}])
+    layout = [{"Type": "controls", "Controls": [{"Type": "button", "Name": "go", "Label": TEXT}]}]
+    with patch("raftchat.server.feeds.answers._PACE_S", 0):
+        id = day.ask("robot", "POST /rooms/lab/answers", Text=TEXT)["ID"]
+        day.ask("robot", f"POST /rooms/lab/answers/{id}", Text=" more")
+    day.tick()
+    feed, view = (
+        InteractionsFeed.of(day.services),
+        View("V1", "robot", "open", "tab", TEXT, "Send", "", False, False, layout, "1.a"),
+    )
+    day.worker.call(lambda: (feed.show(day.account("ada"), view), feed.withdraw(day.account("ada"), "1")))
+    day.note("a form")
+    day.ask(
+        "ada",
+        f"POST /rooms/lab/messages/{day.ask('robot', 'POST /rooms/lab', Message=TEXT, Layout=layout)['ID']}/clicks",
+        Control="go",
+    )
 
 
 def test_frames_and_state_are_as_recorded(day: Day) -> None:

@@ -33,12 +33,14 @@ from raftchat.chat.health import GoodBackup, NoteBackup
 from raftchat.chat.hooks.commands import create_hook
 from raftchat.chat.join_tokens import CreateToken
 from raftchat.chat.keyspaces import Space
+from raftchat.chat.messages.message import members_in
 from raftchat.chat.messages.saved import save
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms import access_commands as access
 from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.rooms.direct import open_direct
 from raftchat.chat.rooms.my_rooms import Mark, create_room, set_marks
+from raftchat.chat.rooms.rooms import RichPost
 from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.rooms.topics import set_topic
 from raftchat.chat.rooms.trash import TrashRoom
@@ -96,6 +98,7 @@ COMMANDS += (
     IssuePass("e" * 64, BOT).command(),
     IssuePass("f" * 64, BOT, 9).command(b"kept"),
     Connect(BOT, "e" * 64).command(),
+    Command(KIND_POST, b"kept", b'"Streaming":"open","User":"robot","Message":"so "'),
     react(b"kept", 1, 9, "👍"),
 )
 COMMANDS += (accounts.register("eve", "hash"), begin_purge(len(COMMANDS) + 1, By(9, "::1")))
@@ -140,6 +143,7 @@ def full_state() -> ChatState:
         entry = Entry(index, 1, 1000 + index, command.kind, command.key, b"", command.value)
         if command.kind == KIND_POST:
             apply_runs(state, index, [run_of(entry)])
+            state.tell(RichPost(entry, members_in(entry.value)))
         else:
             apply_command(state, entry)
     return state

@@ -6,6 +6,7 @@ import json
 import shutil
 import subprocess
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 
 import httpx2
@@ -16,6 +17,7 @@ from tests.support.bots import MadeBot, make_bot
 from tests.support.nodes.aged import also_aged
 from tests.support.nodes.cluster import Cluster, Node, command
 from tests.support.repository import ROOT
+from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.process, pytest.mark.deep]
 
@@ -74,7 +76,7 @@ def test_the_javascript_client_posts_uploads_and_reads(new_cluster: Callable[...
     assert run.returncode == 0, run.stderr
     seen = json.loads(run.stdout.splitlines()[-1])
     root, reply = seen["messages"]
-    assert (root["text"], seen["error"]) == ("*ü* &amp; more", "message_not_found")
+    assert (root["text"], seen["error"]) == ("fallback", "message_not_found")
     assert [reply["files"][0][name] for name in ("name", "mimetype", "size")] == ["a.csv", "text/csv", 3]
 
 
@@ -107,3 +109,41 @@ def test_imported_messages_have_their_old_times_as_ts(new_cluster: Callable[...,
         texts = [one["text"] for one in client.conversations_replies(channel=channel, ts=each["ts"])["messages"]]
         assert texts == [each["text"], f"about {each['text']}"]
     assert client.users_info(user=found[0]["user"])["user"]["name"] == "ann"
+
+
+def written_bytes(node: Node) -> int:
+    """A segment has its full size from the start."""
+    return sum(len(path.read_bytes().rstrip(b"\0")) for path in node.data_dir.glob("log/*.log"))
+
+
+def test_an_answer_of_2000_pieces_ends_whole_though_each_node_dies_and_costs_the_log_little(
+    three_nodes: Cluster, figure: Callable[[str], None]
+) -> None:
+    bot, pieces = bot_at(three_nodes.leader()), [f"w{number} " for number in range(2000)]
+    three_nodes.leader().must_post("stream", "a question")
+    place = slack_client(three_nodes.leader().url, bot.token).chat_startStream(channel="stream", thread_ts=None).data
+    before_bytes, down = written_bytes(three_nodes[1]), None
+    with httpx2.Client(headers=bot.headers, timeout=30) as http:
+
+        def is_added(number: int) -> bool:
+            node = next(each for each in (three_nodes[1 + (number + step) % 3] for step in (0, 1)) if each is not down)
+            arguments = {"channel": place["channel"], "ts": place["ts"], "markdown_text": pieces[number]}
+            answer = http.post(f"{node.url}/slack/api/chat.appendStream", json=arguments)  # No key, as from an SDK.
+            assert answer.status_code == 503 or answer.json()["ok"], answer.text
+            return answer.status_code == 200
+
+        for number in range(len(pieces)):
+            if number % 600 == 303:
+                (down := three_nodes.leader()).kill()
+            elif number % 600 == 500:
+                down.start()
+                down.wait_ready()
+                down = None
+            wait_for("the piece is added", partial(is_added, number), 60, 0.05)
+    slack_client(three_nodes[1].url, bot.token).chat_stopStream(channel=place["channel"], ts=place["ts"])
+    for node in three_nodes:
+        last = node.history("stream")[-1]
+        assert (last["Message"], last["Streaming"], "EditedAt" in last) == ("".join(pieces).rstrip(), "ended", False)
+    grown_bytes = written_bytes(three_nodes[1]) - before_bytes
+    figure(f"an answer of 2,000 pieces cost the log {grown_bytes / len(last['Message']):.1f} times its text")
+    assert len(last["Message"]) < grown_bytes <= 5 * len(last["Message"])

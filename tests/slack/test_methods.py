@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-import json
 import re
-import subprocess
+import time
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -14,17 +13,20 @@ import pytest
 from raftchat.chat.accounts.account_commands import register
 from raftchat.chat.commands import RoomTrim, trim_json, trim_rooms
 from raftchat.chat.messages.leftovers import forget_leftovers
+from raftchat.chat.team.emoji import SetEmoji
+from raftchat.chat.team.groups import set_group
 from raftchat.server.slack.calls import METHODS
 from tests.slack.workspace import Workspace, error_of, running_workspace
-from tests.support.repository import ROOT
 from tests.support.rest import bearer
 from tests.support.server.fake_raft import TIME_MS
 from tests.support.server.team import NAME
+from tests.support.slack_types import assert_typed
 
 _MESSAGE = "type user text ts team bot_id app_id bot_profile.{id,name,app_id,team_id,icons,updated,deleted}"
 _CHANNEL = "id name created is_channel is_im is_private is_archived is_member topic.value purpose.value"
 _USER = "id team_id name real_name deleted tz tz_offset is_admin is_bot profile.{real_name,display_name,image_48}"
 _FILE = "id created name title mimetype filetype pretty_type user size mode is_public url_private permalink channels"
+_VIEW = "id hash type team_id app_id bot_id blocks callback_id private_metadata root_view_id state.values"
 _CURSOR = "response_metadata.next_cursor"
 
 
@@ -59,9 +61,25 @@ REQUIRED = {
     "files.getUploadURLExternal": "upload_url file_id",
     "files.completeUploadExternal": _in("files", _FILE),
     "files.info": _in("file", _FILE),
+    "chat.getPermalink": "channel permalink",
+    "chat.scheduleMessage": "channel scheduled_message_id post_at message.{text,type,user}",
+    "chat.scheduledMessages.list": f"scheduled_messages.{{id,channel_id,post_at,text}} {_CURSOR}",
+    "chat.deleteScheduledMessage": "",
+    "chat.startStream": "channel ts",
+    "chat.appendStream": "channel ts",
+    "chat.stopStream": f"channel ts {_in('message', _MESSAGE)}",
+    **dict.fromkeys((f"assistant.threads.set{each}" for each in ("Status", "Title", "SuggestedPrompts")), ""),
+    **dict.fromkeys(("views.open", "views.push", "views.update", "views.publish"), _in("view", _VIEW)),
+    "conversations.create": _in("channel", _CHANNEL),
+    "conversations.invite": _in("channel", _CHANNEL),
+    "users.conversations": f"{_in('channels', _CHANNEL)} {_CURSOR}",
+    "users.lookupByEmail": f"user.profile.email {_in('user', _USER)}",
+    "users.profile.get": "profile.{real_name,display_name,image_48}",
+    "emoji.list": "emoji.party",
+    "usergroups.list": "usergroups.{id,handle,name,users,user_count}",
+    "usergroups.users.list": "users",
 }
 """What programs read from each answer. Slack's generated types call every member of an answer optional."""
-_PACKAGES = (("api", "web-api"), ("types", "types"))
 
 
 @pytest.fixture(scope="module")
@@ -99,6 +117,37 @@ def answers(tmp_path_factory: pytest.TempPathFactory) -> Iterator[dict[str, Any]
         call("conversations.info", channel=hall)
         call("conversations.members", channel=hall)
         call("conversations.open", users=[each.user("zoe")])
+        ts = call("chat.startStream", channel=hall, thread_ts=None, markdown_text="one")["ts"]
+        call("chat.appendStream", channel=hall, ts=ts, markdown_text=" two")
+        call("chat.stopStream", channel=hall, ts=ts)
+        call("chat.getPermalink", channel=hall, message_ts=ts)
+        thread = {"channel_id": hall, "thread_ts": ts}
+        call("assistant.threads.setStatus", **thread, status="is thinking")
+        call("assistant.threads.setTitle", **thread, title="Numbers")
+        call("assistant.threads.setSuggestedPrompts", **thread, prompts=[{"title": "More", "message": "More!"}])
+        later = call("chat.scheduleMessage", channel=hall, text="later", post_at=int(time.time()) + 600)
+        call("chat.scheduledMessages.list")
+        call("chat.deleteScheduledMessage", channel=hall, scheduled_message_id=later["scheduled_message_id"])
+        each.set_options(Home=True, ReadsEmails=True)
+        trigger = f"{each.account('zoe')}.{int(time.time() * 1000)}.tab."
+        view = {"type": "modal", "title": {"type": "plain_text", "text": "Form"}, "blocks": [{"type": "divider"}]}
+        opened = call("views.open", trigger_id=trigger, view=view)["view"]["id"]
+        call("views.push", trigger_id=trigger + opened, view=view)
+        call("views.update", view_id=opened, view=view)
+        call("views.publish", user_id=each.user("zoe"), view=view | {"type": "home"})
+        each.ask("PUT", "/me/rooms/hall", each.zoe, {"Starred": True})  # Until then she is in every new room.
+        call(
+            "conversations.invite",
+            channel=call("conversations.create", name="new")["channel"]["id"],
+            users=each.user("zoe"),
+        )
+        call("users.conversations")
+        each.as_operator(lambda: each.ask("PUT", "/users/zoe/profile", body={"Email": "zoe@example.org"}))
+        call("users.lookupByEmail", email="Zoe@example.org")
+        call("users.profile.get", user=each.user("zoe"))
+        each.commit(SetEmoji("party", ("a" * 64, 1)).command(), set_group("ops", [each.account("zoe")]).command())
+        call("emoji.list")
+        call("usergroups.users.list", usergroup=call("usergroups.list", include_users=True)["usergroups"][0]["id"])
         call("conversations.leave", channel=hall)
         yield found
 
@@ -121,32 +170,25 @@ def test_every_method_answers_with_the_members_that_programs_read(answers: dict[
     assert re.fullmatch("D[A-Z0-9]{8,}", answers["conversations.open"]["channel"]["id"])
 
 
+def _without_blocks(value: Any) -> Any:
+    """The generated types of answers know no rich text and no null, not even Slack's own. Those of events do."""
+    if isinstance(value, dict):
+        return {name: _without_blocks(value[name]) for name in value if name != "blocks" and value[name] is not None}
+    return [*map(_without_blocks, value)] if isinstance(value, list) else value
+
+
 @pytest.mark.deep
 def test_every_answer_passes_the_types_of_slacks_javascript_client(answers: dict[str, Any], tmp_path: Path) -> None:
     """The generated types of answers check each member's type. Those of events also say which members must be there."""
-    lines = [f'import type * as {name} from "{ROOT}/node_modules/@slack/{package}";' for name, package in _PACKAGES]
-    # A literal cannot be assigned to an enum of strings.
-    lines += ["type Json<T> = unknown extends T ? T : T extends string ? `${T}` : Members<T>;"]
-    lines += ["type Members<T> = { readonly [K in keyof T]: Json<T[K]> };"]
     typed = [
-        (f"api.{''.join(part[0].upper() + part[1:] for part in name.split('.'))}Response", answer)
+        (f"api.{''.join(part[0].upper() + part[1:] for part in name.split('.'))}Response", _without_blocks(answer))
         for name, answer in answers.items()
     ]
     message = 'Omit<types.GenericMessageEvent, "subtype" | "event_ts" | "channel" | "channel_type">'
     typed += [
         (message, each) for name in ("history", "replies") for each in answers[f"conversations.{name}"]["messages"]
     ]
-    for number, (kind, value) in enumerate(typed):
-        lines += [
-            f"const sent{number} = {json.dumps(value)} as const;",
-            f"const read{number}: Json<{kind}> = sent{number};",
-        ]
-    (tmp_path / "answers.ts").write_text("\n".join(lines))
-    options = "--noEmit", "--strict", "--skipLibCheck", "--module", "nodenext"
-    run = subprocess.run(
-        [ROOT / "node_modules/.bin/tsc", *options, "answers.ts"], cwd=tmp_path, capture_output=True, text=True
-    )
-    assert run.returncode == 0, run.stdout
+    assert_typed(typed, tmp_path)
 
 
 def test_a_post_is_stored_as_markdown_and_read_back_as_mrkdwn(space: Workspace) -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import logging
+import time
 from pathlib import Path
 from random import Random
 from types import SimpleNamespace
@@ -28,14 +29,15 @@ IN_ROOM = [
     name
     for name in USUAL
     if name.startswith(("chat.", "conversations.", "reactions.", "pins.", "files.complete"))
-    and name != "conversations.list"
+    and name not in ("conversations.list", "conversations.create", "chat.deleteScheduledMessage")
 ]
 
 
 def arguments_for(space: Workspace, channel: str) -> dict[str, Any]:
     """With these, each method would work for zoe, or at least get as far as the room."""
     ts = space.client(space.zoe).chat_postMessage(channel=channel, text="mine")["ts"]
-    texts = {"text": "x", "name": "tada", "topic": "t", "filename": "a", "length": 1}
+    texts = {"text": "x", "name": "tada", "topic": "t", "filename": "a", "length": 1, "message_ts": ts}
+    texts |= {"post_at": int(time.time()) + 60, "users": space.user("yan")}
     return {"channel": channel, "channel_id": channel, "ts": ts, "timestamp": ts, "user": space.user("zoe"), **texts}
 
 
@@ -72,7 +74,14 @@ def test_a_token_for_certain_rooms_reaches_no_other_room_and_no_list_of_people(s
     for channel in (other, space.vault):
         arguments = with_upload(client, arguments_for(space, channel))
         assert set(errors(space, client, IN_ROOM, arguments).values()) == {"missing_scope"}
-    of_team = ["users.list", "users.info", "bots.info"]
+    of_team = [
+        "users.list",
+        "users.info",
+        "bots.info",
+        "users.lookupByEmail",
+        "usergroups.list",
+        "conversations.create",
+    ]
     assert set(errors(space, client, of_team, arguments_for(space, space.hall)).values()) == {"missing_scope"}
     assert error_of(client.conversations_open, users=space.user("yan")) == "missing_scope"
     assert error_of(client.chat_postMessage, channel=space.user("yan"), text="x") == "missing_scope"
@@ -90,7 +99,8 @@ def test_a_read_only_token_reads_and_changes_nothing(space: Workspace) -> None:
     assert set(errors(space, client, WRITES, arguments).values()) == {"missing_scope"}
     index = space.state.applied_index
     arguments |= {"bot": space.bot.auth_test()["bot_id"]}
-    assert all(client.api_call(name, json=arguments)["ok"] for name in set(USUAL) - {*WRITES, "files.info"})
+    needs_more = {"files.info", "users.lookupByEmail", "usergroups.users.list"}
+    assert all(client.api_call(name, json=arguments)["ok"] for name in set(USUAL) - {*WRITES, *needs_more})
     assert space.state.applied_index == index
 
 
@@ -230,7 +240,7 @@ def test_bad_arguments_get_slacks_errors(space: Workspace) -> None:
         ("conversations.history", {"oldest": "x"}, "invalid_ts_oldest"),
         ("conversations.history", {"latest": "-1"}, "invalid_ts_latest"),
         ("conversations.list", {"types": "secret"}, "invalid_types"),
-        ("conversations.open", {"channel": ""}, "users_list_not_supplied"),
+        ("conversations.open", {"channel": "", "users": ""}, "users_list_not_supplied"),
         ("conversations.open", {"channel": "", "users": "U0000000ZZZ"}, "user_not_found"),
         ("conversations.setTopic", {"topic": "x" * 1001}, "too_long"),
         ("reactions.add", {"name": "our_own_emoji"}, "invalid_name"),
@@ -265,11 +275,11 @@ def test_an_unknown_method_is_logged_once_and_only_so_many_are(
     monkeypatch.setattr(dispatch, "_UNKNOWN_MAX", 2)
     with caplog.at_level(logging.WARNING, dispatch.log.name):
         assert error_of(space.client("").api_call, api_method="by.stranger") == "unknown_method"
-        for name in ("views.open", "views.open", "views.publish", "dialog.open"):
+        for name in ("rtm.connect", "rtm.connect", "calls.add", "dialog.open"):
             assert error_of(space.bot.api_call, api_method=name) == "unknown_method"
     assert [(each.method, each.account) for each in caplog.records] == [
-        ("views.open", "robot"),
-        ("views.publish", "robot"),
+        ("rtm.connect", "robot"),
+        ("calls.add", "robot"),
     ]
 
 

@@ -37,9 +37,9 @@ def error_of(call: Callable[..., Any], **arguments: Any) -> str:
 
 
 class Workspace(Archive):
-    def __init__(self, worker: Worker) -> None:
+    def __init__(self, worker: Worker, level: int) -> None:
         super().__init__(worker)
-        self.commit(raise_level(3))
+        self.commit(raise_level(level))
         self.url = f"http://127.0.0.1:{worker.port}"
         self.made = self.as_operator(lambda: make_bot(worker.client, "robot"))
         self.bot = self.client(self.made.token)
@@ -52,6 +52,10 @@ class Workspace(Archive):
             return ask()
         finally:
             self.worker.client.headers.update(PROXY)
+
+    def set_options(self, **options: Any) -> None:
+        answer = self.as_operator(lambda: self.ask("PATCH", "/team/bots/robot", body=options))
+        assert answer.is_success, answer.text
 
     def client(self, token: str) -> WebClient:
         return slack_client(self.url, token)
@@ -76,9 +80,9 @@ class Workspace(Archive):
 
 
 @contextmanager
-def running_workspace(directory: Path, **settings: Any) -> Iterator[Workspace]:
+def running_workspace(directory: Path, level: int = 4, **settings: Any) -> Iterator[Workspace]:
     with running(directory, config=replace(FAST, **settings)) as worker, pytest.MonkeyPatch.context() as monkeypatch:
-        workspace = Workspace(worker)
+        workspace = Workspace(worker, level)
         monkeypatch.setattr(RaftLink, "files", workspace.answer)
         yield workspace
         assert ChatState.decode(workspace.state.encode()).encode() == workspace.state.encode()

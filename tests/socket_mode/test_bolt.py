@@ -12,12 +12,13 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, suppress
 from pathlib import Path
 from typing import Any
+from unittest.mock import ANY
 
 import httpx2
 import pytest
 from websockets.sync.client import connect
 
-from tests.socket_mode.programs import bolt, team_of, use_when_connected
+from tests.support.bolt_programs import bolt, team_of, use_when_connected
 from tests.support.bots import make_bot
 from tests.support.certificates import Authority
 from tests.support.nodes.aged import also_aged
@@ -58,7 +59,7 @@ def test_a_bolt_program_serves_a_command_answers_reacts_uploads_and_edits(three_
             use_when_connected(zoe, "hall", "/deploy", "it")
             while "Ephemeral" not in (frame := json.loads(page.recv(30))):
                 pass
-        assert frame["Ephemeral"] == {"RoomName": "hall", "User": "robot", "Text": "Deploying it"}
+        assert frame["Ephemeral"] == {"RoomName": "hall", "User": "robot", "Text": "Deploying it", "ID": ANY}
         assert said("Deployed")["User"] == "robot"
 
         mention = write("@robot go")

@@ -13,8 +13,8 @@ from websockets.sync.client import ClientConnection
 from raftchat.chat.bots.bot_passes import REPLY_MS, IssuePass
 from raftchat.chat.bots.bot_places import Connect
 from raftchat.client import Client, Ephemeral
+from raftchat.server.services import bot_calls
 from raftchat.server.slack import ids
-from raftchat.server.slack.socket_mode import commands
 from tests.support.rest import problem
 from tests.support.server import changes
 from tests.support.server.socket_mode import Office, Socket
@@ -94,7 +94,7 @@ def test_a_response_url_has_the_address_of_the_api_whatever_the_handshakes_host(
 
 
 def test_the_person_is_told_if_the_bot_does_not_acknowledge(office: Office, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(commands, "ANSWER_S", 0.05)
+    monkeypatch.setattr(bot_calls, "ANSWER_S", 0.05)
     with office.connect(), office.socket(office.zoe, "?ephemeral=true") as page:
         office.wait_subscribed(1)
         assert use(office).status_code == 202

@@ -297,7 +297,7 @@ def test_a_bot_that_has_joined_or_left_a_room_is_still_in_later_public_rooms(off
     office.write("wanted", "later")
     office.write("end")
     with office.connect() as socket:
-        assert gists(socket.until("end")) == ["message wanted"]
+        assert gists(socket.until("end")) == ["message wanted", "channel_created"]
 
 
 def test_joining_by_a_request_to_create_the_room_is_an_event_and_brings_nothing_older(office: Office) -> None:

@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from websockets.sync.client import ClientConnection
 
 from raftchat.server.slack import ids
+from tests.support.blocks import next_frame
 from tests.support.server.socket_mode import Json, Office, Socket
 from tests.support.stand_ins.slack_senders import SAMPLES, mrkdwn
 
@@ -30,12 +31,6 @@ def payloads(office: Office) -> dict[str, tuple[Json, str, list[str]]]:
         "many": ({"blocks": [mrkdwn("a")] * 101, "attachments": [{"text": "b"}] * 101}, "> b", []),
         "huge": ({"attachments": [{"text": "db1 is full\n" * 100_000, "footer": f"<@{yan}>"}]}, cut, ["yan"]),
     }
-
-
-def next_frame(page: ClientConnection, kind: str) -> Json:
-    while kind not in (frame := json.loads(page.recv(20))):
-        pass
-    return frame[kind]
 
 
 def command(office: Office, bot: Socket) -> Json:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 import httpx2
+from slack_sdk import WebClient
 
 
 class MadeBot(NamedTuple):
@@ -16,6 +17,10 @@ class MadeBot(NamedTuple):
     @property
     def headers(self) -> dict[str, str]:
         return {"Authorization": f"Bearer {self.token}"}
+
+
+def bot_client(url: str, token: str) -> WebClient:
+    return WebClient(token, base_url=f"{url}/slack/api/")
 
 
 def make_bot(client: httpx2.Client, name: str = "deploybot", *commands: str, token: str = "") -> MadeBot:

@@ -8,6 +8,7 @@ from typing import Protocol
 from raftchat.chat.commands import KIND_POST, KINDS_IN_RUNS
 from raftchat.chat.entries import Entry, Run
 from raftchat.chat.errors import BadCommand, UnknownKind, blame_entry
+from raftchat.chat.events import AccountCreated
 from raftchat.chat.messages.message import members_in
 from raftchat.chat.rooms.rooms import RichPost
 from raftchat.chat.state import COMMANDS, OWNERS, ChatState
@@ -31,6 +32,8 @@ def apply_command(state: ChatState, entry: Entry) -> None:
     had_backlog = bool(state.dead)
     try:
         refusal = row.apply(getattr(state, OWNERS[entry.kind]), state, entry)
+        if entry.index in state.accounts.by_id:  # Many kinds of commands create accounts.
+            state.tell(AccountCreated(entry))
         if not had_backlog and state.dead:
             state.vacuum.step(state, state.vacuum.first_budget(state))
     except ValueError as error:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from typing import Any, NamedTuple
 
@@ -10,7 +10,7 @@ import orjson
 from msgspec import convert
 
 from raftchat.chat.errors import Refused
-from raftchat.chat.messages.message import MEMBERS, Members, checked_text, members_of
+from raftchat.chat.messages.message import MEMBERS, Members, checked_text, fitting_record, members_of
 from raftchat.chat.retention.policy import Policy
 from raftchat.config import Config
 
@@ -63,17 +63,29 @@ class MessageChange(NamedTuple):
     """The name of the message's author."""
     text: str | None
     """None: it is deleted."""
+    ends_answer: bool = False
+    """It is the whole text of a streamed answer."""
+    new_bots: tuple[int, ...] = ()
+    """The bots that it mentions, and the text before did not. From feature level 4 on."""
 
 
 def edit_message(
-    key: bytes, message_id: int, by: int, user: str, text: Any, config: Config, members: Members | None = None
+    key: bytes,
+    message_id: int,
+    by: int,
+    user: str,
+    text: Any,
+    config: Config,
+    members: Members | None = None,
+    new_bots: Sequence[int] = (),
 ) -> Command:
     """`key`: the room; `by`, `user`: see `MessageChange`. Has no effect if the message is gone or a quota is used up.
     `members`: all that the message keeps. Raises Refused: `message_wrong_type`, and those of `check_text`."""
     if type(text) is not str:
         raise Refused("message_wrong_type", "Message must be a string.")
     fields = {**members_of(members or {}), "User": user, "Message": checked_text(text, config, members)}
-    return Command(KIND_EDIT, key, orjson.dumps({"ID": message_id, "By": by, **fields}))
+    head = {"ID": message_id, "By": by, **({"NewBots": new_bots} if new_bots else {})}
+    return Command(KIND_EDIT, key, fitting_record(orjson.dumps(head | fields), config))
 
 
 def delete_message(key: bytes, message_id: int, by: int) -> Command:
@@ -86,11 +98,14 @@ def parse_change(kind: int, key: bytes, value: bytes) -> MessageChange:
     key.decode()
     given = _object(value)
     members: dict[str, type] = {"ID": int, "By": int}
+    new_bots: tuple[int, ...] = ()
     if kind != KIND_DELETE:
+        new_bots = convert(given.pop("NewBots", ()), tuple[int, ...])
         members |= {name: MEMBERS[name] for name in members_of(given)} | {"User": str, "Message": str}
     if {name: type(member) for name, member in given.items()} != members or given["ID"] < 1 or given["By"] < 0:
         raise ValueError(f"a change of a message has the members {', '.join(members)}")
-    return MessageChange(given["ID"], given["By"], given.get("User", ""), given.get("Message"))
+    about = given["ID"], given["By"], given.get("User", ""), given.get("Message")
+    return MessageChange(*about, "Streaming" in given, new_bots)
 
 
 def trim_json(trim: RoomTrim) -> bytes:

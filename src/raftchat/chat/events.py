@@ -33,6 +33,21 @@ class MessageDeleted(NamedTuple):
     entry_index: int
 
 
+class MessageEdited(NamedTuple):
+    """No part has to handle it."""
+
+    id: int
+    new_bots: tuple[int, ...]
+    """The bots that the message did not mention before."""
+    entry: Entry
+
+
+class AccountCreated(NamedTuple):
+    """Its ID is the entry's index. No part has to handle it."""
+
+    entry: Entry
+
+
 class MessagesRemoved(NamedTuple):
     """Retention removed a room's oldest messages, or all went with their room."""
 

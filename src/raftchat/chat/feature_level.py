@@ -8,7 +8,10 @@ Each kind of command declares its level (`part.py`).
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, NamedTuple
+
+from msgspec import convert
 
 from raftchat.chat.commands import Command
 from raftchat.chat.entries import Entry
@@ -59,6 +62,8 @@ class FeatureLevel(Part):
     def __init__(self, journal: Journal) -> None:
         super().__init__(journal)
         self.value = FIRST
+        self.fourth_ms: int | None = None
+        """When level 4 was reached. Later messages have another kind of `ts` (`server/views/slack_ts.py`)."""
 
     def __bool__(self) -> bool:
         return self.value > FIRST
@@ -67,8 +72,17 @@ class FeatureLevel(Part):
     def _raise(self, state: ChatState, entry: Entry) -> None:
         given = RaiseLevel.parse(entry)
         before, self.value = self.value, max(self.value, given.level)
+        if before < 4 <= self.value:
+            self.fourth_ms = entry.time_ms
         state.follow_level()
         state.tell(LevelRaised(given.setup, before, entry))
+
+    def members(self) -> dict[str, Any]:
+        return super().members() | ({} if self.fourth_ms is None else {"Level4Ms": self.fourth_ms})
+
+    def load_members(self, document: Mapping[str, Any], rows: memoryview, state: ChatState) -> None:
+        super().load_members(document, rows, state)
+        self.fourth_ms = convert(document.get("Level4Ms"), int | None)
 
     def to_json(self) -> int:
         return self.value

@@ -29,6 +29,7 @@ from raftchat.chat.attention.push import Push
 from raftchat.chat.attention.quiet import QuietTimes
 from raftchat.chat.attention.read_before import ReadBefore
 from raftchat.chat.attention.threads import Threads
+from raftchat.chat.bots.answers import Answers
 from raftchat.chat.bots.bot_passes import BotPasses
 from raftchat.chat.bots.bot_places import BotPlaces
 from raftchat.chat.bots.bots import Bots
@@ -124,6 +125,7 @@ class ChatState:
     externals: Externals
     factors: Factors
     alerts: Alerts
+    answers: Answers
 
     def __init__(self) -> None:
         self.applied_index = 0

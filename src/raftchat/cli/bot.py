@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 import shlex
 from typing import Any
@@ -9,6 +10,7 @@ from urllib.parse import quote
 
 import click
 
+from raftchat import text_files
 from raftchat.cli import api, output
 from raftchat.cli.api import example
 from raftchat.cli.param_types import GivenPath
@@ -47,6 +49,34 @@ out_option = click.option(
 )
 
 
+_FLAGS = {
+    "Disabled": "disabled",
+    "InvitedOnly": "must be invited",
+    "ReadsEmails": "reads e-mail addresses",
+    "Home": "has a home",
+    "Assistant": "is an assistant",
+}
+
+
+def _read_manifest(ctx: click.Context, param: click.Parameter, path: str | None) -> Any:
+    try:
+        return None if path is None else json.loads(text_files.read(path))
+    except text_files.Unreadable as error:
+        raise click.BadParameter(str(error)) from None
+    except (ValueError, RecursionError):
+        raise click.BadParameter(
+            "this is not JSON; Slack's page of the app shows the manifest in that form too"
+        ) from None
+
+
+manifest_option = click.option(
+    "--manifest",
+    type=GivenPath(dir_okay=False),
+    callback=_read_manifest,
+    help="A Slack app's manifest.json, for its commands, shortcuts, home and assistant.",
+)
+
+
 def _path(name: str) -> str:
     return f"/team/bots/{quote(name, safe='')}"
 
@@ -68,18 +98,33 @@ def _variables(url: str, answer: Any, address: str | None) -> str:
 @api.url_option
 @name_argument
 @click.option("--command", "commands", multiple=True, help="A slash command that it serves. May be repeated.")
+@manifest_option
+@click.option("--invited-only", is_flag=True, help="It begins in no room, instead of in all public ones.")
 @address_option
 @out_option
-def create(url: str, name: str, commands: tuple[str, ...], address: str | None, out: str | None) -> None:
+def create(
+    url: str,
+    name: str,
+    commands: tuple[str, ...],
+    manifest: Any,
+    invited_only: bool,
+    address: str | None,
+    out: str | None,
+) -> None:
     """Create the bot NAME, and print its three variables.
 
     A program that is written with Slack's Bolt needs all three. Bolt reads SLACK_API_URL from version 1.31 for Python
     and 5.2 for JavaScript; an older one calls slack.com. SLACK_BOT_TOKEN also works as RAFTCHAT_TOKEN.
     """
     check_out(out)
+    body: dict[str, Any] = {"Name": name} | ({"InvitedOnly": True} if invited_only else {})
+    body |= {} if manifest is None else {"Manifest": manifest}
+    body |= {"Commands": _with_slashes(commands)} if commands or manifest is None else {}
     with api.exit_on_error():
-        answer = api.send(url, "/team/bots", "POST", {"Name": name, "Commands": _with_slashes(commands)})
+        answer = api.send(url, "/team/bots", "POST", body)
         write_token(_variables(url, answer, address), out)
+        if invited_only or manifest is not None:
+            _require_options(answer, f"{name} was created without these options")
     output.echo(f"{name} was created. Its tokens are shown only once, and do not expire.", err=True)
 
 
@@ -115,6 +160,48 @@ def set_commands(url: str, name: str, commands: tuple[str, ...], none: bool) -> 
     with api.exit_on_error():
         api.send(url, _path(name), "PATCH", {"Commands": _with_slashes(commands)})
     output.echo(f"{name} serves {' '.join(_with_slashes(commands)) or 'no commands'}.")
+
+
+@bot.command("options", epilog=example("raft-chat bot options deploybot --manifest manifest.json"))
+@api.url_option
+@name_argument
+@manifest_option
+@click.option("--invited-only/--all-rooms", default=None, help="Whether it is only in the rooms to which it was added.")
+@click.option("--emails/--no-emails", default=None, help="Whether it may read everybody's e-mail address.")
+def set_options(url: str, name: str, manifest: Any, invited_only: bool | None, emails: bool | None) -> None:
+    """Show or change the options of the bot NAME."""
+    given = {"Manifest": manifest, "InvitedOnly": invited_only, "ReadsEmails": emails}
+    body = {member: value for member, value in given.items() if value is not None}
+    with api.exit_on_error():
+        _require_options(found := api.send(url, _path(name), "PATCH", body), "nothing was changed")
+        api.require_object(url, found, *_FLAGS, "Shortcuts")
+        shortcuts = api.require_objects(url, found["Shortcuts"], "Label")
+    for member, label in _FLAGS.items():
+        output.echo(f"{label:<24}{'yes' if found[member] else 'no'}")
+    output.echo(f"{'shortcuts':<24}{', '.join(str(each['Label']) for each in shortcuts) or 'none'}")
+
+
+@bot.command(epilog=example("raft-chat bot status deploybot"))
+@api.url_option
+@name_argument
+def status(url: str, name: str) -> None:
+    """Show whether the bot NAME is connected, and its refused calls."""
+    with api.exit_on_error():
+        found = api.require_object(url, api.ask(url, f"{_path(name)}/status"), "Connected", "Waiting", "Refused")
+        refused = api.require_objects(url, found["Refused"], "At", "Call", "Error", "Detail")
+    output.echo(
+        f"{name} is {'connected' if found['Connected'] else 'not connected'}. Waiting events: {found['Waiting']}."
+    )
+    for each in refused:
+        output.echo(f"{each['At']}  {each['Call']}: {each['Error']}")
+        if each["Detail"]:
+            output.echo(f"  {each['Detail']}")
+
+
+def _require_options(answer: Any, outcome: str) -> None:
+    """An older node ignores them."""
+    if not isinstance(answer, dict) or "InvitedOnly" not in answer:
+        raise api.RequestFailed(f"{outcome}: that node is too old for them")
 
 
 @bot.command("new-tokens", epilog=example("raft-chat bot new-tokens deploybot --out deploybot.env"))

@@ -19,7 +19,7 @@ last delivered ID, on any node. Retries back off with full jitter.
 from __future__ import annotations
 
 from raftchat.client.accounts import Account, NewToken, ResetLink, Session
-from raftchat.client.bots import Bot
+from raftchat.client.bots import Bot, BotStatus
 from raftchat.client.client import Client
 from raftchat.client.errors import ClientError, Problem, Refused, Unknown, Unreachable
 from raftchat.client.factors import FactorRule, Factors, Passkey, TotpSecret
@@ -39,11 +39,13 @@ from raftchat.client.types import (
     AllRead,
     Arrival,
     Changed,
+    Click,
     Deleted,
     Edited,
     Ephemeral,
     Event,
     File,
+    Growth,
     MarkRefused,
     Message,
     MyRoom,
@@ -74,7 +76,9 @@ __all__ = [
     "Arrival",
     "Backoff",
     "Bot",
+    "BotStatus",
     "Changed",
+    "Click",
     "Client",
     "ClientError",
     "Clock",
@@ -89,6 +93,7 @@ __all__ = [
     "File",
     "Found",
     "Grant",
+    "Growth",
     "Hook",
     "HookPolicy",
     "InboxItem",

@@ -14,6 +14,7 @@ from raftchat.client.files import FileCalls, Files
 from raftchat.client.habits import HabitCalls
 from raftchat.client.hooks import HookCalls, Hooks
 from raftchat.client.inbox import InboxCalls
+from raftchat.client.interactions import InteractionCalls
 from raftchat.client.messages import MessageCalls
 from raftchat.client.people import PeopleCalls
 from raftchat.client.push import PushCalls
@@ -41,6 +42,7 @@ class Client(
     TeamCalls,
     HookCalls,
     BotCalls,
+    InteractionCalls,
     ClusterCalls,
 ):
     """A client for one cluster, and an async context manager. Many tasks may share it.
@@ -74,6 +76,8 @@ class Client(
         threads: bool = False,
         inbox: bool = False,
         ephemeral: bool = False,
+        answers: bool = False,
+        clicks: bool = False,
     ) -> Stream:
         """Live events of `rooms`, or of all rooms. They start after ID `since` of `epoch`, or on entering.
 
@@ -82,7 +86,7 @@ class Client(
         `presence` adds `Typing` and `Presence`, and shows you as online. `saved` adds `Saved`.
         `compact` is for large teams: most reactions come as `Reacted`, and `Stream.mark_read` works.
         `people` adds `PeopleChanged`. `threads` adds `ThreadChanged`. `inbox` adds `AllRead`.
-        `ephemeral` adds `Ephemeral`.
+        `ephemeral` adds `Ephemeral`. `answers` adds `Growth`. `clicks` adds `Click`, for a bot.
         """
         backoff = Backoff(self._random)
         return Stream(
@@ -106,6 +110,8 @@ class Client(
             threads=threads,
             inbox=inbox,
             ephemeral=ephemeral,
+            answers=answers,
+            clicks=clicks,
             heartbeat_s=heartbeat_s,
         )
 

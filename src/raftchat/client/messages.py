@@ -13,7 +13,7 @@ from urllib.parse import quote
 from raftchat.client.connection import Connection, only_given, read_params
 from raftchat.client.errors import Refused
 from raftchat.client.paths import message_path, room_path
-from raftchat.client.types import File, Message, Page, Posted
+from raftchat.client.types import File, Layout, Message, Page, Posted
 
 _PAGE_LIMIT = 1000
 _F = TypeVar("_F", bound=Callable[..., Any])
@@ -47,6 +47,7 @@ class MessageCalls(Connection):
         reply_to: int | None = None,
         thread_only: bool = False,
         files: Sequence[File] = (),
+        layout: Layout = (),
     ) -> Posted: ...
 
     @overload
@@ -60,6 +61,7 @@ class MessageCalls(Connection):
         reply_to: int | None = None,
         thread_only: bool = False,
         files: Sequence[File] = (),
+        layout: Layout = (),
     ) -> Posted: ...
 
     @_user_may_come_first  # type: ignore[misc]  # The decorator adds the second overload.
@@ -73,10 +75,11 @@ class MessageCalls(Connection):
         reply_to: int | None = None,
         thread_only: bool = False,
         files: Sequence[File] = (),
+        layout: Layout = (),
     ) -> Posted:
         """Post once, however many attempts it takes. A guest gives a name as `user`.
 
-        With `thread_only`, a reply stays in its thread and does not make the room unread.
+        With `thread_only`, a reply stays in its thread and does not make the room unread. `layout`: a bot's buttons.
         After Unknown, post again with its `key`. Raises ValueError unless a key has 1 to 255 visible ASCII characters.
         """
         key = self._key(key)
@@ -86,6 +89,7 @@ class MessageCalls(Connection):
             "ReplyTo": reply_to,
             "ThreadOnly": thread_only or None,
             "Files": [file.to_json() for file in files] or None,
+            "Layout": list(layout) or None,
         }
         body = json.dumps(only_given(given)).encode()
         headers = {"Idempotency-Key": key, "Content-Type": "application/json"}
@@ -94,11 +98,14 @@ class MessageCalls(Connection):
         before = "idempotent-replayed" in response.headers
         return Posted(answer["ID"], datetime.fromisoformat(answer["PostedAt"]), key, before)
 
-    async def edit(self, room: str, message_id: int, text: str, *, key: str | None = None) -> datetime:
-        """Replace the text of your message, and return the time of the edit. `key` is as in `post`."""
+    async def edit(
+        self, room: str, message_id: int, text: str, *, key: str | None = None, layout: Layout = ()
+    ) -> datetime:
+        """Replace the text and layout of your message, and return the time of the edit. `key` is as in `post`."""
         key = self._key(key)
         path, headers = message_path(room, message_id), {"Idempotency-Key": key}
-        response = await self._request("PATCH", path, json={"Message": text}, headers=headers, key=key)
+        body = only_given({"Message": text, "Layout": list(layout) or None})
+        response = await self._request("PATCH", path, json=body, headers=headers, key=key)
         return datetime.fromisoformat(response.json()["EditedAt"])
 
     async def delete(self, room: str, message_id: int) -> None:

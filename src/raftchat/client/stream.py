@@ -27,10 +27,12 @@ from raftchat.client.types import (
     AllRead,
     Arrival,
     Changed,
+    Click,
     Deleted,
     Edited,
     Ephemeral,
     Event,
+    Growth,
     MarkRefused,
     Message,
     MyRoom,
@@ -98,6 +100,8 @@ class Stream:
         threads: bool = False,
         inbox: bool = False,
         ephemeral: bool = False,
+        answers: bool = False,
+        clicks: bool = False,
     ) -> None:
         """`nodes` gives the first node to try; each stream then fails over by itself. `ssl` is for `https://`.
         `on_silent(left, ready)`: the stream has left a silent node for another that `probe` found ready."""
@@ -131,6 +135,8 @@ class Stream:
             "threads": threads,
             "inbox": inbox,
             "ephemeral": ephemeral,
+            "answers": answers,
+            "interactions": clicks,
         }
         self._heartbeat_s = heartbeat_s
         self._frames = _Frames(_AHEAD_MAX)
@@ -368,7 +374,15 @@ class Stream:
             return Saved(frame["Saved"]["RoomName"], frame["Saved"]["ID"], frame["Saved"]["On"])
         if "Ephemeral" in frame:
             said = frame["Ephemeral"]
-            return Ephemeral(said["RoomName"], said["User"], said["Text"], said.get("Thread"))
+            controls = tuple(said.get("Layout", ())), said.get("Offer")
+            return Ephemeral(said["RoomName"], said["User"], said["Text"], said.get("Thread"), *controls)
+        if "Growth" in frame:
+            said = frame["Growth"]
+            return Growth(said["RoomName"], said["ID"], said["Text"], said["Whole"])
+        if "Click" in frame:
+            said = frame["Click"]
+            use = said["Block"], said["Control"], tuple(said["Values"]), said["State"]
+            return Click(said["RoomName"], said["ID"], said["User"], *use)
         if "MyRoom" in frame:
             return MyRoom.from_json(frame["MyRoom"])
         if "Account" in frame:

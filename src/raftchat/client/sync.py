@@ -210,6 +210,14 @@ class SyncClient:
     typing = _call(Client.typing)
     commands = _call(Client.commands)
     run_command = _call(Client.run_command)
+    start_answer = _call(Client.start_answer)
+    add_to_answer = _call(Client.add_to_answer)
+    give_hint = _call(Client.give_hint)
+    click = _call(Client.click)
+    use_offer = _call(Client.use_offer)
+    use_shortcut = _call(Client.use_shortcut)
+    open_bot_home = _call(Client.open_bot_home)
+    open_assistant_thread = _call(Client.open_assistant_thread)
     claim_notification = _call(Client.claim_notification)
 
     search = _each(Client.search)
@@ -336,6 +344,7 @@ class SyncClient:
     bots = _call(Client.bots)
     create_bot = _call(Client.create_bot)
     set_bot = _call(Client.set_bot)
+    bot_status = _call(Client.bot_status)
     renew_bot_tokens = _call(Client.renew_bot_tokens)
     delete_bot = _call(Client.delete_bot)
 

@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import KW_ONLY, astuple, dataclass, field
 from datetime import datetime
 from typing import Any
 
 _FILE_MEMBERS = ("Hash", "Name", "Type", "Size", "Alt", "Width", "Height", "Preview", "PreviewSize")
+
+Layout = Sequence[Mapping[str, Any]]
+"""Blocks with buttons, menus and fields, as the API's JSON."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -75,6 +78,16 @@ class Message:
     """`RoomName` and `ID` of the saved message that it reminds of."""
     call: str | None = None
     """The URL of the meeting that it invites to."""
+    layout: tuple[Mapping[str, Any], ...] = field(default=(), hash=False)
+    """A bot's blocks with their controls, as JSON."""
+    fallback: bool = False
+    """`layout` is shown in place of `text`."""
+    source: str | None = None
+    """JSON: what was given to Slack's API."""
+    streaming: str | None = None
+    """Of a streamed answer: `open`, `ended` or `interrupted`. While it is open, `text` is only its beginning."""
+    assistant: Mapping[str, Any] | None = field(default=None, hash=False)
+    """It begins a conversation with an assistant."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Message:
@@ -95,6 +108,11 @@ class Message:
             scheduled=value.get("Scheduled"),
             reminder=value.get("Reminder"),
             call=value.get("Call"),
+            layout=tuple(value.get("Layout", ())),
+            fallback=value.get("Fallback", False),
+            source=value.get("Source"),
+            streaming=value.get("Streaming"),
+            assistant=value.get("Assistant"),
             pinned=value.get("Pinned", False),
             replies=value.get("Replies", 0),
             last_reply_id=value.get("LastReplyID"),
@@ -114,6 +132,11 @@ class Message:
             "Scheduled": self.scheduled,
             "Reminder": self.reminder,
             "Call": self.call,
+            "Layout": list(self.layout),
+            "Fallback": self.fallback,
+            "Source": self.source,
+            "Streaming": self.streaming,
+            "Assistant": self.assistant,
             "Guest": self.guest,
             "Pinned": self.pinned,
             "Replies": self.replies,
@@ -361,6 +384,34 @@ class Ephemeral:
     user: str
     text: str
     thread: int | None
+    layout: tuple[Mapping[str, Any], ...] = field(default=(), hash=False)
+    offer: str | None = field(default=None, repr=False)
+    """For `Client.use_offer`, if it has a layout."""
+
+
+@dataclass(frozen=True, slots=True)
+class Growth:
+    """More of a streamed answer. An `Edited` ends it."""
+
+    room: str
+    id: int
+    text: str
+    is_whole: bool
+    """`text` is all of it so far. Otherwise it follows that of the last event."""
+
+
+@dataclass(frozen=True, slots=True)
+class Click:
+    """For a bot: somebody has just used a control of its message. It is not repeated after a reconnect."""
+
+    room: str
+    id: int
+    user: str
+    block: str
+    control: str
+    values: tuple[str, ...]
+    state: Mapping[str, Mapping[str, list[str]]] = field(hash=False)
+    """The values of the message's menus and fields, by block and control."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -496,6 +547,8 @@ Event = (
     | Presence
     | Saved
     | Ephemeral
+    | Growth
+    | Click
     | ThreadChanged
     | AllRead
     | Settings

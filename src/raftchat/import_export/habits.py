@@ -10,6 +10,7 @@ from raftchat.chat.messages.message import checked_text
 from raftchat.chat.schedule.commands import Add, Content, Fail
 from raftchat.chat.team import calls, emoji, groups
 from raftchat.chat.text import room_key
+from raftchat.import_export.bot_members import checked_members
 from raftchat.import_export.history import History
 from raftchat.import_export.model import Emoji, Group, Scheduled, Team
 from raftchat.import_export.new_log import NewLog
@@ -91,7 +92,9 @@ class Habits:
             return self._log.commit(Add(account.id, item.at_ms, Content(text), about).command(key))
         if item.ref and not about:
             failure, about = failure or "message_not_found", _NO_MESSAGE
-        content = Content(text, about, item.thread_only, files)
+        more = checked_members(item.of_bot, text, self._log.config, self._lose, f"scheduled by {item.user}")
+        of_bot = more.get("Layout", []), "Fallback" in more, more.get("Source", "")
+        content = Content(text, about, item.thread_only, files, *of_bot)
         refusal = self._log.commit(Add(account.id, item.at_ms, content).command(key))
         if failure and not refusal:
             self._log.append(Fail(self._log.last_index, 0, failure).command())

@@ -15,6 +15,7 @@ from raftchat.chat.events import MessageImported
 from raftchat.chat.files.attachments import ATTACHMENTS_MAX
 from raftchat.chat.messages.message import encode_post
 from raftchat.chat.team.emoji import name_in
+from raftchat.import_export.bot_members import checked_members
 from raftchat.import_export.model import MALFORMED, MISSING_FILE, UNREADABLE, Message
 from raftchat.import_export.new_log import NewLog
 from raftchat.import_export.overlap import Copies, distinct
@@ -68,6 +69,8 @@ class History:
         id = self._log.last_index + 1
         members: dict[str, Any] = {**self._thread(key, copies, id), "Hook": message.hook}
         members["Guest"], members["Call"] = message.guest, message.call
+        if message.of_bot:
+            members |= checked_members(message.of_bot, text, self._log.config, self._lose, _where(key, message))
         if message.reminds_of and (saved_id := self.id_of((source, *message.reminds_of))):
             members["Reminder"] = {
                 "RoomName": self._roster.keys[source, message.reminds_of[0]].decode(),

@@ -11,9 +11,11 @@ from typing import IO, Any
 from raftchat.chat.accounts.profiles import MEMBERS, Profile
 from raftchat.chat.addresses import URL_SIZE_MAX
 from raftchat.chat.attention.quiet import day_bits
+from raftchat.chat.bots.options import Options
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms.record_rows import NOTIFY
 from raftchat.chat.schedule.commands import FAILURE_PATTERN
+from raftchat.import_export import bot_members
 from raftchat.import_export.archive import Archive
 from raftchat.import_export.model import (
     MALFORMED,
@@ -37,6 +39,7 @@ _READ_HERE = frozenset(
     (
         *("RoomName", "Room", "ID", "PostedAt", "EditedAt", "User", "Message", "ReplyTo", "Thread", "Pinned", "Guest"),
         *("Hook", "Mentions", "Reactions", "Files", "ThreadOnly", "Namesakes", "Call", "Reminder"),
+        *bot_members.NAMES,
     )
 )
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
@@ -85,6 +88,7 @@ class JsonlReader:
             person.status_until_ms = max(1, _ms(line["StatusUntil"])) if line.get("StatusUntil") else 0
             if "Bot" in line:
                 person.bot_commands = [text(name) for name in line["Bot"].get("Commands") or ()]
+                person.bot_options = _picked(line["Bot"], Options.__struct_encode_fields__)
                 person.is_cluster = bool(line["Bot"].get("Cluster"))
             yield person
             yield from (_scheduled(person.name, each) for each in line.get("Scheduled") or ())
@@ -106,6 +110,7 @@ def _scheduled(user: str, given: dict[str, Any]) -> Scheduled:
     )
     item.ref = str(given.get("SavedID") or given.get("ReplyTo") or "")
     item.thread_only, item.files = bool(given.get("ThreadOnly")), [_file(one) for one in given.get("Files") or ()]
+    item.of_bot = _picked(given, bot_members.NAMES)
     item.failure = text(given.get("Error"))
     if not re.fullmatch(f"({FAILURE_PATTERN})?", item.failure):
         raise ValueError("Error is not a code")
@@ -168,8 +173,13 @@ def _message(room: str, post: dict[str, Any], number: int) -> Message:
     for reaction in post.get("Reactions") or ():
         message.reactions += [(text(reaction["Emoji"]), text(user)) for user in reaction["Users"]]
     message.files = [_file(one) for one in post.get("Files") or ()]
+    message.of_bot = _picked(post, bot_members.NAMES)
     message.others = {name: value for name, value in post.items() if name not in _READ_HERE}
     return message
+
+
+def _picked(given: dict[str, Any], names: tuple[str, ...]) -> dict[str, Any]:
+    return {name: given[name] for name in names if name in given}
 
 
 def _file(given: dict[str, Any]) -> dict[str, Any]:

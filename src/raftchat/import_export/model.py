@@ -56,6 +56,8 @@ class Person:
     """Their beginning and end, or nothing."""
     bot_commands: list[str] | None = None
     """The slash commands of a bot. None for a person."""
+    bot_options: dict[str, Any] = field(default_factory=dict)
+    """As raft-chat's export has them. They may be malformed."""
     paused_until_ms: int = 0
     quiet_days: int = 0
     """As from `quiet.day_bits`."""
@@ -119,6 +121,8 @@ class Message:
     """Set if a program wrote it."""
     guest: bool = False
     call: str = ""
+    of_bot: dict[str, Any] = field(default_factory=dict)
+    """For `bot_members.py`."""
     reminds_of: tuple[str, str] | None = None
     """The `ref` of a room, and of a message in it."""
     by_namesake: bool = False
@@ -166,6 +170,7 @@ class Scheduled:
     thread_only: bool = False
     files: list[dict[str, Any]] = field(default_factory=list)
     failure: str = ""
+    of_bot: dict[str, Any] = field(default_factory=dict)
 
 
 @dataclass(slots=True)

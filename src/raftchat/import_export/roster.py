@@ -13,6 +13,7 @@ from collections.abc import Callable, Iterator
 from itertools import count
 from typing import Any
 
+import msgspec
 import xxhash
 
 from raftchat.chat import commands, invisible
@@ -24,6 +25,7 @@ from raftchat.chat.addresses import URL_SIZE_MAX
 from raftchat.chat.attention import quiet
 from raftchat.chat.bots import bots
 from raftchat.chat.bots.command_names import is_command
+from raftchat.chat.bots.options import Options
 from raftchat.chat.errors import Refused
 from raftchat.chat.files.commands import LOGO, set_picture
 from raftchat.chat.health import CreateSender
@@ -177,7 +179,7 @@ class Roster:
         elif person.is_cluster and self._state.health.sender is None:
             registration = CreateSender(name, guards(name)).command()
         else:
-            registration = self._bot(name, person.bot_commands)
+            registration = self._bot(name, person.bot_commands, person.bot_options)
         if refusal := self._log.commit(registration):
             self._lose(f"account: {refusal}", person.name)
             return None
@@ -191,14 +193,19 @@ class Roster:
         self._set_picture(account.id, person.avatar)
         return account
 
-    def _bot(self, name: str, wanted: list[str]) -> commands.Command:
+    def _bot(self, name: str, wanted: list[str], given: dict[str, Any]) -> commands.Command:
+        try:
+            options = msgspec.convert(given, Options)
+        except msgspec.ValidationError as error:
+            options = Options(invited_only=True)
+            self._lose("options of a bot: invalid", f"{name}: {error}")
         free = [each for each in wanted if is_command(each) and self._state.bots.by_command(each) is None]
         for each in sorted(set(wanted) - set(free[: bots.COMMANDS_MAX])):
             self._lose("slash command: invalid, too many, or another bot's", f"{each} of {name}")
         self._lose("tokens of a bot: create new ones", name)
         # Its marks need a session. No token has this digest, and the new directory begins without tokens.
         digest = (self._log.last_index + 1).to_bytes(DIGEST_SIZE_BYTES).hex()
-        return bots.create_bot(name, free[: bots.COMMANDS_MAX], bots.Tokens(digest, digest), _IMPORT)
+        return bots.create_bot(name, free[: bots.COMMANDS_MAX], bots.Tokens(digest, digest), _IMPORT, options)
 
     def _set_picture(self, owner: int, file: dict[str, Any] | None) -> None:
         if file is None:

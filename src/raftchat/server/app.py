@@ -42,6 +42,7 @@ from raftchat.server.http.security import Headers
 from raftchat.server.routes.health import Probes
 from raftchat.server.routes.static import WebClient
 from raftchat.server.routing import Resource, Router
+from raftchat.server.services.bot_refusals import BotRefusals
 from raftchat.server.services.services import Services
 from raftchat.server.websocket.stream import Stream
 
@@ -235,6 +236,7 @@ class App:
                 raise _not_allowed("A room", room)
             await room.handlers[method](scope, receive, send, segment)
         except Problem as problem:
+            self._tell_author(scope, problem)
             await self._answer(send, problem)
         except ClientGone:
             pass
@@ -248,11 +250,16 @@ class App:
             self._services.counters.requests_refused += 1
         return [*problem.headers(), *api_headers(self._services)]
 
+    def _tell_author(self, scope: Scope, problem: Problem) -> None:
+        call = f"{scope['method']} {scope['path']}"
+        BotRefusals.of(self._services).note(session_of(scope), call, problem.code, problem.detail)
+
     async def _answer(self, send: Send, problem: Problem) -> None:
         await respond(send, problem.status, self._refuse(problem), problem.body())
 
     async def _on_problem(self, request: Request, error: Exception) -> Response:
         assert isinstance(error, Problem)
+        self._tell_author(request.scope, error)
         return Response(error.body(), error.status, headers=text_headers(self._refuse(error)))
 
     async def _on_client_gone(self, request: Request, error: Exception) -> Response:

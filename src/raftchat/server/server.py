@@ -60,6 +60,7 @@ from raftchat.server.services.services import Services
 from raftchat.server.services.signals import Signals
 from raftchat.server.services.visibility import Visibility
 from raftchat.server.timer.accounts import AccountDuties
+from raftchat.server.timer.answers import AnswerDuties
 from raftchat.server.timer.timer import Timer
 from raftchat.server.trash_expiry import TrashExpiry
 from raftchat.server.websocket.frames import HeartbeatFrame
@@ -71,7 +72,7 @@ _SWEEPS_PER_INDEX_CHECK = 600
 """A check reads the entries of all rooms in a segment, which a page of messages cannot afford each time."""
 _SWEEPS_PER_TRIM = 10
 """What a crowd of clients has used while it connected is returned to the system."""
-_OF_ONE_WORKER = (Purging, Refreshing, HealthWatch, TrashExpiry, Timer, AccountDuties, Ordering, HttpPort)
+_OF_ONE_WORKER = (Purging, Refreshing, HealthWatch, TrashExpiry, Timer, AccountDuties, AnswerDuties, Ordering, HttpPort)
 
 
 class WorkerServer:

@@ -17,6 +17,7 @@ from raftchat.slack_text.mrkdwn import (
     Part,
     Reading,
     date_of,
+    from_markdown,
     from_mrkdwn,
     from_plain,
     hidden_links,
@@ -105,7 +106,7 @@ def _block(part: Part, reading: Reading, depth: int) -> str:
         case "plain_text" | "raw_text" | "raw_number" if is_text:
             return from_plain(string_of(part.get("text")) or string_of(part.get("value")))
         case "markdown" if is_text:
-            reading.mentions.append(string_of(part.get("text")))
+            reading.mentions.append(from_markdown(string_of(part.get("text")), reading))
             return reading.mentions[-1]
         case "header":
             return joined((bold(text("text")), _members(part, reading, depth, "text", "level")))
@@ -114,7 +115,7 @@ def _block(part: Part, reading: Reading, depth: int) -> str:
         case "context" | "actions" | "context_actions":
             return joined((_row(part.get("elements"), reading, depth), _members(part, reading, depth, "elements")))
         case "button" | "workflow_button" | "icon_button":
-            # Without a URL it calls a Slack app, which does not exist here. Its label still tells what was asked.
+            # Without a URL it calls a bot, which a text cannot do. Its label still tells what was asked.
             label, url = text("text"), url_of(part.get("url"))
             rest = _members(part, reading, depth, "text", "url", "value", "name")
             return joined((link(url, label) if url else label and f"[{label}]", rest), " ")

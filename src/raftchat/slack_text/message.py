@@ -44,7 +44,7 @@ def converted(
     # Slack would want `link_names` for it, but scripts rely on {"text":"@here disk full"}.
     top_level = replace(reading, groups_mention=link_names is None)
     body = _body(payload, reading, top_level)
-    attachments = joined((_attachment(each, reading) for each in _listed(payload.get("attachments"))), "\n\n")
+    attachments = joined((attachment_text(each, reading) for each in _listed(payload.get("attachments"))), "\n\n")
     text = joined((body, attachments)) or text_of(payload.get("fallback"), top_level)
     # The short ones first: a Markdown block may leave code open.
     return Converted(finished(text), "\n\n".join(sorted(dict.fromkeys(reading.mentions), key=len)))
@@ -95,7 +95,7 @@ def _body(payload: Part, reading: Reading, top_level: Reading) -> str:
     return _dotted(_APPRISE_TYPES.get(string_of(payload.get("type")), ""), body)
 
 
-def _attachment(part: Any, reading: Reading) -> str:
+def attachment_text(part: Any, reading: Reading) -> str:
     """A quote, which has a bar at its side as an attachment has."""
     if not isinstance(part, dict):
         return quoted(text_of(part, reading))

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from typing import Any
@@ -40,6 +40,13 @@ _VERBATIM = re.compile(
     re.DOTALL,
 )
 _LINK_IN_CODE = re.compile(rf"<(?P<target>(?:{_ADDRESS})[^<>|\s]+){_LABEL}>")
+_IN_MARKDOWN = re.compile(
+    r"(?P<fence>```|^ {0,3}~~~).*?(?:(?P=fence)|\Z)|``[^`\n]+``|`[^`\n]+`|https?://[^\s<>]+"
+    rf"|<(?P<target>[@#][0-9A-Z]++|!(?:here|channel|everyone|(?:subteam|date)\^[^<>|\n]++)|(?:{_ADDRESS})[^<>|\s]++(?=\|))"
+    rf"{_LABEL}>",
+    re.DOTALL | re.MULTILINE,
+)
+"""Code and URLs, which stay as they are, and references."""
 _BOLD = re.compile(r"(?<![^\W_])(?<![*/\\])\*(?![\s.])([^*\n]+)(?<![\s/])\*(?![^\W_]|\*)")
 _STRUCK = re.compile(r"(?<![^\W_])(?<!~)~(?![\s/])([^~\n]+)(?<!\s)~(?![^\W_]|~)")
 _LONG_QUOTE = re.compile(r"^>>> ?(.*)", re.MULTILINE | re.DOTALL)
@@ -114,6 +121,16 @@ def from_unformatted(text: str, reading: Reading) -> str:
         pieces += (plain(text[end : found.start()]), _verbatim(found, reading))
         end = found.end()
     return "".join(pieces) + plain(text[end:])
+
+
+def from_markdown(text: str, reading: Reading, *, emoji_too: bool = True) -> str:
+    """Slack's Markdown is ours, but has its references and the names of emoji."""
+    prose: Callable[[str], str] = with_emoji if emoji_too else str
+    pieces, end = list[str](), 0
+    for found in _IN_MARKDOWN.finditer(text):
+        pieces += prose(text[end : found.start()]), _verbatim(found, reading) if found["target"] else found[0]
+        end = found.end()
+    return "".join(pieces) + prose(text[end:])
 
 
 def from_mrkdwn(text: str, reading: Reading, *, finds_names: bool = False) -> str:
@@ -209,7 +226,8 @@ def reference(target: str, label: str, reading: Reading) -> str:
         # A label that repeats the URL is no markup, whatever stars it has.
         return link(target, "" if unescaped(label) == target else _label(label))
     if name.startswith("subteam^"):
-        return _mention(unescaped(label) or name.removeprefix("subteam^"), reading)
+        group = name.removeprefix("subteam^")
+        return _mention(string_of(reading.users.get(group)) or unescaped(label) or group, reading)
     if name in _EVERYBODY:
         return _mention(_EVERYBODY[name], reading)
     if name.startswith("date^"):

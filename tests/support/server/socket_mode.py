@@ -64,10 +64,10 @@ def gists(envelopes: list[Json]) -> list[str]:
 class Office(Team):
     """The bot has `/deploy`, and is in `hall`, but not in zoe's and yan's private room."""
 
-    def __init__(self, worker: Worker) -> None:
+    def __init__(self, worker: Worker, level: int = 3) -> None:
         self.admin = member(worker, "ada", Role="admin")
         super().__init__(worker)
-        self.commit(raise_level(3))
+        self.commit(raise_level(level))
         self.bot = make_bot(worker.client, "robot", "/deploy", token=self.admin)
         self.create("hall", self.zoe)
         assert self.ask("PUT", "/me/rooms/hall", self.bot.token, {"Joined": True}).is_success
@@ -80,6 +80,10 @@ class Office(Team):
     def slack(self, method: str, token: str = "", **arguments: Any) -> Json:
         headers = bearer(token or self.bot.token)
         return self.worker.client.post(f"/slack/api/{method}", json=arguments, headers=headers).json()
+
+    def set_options(self, **options: Any) -> None:
+        answer = self.ask("PATCH", "/team/bots/robot", self.admin, options)
+        assert answer.is_success, answer.text
 
     def url(self) -> str:
         return self.slack("apps.connections.open", self.bot.app_token)["url"]

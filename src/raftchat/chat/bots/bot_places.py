@@ -4,8 +4,8 @@ An event's *number* is the index of its entry and a slot within that entry. A pl
 that the bot has left unacknowledged. One number would not do: Bolt for Python never acknowledges an event for which
 the program has no listener, so all that came after such an event would be repeated.
 
-Messages and edits are read from the log. Reactions, joins and deletions are kept here as *notes* until their bots have
-them, because compaction drops their entries, and because an entry does not tell whether it had an effect. A note has no
+Messages and edits are read from the log. Other events, such as reactions, are kept here as *notes* until their bots
+have them, because compaction drops their entries, and an entry does not tell whether it had an effect. A note has no
 text. Only bots that have connected once have a place, so other clusters keep nothing.
 
 The limits below are not settings: nodes with different values would diverge.
@@ -24,10 +24,12 @@ from raftchat.chat.bots.bot_passes import TicketUsed
 from raftchat.chat.bots.bots import LEVEL
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
+    AccountCreated,
     AccountDeleted,
     Exported,
     Joined,
     MessageDeleted,
+    MessageEdited,
     MessagesRemoved,
     ReactionChanged,
     ReadersChanged,
@@ -36,6 +38,7 @@ from raftchat.chat.events import (
 )
 from raftchat.chat.journal import Journal
 from raftchat.chat.part import Part, command, on
+from raftchat.chat.rooms.my_rooms import RoomCreated
 from raftchat.chat.rooms.people import is_in_room
 from raftchat.chat.values import Digest, Natural, Positive, Value
 
@@ -52,7 +55,9 @@ NOTES_MAX = 50_000
 SLOTS = 1 << 16
 """Events of one entry."""
 
-What = Literal["reacted", "unreacted", "joined", "deleted"]
+What = Literal["reacted", "unreacted", "joined", "deleted", "mentioned", "room created", "account created"]
+_NEWER_LEVEL = 4
+"""Older versions cannot read a snapshot with the last three."""
 _NUMBER = attrgetter("number")
 
 
@@ -143,6 +148,11 @@ class BotPlaces(Part):
         notes = self._notes
         return notes[bisect_left(notes, first, key=_NUMBER) : bisect_right(notes, last, key=_NUMBER)]
 
+    def is_mentioned_later(self, bot: int, key: bytes, message: int) -> bool:
+        """Whether the bot has yet to acknowledge an edit that made the message mention it."""
+        numbers = self._about.get(key.decode(), {}).get(message, ())
+        return any(note.what == "mentioned" and bot in note.bots for each in numbers for note in self.notes(each, each))
+
     def messages(self) -> Iterable[tuple[int, bytes]]:
         return ((message, room.encode()) for room, messages in self._about.items() for message in messages)
 
@@ -197,16 +207,29 @@ class BotPlaces(Part):
         if note.message:
             self._about.setdefault(note.room, {}).setdefault(note.message, set()).add(note.number)
 
-    def _note(self, state: ChatState, index: int, time_ms: int, what: What, key: bytes, *about: Any) -> None:
-        """`about`: message, account and emoji."""
-        if not self.by_bot or not (bots := tuple(bot for bot in self.by_bot if is_in_room(state, bot, key))):
+    def _note(
+        self,
+        state: ChatState,
+        index: int,
+        time_ms: int,
+        what: What,
+        key: bytes,
+        message: int,
+        account: int = 0,
+        emoji: str = "",
+    ) -> None:
+        """For the bots in that room."""
+        if self.by_bot:
+            bots = tuple(bot for bot in self.by_bot if is_in_room(state, bot, key))
+            self._append(Note(index * SLOTS, time_ms, what, key.decode(), message, account, emoji, bots))
+
+    def _append(self, note: Note) -> None:
+        """It gets the first free slot from its own on."""
+        notes, time_ms = self._notes, note.time_ms
+        number = max(note.number, notes[-1].number + 1 if notes else 0)
+        if not note.bots or number > end_of(note.number // SLOTS):
             return
-        notes = self._notes
-        number = max(index * SLOTS, notes[-1].number + 1 if notes else 0)
-        if number > end_of(index):
-            return
-        message, account, emoji = about
-        self._add(Note(number, time_ms, what, key.decode(), message, account, emoji, bots))
+        self._add(note._replace(number=number))
         # A deletion is no older than its time, and no newer than the next note's.
         while len(notes) > NOTES_MAX or (len(notes) > 1 and notes[1].time_ms < time_ms - KEPT_MS):
             self._drop(notes[0].number)
@@ -222,13 +245,36 @@ class BotPlaces(Part):
         entry = joined.entry
         if (place := self.by_bot.get(joined.account)) is not None:
             place.joined[joined.key.decode()] = entry.index * SLOTS
-        self._note(state, entry.index, entry.time_ms, "joined", joined.key, 0, joined.account, "")
+        self._note(state, entry.index, entry.time_ms, "joined", joined.key, 0, joined.account)
+
+    @on(MessageEdited)
+    def _note_mention(self, state: ChatState, edited: MessageEdited) -> None:
+        entry, bots = edited.entry, tuple(bot for bot in self.by_bot if bot in edited.new_bots)
+        # The edit itself has the first slot.
+        self._append(
+            Note(entry.index * SLOTS + 1, entry.time_ms, "mentioned", entry.key.decode(), edited.id, 0, "", bots)
+        )
+
+    @on(RoomCreated)
+    def _note_room(self, state: ChatState, created: RoomCreated) -> None:
+        self._note_for_all(state, created.entry, "room created", created.entry.key, created.account)
+
+    @on(AccountCreated)
+    def _note_account(self, state: ChatState, created: AccountCreated) -> None:
+        if not state.accounts.by_id[created.entry.index].is_bot:
+            self._note_for_all(state, created.entry, "account created", b"", created.entry.index)
+
+    def _note_for_all(self, state: ChatState, entry: Entry, what: What, key: bytes, account: int) -> None:
+        if state.level >= _NEWER_LEVEL:
+            self._append(
+                Note(entry.index * SLOTS, entry.time_ms, what, key.decode(), 0, account, "", tuple(self.by_bot))
+            )
 
     @on(MessageDeleted)
     def _note_deletion(self, state: ChatState, deleted: MessageDeleted) -> None:
         if self.by_bot:
             self._forget_message(deleted.key.decode(), deleted.id)
-            self._note(state, deleted.entry_index, state.applied_time_ms, "deleted", deleted.key, deleted.id, 0, "")
+            self._note(state, deleted.entry_index, state.applied_time_ms, "deleted", deleted.key, deleted.id)
 
     def _forget_message(self, room: str, message: int) -> None:
         for number in list(self._about.get(room, {}).get(message, ())):

@@ -9,10 +9,10 @@ The limits below are not settings: nodes with different values would diverge.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING, Annotated, Any, NamedTuple
 
-from msgspec import Meta, convert, field
+from msgspec import Meta, convert, field, to_builtins
 
 from raftchat.chat.accounts.account_commands import (
     By,
@@ -35,6 +35,7 @@ from raftchat.chat.accounts.accounts import (
     SessionsRevoked,
 )
 from raftchat.chat.accounts.names import guards
+from raftchat.chat.bots.options import Options, OptionsSet
 from raftchat.chat.commands import Command
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
@@ -62,6 +63,7 @@ NEVER_MS = 253_402_214_400_000
 """The last day of the year 9999, when a bot's session expires. Clients expect a time for every session."""
 
 Commands = Annotated[tuple[Filled, ...], Meta(max_length=COMMANDS_MAX)]
+_DEFAULTS = Options()
 
 
 class Tokens(Value):
@@ -82,6 +84,7 @@ class CreateBot(BotAct, tag="create"):
     guards: Annotated[tuple[str, ...], Meta(min_length=1)]
     commands: Commands
     tokens: Omittable[Tokens] = None
+    options: Omittable[Options] = None
 
 
 class ChangeBot(BotAct, tag="change"):
@@ -91,10 +94,15 @@ class ChangeBot(BotAct, tag="change"):
     commands: Omittable[Commands] = None
     disabled: Omittable[bool] = None
     tokens: Omittable[Tokens] = None
+    options: Omittable[Options] = None
 
 
-def create_bot(name: str, commands: Iterable[str], tokens: Tokens | None, by: By) -> Command:
-    return CreateBot(name, tuple(guards(name)), tuple(commands), tokens, **requester(by)).command()
+def create_bot(
+    name: str, commands: Iterable[str], tokens: Tokens | None, by: By, options: Options | None = None
+) -> Command:
+    """Options other than the defaults need feature level 4."""
+    given = None if options == Options() else options
+    return CreateBot(name, tuple(guards(name)), tuple(commands), tokens, given, **requester(by)).command()
 
 
 class BotChanged(NamedTuple):
@@ -104,7 +112,7 @@ class BotChanged(NamedTuple):
 
 
 class Bot:
-    __slots__ = ("account", "commands", "tokens")
+    __slots__ = ("account", "commands", "options", "tokens")
 
     def __init__(self, account: Account) -> None:
         self.account = account
@@ -112,6 +120,7 @@ class Bot:
         """Sorted, each with its slash."""
         self.tokens: Tokens | None = None
         """None after a restore, an import or a revocation."""
+        self.options = Options()
 
     @property
     def id(self) -> int:
@@ -142,6 +151,10 @@ class Bots(Part):
         """The enabled bot whose `xapp-` token has this SHA-256."""
         bot = self._by_app_token.get(digest.hex())
         return None if bot is None or bot.session is None else bot
+
+    def options_of(self, account: int) -> Options:
+        """The defaults for a person."""
+        return bot.options if (bot := self.by_id.get(account)) else _DEFAULTS
 
     def by_command(self, name: str) -> Bot | None:
         """The enabled bot that serves a command such as `/deploy`."""
@@ -179,6 +192,8 @@ class Bots(Part):
         ):
             return refusal
         bot = self._add(state.accounts.by_id[entry.index], given.commands, given.tokens)
+        if given.options is not None:
+            self._set_options(state, bot, given.options)
         self._begin_session(state, entry, bot)
         self._record(state, entry, given, bot, "create bot")
         return None
@@ -188,6 +203,10 @@ class Bots(Part):
         if given.commands is not None:
             self._set_commands(bot, given.commands)
             done.append("set commands")
+        if given.options is not None:
+            was_allowed = bot.options.reads_emails
+            self._set_options(state, bot, given.options)
+            done.append("allow e-mail addresses" if bot.options.reads_emails > was_allowed else "set options")
         if given.tokens is not None:
             accounts.end_sessions(bot.account)
             self._set_tokens(bot, given.tokens)
@@ -231,6 +250,10 @@ class Bots(Part):
         bot.commands = tuple(sorted(set(commands)))
         self._by_command.update(dict.fromkeys(bot.commands, bot))
 
+    def _set_options(self, state: ChatState, bot: Bot, options: Options) -> None:
+        bot.options = options
+        state.tell(OptionsSet(bot.id, options))
+
     def _set_tokens(self, bot: Bot, tokens: Tokens | None) -> None:
         if bot.tokens is not None:
             del self._by_app_token[bot.tokens.app_token]
@@ -262,7 +285,17 @@ class Bots(Part):
     @on(AccountExported)
     def _export(self, state: ChatState, exported: AccountExported) -> None:
         if (bot := self.by_id.get(exported.account)) is not None:
-            exported.line["Bot"] = {"Commands": list(bot.commands)}
+            exported.line["Bot"] = {"Commands": list(bot.commands), **to_builtins(bot.options)}
+
+    def members(self) -> dict[str, Any]:
+        """The options stand apart, so that older versions can read the rest."""
+        options = [(bot.id, to_builtins(bot.options)) for bot in self.by_id.values() if bot.options != Options()]
+        return super().members() | ({"BotOptions": options} if options else {})
+
+    def load_members(self, document: Mapping[str, Any], rows: memoryview, state: ChatState) -> None:
+        super().load_members(document, rows, state)
+        for id, options in convert(document.get("BotOptions", ()), list[tuple[int, Options]]):
+            self.by_id[id].options = options
 
     def to_json(self) -> Iterable[Any]:
         return (

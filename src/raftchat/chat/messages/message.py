@@ -26,6 +26,11 @@ MEMBERS: dict[str, type] = {
     "Scheduled": int,
     "Reminder": dict,
     "Call": str,
+    "Layout": list,
+    "Fallback": bool,
+    "Source": str,
+    "Streaming": str,
+    "Assistant": dict,
     "Guest": bool,
     "EditedAt": str,
 }
@@ -33,8 +38,11 @@ MEMBERS: dict[str, type] = {
 that it does not know, so a new one needs a feature level. Only imported posts store `EditedAt`."""
 MEMBERS_LEVEL = 2
 GUEST_LEVEL = 3
-_FROM_STATE = ("ReplyTo", "Thread", "ThreadOnly", "Mentions", "Guest")
+_FROM_STATE = ("ReplyTo", "Thread", "ThreadOnly", "Mentions", "Guest", "NewBots")
 """These may resolve differently when a client repeats its request."""
+
+_RECORD_EXTRA_BYTES = 48 + 24 + 8
+"""The header, an idempotency key, and the padding."""
 
 Members = Mapping[str, Any]
 
@@ -59,7 +67,14 @@ def post_value(body: Any, config: Config, members: Members | None = None) -> byt
         raise _not_a_string("User", body)
     text = checked_text(text, config, members)
     check_user(user, config)
-    return encode_post(user, text, members)
+    return fitting_record(encode_post(user, text, members), config)
+
+
+def fitting_record(value: bytes, config: Config) -> bytes:
+    """A text always fits, but not beside any layout. Raises Refused `message_too_long`."""
+    if len(value) > config.record_size_max_bytes - config.name_size_max_bytes - _RECORD_EXTRA_BYTES:
+        raise Refused("message_too_long", "The message and its layout are too large together.")
+    return value
 
 
 def checked_text(text: str, config: Config, members: Members | None) -> str:

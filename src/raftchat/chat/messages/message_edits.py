@@ -21,6 +21,7 @@ from raftchat.chat.events import (
     AccountDeleted,
     Exported,
     MessageDeleted,
+    MessageEdited,
     MessagesRemoved,
     ReadersChanged,
     Restored,
@@ -77,6 +78,8 @@ class Changes(TablePart, ChangeRows):
 
     def change_refusal(self, state: ChatState, key: bytes, change: MessageChange) -> str | None:
         """Why a change of an existing message would have no effect."""
+        if change.ends_answer:  # Also in an archived room, where it would stay open for ever.
+            return None if change.id in state.answers.open else "answer_ended"
         if change.text is not None and state.room_settings.is_archived(key):
             return "room_archived"
         return None if self.quotas is None else self.quotas.refusal(change.id, change.by, _right(state, key, change))
@@ -121,6 +124,8 @@ class Changes(TablePart, ChangeRows):
             self.quotas.charge(given.id, entry.index, charged_to(given.by, _right(state, key, given)))
         if has_effect and deletes:
             state.tell(MessageDeleted(key, given.id, entry.index))
+        elif has_effect:
+            state.tell(MessageEdited(given.id, given.new_bots, entry))
 
     def set(self, message_id: int, change: Change) -> bool:
         """Returns False, and has no effect, if the message is deleted."""

@@ -43,14 +43,11 @@ def render_edited(reader: Reader, message_id: int, change: Change) -> bytes:
     (post,) = reader.entries(message_id, message_id)
     (edit,) = reader.entries(change.entry, change.entry)
     decoded = orjson.loads(edit.value)
-    return orjson.dumps(
-        {
-            "ID": message_id,
-            "PostedAt": rfc3339(post.time_ms).decode(),
-            **fields_of(decoded),
-            "EditedAt": rfc3339(edit.time_ms).decode(),
-        }
-    )
+    served = {"ID": message_id, "PostedAt": rfc3339(post.time_ms).decode(), **fields_of(decoded)}
+    # Neither the end of a streamed answer nor the title of an assistant's thread corrects what somebody has read.
+    if "Streaming" not in decoded and "Assistant" not in decoded:
+        served["EditedAt"] = rfc3339(edit.time_ms).decode()
+    return orjson.dumps(served)
 
 
 def render_with_edits(changes: Mapping[int, Change], reader: Reader, ids: Sequence[int]) -> bytes:

@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple, Self
 
 from msgspec.structs import replace
 
+from raftchat.chat.bots.options import OptionsSet
 from raftchat.chat.commands import Command
 from raftchat.chat.dead_rows import DeadRows
 from raftchat.chat.entries import Entry
@@ -110,7 +111,7 @@ def _looks_like_marks(key_size: int, body: bytes) -> bool:
     return not key_size and (body.startswith(b'[{"') or body.endswith(b"}]"))
 
 
-_AFTER_ALL_ROOMS = 2**63 - 1
+_BEFORE_ALL_ROOMS, _AFTER_ALL_ROOMS = 0, 2**63 - 1
 _JOINED, _NOT_JOINED = Record(joined=True), Record()
 
 
@@ -130,6 +131,14 @@ class MarkedBack(NamedTuple):
     read_id: int
 
 
+class RoomCreated(NamedTuple):
+    """An event: the entry created a public room, without a post."""
+
+    account: int
+    """0: a guest."""
+    entry: Entry
+
+
 class Left(NamedTuple):
     """An event: an account left a public room."""
 
@@ -140,7 +149,7 @@ class Left(NamedTuple):
 class MyRooms(TablePart, RecordRows):
     """An account has joined every room that is older than its first record, until it leaves it.
 
-    A bot has joined the later ones too: its program does not browse rooms.
+    A bot has joined the later ones too: its program does not browse rooms. One that must be invited has joined none.
     """
 
     member = "MyRooms"
@@ -152,7 +161,7 @@ class MyRooms(TablePart, RecordRows):
         TablePart.__init__(self, journal, table, dead)
         RecordRows.__init__(self, table)
         self.first_record: dict[int, int] = {}
-        """By account ID: the index of the entry that made its first record, or `_AFTER_ALL_ROOMS` for a bot."""
+        """By account ID: the index of the entry that made its first record. A bot has one of two extremes."""
         self.appeared: dict[bytes, int] = {}
         """By room key: the index at which the room appeared. Rooms that are older than all records are left out."""
         self.created: dict[bytes, int] = {}
@@ -198,8 +207,8 @@ class MyRooms(TablePart, RecordRows):
             if sees and not has_ended and mark.account in state.accounts.by_id:
                 room = state.room(key)
                 has_joined = self.apply(entry.index, mark, 0 if room is None else room.last_id)
-                if mark.account in state.bots.by_id:
-                    self.first_record[mark.account] = _AFTER_ALL_ROOMS
+                if (bot := state.bots.by_id.get(mark.account)) is not None:
+                    self._set_default(state, OptionsSet(bot.id, bot.options))
                 if has_joined and key not in state.access.rooms:
                     state.tell(Joined(key, mark.account, entry))
                 if mark.joined is False and key not in state.access.rooms:
@@ -219,6 +228,7 @@ class MyRooms(TablePart, RecordRows):
         if not state.is_listed(key):
             self._appear(key, entry.index)
             self._journal.note(RecordChanged(key, None))
+            state.tell(RoomCreated(session[0] if session else 0, entry))
         self._create(key, entry.time_ms)
         if session is not None and not self.record(session[0], key).joined:
             self.apply(entry.index, Mark(*session, key.decode(), joined=True), 0)
@@ -284,6 +294,10 @@ class MyRooms(TablePart, RecordRows):
         start = max(bisect_left(keys, begin), 0 if after is None else bisect_right(keys, after.encode()))
         following = takewhile(lambda key: key.startswith(begin), map(keys.__getitem__, range(start, len(keys))))
         return list(islice(filterfalse(left_out.__contains__, following), limit))
+
+    @on(OptionsSet)
+    def _set_default(self, state: ChatState, bot: OptionsSet) -> None:
+        self.first_record[bot.account] = _BEFORE_ALL_ROOMS if bot.options.invited_only else _AFTER_ALL_ROOMS
 
     @on(RoomAppeared)
     def _note_room(self, state: ChatState, appeared: RoomAppeared) -> None:

@@ -25,6 +25,9 @@ class Content(Value):
     reply_to: Natural = 0
     thread_only: bool = False
     files: list[dict[str, Any]] = field(default_factory=list)
+    layout: list[dict[str, Any]] = field(default_factory=list)
+    fallback: bool = False
+    source: str = ""
 
     def __post_init__(self) -> None:
         sizes_of(self.files)

@@ -126,8 +126,8 @@ class Schedule(TablePart):
         if at_ms <= entry.time_ms and given.at_ms != NOW:
             return "time_in_past"
         content, key = self.rows.content(item.id), item.key
-        if given.message is not None:
-            content = replace(content, message=given.message)
+        if given.message not in (None, content.message):  # As in an edit, a new text replaces the layout too.
+            content = Content(given.message or "", content.reply_to, content.thread_only, content.files)
         if entry.key and not item.is_reminder:
             content, key = replace(content, reply_to=0, thread_only=False), entry.key
         self.rows.put_content(item.id, content)

@@ -9,7 +9,6 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
 from functools import partial
-from typing import Any
 
 from raftchat.chat.accounts.account_commands import LOOPBACK
 from raftchat.chat.accounts.accounts import Session
@@ -20,12 +19,17 @@ from raftchat.server.access.administration import room_manager
 from raftchat.server.access.commits import outcome_of
 from raftchat.server.access.identity import require_current
 from raftchat.server.access.rights import auth_open, login_required, require_room, require_unarchived
-from raftchat.server.actions.message_fields import conversation_members
+from raftchat.server.actions.message_fields import Draft, conversation_members
 from raftchat.server.actions.reach import Message, find_message, message_not_found, reach_message, stored_message
 from raftchat.server.actions.writing import Writer, failed, propose
-from raftchat.server.http.problems import Problem, refused_body, refused_command
+from raftchat.server.http.problems import Kind, Problem, declare, refused_body, refused_command
 from raftchat.server.services.services import Services
-from raftchat.slack_text.message import Converted
+
+_OF_CONTENT = ("Mentions", "EditedAt", "Call", "Layout", "Fallback", "Source", "Streaming")
+"""The members that an edit does not keep."""
+_NEW_BOTS_LEVEL = 4
+
+declare("answer_open", Kind(409, False, "This answer is still being streamed. End it before you edit it."))
 
 
 async def edit(
@@ -33,32 +37,44 @@ async def edit(
     writer: Writer,
     room: bytes,
     message_id: int,
-    read_text: Callable[[], Awaitable[Any]],
+    read_draft: Callable[[], Awaitable[Draft]],
     key: bytes | None = None,
 ) -> Posted:
-    """Give the writer's own message a new text. `read_text` is called only for an account. Raises Problem."""
+    """Give the writer's own message new content. `read_draft` is called only for an account. Raises Problem."""
     session = writer.session
     require_room(session, room)
     if services.auth == "open":
         raise auth_open()
     if session is None:
         raise login_required()
-    given = await read_text()
-    text, mentioning = given if isinstance(given, Converted) else (given, None)
+    draft = await read_draft()
     found = await reach_message(services, writer, room, message_id)
     require_unarchived(services, room)
     if not _is_author(services, session, found):
         raise Problem("not_author", "Only the account that posted a message may edit it.")
-    members = found.members | {"Mentions": [], "EditedAt": "", "Call": ""}
-    members |= conversation_members(services, session, room, {"Message": text}, mentioning)
-    try:
-        command = edit_message(room, message_id, session.account.id, found.user, text, services.config, members)
-    except Refused as refused:
-        raise refused_body(refused) from None
-    posted = await _commit(services, session, command, key)
-    if posted is None:
+    if message_id in services.replica.state.answers.open:
+        raise Problem("answer_open")
+    command = edit_command(services, session, room, found, session.account.id, draft)
+    if (posted := await _commit(services, session, command, key)) is None:
         raise message_not_found(room, message_id)
     return posted
+
+
+def edit_command(
+    services: Services, session: Session | None, room: bytes, found: Message, by: int, draft: Draft
+) -> Command:
+    """Checks no rights. Raises Problem."""
+    state, text = services.replica.state, draft.text
+    members = {name: member for name, member in found.members.items() if name not in _OF_CONTENT}
+    members |= {**conversation_members(services, session, room, {"Message": text}, draft.mentioning), **draft.members}
+    added = set(members.get("Mentions", ())).difference(found.members.get("Mentions", ()))
+    new_bots = [
+        id for id, bot in state.bots.by_id.items() if bot.account.name in added and state.level >= _NEW_BOTS_LEVEL
+    ]
+    try:
+        return edit_message(room, found.id, by, found.user, text, services.config, members, sorted(new_bots))
+    except Refused as refused:
+        raise refused_body(refused) from None
 
 
 async def delete(services: Services, writer: Writer, room: bytes, message_id: int, key: bytes | None = None) -> None:

@@ -2,25 +2,29 @@
 
 from __future__ import annotations
 
-from msgspec import Struct, to_builtins
+from msgspec import UNSET, Struct, to_builtins
 
 from raftchat.chat.accounts.accounts import Account, Session
 from raftchat.chat.bots.bot_passes import IssuePass
 from raftchat.chat.bots.bots import Bot
-from raftchat.chat.errors import Refused
-from raftchat.chat.text import check_text
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import TOKEN_SIZE_BYTES, digest_of
 from raftchat.server.access.rights import login_required, require_unarchived
-from raftchat.server.actions.bot_calls import BotCalls
-from raftchat.server.actions.reach import reach_room, stored_message
+from raftchat.server.actions.message_fields import Draft, require_text
+from raftchat.server.actions.reach import reach_room, thread_of
 from raftchat.server.actions.writing import Writer
-from raftchat.server.feeds.ephemeral import EphemeralFeed
-from raftchat.server.http.problems import Kind, Problem, declare, refused_body
+from raftchat.server.feeds.ephemeral import EphemeralFeed, EphemeralMessage
+from raftchat.server.http.problems import Kind, Problem, declare
+from raftchat.server.services.bot_calls import BotCalls
+from raftchat.server.services.interaction import Offer, sealed_offer
 from raftchat.server.services.services import Services
 
 declare("command_not_found", Kind(404, False, "No bot that can read this room has that command."))
-declare("bot_offline", Kind(409, False, "The bot that has this command is not connected."))
+declare("bot_offline", Kind(409, False, "The bot is not connected, and will not learn of this."))
+
+EPHEMERAL = "e"
+"""Begins `clicked` for an ephemeral message, before its ID."""
+_ID_BYTES = 8
 
 
 class Use(Struct):
@@ -31,6 +35,9 @@ class Use(Struct):
     secret: str
     command: str
     text: str
+    trigger: str = ""
+    asker: int = 0
+    """For `BotCalls`. An older node sends none."""
 
 
 def bots_in(services: Services, session: Session, room: bytes) -> list[Bot]:
@@ -49,59 +56,79 @@ def new_secret(services: Services) -> tuple[str, str]:
     return secret, digest_of(secret.encode()).hex()
 
 
-async def run_command(services: Services, writer: Writer, room: bytes, name: str, text: str, thread: int = 0) -> None:
+async def issue_pass(
+    services: Services, session: Session, bot: Bot, room: bytes, thread: int, clicked: str = ""
+) -> tuple[int, str]:
+    """For the bot's answers to this person. Returns its index and its secret. Raises Problem.
+
+    `clicked` names the message that an answer replaces. It ends the secret, after a dot, so that nobody can change it.
+    """
+    secret = new_secret(services)[0] + (clicked and f".{clicked}")
+    issue = IssuePass(digest_of(secret.encode()).hex(), bot.id, session.account.id, thread)
+    return await commit_account_change(services, session, issue.command(room)), secret
+
+
+async def run_command(
+    services: Services, writer: Writer, room: bytes, name: str, text: str, thread: int = 0, trigger: str = ""
+) -> None:
     """On return the bot's socket has the command. Raises Problem."""
     if writer.session is None:
         raise login_required()
     await reach_room(services, writer, room)
     require_unarchived(services, room)
     if text := text.strip():
-        _check(services, text)
+        require_text(services, text)
     state = services.replica.state
     if (bot := state.bots.by_command(name)) is None or bot not in bots_in(services, writer.session, room):
         raise Problem("command_not_found")
-    _holder(services, bot)
-    secret, digest = new_secret(services)
-    issue = IssuePass(digest, bot.id, writer.session.account.id, _thread_of(services, room, thread))
-    index = await commit_account_change(services, writer.session, issue.command(room))
-    if not await BotCalls.of(services).call(_holder(services, bot), to_builtins(Use(index, secret, name, text))):
-        raise _offline(bot)
+    holder_of(services, bot)
+    use = Use(
+        *await issue_pass(services, writer.session, bot, room, thread_of(services, room, thread)), name, text, trigger
+    )
+    if not await BotCalls.of(services).tell(holder_of(services, bot), to_builtins(use)):
+        raise offline(bot)
 
 
-async def show_to(services: Services, writer: Writer, room: bytes, person: Account, text: str, thread: int = 0) -> None:
-    """Show Markdown to one reader of a room, if they are connected. Raises Problem, also `account_not_found`."""
+async def show_to(
+    services: Services,
+    writer: Writer,
+    room: bytes,
+    person: Account,
+    draft: Draft,
+    thread: int = 0,
+    *,
+    id: str = "",
+    replaces: bool = False,
+) -> None:
+    """Show a message to one reader of a room, if they are connected. Raises Problem, also `account_not_found`."""
     if writer.session is None:
         raise login_required()
     await reach_room(services, writer, room)
     require_unarchived(services, room)
-    _check(services, text)
+    require_text(services, draft.text)
     if not (
         services.replica.state.may_read(person.id, room) and services.visibility.sees_person(writer.session, person)
     ):
         raise Problem("account_not_found", "That account cannot read this room.")
-    author = writer.session.account.name
-    EphemeralFeed.of(services).show(person.id, room, author, text, _thread_of(services, room, thread))
+    thread, layout = thread_of(services, room, thread), draft.members.get("Layout")
+    if layout and not replaces:
+        id = f"{id}-{services.random_bytes(_ID_BYTES).hex()}"  # A click must lead back to this one.
+    message = EphemeralMessage(
+        room.decode(), writer.session.account.name, draft.text, thread or UNSET, id or UNSET, replaces or UNSET
+    )
+    if layout:
+        offer = Offer("ephemeral", layout, draft.members.get("Source", ""), id, room.decode(), thread)
+        message.layout, message.offer = layout, sealed_offer(services, writer.session, person.id, offer)
+    EphemeralFeed.of(services).show(person.id, message)
 
 
-def _check(services: Services, text: str) -> None:
-    try:
-        check_text(text, services.config)
-    except Refused as refused:
-        raise refused_body(refused) from None
-
-
-def _thread_of(services: Services, room: bytes, message_id: int) -> int:
-    """The first message of that message's thread. 0 if there is no such message."""
-    found = stored_message(services, room, message_id) if message_id else None
-    return 0 if found is None else int(found.members.get("Thread", message_id))
-
-
-def _holder(services: Services, bot: Bot) -> int:
+def holder_of(services: Services, bot: Bot) -> int:
+    """Of its socket of Socket Mode. Raises Problem `bot_offline`."""
     place = services.replica.state.bot_places.by_bot.get(bot.id)
-    if place is None or not place.holder:
-        raise _offline(bot)
+    if place is None or not place.holder or bot.session is None:
+        raise offline(bot)
     return place.holder
 
 
-def _offline(bot: Bot) -> Problem:
+def offline(bot: Bot) -> Problem:
     return Problem("bot_offline", f"{bot.account.name} is not connected. Try again when its program runs.")

@@ -21,7 +21,7 @@ class Joining(Feature):
         state, account = self._replica.state, session.account.id
         mine = state.my_rooms
         # Below the feature level, nobody has records.
-        if account not in mine.first_record or key in state.access.rooms:
+        if account not in mine.first_record or key in state.access.rooms or state.bots.options_of(account).invited_only:
             return False
         return not (mine.record(account, key).joined and state.is_listed(key)) and mine.has_space(account, key)
 

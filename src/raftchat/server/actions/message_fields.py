@@ -7,24 +7,61 @@ post back what they were served, so members that do not apply are left out, not 
 from __future__ import annotations
 
 from collections.abc import Container
-from typing import Any
+from types import MappingProxyType
+from typing import Any, NamedTuple
 
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.attention.threads import LEVEL as THREADS_LEVEL
+from raftchat.chat.bots import layout
 from raftchat.chat.conversation.mentions import EVERYBODY, fitting, may_mention, mentions_in
 from raftchat.chat.conversation.store import LATE_REPLIES_LEVEL
-from raftchat.chat.messages.message import MEMBERS_LEVEL
+from raftchat.chat.errors import Refused
+from raftchat.chat.messages.message import MEMBERS_LEVEL, Members
 from raftchat.chat.state import ChatState
 from raftchat.chat.team.groups import Group
+from raftchat.chat.text import check_text
 from raftchat.server.actions.following import Following
 from raftchat.server.actions.reach import stored_message
 from raftchat.server.files.storing import named_files, names_files
-from raftchat.server.http.problems import Problem, upgrade_pending
+from raftchat.server.http.problems import Problem, refused_body, upgrade_pending
 from raftchat.server.services.search import reading
 from raftchat.server.services.services import Services
 
 _LEVEL_WAIT_MS = 300
 """A new cluster reaches its level within this time. During an upgrade the post goes without members, as it used to."""
+
+
+class Draft(NamedTuple):
+    """The content of a message, as a driver has made it."""
+
+    text: Any
+    mentioning: str | None = None
+    """As for `conversation_members`."""
+    members: Members = MappingProxyType({})
+
+
+def require_text(services: Services, text: str) -> None:
+    """Raises Problem unless it could be the text of a message."""
+    try:
+        check_text(text, services.config)
+    except Refused as refused:
+        raise refused_body(refused) from None
+
+
+def has_layout(body: dict[str, Any]) -> bool:
+    return type(body.get("Layout")) is list and bool(body["Layout"])
+
+
+async def layout_members(services: Services, session: Session | None, body: dict[str, Any]) -> dict[str, Any]:
+    """`Layout` and `Fallback` of a bot's message. Raises Problem."""
+    if session is None or not session.account.is_bot or not has_layout(body):
+        return {}
+    try:
+        checked = layout.checked_layout(body["Layout"])
+    except Refused as refused:
+        raise refused_body(refused) from None
+    await services.require_level(layout.LEVEL)
+    return {"Layout": checked, "Fallback": body.get("Fallback") is True}
 
 
 def needs_preparing(body: Any) -> bool:
@@ -34,7 +71,9 @@ def needs_preparing(body: Any) -> bool:
     """
     if type(body) is not dict:
         return False
-    return "ReplyTo" in body or names_files(body) or (type(text := body.get("Message")) is str and may_mention(text))
+    if "ReplyTo" in body or names_files(body) or has_layout(body):
+        return True
+    return type(text := body.get("Message")) is str and may_mention(text)
 
 
 async def prepare_members(
@@ -46,7 +85,8 @@ async def prepare_members(
             await services.require_level(MEMBERS_LEVEL, _LEVEL_WAIT_MS)
         except Problem:
             services.replica.level_overdue = True
-    return {"Files": await named_files(services, session, room, body["Files"])} if names_files(body) else {}
+    members = await layout_members(services, session, body)
+    return members | ({"Files": await named_files(services, session, room, body["Files"])} if names_files(body) else {})
 
 
 def conversation_members(

@@ -37,7 +37,13 @@ from raftchat.server.access.rights import (
     settle_if_refused,
 )
 from raftchat.server.actions.joining import Joining
-from raftchat.server.actions.message_fields import conversation_members, needs_preparing, prepare_members
+from raftchat.server.actions.message_fields import (
+    Draft,
+    conversation_members,
+    has_layout,
+    needs_preparing,
+    prepare_members,
+)
 from raftchat.server.actions.writing import Writer, failed, propose
 from raftchat.server.files.receiving import IncomingFile
 from raftchat.server.files.storing import names_files, require_file_limits, store_on_majority
@@ -53,14 +59,18 @@ async def post(services: Services, writer: Writer, room: bytes, body: Any, key: 
     return await commit(services, writer.session, room, await prepare(services, writer, room, body), key)
 
 
-async def post_converted(
-    services: Services, writer: Writer, room: bytes, body: dict[str, Any], mentioning: str, key: bytes | None = None
+async def post_draft(
+    services: Services, writer: Writer, room: bytes, draft: Draft, body: dict[str, Any], key: bytes | None = None
 ) -> Posted:
-    """`post` for a Slack payload, from a driver that has caught up. `mentioning`: as for `conversation_members`."""
+    """`post` for a driver that has caught up. `body`: a `NewMessage` without its text."""
+    return await commit(services, writer.session, room, await prepare_draft(services, writer, room, draft, body), key)
+
+
+async def prepare_draft(services: Services, writer: Writer, room: bytes, draft: Draft, body: dict[str, Any]) -> bytes:
     _require_right(services, writer.session, room)  # A post that is refused must keep no files.
     members = await prepare_members(services, writer.session, room, body)
     require_current(services, writer.session)
-    return await commit(services, writer.session, room, check(services, writer, room, body, members, mentioning), key)
+    return check(services, writer, room, body | {"Message": draft.text}, {**members, **draft.members}, draft.mentioning)
 
 
 async def post_as_hook(
@@ -134,6 +144,12 @@ def _checked_value(
     return value
 
 
+def require_may_post(services: Services, session: Session, room: bytes, thread: int) -> None:
+    """For what takes the right to post, and posts nothing. `thread`: 0 for the room itself. Raises Problem."""
+    _require_right(services, session, room)
+    _require_admitted(services, room, session.account.name, {"Thread": thread} if thread else {})
+
+
 def _require_right(services: Services, session: Session | None, room: bytes) -> None:
     """Raises Problem `login_required`, `room_forbidden`, `room_private`, `room_archived`."""
     if session is None:
@@ -186,7 +202,7 @@ def check_caught_up(services: Services, writer: Writer, room: bytes, body: Any) 
     """`prepare_caught_up` without a task. None: the post must also wait for its files or for a feature level."""
     members: Members | None = None
     if needs_preparing(body):
-        if names_files(body) or services.replica.state.level < MEMBERS_LEVEL:
+        if names_files(body) or has_layout(body) or services.replica.state.level < MEMBERS_LEVEL:
             return None
         _require_right(services, writer.session, room)
         members = {}

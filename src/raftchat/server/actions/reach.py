@@ -29,6 +29,7 @@ class Message(NamedTuple):
     id: int
     user: str
     members: dict[str, Any]
+    text: str
 
 
 async def find_room(
@@ -97,7 +98,13 @@ def stored_message(services: Services, room: bytes, message_id: int) -> Message 
         fields = services.replica.stored_fields(room, message_id)
     except Exception as error:
         raise unreadable() from error
-    return None if fields is None else Message(message_id, fields["User"], members_of(fields))
+    return None if fields is None else Message(message_id, fields["User"], members_of(fields), fields["Message"])
+
+
+def thread_of(services: Services, room: bytes, message_id: int) -> int:
+    """The first message of that message's thread. 0 if there is no such message."""
+    found = stored_message(services, room, message_id) if message_id else None
+    return 0 if found is None else int(found.members.get("Thread", message_id))
 
 
 def message_not_found(room: bytes, message_id: int) -> Problem:

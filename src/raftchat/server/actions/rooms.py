@@ -1,14 +1,17 @@
-"""Opening a direct room, leaving a private one, and setting a topic. `marking.py` joins and leaves public rooms."""
+"""Creating rooms, changing who is in them, and setting a topic. `marking.py` joins and leaves public rooms."""
 
 from __future__ import annotations
 
 from collections.abc import Callable
 
 from raftchat.chat.accounts.accounts import Account, Session
+from raftchat.chat.bots import options
 from raftchat.chat.errors import Refused
-from raftchat.chat.rooms import direct, topics
+from raftchat.chat.rooms import direct, my_rooms, topics
 from raftchat.chat.rooms.access_commands import remove_member
-from raftchat.server.access.commits import commit_account_change
+from raftchat.chat.rooms.people import is_in_room, takes_part
+from raftchat.server.access.commits import commit_account_change, commit_change
+from raftchat.server.access.identity import require_current
 from raftchat.server.access.rights import auth_open, require_all_rooms, require_room, require_unarchived
 from raftchat.server.actions.reach import reach_room
 from raftchat.server.actions.writing import Writer, logged_in
@@ -58,6 +61,37 @@ def _people(services: Services, session: Session, names: list[str]) -> dict[int,
         detail = f"Users must list at most {direct.PEOPLE_MAX - 1} other people."
         raise Problem("users_invalid", detail, kind="invalid_body")
     return people
+
+
+async def create_public(services: Services, session: Session | None, room: bytes) -> None:
+    """From a worker that has caught up. The session's account joins it. Raises Problem."""
+    state = services.replica.state
+    joined = session is None or state.my_rooms.record(session.account.id, room).joined
+    if room not in state.my_rooms.created or not joined:
+        await commit_account_change(services, session, my_rooms.create_room(room))
+
+
+async def add_colleague(services: Services, session: Session, room: bytes, account: Account) -> None:
+    """Make an account that is not external join a public room which the session sees. Raises Problem."""
+    state = services.replica.state
+    if account.disabled:
+        raise Problem("account_not_found")
+    # External people do not see somebody who is in the room only by default.
+    if not (takes_part if state.externals else is_in_room)(state, account.id, room):
+        await _set_joined(services, session, room, account, joined=True)
+
+
+async def remove_bot(services: Services, session: Session, room: bytes, bot: Account) -> None:
+    """From a public room, for an administrator. Raises Problem."""
+    await services.require_level(options.LEVEL)
+    if is_in_room(services.replica.state, bot.id, room):
+        await _set_joined(services, session, room, bot, joined=False)
+
+
+async def _set_joined(services: Services, session: Session, room: bytes, account: Account, *, joined: bool) -> None:
+    mark = my_rooms.Mark(account.id, session.id, room.decode(), joined=joined, added_by=session.account.id)
+    await commit_change(services, my_rooms.set_marks([mark]))
+    require_current(services, session)
 
 
 async def leave_private(services: Services, writer: Writer, room: bytes) -> None:

@@ -34,10 +34,19 @@ async def schedule_message(
     services: Services, writer: Writer, room: bytes, body: dict[str, Any], at_ms: int, key: bytes | None
 ) -> int:
     """Check a `NewMessage` as if it were posted now, and keep it. Returns its ID. Raises Problem."""
-    session = logged_in(writer)
+    logged_in(writer)
     await services.require_level(LEVEL)
-    fields = orjson.loads(b"{%b}" % await posting.prepare(services, writer, room, body))
-    content = Content(fields["Message"], fields.get("ReplyTo", 0), "ThreadOnly" in fields, fields.get("Files", []))
+    return await schedule_post(services, writer, room, await posting.prepare(services, writer, room, body), at_ms, key)
+
+
+async def schedule_post(
+    services: Services, writer: Writer, room: bytes, value: bytes, at_ms: int, key: bytes | None
+) -> int:
+    """`value`: of a checked post."""
+    session, fields = logged_in(writer), orjson.loads(b"{%b}" % value)
+    content = msgspec.convert(
+        {name: fields[name] for name in Content.__struct_encode_fields__ if name in fields}, Content
+    )
     waiting_bytes = sum(sizes_of(content.files).values())
     # Retention does not count these files yet.
     if waiting_bytes and (
@@ -117,6 +126,7 @@ def post_value_of(services: Services, item: Item, content: Content) -> bytes:
         raise Problem("message_not_found", "The message that this replies to is gone.")
     require_file_limits(services, item.key, content.files)
     members = {"Files": content.files, "Scheduled": item.id}
+    members |= {"Layout": content.layout, "Fallback": content.fallback, "Source": content.source}
     return posting.check_as(services, account, item.key, {"Message": "", **msgspec.to_builtins(content)}, members)
 
 

@@ -18,8 +18,10 @@ from raftchat.ipc.outcome import Failure, Outcome
 from raftchat.server.access.caller import Caller
 from raftchat.server.access.commits import commit_account_change, outcome_of
 from raftchat.server.access.rights import login_required, require_writable
-from raftchat.server.http.problems import Problem, failed_post, refused_command
+from raftchat.server.http.problems import Kind, Problem, declare, failed_post, refused_command
 from raftchat.server.services.services import Services
+
+declare("bots_only", Kind(403, False, "Only a bot may do this."))
 
 
 class Writer(Caller, frozen=True):
@@ -34,6 +36,19 @@ def admit(services: Services, caller: Caller) -> Writer:
     require_writable(caller.session)
     services.post_limit.check(caller.address, caller.session)
     return Writer(caller.session, caller.address, caller.place)
+
+
+def admit_piece(caller: Caller) -> Writer:
+    """`admit` for a piece of a streamed answer. The answer was counted when it began, and its size is bounded."""
+    require_writable(caller.session)
+    return Writer(caller.session, caller.address, caller.place)
+
+
+def logged_in_bot(caller: Caller) -> Session:
+    """Raises Problem `login_required`, `bots_only`."""
+    if not (session := logged_in(caller)).account.is_bot:
+        raise Problem("bots_only")
+    return session
 
 
 def logged_in(caller: Caller) -> Session:

@@ -17,6 +17,7 @@ from raftchat.server.access.identity import Credential, live_session, session_or
 from raftchat.server.access.rights import require_login, settle_guest
 from raftchat.server.http.problems import Problem, internal_error
 from raftchat.server.http.security import API_HEADERS, Headers
+from raftchat.server.services.bot_refusals import BotRefusals
 from raftchat.server.services.services import Services
 
 log = logging.getLogger(__name__)
@@ -133,6 +134,11 @@ class FastCycle:
     def _refuse(self, problem: Problem) -> None:
         if problem.status < 500:
             self._services.counters.requests_refused += 1
+        if self._credential is not None:
+            call = f"{'POST' if self.changes else 'GET'} /rooms/{self._segment.decode('latin-1')}"
+            BotRefusals.of(self._services).note(
+                live_session(self._services, self._credential), call, problem.code, problem.detail
+            )
         self._answer(status_line(problem.status), self._lines([*problem.headers(), *API_HEADERS]), problem.body())
 
     def _lines(self, headers: Headers) -> bytes:

@@ -63,21 +63,23 @@ class OutgoingHooks(Kind[Hook]):
 
     def last_due(self, hook: Hook) -> int:
         room = self._replica.state.room(hook.key)
-        return 0 if room is None else room.last_id
+        # A streamed answer is sent when it has its whole text. Later messages wait, to keep the order.
+        streamed = (id for id, answer in self._replica.state.answers.open.items() if answer.key == hook.key)
+        return 0 if room is None else next((id - 1 for id in streamed if id > hook.cursor), room.last_id)
 
     def search(self, hook: Hook, cursor: int) -> tuple[int, int | None]:
         """Skips messages that are gone or lack the hook's word."""
         replica, key = self._replica, hook.key
         if (room := replica.state.room(key)) is None:
             return cursor, None
-        cursor = max(cursor, room.floor - 1)
-        ids = replica.reader.above(key, cursor, _SEARCHED_MAX, room.last_id)
+        cursor, last_id = max(cursor, room.floor - 1), self.last_due(hook)
+        ids = replica.reader.above(key, cursor, _SEARCHED_MAX, last_id)
         for message in ids:
             fields = replica.stored_fields(key, message)
             if fields is not None and begins_with(fields["Message"], hook.word):
                 return cursor, message
             cursor = message
-        return cursor if ids else max(cursor, room.last_id), None
+        return cursor if ids else max(cursor, last_id), None
 
     def request(self, hook: Hook, message: int, time_ms: int) -> tuple[Headers, bytes]:
         replica = self._replica

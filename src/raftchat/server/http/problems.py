@@ -246,7 +246,8 @@ KINDS = {
         "- a token: `label_…` with `too_long`, `control_character` or `invisible_character`; `rooms_…`,"
         " `expires_in_invalid`;\n"
         "- the team and invites: `name_…`, `setup_…`, `invite_…`, `uses_invalid`, `address_…`;\n"
-        "- a hook or a bot: `target_…`, `word_…`, `allowed_invalid`, `commands_invalid`;\n"
+        "- a hook or a bot: `target_…`, `word_…`, `allowed_invalid`, `commands_invalid`, `shortcuts_invalid`,"
+        " `manifest_invalid`, `layout_invalid`, `layout_too_large`;\n"
         "- pushes: `endpoint_…`, `keys_invalid`, `page_invalid`, `contact_invalid`;\n"
         "- a retention policy: `retention_…` with `unknown_member`, `wrong_type`, `invalid` or `out_of_range`;\n"
         "- the body as a whole: `body_wrong_type`, `body_unknown_member`.",

@@ -15,7 +15,7 @@ import msgspec
 
 from raftchat.server.http.security import Headers
 from raftchat.server.oidc.failures import Failed
-from raftchat.server.oidc.sealing import base64url, seal, unseal
+from raftchat.server.services.sealing import base64url, seal, unseal
 
 AGE_S = 15 * 60
 """Enough to find a password and a second factor."""

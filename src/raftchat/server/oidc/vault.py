@@ -10,7 +10,7 @@ from typing import Any, NamedTuple
 from raftchat.chat.accounts.renewals import Token
 from raftchat.server.oidc.failures import unavailable
 from raftchat.server.oidc.provider import Provider
-from raftchat.server.oidc.sealing import seal, unseal
+from raftchat.server.services.sealing import seal, unseal
 from raftchat.server.services.services import Services
 
 _LIFETIME_S = 90 * 60

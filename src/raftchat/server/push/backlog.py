@@ -30,6 +30,8 @@ UNREAD_FOR_S = 60
 """While somebody uses a page, a message is pushed only if it stays unread for this long."""
 QUEUE_MAX = 100
 """Of one device. Beyond that, its oldest messages are not pushed: nobody reads so many notifications."""
+_ANSWER_WAIT_MS = 10_000
+"""Most streamed answers end within this time, and are then pushed with more than their first word."""
 _STEP_BYTES = 128 * KIB
 
 
@@ -152,6 +154,8 @@ class Backlog:
             since_ms = self._replica.log_time_ms
             for waiting in messages:
                 if wait_ms is not None and waiting.time_ms + wait_ms > since_ms:
+                    break
+                if waiting.id in state.answers.open and waiting.time_ms + _ANSWER_WAIT_MS > since_ms:
                     break
                 queue.due_id = max(queue.due_id, waiting.id)
         return messages[0].id <= queue.due_id

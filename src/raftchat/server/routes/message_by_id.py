@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 from starlette.requests import Request
 from starlette.responses import Response
 
@@ -11,6 +9,7 @@ from raftchat.config import Config
 from raftchat.server.access.identity import caller_of
 from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.actions.changing import delete, edit
+from raftchat.server.actions.message_fields import Draft, layout_members
 from raftchat.server.actions.reach import reach_message
 from raftchat.server.actions.writing import admit
 from raftchat.server.http import api
@@ -20,6 +19,7 @@ from raftchat.server.http.idempotency import idempotency_key, key_parameter
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.query import INDEX_MAX, whole_number
 from raftchat.server.http.shape import Shape
+from raftchat.server.routes.message_fields import layout_schemas
 from raftchat.server.routes.new_message import text_shape
 from raftchat.server.routes.request import query_of, room_of
 from raftchat.server.services.services import Services
@@ -71,13 +71,14 @@ async def _get_message(services: Services, request: Request) -> Response:
     extra_slashes=True,
 )
 async def _edit_message(services: Services, request: Request) -> Response:
-    async def read_text() -> Any:
-        return (await read_object(request, services.config)).get("Message")
+    async def read_draft() -> Draft:
+        body = await read_object(request, services.config)
+        return Draft(body.get("Message"), members=await layout_members(services, writer.session, body))
 
     writer = admit(services, caller_of(request.scope))
     key = idempotency_key(request.scope["headers"], services.config.key_size_max_bytes)
     room, message_id = message_in_path(services, request)
-    posted = await edit(services, writer, room, message_id, read_text, key)
+    posted = await edit(services, writer, room, message_id, read_draft, key)
     return json_response(services, Edited(message_id, posted.posted_at.decode()))
 
 
@@ -115,4 +116,4 @@ def message_in_path(services: Services, request: Request) -> tuple[bytes, int]:
 
 @api.schemas
 def _schemas(config: Config) -> Json:
-    return {"MessageEdit": api.shape({"Message": text_shape(config)})}
+    return {"MessageEdit": api.shape({"Message": text_shape(config)}, **layout_schemas())}

@@ -6,6 +6,7 @@ A new member of `chat.message.MEMBERS` needs an entry in `served_schemas`, and i
 
 from __future__ import annotations
 
+from raftchat.chat.bots.answers import ENDED, INTERRUPTED, OPEN
 from raftchat.chat.conversation.mentions import MENTIONS_MAX, MENTIONS_MAX_BYTES
 from raftchat.server.files.shapes import GIVEN_FILES
 from raftchat.server.http import api
@@ -18,6 +19,19 @@ def posted_schemas() -> dict[str, Json]:
         "ReplyTo": {"description": "The ID of the message that this answers. Left out unless it is in this room."},
         "ThreadOnly": {"description": "`true`, with `ReplyTo`: the reply stays in its thread. Otherwise left out."},
         "Files": GIVEN_FILES,
+        **layout_schemas(),
+    }
+
+
+def layout_schemas() -> dict[str, Json]:
+    """Of a post or an edit. Their types are open, since other values are ignored."""
+    return {
+        "Layout": {
+            "if": {"type": "array"},
+            "then": api.ref("Layout"),
+            "description": "Only for bots: blocks with buttons, menus and fields, below the text.",
+        },
+        "Fallback": {"description": "`true`, with `Layout`: the text is only for clients that cannot show that."},
     }
 
 
@@ -43,6 +57,16 @@ def served_schemas() -> dict[str, Json]:
         "Reminder": api.shape({"RoomName": {"type": "string"}, "ID": api.ID})
         | {"description": "The saved message that this reminds of."},
         "Call": {"type": "string", "description": "The URL of the meeting that it invites to. An edit removes it."},
+        "Layout": {"type": "array", **api.ref("Layout")},
+        "Fallback": {"type": "boolean", "description": "`Layout` is shown in place of the text, not below it."},
+        "Source": {"type": "string", "description": "JSON: the blocks, attachments and metadata given to Slack's API."},
+        "Streaming": {
+            "type": "string",
+            "enum": [OPEN, ENDED, INTERRUPTED],
+            "description": "A bot's streamed answer. While it is open, `Message` is only its beginning.",
+        },
+        "Assistant": api.shape({"Context": {"type": "string"}})
+        | {"description": "It begins a conversation with an assistant. `Context` is the room that was open, or empty."},
         "Guest": {
             "type": "boolean",
             "description": "It was posted without a login, in a team that had an administrator. `User` proves nothing.",

@@ -32,7 +32,7 @@ from raftchat.server.access.rights import (
     require_room,
     require_visible,
 )
-from raftchat.server.actions.rooms import leave_private
+from raftchat.server.actions.rooms import create_public, leave_private
 from raftchat.server.actions.writing import admit
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
@@ -131,11 +131,8 @@ async def _create(services: Services, key: bytes, session: Session | None) -> Re
     require_visible(services, session, key)
     if (role := services.visibility.role(session, key)) is not None:
         return _room_response(services, key, role, private=True)
-    state = services.replica.state
-    made = not state.is_listed(key)
-    joined = session is None or state.my_rooms.record(session.account.id, key).joined
-    if key not in state.my_rooms.created or not joined:
-        await commit_account_change(services, session, my_rooms.create_room(key))
+    made = not services.replica.state.is_listed(key)
+    await create_public(services, session, key)
     return _room_response(services, key, private=False, is_new=made)
 
 

@@ -11,15 +11,15 @@ from starlette.responses import Response
 
 from raftchat.chat.accounts.accounts import Account, Session
 from raftchat.chat.accounts.externals import AddToRoom, RemoveFromRoom
-from raftchat.chat.rooms.my_rooms import ADDING_LEVEL, Mark, set_marks
-from raftchat.chat.rooms.people import is_in_room, takes_part
+from raftchat.chat.rooms.my_rooms import ADDING_LEVEL
 from raftchat.chat.rooms.settings import LEVEL, TITLE_MAX_CHARACTERS, ChangeSettings, Settings, checked_title
 from raftchat.server.access.administration import administrator, room_manager
-from raftchat.server.access.commits import commit_account_change, commit_change
+from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import caller_of, require_current
 from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.access.rights import refuse_external, require_room, require_unarchived
 from raftchat.server.actions.reach import reach_room
+from raftchat.server.actions.rooms import add_colleague, remove_bot
 from raftchat.server.actions.writing import admit
 from raftchat.server.http import api
 from raftchat.server.http.body import read_shape
@@ -165,27 +165,20 @@ async def _get_people(services: Services, request: Request) -> Response:
 async def _add_person(services: Services, request: Request) -> Response:
     session, key, account = await _person_and_public_room(services, request)
     require_unarchived(services, key)
-    state = services.replica.state
-    # External people do not see somebody who is in the room only by default.
-    is_there = takes_part if state.externals else is_in_room
     if account.is_external:
         if not session.account.is_admin:
             raise Problem("admin_only", "Only administrators add an external person to a public room.")
         by = administrator(services, caller_of(request.scope))
         await commit_account_change(services, session, AddToRoom(account.id, *by).command(key))
-    elif account.disabled:
-        raise Problem("account_not_found")
-    elif not is_there(state, account.id, key):
-        mark = Mark(account.id, session.id, key.decode(), joined=True, added_by=session.account.id)
-        await commit_change(services, set_marks([mark]))
-        require_current(services, session)
+    else:
+        await add_colleague(services, session, key, account)
     return no_content(services)
 
 
 @api.Route(
     "DELETE /rooms/{room}/people/{user}",
     "removeRoomPerson",
-    "Take a public room away from an external person",
+    "Take a public room away from an external person or a bot",
     answers=api.COMMITTED,
     errors=(400, 401, 403, 404, 409, 422, 429, 503, 507),
     description=f"{api.ADMINISTRATORS} Other people leave by themselves (409 `not_external`).",
@@ -193,7 +186,10 @@ async def _add_person(services: Services, request: Request) -> Response:
 async def _remove_person(services: Services, request: Request) -> Response:
     by = administrator(services, caller_of(request.scope))
     session, key, account = await _person_and_public_room(services, request)
-    await commit_account_change(services, session, RemoveFromRoom(account.id, *by).command(key))
+    if account.id in services.replica.state.bots.by_id:
+        await remove_bot(services, session, key, account)
+    else:
+        await commit_account_change(services, session, RemoveFromRoom(account.id, *by).command(key))
     return no_content(services)
 
 

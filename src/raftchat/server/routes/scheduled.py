@@ -29,7 +29,7 @@ from raftchat.server.http.problems import Problem, refused_name
 from raftchat.server.http.query import whole_number
 from raftchat.server.http.shape import Rule, Shape, given, parse, schema_of
 from raftchat.server.http.times import FUTURE, FutureTime
-from raftchat.server.routes.message_fields import posted_schemas
+from raftchat.server.routes.message_fields import posted_schemas, served_schemas
 from raftchat.server.routes.new_message import text_shape
 from raftchat.server.routes.request import own_session, own_time_ms, query_of, settle_read
 from raftchat.server.services.services import Services
@@ -193,6 +193,7 @@ def _schemas(config: Config) -> Json:
             ReplyTo=api.ID | {"description": "The message that it will answer."},
             ThreadOnly={"type": "boolean"},
             Files=api.array("File"),
+            **{name: served_schemas()[name] for name in ("Layout", "Fallback", "Source")},
             Error=text | {"description": "The code of why it was not posted."},
             ErrorDetail=text | {"description": "The same in words."},
         ),

@@ -18,9 +18,9 @@ from raftchat.server.access.origins import header_of, is_of_domain
 from raftchat.server.http import api
 from raftchat.server.http.host_and_tls import request_origin
 from raftchat.server.http.problems import Problem
-from raftchat.server.oidc.sealing import seal, unseal
 from raftchat.server.routes.request import query_of
 from raftchat.server.routes.sessions import page_login
+from raftchat.server.services.sealing import seal, unseal
 from raftchat.server.services.services import Services
 
 _TICKET_AGE_MS = 60_000

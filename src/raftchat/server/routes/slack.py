@@ -9,6 +9,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.server.http import api
+from raftchat.server.services import shown_views  # noqa: F401  Every worker must hear its signals from the start.
 from raftchat.server.services.services import Services
 
 
@@ -36,8 +37,8 @@ class Slack:
 
     @api.Route("POST /slack/commands/{secret}", access=api.Access.SECRET_URL)
     async def respond(self, request: Request) -> Response:
-        """Receive a bot's answer at the `response_url` of a slash command."""
-        from raftchat.server.slack.socket_mode.commands import answer_response_url
+        """Receive a bot's answer at the `response_url` of a slash command or a click."""
+        from raftchat.server.slack.responses import answer_response_url
 
         request.scope["path"] = "/slack/commands/{secret}"
         return await answer_response_url(self._services, request, request.path_params["secret"])

@@ -15,6 +15,7 @@ from raftchat.server.actions.writing import admit
 from raftchat.server.http import api
 from raftchat.server.http.body import read_shape
 from raftchat.server.http.shape import Rule, Shape
+from raftchat.server.routes.interactions import Trigger
 from raftchat.server.routes.request import own_session, query_of, room_of
 from raftchat.server.services.services import Services
 
@@ -28,6 +29,7 @@ class CommandUse(Shape):
     command: Annotated[str, Rule("With its slash: `/deploy`.")]
     text: Annotated[str, Rule("What was typed after it. It has the limits of a message, but may be empty.")] = ""
     thread: Annotated[api.Id | None, Rule("A message of the thread in which the bot's answers should appear.")] = None
+    trigger: Trigger = ""
 
 
 @api.Route(
@@ -63,5 +65,5 @@ async def _run_command(services: Services, request: Request) -> Response:
     own_session(request)
     writer, room = admit(services, caller_of(request.scope)), room_of(services, request)
     use = await read_shape(request, services.config, CommandUse)
-    await run_command(services, writer, room, use.command, use.text, use.thread or 0)
+    await run_command(services, writer, room, use.command, use.text, use.thread or 0, use.trigger)
     return no_content(services, status=202)

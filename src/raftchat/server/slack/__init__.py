@@ -5,8 +5,10 @@
 | `dispatch` | reads a request below `/slack/api/`, finds its method, and writes the answer |
 | `calls`, `errors` | what a method is given; Slack's names for our problems |
 | `methods/` | the methods, a module for each family |
-| `socket_mode/` | a bot's socket, with its events and slash commands |
+| `socket_mode/` | a bot's socket, with its events, slash commands and interactions |
+| `responses`, `views` | a bot's answers at `response_url`; its forms and its home |
 | `ids` | Slack's IDs, which are computed and never stored, like a `ts` (`views/slack_ts.py`) |
-| `shapes`, `mrkdwn`, `emoji_names` | messages, files, texts and emoji as Slack sends them |
-| `conversion`, `clipping` | the other direction: a payload becomes a message. Incoming hooks use these too |
+| `shapes`, `people`, `mrkdwn`, `emoji_names` | messages, files, users, texts and emoji as Slack sends them |
+| `conversion`, `clipping` | the other direction: a payload becomes a text. Incoming hooks use these too |
+| `drafts` | adds the layout, and what comes back as it was given |
 """

@@ -13,7 +13,7 @@ That is all for a method in a module that `methods/__init__.py` lists. It return
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import cached_property, partial
 from typing import Any, NamedTuple, TypeVar
 
@@ -21,22 +21,22 @@ import orjson
 from starlette.types import Scope
 
 from raftchat.chat.accounts.accounts import Account, Session
+from raftchat.chat.rooms.people import is_in_room
 from raftchat.server.access.caller import Caller
 from raftchat.server.actions.reach import reach_room, stored_message
 from raftchat.server.actions.writing import Writer, admit
 from raftchat.server.http.body import client_state
 from raftchat.server.http.host_and_tls import request_origin
+from raftchat.server.http.idempotency import idempotency_key
 from raftchat.server.http.paths import proxy_prefix
 from raftchat.server.http.query import whole_number
 from raftchat.server.services.read_queue import ReadQueue, Requester
 from raftchat.server.services.services import Services
 from raftchat.server.services.time_slices import TimeSlices
 from raftchat.server.slack import ids
-from raftchat.server.slack.conversion import to_message
 from raftchat.server.slack.errors import SlackError, invalid_argument
 from raftchat.server.slack.shapes import Json, Shapes
 from raftchat.server.views.slack_ts import message_of
-from raftchat.slack_text.message import Converted
 
 T = TypeVar("T")
 Handler = Callable[["Call"], Awaitable[Json]]
@@ -46,6 +46,8 @@ class Method(NamedTuple):
     handler: Handler
     writes: bool
     """The call has passed `admit`, and has a `writer`. Any other call begins with a worker that has caught up."""
+    counts: bool
+    """False for a write that does not count for `--post-rate`."""
     own_token: bool
     """It takes a token that is no session's, and checks `Call.token` itself."""
     errors: Mapping[str, str]
@@ -56,11 +58,16 @@ METHODS: dict[str, Method] = {}
 
 
 def method(
-    name: str, *, writes: bool = False, own_token: bool = False, errors: Mapping[str, str] | None = None
+    name: str,
+    *,
+    writes: bool = False,
+    counts: bool = True,
+    own_token: bool = False,
+    errors: Mapping[str, str] | None = None,
 ) -> Callable[[Handler], Handler]:
     def declare(handler: Handler) -> Handler:
         assert name not in METHODS, f"{name} is declared already"
-        METHODS[name] = Method(handler, writes, own_token, errors or {})
+        METHODS[name] = Method(handler, writes, counts, own_token, errors or {})
         return handler
 
     return declare
@@ -90,6 +97,8 @@ class Call:
     token: str
     caller: Caller
     arguments: Json
+    warnings: dict[str, str] = field(default_factory=dict)
+    """Details by name."""
 
     @property
     def session(self) -> Session:
@@ -129,14 +138,25 @@ class Call:
 
     def array(self, name: str, error: str = "invalid_arguments") -> list[Any]:
         """A form has it as JSON. Empty if it is missing."""
-        value = self.arguments.get(name)
-        try:
-            value = orjson.loads(value or "[]") if isinstance(value, str) else value
-        except orjson.JSONDecodeError:
-            value = {}
-        if not isinstance(value, list | None):
+        if not isinstance(value := self._decoded(name), list | None):
             raise SlackError(error, f"must provide an array [json-pointer:/{name}]")
         return value or []
+
+    def object(self, name: str, error: str = "invalid_arguments") -> Json:
+        """Like `array`."""
+        if not isinstance(value := self._decoded(name), dict | None):
+            raise SlackError(error, f"must provide an object [json-pointer:/{name}]")
+        return value or {}
+
+    def _decoded(self, name: str) -> Any:
+        value = self.arguments.get(name)
+        try:
+            return orjson.loads(value or "null") if isinstance(value, str) else value
+        except orjson.JSONDecodeError:
+            return value
+
+    def idempotency_key(self) -> bytes | None:
+        return idempotency_key(self.scope["headers"], self.services.config.key_size_max_bytes)
 
     def words(self, name: str) -> list[str]:
         """A list with commas."""
@@ -150,19 +170,15 @@ class Call:
         """The account with this ID, if the caller may see it."""
         return self.services.visibility.person(self.session, ids.account_of(self.services.replica.state, user))
 
-    async def content(self, room: bytes, text_name: str = "text") -> Converted:
-        """The message that the text, the blocks and the attachments make in this room."""
-        payload: Json = self.arguments | {
-            "text": self.text(text_name),
-            "markdown_text": self.text("markdown_text"),
-            "blocks": self.array("blocks", "invalid_blocks_format"),
-            "attachments": self.array("attachments", "invalid_attachments"),
-        }
-        if not all(isinstance(block, dict) for block in payload["blocks"]):
-            raise SlackError("invalid_blocks")
-        if text_name != "text":
-            payload.pop("title", None)  # It is the title of a file.
-        return await to_message(self.services, self.session, room, payload)
+    def warn(self, name: str, detail: str) -> None:
+        """The call succeeds, but not as Slack's would."""
+        self.warnings[name] = detail
+
+    def require_invited(self, room: bytes) -> None:
+        """A bot that must be invited neither reads nor writes a public room that it is not in."""
+        state, account = self.services.replica.state, self.session.account.id
+        if state.bots.options_of(account).invited_only and not is_in_room(state, account, room):
+            raise SlackError("not_in_channel", "Add the bot to the room, or call conversations.join.")
 
     async def room(self, name: str = "channel") -> bytes:
         """The room of a channel's ID, once the caller is known to see it. Raises Problem as `reach_room`."""

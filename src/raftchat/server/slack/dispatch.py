@@ -16,13 +16,24 @@ from starlette.formparsers import MultiPartException, MultiPartParser
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.server.access.identity import SESSION, Credential, caller_of, digest_of, identify, require_current
+from raftchat.chat.accounts.accounts import Session
+from raftchat.server.access.identity import (
+    SESSION,
+    Credential,
+    caller_of,
+    digest_of,
+    identify,
+    require_current,
+    session_of,
+)
 from raftchat.server.access.origins import header_of
 from raftchat.server.access.respond import json_response
-from raftchat.server.actions.writing import admit
+from raftchat.server.actions.writing import admit, admit_piece
 from raftchat.server.http.body import ClientGone, read_body
 from raftchat.server.http.json_body import json_of
 from raftchat.server.http.problems import Problem
+from raftchat.server.http.security import Headers
+from raftchat.server.services.bot_refusals import BotRefusals
 from raftchat.server.services.services import Services
 from raftchat.server.slack import methods  # noqa: F401  It declares them.
 from raftchat.server.slack.calls import METHODS, Call
@@ -34,7 +45,13 @@ log = logging.getLogger(__name__)
 _FIELDS_MAX = 100
 _FORM_GROWTH = 3
 """Percent-encoding makes a text up to three times as long."""
-_TAKE_MESSAGES = ("chat.postMessage", "chat.update", "chat.postEphemeral")
+_TAKE_MESSAGES = ("chat.postMessage", "chat.update", "chat.postEphemeral", "chat.scheduleMessage")
+_CALLER = "raftchat.slack_caller"
+"""Key in the scope: the session of the token, also before it is checked."""
+_READING = """channels:history channels:read emoji:read files:read groups:history groups:read im:history im:read
+mpim:history mpim:read pins:read reactions:read team:read usergroups:read users:read"""
+_WRITING = """channels:join channels:manage chat:write files:write groups:write im:write mpim:write pins:write
+reactions:write"""
 _NAME = re.compile(r"[A-Za-z0-9_.]{1,80}")
 _UNKNOWN_MAX = 200
 """Names that one worker logs. Slack has about as many methods outside its administration."""
@@ -42,23 +59,29 @@ _UNKNOWN_MAX = 200
 
 async def answer(services: Services, request: Request, name: str, unknown: set[str]) -> Response:
     """`unknown`: the names that this worker has logged as unknown."""
-    method = METHODS.get(name)
+    method, scope = METHODS.get(name), request.scope
+
+    def refusal(error: str, detail: str) -> Json:
+        BotRefusals.of(services).note(scope.get(_CALLER), name, error, detail)
+        return _failure(error, detail)
+
     try:
-        return json_response(services, {"ok": True, **await _call(services, request, name, unknown)})
+        members = await _call(services, request, name, unknown)
+        return json_response(services, {"ok": True, **members}, headers=_scopes(services, session_of(scope)))
     except SlackError as error:
-        return json_response(services, _failure(error.name, error.detail))
+        return json_response(services, refusal(error.name, error.detail))
     except Problem as problem:
         if problem.status < 500:
             services.counters.requests_refused += 1
         status = 429 if problem.status == 429 else 503 if problem.retryable and problem.status > 500 else 200
         headers = [header for header in problem.headers() if header[0] in (b"retry-after", b"connection")]
         error_name = (method and method.errors.get(problem.code)) or name_of(problem)
-        return json_response(services, _failure(error_name, problem.detail), status, headers)
+        return json_response(services, refusal(error_name, problem.detail), status, headers)
     except ClientGone:
         raise
     except Exception:
         log.exception("A request failed", extra={"method": request.method, "path": request.scope["path"]})
-        return json_response(services, _failure("fatal_error", "The server's log has the details."))
+        return json_response(services, refusal("fatal_error", "The server's log has the details."))
 
 
 async def _call(services: Services, request: Request, name: str, unknown: set[str]) -> Json:
@@ -66,6 +89,9 @@ async def _call(services: Services, request: Request, name: str, unknown: set[st
     arguments = await _arguments(services, request, await _body_limit(services, request, name))
     token = _token(request, arguments)
     arguments = _fields(scope["query_string"]) | arguments  # Not the token: proxies log a query.
+    scope[_CALLER] = _bot_of(services, token)
+    if name == "api.test":
+        return _echo(arguments)
     if method is None:
         await _log_unknown(services, name, token, unknown)
         raise SlackError("unknown_method", "docs/slack-bots.md of raft-chat lists the methods that it has.")
@@ -79,11 +105,46 @@ async def _call(services: Services, request: Request, name: str, unknown: set[st
     if token.startswith("xapp-"):
         raise SlackError("not_allowed_token_type")
     scope[SESSION] = session = await identify(services, _credential(token), to_change=method.writes)
-    caller = admit(services, caller_of(scope)) if method.writes else caller_of(scope)
-    members = await method.handler(Call(services, scope, token, caller, arguments))
+    caller = caller_of(scope)
+    if method.writes:
+        caller = admit(services, caller) if method.counts else admit_piece(caller)
+    members = await method.handler(call := Call(services, scope, token, caller, arguments))
     if not method.writes:
         require_current(services, session)
-    return members
+    if not call.warnings:
+        return members
+    for warning, detail in call.warnings.items():
+        BotRefusals.of(services).note(session, name, f"{warning} (warning)", detail)
+    about = {"warnings": [*call.warnings], "messages": [f"[WARN] {detail}" for detail in call.warnings.values()]}
+    return members | {"warning": ",".join(call.warnings), "response_metadata": about}
+
+
+def _bot_of(services: Services, token: str) -> Session | None:
+    """Only to tell its author of a refusal. It grants nothing."""
+    state, digest = services.replica.state, digest_of(token.encode())
+    return bot.session if (bot := state.bots.by_app_token(digest)) else state.accounts.sessions.get(digest)
+
+
+def _echo(arguments: Json) -> Json:
+    """`api.test`, the one method that needs no token."""
+    if error := arguments.get("error"):
+        raise SlackError(str(error)[:100])
+    return {
+        "args": {
+            name: value for name, value in arguments.items() if name != "token" and not isinstance(value, list | dict)
+        }
+    }
+
+
+def _scopes(services: Services, session: Session | None) -> Headers:
+    """Tokens have no scopes here. Some frameworks choose what to do by these, so they say what the token can do."""
+    if session is None:
+        return []
+    options = services.replica.state.bots.options_of(session.account.id)
+    scopes = _READING + ("" if session.read_only else f" {_WRITING}")
+    scopes += " users:read.email" * (options.reads_emails or session.account.is_admin)
+    scopes += " app_mentions:read assistant:write commands" * session.account.is_bot
+    return [(b"x-oauth-scopes", ",".join(scopes.split()).encode())]
 
 
 async def _body_limit(services: Services, request: Request, name: str) -> int:

@@ -23,6 +23,14 @@ _NAMES = {
     "message_not_found": "message_not_found",
     "message_empty": "no_text",
     "message_too_long": "msg_too_long",
+    "answer_ended": "message_not_in_streaming_state",
+    "answer_open": "streaming_state_conflict",
+    "bots_only": "not_allowed_token_type",
+    "offer_too_large": "msg_blocks_too_long",
+    "time_in_past": "time_in_past",
+    "scheduled_not_found": "invalid_scheduled_message_id",
+    "scheduled_due": "invalid_scheduled_message_id",
+    "too_many_scheduled": "restricted_too_many",
     "topic_too_long": "too_long",
     "emoji_invalid": "invalid_name",
     "too_many_reactions": "too_many_reactions",
@@ -50,7 +58,9 @@ def invalid_argument(detail: str) -> SlackError:
     return SlackError("invalid_arguments", detail)
 
 
-def name_of(problem: Problem) -> str:
+def name_of(problem: Problem | SlackError) -> str:
+    if isinstance(problem, SlackError):
+        return problem.name
     if name := _NAMES.get(problem.code) or _BY_STATUS.get(problem.status):
         return name
     if problem.retryable:

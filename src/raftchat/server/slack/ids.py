@@ -102,6 +102,14 @@ def room_of(channel: str) -> bytes | None:
     return None if name is None else name.encode()
 
 
+def group_id(name: str) -> str:
+    return _of_name("S", name.encode())
+
+
+def group_of(group: str) -> str | None:
+    return _name_in("S", group)
+
+
 def file_id(message_id: int, position: int) -> str:
     """Of an element of a message's `Files`."""
     return encoded("F", message_id * _FILES_OF_MESSAGE + position)

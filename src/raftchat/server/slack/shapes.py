@@ -2,21 +2,32 @@
 
 from __future__ import annotations
 
+import re
 from datetime import UTC, datetime, timedelta
 from pathlib import PurePosixPath
 from typing import Any
 from urllib.parse import quote
 
+import orjson
+
 from raftchat.chat.accounts.accounts import Account, Session
+from raftchat.chat.bots.answers import ENDED, OPEN
 from raftchat.chat.files.attachments import Attachment
 from raftchat.server.services.services import Services
 from raftchat.server.slack import ids
 from raftchat.server.slack.emoji_names import emoji_name
 from raftchat.server.slack.mrkdwn import Names, escaped, to_mrkdwn
 from raftchat.server.views.slack_ts import message_ts, ts_of
+from raftchat.slack_text.elements import objects_in
+from raftchat.slack_text.mrkdwn import unescaped
 
 Json = dict[str, Any]
 
+TEXT_BLOCK = "=text"
+"""The ID of the block that only repeats a message's text."""
+_REFERENCE = re.compile("<([^<>]+)>")
+_SPANS = {"@": ("user", "user_id"), "#": ("channel", "channel_id"), "!": ("broadcast", "range")}
+_STREAMING_STATES = {OPEN: "in_progress", ENDED: "completed"}
 _EPOCH = datetime.fromtimestamp(0, UTC)
 
 
@@ -25,24 +36,63 @@ def time_ms_of(served: str) -> int:
     return (datetime.fromisoformat(served) - _EPOCH) // timedelta(milliseconds=1)
 
 
+def source_of(members: Json) -> Json:
+    """A message's `Source`. An import may have brought anything."""
+    try:
+        source = orjson.loads(members.get("Source", "{}"))
+    except orjson.JSONDecodeError:
+        return {}
+    return source if isinstance(source, dict) else {}
+
+
+def _as_blocks(mrkdwn: str) -> list[Json]:
+    """Slack gives every text a `rich_text` block. This one has its references, but no styles."""
+    spans = [
+        _span(piece) if at % 2 else {"type": "text", "text": unescaped(piece)}
+        for at, piece in enumerate(_REFERENCE.split(mrkdwn))
+        if piece
+    ]
+    return [
+        {"type": "rich_text", "block_id": TEXT_BLOCK, "elements": [{"type": "rich_text_section", "elements": spans}]}
+    ]
+
+
+def _span(reference: str) -> Json:
+    target, _, label = map(unescaped, reference.partition("|"))
+    if (known := _SPANS.get(target[:1])) is not None:
+        return {"type": known[0], known[1]: target[1:]}
+    return {"type": "link", "url": target, **({"text": label} if label else {})}
+
+
 class Shapes:
     """For one reader. The caller has checked that it may see the room. Methods raise the log's read errors."""
 
     def __init__(self, services: Services, session: Session, base_url: str) -> None:
         """`base_url`: the chat's address as the reader knows it, without a slash at its end."""
-        self._services = services
-        self._session = session
+        self.services = services
+        self.session = session
         self.base_url = base_url
         self.team = ids.team_id(services.replica.cluster_id)
 
     def message(self, room: bytes, served: Json) -> Json:
         """`served`: a decoded element of `Replica.messages`."""
-        replica, ts = self._services.replica, ts_of(served["ID"], time_ms_of(served["PostedAt"]))
+        replica = self.services.replica
+        ts = ts_of(served["ID"], time_ms_of(served["PostedAt"]), replica)
         author = self.author(served)
         shown: Json = {"type": "message", **author, "text": self.text(served["Message"]), "ts": ts, "team": self.team}
+        shown |= self.parts(served, shown["text"])
+        if "Assistant" in served:
+            shown |= {
+                "subtype": "assistant_app_thread",
+                "assistant_app_thread": {"title": shown["text"], "artifacts": []},
+            }
+        if "Streaming" in served:
+            shown["streaming_state"] = _STREAMING_STATES.get(served["Streaming"], "errored")
         if "Thread" in served:
             # Also for a reply that the room shows: bots ignore the subtype `thread_broadcast`, and would miss it.
             shown["thread_ts"] = message_ts(replica, room, served["Thread"])
+            if (first := replica.stored_fields(room, served["Thread"])) is not None:
+                shown["parent_user_id"] = self.author(first | {"ID": served["Thread"]}).get("user", "")
         elif "Replies" in served:
             latest = message_ts(replica, room, served["LastReplyID"])
             shown |= {"thread_ts": ts, "reply_count": served["Replies"], "latest_reply": latest}
@@ -56,6 +106,20 @@ class Shapes:
         if "Files" in served:
             shown["files"] = [self.posted_file(room, served, at) for at in range(len(served["Files"]))]
         return shown
+
+    def parts(self, served: Json, text: str) -> Json:
+        """`blocks`, `attachments` and `metadata` as they were given, and the `text` that came with them."""
+        source = source_of(served)
+        parts: Json = {name: source[name] for name in ("blocks", "attachments", "metadata") if name in source}
+        if "Streaming" in served:  # Its blocks came with its end.
+            return parts | {"blocks": [*_as_blocks(text), *source.get("blocks", ())]}
+        if "attachments" in parts:
+            parts["attachments"] = [{"id": at, **each} for at, each in enumerate(objects_in(parts["attachments"]), 1)]
+        if source.get("text"):
+            parts["text"] = text = source["text"]
+        elif "attachments" in parts and "blocks" not in parts:
+            parts["text"] = text = self.text(source.get("markdown_text", ""))
+        return ({"blocks": _as_blocks(text)} if text else {}) | parts
 
     def author(self, served: Json) -> Json:
         """`user`, and the members that tell a program's message from a person's."""
@@ -71,13 +135,13 @@ class Shapes:
 
     def account(self, served: Json) -> Account | None:
         """The account that posted the message, if its name proves that."""
-        account = self._services.replica.state.accounts.named(served["User"])
+        account = self.services.replica.state.accounts.named(served["User"])
         if account is None or account.name != served["User"] or account.id > served["ID"]:
             return None
         if "Hook" in served or "Guest" in served:
             return None
         # With `--auth open` names prove nothing. A bot must still know its own messages, or it would answer them.
-        return account if self._services.auth != "open" or account.is_bot else None
+        return account if self.services.auth != "open" or account.is_bot else None
 
     def bot(self, account: Account) -> Json:
         return {
@@ -93,15 +157,16 @@ class Shapes:
 
     def text(self, markdown: str) -> str:
         """As mrkdwn, with the IDs of people, and of the rooms that the reader sees."""
-        accounts = self._services.replica.state.accounts
+        accounts = self.services.replica.state.accounts
         return to_mrkdwn(markdown, Names(self._user, self._channel, accounts.begins_name))
 
     def posted_file(self, room: bytes, served: Json, position: int) -> Json:
-        state = self._services.replica.state
+        state = self.services.replica.state
         user, time_ms = self.author(served).get("user", ""), time_ms_of(served["PostedAt"])
         shown = self.file(ids.file_id(served["ID"], position), served["Files"][position], user, time_ms)
         channel, kind = ids.channel_id(state, room), ids.channel_type(state, room)
-        share = {"ts": ts_of(served["ID"], time_ms), "channel_name": room.decode(), "team_id": self.team}
+        ts = ts_of(served["ID"], time_ms, self.services.replica)
+        share = {"ts": ts, "channel_name": room.decode(), "team_id": self.team}
         return shown | {
             {"channel": "channels", "im": "ims"}.get(kind, "groups"): [channel],
             "is_public": kind == "channel",
@@ -144,9 +209,9 @@ class Shapes:
         return {"name": emoji_name(served["Emoji"]), "users": users, "count": served["Count"]}
 
     def _user(self, name: str) -> str | None:
-        account = self._services.visibility.person(self._session, self._services.replica.state.accounts.resolve(name))
+        account = self.services.visibility.person(self.session, self.services.replica.state.accounts.resolve(name))
         return None if account is None else ids.user_id(account.id)
 
     def _channel(self, name: str) -> str | None:
-        sees = self._services.visibility.sees(self._session, room := name.encode())
-        return ids.channel_id(self._services.replica.state, room) if sees else None
+        sees = self.services.visibility.sees(self.session, room := name.encode())
+        return ids.channel_id(self.services.replica.state, room) if sees else None

@@ -2,7 +2,10 @@
 
 Up to the tenths of a second it is the time of the post. The other five digits are the last ones of the message's ID.
 So it needs no table, never changes, and old and imported messages have one too. Within one tenth of a second, the order
-of two can be wrong where the ID passes a multiple of 100,000.
+of two can be wrong where these digits overflow.
+
+From feature level 4 on, they are those of three times the ID. Pollers add a microsecond to get past a message, and the
+sum must not be the `ts` of the next one, which they would then never get.
 
 The log forgets the time of a message that retention has removed, but replies still name it. Its `ts` is then its ID in
 microseconds, a time in 1970.
@@ -18,37 +21,51 @@ from raftchat.server.services.applying.replica import Replica
 _TS = re.compile(r"([0-9]{1,12})(?:\.([0-9]{0,20}))?")
 _STEP_MS = 100
 _STEP_US = 100_000
+_SPACING = 3
+_NUDGES_US = (0, *(sign * us for us in (1, 2, 10, 100, 1000, 10_000) for sign in (1, -1)))
+"""Programs add these to a `ts` to get past its message. As a time, the sum could still lie before the post."""
 _TIMES_FROM_US = 10**14
 """In 1973. A lower `ts` is an ID."""
 
 
-def ts_of(message_id: int, time_ms: int) -> str:
-    """Also for entries that are no posts, such as an edit."""
-    us = time_ms // _STEP_MS * _STEP_US + message_id % _STEP_US
+def _spacing(step: int, replica: Replica | None) -> int:
+    since_ms = None if replica is None else replica.state.feature_level.fourth_ms
+    return 1 if since_ms is None or step <= since_ms // _STEP_MS else _SPACING
+
+
+def ts_of(message_id: int, time_ms: int, replica: Replica | None = None) -> str:
+    """Also for entries that are no posts, such as an edit. Without `replica`: as below feature level 4."""
+    step = time_ms // _STEP_MS
+    us = step * _STEP_US + message_id * _spacing(step, replica) % _STEP_US
     seconds, fraction = divmod(us if us >= _TIMES_FROM_US else message_id, 1_000_000)
     return f"{seconds:010}.{fraction:06}"
 
 
 def message_ts(replica: Replica, room: bytes, message_id: int) -> str:
     """Of a message that may have been deleted or removed. Raises the log's read errors."""
-    return ts_of(message_id, _posted_ms(replica, room, message_id) or 0)
+    return ts_of(message_id, _posted_ms(replica, room, message_id) or 0, replica)
 
 
 def microseconds(ts: str) -> int | None:
     """None if the text is no time."""
     found = _TS.fullmatch(ts)
-    return None if found is None else int(found[1] + (found[2] or "").ljust(6, "0")[:6])
+    # Rounded, because a program may have held it as a float.
+    return None if found is None else (int(found[1] + (found[2] or "").ljust(7, "0")[:7]) + 5) // 10
 
 
 def message_of(replica: Replica, room: bytes, ts: str) -> int | None:
     """The ID that `ts` stands for in this room. The message may be gone. Raises the log's read errors."""
-    if not (us := microseconds(ts)):
+    return _message_at(replica, room, microseconds(ts) or 0)
+
+
+def _message_at(replica: Replica, room: bytes, us: int) -> int | None:
+    if us <= 0:
         return None
     if us < _TIMES_FROM_US:
         return us if microseconds(message_ts(replica, room, us)) == us else None
     step, digits = divmod(us, _STEP_US)
     first = first_since(replica, room, step * _STEP_MS)
-    message_id = first + (digits - first) % _STEP_US
+    message_id = first + (digits * pow(_spacing(step, replica), -1, _STEP_US) - first) % _STEP_US
     return message_id if (_posted_ms(replica, room, message_id) or 0) // _STEP_MS == step else None
 
 
@@ -62,10 +79,12 @@ def parent_of(replica: Replica, room: bytes, thread_ts: str) -> int | None:
 
 def first_from(replica: Replica, room: bytes, ts: str, *, with_itself: bool) -> int:
     """The first ID of the room from `ts` on, which may be a message's or any other time."""
-    message_id = message_of(replica, room, ts)
-    if message_id is not None and _posted_ms(replica, room, message_id) is not None:
-        return message_id + (not with_itself)
-    return first_since(replica, room, (microseconds(ts) or 0) // 1000)
+    us = microseconds(ts) or 0
+    for nudge_us in _NUDGES_US:
+        message_id = _message_at(replica, room, us - nudge_us)
+        if message_id is not None and _posted_ms(replica, room, message_id) is not None:
+            return message_id + (nudge_us > 0 if nudge_us else not with_itself)
+    return first_since(replica, room, us // 1000)
 
 
 def first_since(replica: Replica, room: bytes, time_ms: int) -> int:

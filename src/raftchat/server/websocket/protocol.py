@@ -7,11 +7,13 @@ instead, where data shared by many sockets costs each only a reference.
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import socket
 from collections import deque
 from collections.abc import Callable
 from typing import Any, ClassVar
+from uuid import uuid4
 
 from uvicorn.protocols.websockets.websockets_sansio_impl import WebSocketsSansIOProtocol
 from websockets import http11
@@ -68,6 +70,7 @@ class SocketProtocol(WebSocketsSansIOProtocol):
         """Is offered the client's text frames while none is queued for the application. True: it took this one."""
         self.on_pong: Callable[[bytes], None] | None = None
         """Is told the payload of each pong."""
+        self._probes: dict[bytes, asyncio.Event] = {}
 
     def connection_lost(self, exc: Exception | None) -> None:
         super().connection_lost(exc)
@@ -195,8 +198,21 @@ class SocketProtocol(WebSocketsSansIOProtocol):
         """Its pong proves that the client has read all that was written before. `payload` has at most 125 bytes."""
         self.write(Frame(Opcode.PING, payload).serialize(mask=False))
 
+    async def is_reading(self, timeout_s: float) -> bool:
+        """Whether the client answers a ping. A frozen one would find what is written now when it wakes up."""
+        answered = self._probes[payload := uuid4().bytes] = asyncio.Event()
+        self.ping(payload)
+        try:
+            return await asyncio.wait_for(answered.wait(), timeout_s)
+        except TimeoutError:
+            return False
+        finally:
+            del self._probes[payload]
+
     def handle_pong(self, event: Frame) -> None:
         super().handle_pong(event)
+        if (probe := self._probes.get(bytes(event.data))) is not None:
+            probe.set()
         if self.on_pong is not None:
             self.on_pong(bytes(event.data))
 

@@ -1,5 +1,31 @@
 """The methods of Slack's Web API. Importing a module declares its methods (`calls.py`)."""
 
-from raftchat.server.slack.methods import apps, chat, conversations, ephemeral, files, history, reactions, team, users
+from raftchat.server.slack.methods import (
+    agents,
+    apps,
+    chat,
+    conversations,
+    ephemeral,
+    files,
+    history,
+    reactions,
+    scheduled,
+    team,
+    users,
+    views,
+)
 
-__all__ = ["apps", "chat", "conversations", "ephemeral", "files", "history", "reactions", "team", "users"]
+__all__ = [
+    "agents",
+    "apps",
+    "chat",
+    "conversations",
+    "ephemeral",
+    "files",
+    "history",
+    "reactions",
+    "scheduled",
+    "team",
+    "users",
+    "views",
+]

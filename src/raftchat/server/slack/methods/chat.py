@@ -1,15 +1,19 @@
-"""`chat.postMessage`, `chat.update` and `chat.delete`."""
+"""`chat.postMessage`, `chat.update`, `chat.delete` and `chat.getPermalink`."""
 
 from __future__ import annotations
+
+from urllib.parse import quote
 
 import orjson
 
 from raftchat.server.actions.changing import delete, edit
-from raftchat.server.actions.posting import post_converted
+from raftchat.server.actions.message_fields import Draft
+from raftchat.server.actions.posting import post_draft
+from raftchat.server.actions.reach import stored_message
 from raftchat.server.actions.rooms import open_direct
-from raftchat.server.http.idempotency import idempotency_key
 from raftchat.server.slack import ids
 from raftchat.server.slack.calls import Call, method
+from raftchat.server.slack.drafts import draft_of, linked_files, payload_of, required_draft, updated_payload
 from raftchat.server.slack.errors import SlackError
 from raftchat.server.slack.shapes import Json
 from raftchat.server.views.slack_ts import message_ts, parent_of
@@ -17,24 +21,27 @@ from raftchat.server.views.slack_ts import message_ts, parent_of
 
 @method("chat.postMessage", writes=True)
 async def _post_message(call: Call) -> Json:
-    services = call.services
-    key = idempotency_key(call.scope["headers"], services.config.key_size_max_bytes)
+    key = call.idempotency_key()
     room = await destination(call, call.text("channel", required=True))
-    text, mentioning = await call.content(room)
-    if not text:
-        raise SlackError("no_text")
-    body = {"Message": text, **thread_members(call, room)}
-    posted = await post_converted(services, call.writer, room, body, mentioning, key)
-    await services.wait_applied(posted.id)  # A repeated post may have gone through another node.
-    return _answer(call, room, posted.id)
+    draft = await required_draft(call, room, payload_of(call))
+    body = thread_members(call, room) | {"Files": linked_files(call, room, draft, is_keyed=key is not None)}
+    posted = await post_draft(call.services, call.writer, room, draft, body, key)
+    await call.services.wait_applied(posted.id)  # A repeated post may have gone through another node.
+    return answer_of(call, room, posted.id)
 
 
 @method("chat.update", writes=True, errors={"not_author": "cant_update_message", "auth_open": "cant_update_message"})
 async def _update(call: Call) -> Json:
     room, message_id = await call.message()
-    await edit(call.services, call.writer, room, message_id, lambda: call.content(room))
-    answer = _answer(call, room, message_id)
+    await update(call, room, message_id, is_whole=False)
+    answer = answer_of(call, room, message_id)
     return answer | {"text": answer["message"]["text"]}
+
+
+@method("chat.getPermalink")
+async def _get_permalink(call: Call) -> Json:
+    room, message_id = await call.message("message_ts")
+    return {"channel": call.text("channel"), "permalink": f"{call.base_url}/#/{quote(room, safe='')}/{message_id}"}
 
 
 @method("chat.delete", writes=True, errors={"not_author": "cant_delete_message"})
@@ -43,6 +50,26 @@ async def _delete(call: Call) -> Json:
     answer = _place(call, room, message_id)
     await delete(call.services, call.writer, room, message_id)
     return answer
+
+
+async def update(call: Call, room: bytes, message_id: int, *, is_whole: bool) -> None:
+    """`is_whole`: nothing of the old message stays."""
+    if (found := stored_message(call.services, room, message_id)) is None:
+        raise SlackError("message_not_found")
+    draft = await draft_of(call, room, payload_of(call) if is_whole else updated_payload(call, found))
+
+    async def read_draft() -> Draft:
+        return draft
+
+    await edit(call.services, call.writer, room, message_id, read_draft)
+    await share_linked(call, room, message_id, draft)
+
+
+async def share_linked(call: Call, room: bytes, message_id: int, draft: Draft) -> None:
+    """An edit cannot add files, so those that it links to are posted in its thread."""
+    if files := linked_files(call, room, draft):
+        body = {"ReplyTo": message_id, "ThreadOnly": True, "Files": files}
+        await post_draft(call.services, call.writer, room, Draft(""), body)
 
 
 async def destination(call: Call, channel: str) -> bytes:
@@ -57,7 +84,8 @@ async def destination(call: Call, channel: str) -> bytes:
     room = ids.room_of(channel)
     if room is None or not services.visibility.sees(session, room):  # A name in capitals may look like an ID.
         room = channel.removeprefix("#").encode()
-    return await call.reach(room, caught_up=True)
+    call.require_invited(await call.reach(room, caught_up=True))
+    return room
 
 
 def thread_members(call: Call, room: bytes) -> Json:
@@ -81,7 +109,7 @@ def _place(call: Call, room: bytes, message_id: int) -> Json:
     return {"channel": ids.channel_id(replica.state, room), "ts": message_ts(replica, room, message_id)}
 
 
-def _answer(call: Call, room: bytes, message_id: int) -> Json:
+def answer_of(call: Call, room: bytes, message_id: int) -> Json:
     """The call has succeeded, even if somebody has deleted the message since."""
     place, served = _place(call, room, message_id), served_message(call, room, message_id)
     gone = {"type": "message", "user": ids.user_id(call.session.account.id), "text": "", "ts": place["ts"]}

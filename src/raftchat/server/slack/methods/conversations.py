@@ -1,17 +1,23 @@
-"""The methods about rooms: `conversations.list`, `info`, `members`, `open`, `join`, `leave` and `setTopic`."""
+"""The methods about rooms: all of `conversations`, but for those in `history.py`."""
 
 from __future__ import annotations
 
 from heapq import nsmallest
 
+from raftchat.chat.errors import Refused
+from raftchat.chat.rooms.access_commands import RoomRole, make_private, set_member
 from raftchat.chat.rooms.direct import PEOPLE_MAX
-from raftchat.chat.rooms.my_rooms import Mark
+from raftchat.chat.rooms.my_rooms import ADDING_LEVEL, Mark
 from raftchat.chat.rooms.people import is_in_room
+from raftchat.chat.text import room_key
+from raftchat.server.access.commits import commit_account_change
+from raftchat.server.access.rights import auth_open, refuse_external, require_all_rooms, require_unarchived
 from raftchat.server.actions.marking import change_record
-from raftchat.server.actions.rooms import leave_private, open_direct, set_topic
+from raftchat.server.actions.rooms import add_colleague, create_public, leave_private, open_direct, set_topic
 from raftchat.server.services.time_slices import TimeSlices
 from raftchat.server.slack import ids
 from raftchat.server.slack.calls import Call, method
+from raftchat.server.slack.conversion import to_message
 from raftchat.server.slack.cursors import cursor_of, limit_of, next_cursor
 from raftchat.server.slack.errors import SlackError
 from raftchat.server.slack.mrkdwn import escaped
@@ -20,11 +26,17 @@ from raftchat.server.views.rooms import page_of_rooms, people_in
 
 _TYPES = {"public_channel": "channel", "private_channel": "group", "im": "im", "mpim": "mpim"}
 _STEP = 1000
+_INVITED_MAX = 1000
 _NOT_FOR_THIS_TYPE = "method_not_supported_for_channel_type"
 
 
 @method("conversations.list")
 async def _list(call: Call) -> Json:
+    return await _page_of_channels(call, 0)
+
+
+async def _page_of_channels(call: Call, member: int) -> Json:
+    """`member`: only the rooms that this account is in, unless it is 0."""
     services, state, limit = call.services, call.services.replica.state, limit_of(call)
     types = {_TYPES.get(name) for name in call.words("types") or ["public_channel"]}
     if None in types:
@@ -33,6 +45,8 @@ async def _list(call: Call) -> Json:
 
     def is_wanted(room: bytes) -> bool:
         if without_archived and state.room_settings.is_archived(room):
+            return False
+        if member and not is_in_room(state, member, room):
             return False
         return ids.channel_type(state, room) in types and services.visibility.sees(call.session, room)
 
@@ -52,6 +66,13 @@ async def _list(call: Call) -> Json:
     found, last = await call.queued(services.lists, find)
     channels = [shown for room, shown in found.items() if services.visibility.sees(call.session, room)]
     return {"channels": channels, **next_cursor(last)}
+
+
+@method("users.conversations")
+async def _list_joined(call: Call) -> Json:
+    if (account := call.person(call.text("user")) if call.text("user") else call.session.account) is None:
+        raise SlackError("user_not_found")
+    return await _page_of_channels(call, account.id)
 
 
 @method("conversations.info")
@@ -107,6 +128,59 @@ async def _join(call: Call) -> Json:
     return {"channel": _channel(call, room), **(warning if was_member else {})}
 
 
+@method("conversations.create", writes=True, errors={"room_in_use": "name_taken", "room_private": "name_taken"})
+async def _create(call: Call) -> Json:
+    services, session = call.services, call.session
+    try:
+        room = room_key(call.text("name"), services.config)
+    except Refused as refused:
+        names = {"room_empty": "invalid_name_required", "room_too_long": "invalid_name_maxlength"}
+        raise SlackError(names.get(refused.code, "invalid_name_specials"), refused.detail) from None
+    require_all_rooms(session)
+    await services.wait_current()
+    refuse_external(session)
+    if services.replica.state.is_listed(room) or room in services.replica.state.access.rooms:
+        raise SlackError("name_taken")
+    if not call.flag("is_private"):
+        await create_public(services, session, room)
+    elif services.auth == "open":
+        raise auth_open()
+    else:
+        await commit_account_change(services, session, make_private(room, call.writer.acting_as(session.account.id)))
+    return {"channel": _channel(call, room)}
+
+
+@method("conversations.invite", writes=True, errors={"account_not_found": "user_not_found"})
+async def _invite(call: Call) -> Json:
+    room, users = await call.room(), dict.fromkeys(call.words("users"))
+    services, session, state = call.services, call.session, call.services.replica.state
+    require_all_rooms(session)
+    call.require_invited(room)
+    require_unarchived(services, room)
+    if not users or len(users) > _INVITED_MAX:
+        raise SlackError("too_many_users" if users else "no_user")
+    people = [account for user in users if (account := call.person(user)) and not account.disabled]
+    if len(people) < len(users):
+        raise SlackError("user_not_found")
+    if room in state.directs.people:
+        raise SlackError(_NOT_FOR_THIS_TYPE)
+    if not (new := [account for account in people if not is_in_room(state, account.id, room)]):
+        raise SlackError("cant_invite_self" if people == [session.account] else "already_in_channel")
+    if room in state.access.rooms:
+        if services.visibility.role(session, room) is not RoomRole.OWNER and not session.account.is_admin:
+            raise SlackError("restricted_action", "Only the owners of a private room add members.")
+        for account in new:
+            command = set_member(room, account.id, RoomRole.MEMBER, call.writer.acting_as(session.account.id))
+            await commit_account_change(services, session, command)
+    elif any(account.is_external for account in (session.account, *new)):
+        raise SlackError("restricted_action", "External people neither add nor are added to a public room this way.")
+    else:
+        await services.require_level(ADDING_LEVEL)
+        for account in new:
+            await add_colleague(services, session, room, account)
+    return {"channel": _channel(call, room)}
+
+
 @method("conversations.leave", writes=True)
 async def _leave(call: Call) -> Json:
     room = await call.room()
@@ -124,7 +198,7 @@ async def _set_topic(call: Call) -> Json:
     if call.arguments.get("topic") is None:
         call.text("topic", required=True)
     room = await call.room()
-    topic, _ = await call.content(room, "topic")
+    topic, _ = await to_message(call.services, call.session, room, {"text": call.text("topic")})
     # A topic is one line here.
     await set_topic(call.services, call.writer, room, " ".join(topic.split()))
     return {"channel": _channel(call, room)}
@@ -162,6 +236,10 @@ def _channel(call: Call, room: bytes) -> Json:
         "is_archived": state.room_settings.is_archived(room),
         "is_member": _is_member(call, room),
         **dict.fromkeys(("is_group", "is_general", "is_shared", "is_ext_shared", "is_org_shared"), False),
+        "is_pending_ext_shared": False,
+        "pending_shared": [],
+        "updated": created_ms,
+        "unlinked": 0,
     }
     if kind == "im":
         other = next((id for id in state.directs.people[room] if id != me), me)

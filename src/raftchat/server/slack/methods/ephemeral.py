@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from raftchat.server.actions.commanding import show_to
 from raftchat.server.slack.calls import Call, method
+from raftchat.server.slack.drafts import linked_files, payload_of, required_draft
 from raftchat.server.slack.errors import SlackError
 from raftchat.server.slack.methods.chat import destination, thread_members
 from raftchat.server.slack.shapes import Json
@@ -16,10 +17,10 @@ async def _post_ephemeral(call: Call) -> Json:
     if not call.session.account.is_bot:
         # A person could write to anybody without a trace, also in a room for announcements.
         raise SlackError("not_allowed_token_type", "Only a bot can send ephemeral messages.")
-    text, _ = await call.content(room)
-    if not text:
-        raise SlackError("no_text")
+    draft = await required_draft(call, room, payload_of(call))
+    if linked_files(call, room, draft):
+        call.warn("file_not_shared", "The link leads to a file that is not posted in this room.")
     if (person := call.person(user)) is None:
         raise SlackError("user_not_in_channel")
-    await show_to(services, call.writer, room, person, text, thread_members(call, room).get("ReplyTo", 0))
+    await show_to(services, call.writer, room, person, draft, thread_members(call, room).get("ReplyTo", 0))
     return {"message_ts": f"{services.time_ms() / 1000:.6f}"}

@@ -11,13 +11,14 @@ from hashlib import sha256
 from raftchat.chat.errors import Refused
 from raftchat.chat.files.attachments import ALT_MAX_BYTES, ATTACHMENTS_MAX, Attachment, checked_name
 from raftchat.chat.files.tickets import LEVEL, Ticket
-from raftchat.server.actions.posting import post_converted
+from raftchat.server.actions.posting import post_draft
 from raftchat.server.files.rights import own_upload, readable_file, uploader_of
 from raftchat.server.files.storing import require_upload_quota
 from raftchat.server.http.problems import Problem, refused_body
 from raftchat.server.slack import ids
 from raftchat.server.slack.calls import Call, method
 from raftchat.server.slack.cursors import next_cursor
+from raftchat.server.slack.drafts import draft_of, payload_of
 from raftchat.server.slack.errors import SlackError, invalid_argument
 from raftchat.server.slack.methods.chat import destination, served_message, thread_members
 from raftchat.server.slack.shapes import Json
@@ -63,10 +64,10 @@ async def _complete_upload(call: Call) -> Json:
     for at, room in enumerate(dict.fromkeys(rooms)):
         if at:
             call.admit_again()
-        text, mentioning = await call.content(room, "initial_comment")
-        body = {"Message": text, "Files": [file for file, _ in uploads], **thread_members(call, room)}
+        draft = await draft_of(call, room, payload_of(call, "initial_comment"))
+        body = {"Files": [file for file, _ in uploads], **thread_members(call, room)}
         key = sha256(b" ".join((room, *map(str.encode, tickets)))).hexdigest().encode()
-        posted = await post_converted(call.services, call.writer, room, body, mentioning, key)
+        posted = await post_draft(call.services, call.writer, room, draft, body, key)
         await call.services.wait_applied(posted.id)
         if not at and (served := served_message(call, room, posted.id)) is not None:
             shown = call.shapes.message(room, served)["files"]

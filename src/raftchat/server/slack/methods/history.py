@@ -31,7 +31,7 @@ class _Span(NamedTuple):
 
 @method("conversations.history")
 async def _history(call: Call) -> Json:
-    room = await call.room()
+    call.require_invited(room := await call.room())
     # As at Slack, a program that polls with `oldest` alone gets the messages next to it first.
     forward = bool(microseconds(call.text("oldest"))) and not microseconds(call.text("latest"))
     messages, last = await _page(call, room, _span(call, room, forward=forward), None, forward=forward)
@@ -44,6 +44,7 @@ async def _history(call: Call) -> Json:
 async def _replies(call: Call) -> Json:
     """As at Slack, every page begins with the thread's first message, and the `ts` of a reply gives only that reply."""
     ts, room, replica = call.text("ts", required=True), await call.room(), call.services.replica
+    call.require_invited(room)
     root = message_of(replica, room, ts) or 0
     served, has_replies = served_message(call, room, root), bool(root and replica.replies(room, root))
     if served is None and not has_replies:

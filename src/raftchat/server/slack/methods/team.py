@@ -1,8 +1,8 @@
-"""`auth.test` and `team.info`: who and where a token is."""
+"""`auth.test`, `team.info` and `emoji.list`: who and where a token is."""
 
 from __future__ import annotations
 
-from urllib.parse import urlsplit
+from urllib.parse import quote, urlsplit
 
 from raftchat.server.slack import ids
 from raftchat.server.slack.calls import Call, method
@@ -32,6 +32,12 @@ async def _team_info(call: Call) -> Json:
     icon = {f"image_{size}": f"{url}/team/logo" for size in (34, 44, 68, 88, 102, 132, 230) if has_logo}
     team = {"id": call.shapes.team, "name": _name(call), "url": f"{url}/", "domain": urlsplit(url).hostname or ""}
     return {"team": team | {"email_domain": "", "icon": icon | {"image_default": not has_logo}}}
+
+
+@method("emoji.list")
+async def _emoji(call: Call) -> Json:
+    own = call.services.replica.state.emoji.by_name
+    return {"emoji": {name: f"{call.base_url}/files/{own[name][0]}/{quote(name)}" for name in sorted(own)}}
 
 
 def _name(call: Call) -> str:

@@ -1,4 +1,4 @@
-"""Slack's Socket Mode: a bot's events and slash commands over a WebSocket.
+"""Slack's Socket Mode: a bot's events, slash commands and interactions over a WebSocket.
 
 | module | does |
 |---|---|
@@ -6,7 +6,8 @@
 | `connection` | one socket: sends events while it is the bot's holder, and reports its progress |
 | `events` | finds a bot's events in the log, and renders them |
 | `window` | what was sent and not acknowledged; no I/O |
-| `commands` | a slash command's envelope, and the bot's answers to it |
+| `requests` | hands over slash commands and interactions, and carries out the acknowledgements |
+| `payloads` | renders these |
 
 `methods/apps.py` hands out the URL. What the cluster keeps is in `chat/bots/bot_places.py` and
 `chat/bots/bot_passes.py`.

@@ -18,8 +18,8 @@ from msgspec.structs import replace
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.bots.bot_places import Place, Progress, TakeOver, end_of
 from raftchat.server.access.commits import commit_change
-from raftchat.server.actions.bot_calls import BotCalls, Call
 from raftchat.server.http.problems import Problem
+from raftchat.server.services.bot_calls import BotCalls, Call
 from raftchat.server.services.fanout.hub import text_frame
 from raftchat.server.services.services import Services
 from raftchat.server.slack.shapes import Json, Shapes
@@ -48,7 +48,7 @@ class Connection:
         session: Session,
         shapes: Shapes,
         holder: int,
-        take_command: Callable[[Call], None],
+        take_request: Callable[[Call], None],
     ) -> None:
         """`holder`: the index of its `Connect`."""
         self.bot = session.account.id
@@ -57,7 +57,7 @@ class Connection:
         self._socket = socket
         self._events = Events(services, session, shapes)
         self._holder = holder
-        self._take_command = take_command
+        self._take_request = take_request
         self._window: Window | None = None
         self._next: deque[int] = deque()
         self._found_up_to = 0
@@ -114,7 +114,7 @@ class Connection:
     async def _take_turns(self, handover_s: float) -> None:
         holders = BotCalls.of(self._services).holders
         while True:
-            holders[self._holder] = self._take_command
+            holders[self._holder] = self._take_request
             try:
                 await asyncio.sleep(handover_s)
                 await self._hold()

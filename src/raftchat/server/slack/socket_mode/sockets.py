@@ -22,9 +22,10 @@ from raftchat.server.services.fanout.hub import text_frame
 from raftchat.server.services.services import Services
 from raftchat.server.slack import ids
 from raftchat.server.slack.calls import base_url_of
+from raftchat.server.slack.responses import find_pass
 from raftchat.server.slack.shapes import Shapes
-from raftchat.server.slack.socket_mode.commands import Commands, find_pass
 from raftchat.server.slack.socket_mode.connection import Connection
+from raftchat.server.slack.socket_mode.requests import BotSocket, Requests
 from raftchat.server.websocket.protocol import EXTENSION, SocketProtocol
 from raftchat.server.websocket.socket_login import SocketLogin
 from raftchat.server.websocket.sockets import OpenSockets
@@ -36,7 +37,7 @@ SOCKETS_MAX = 10
 class Sockets:
     def __init__(self, services: Services) -> None:
         self._services = services
-        self._commands = Commands(services)
+        self._requests = Requests(services)
         self._connections: set[Connection] = set()
         self._open: Counter[int] = Counter()
         """By bot, from the handshake on."""
@@ -88,8 +89,8 @@ class Sockets:
         services.counters.sockets_opened += 1
         base_url = "".join(Query(scope["query_string"], services.config).all("base")) or base_url_of(services, scope)
         shapes = Shapes(services, session, base_url)
-        take_command = partial(self._commands.take, socket, scope, shapes)
-        connection = Connection(services, socket, session, shapes, holder, take_command)
+        take = partial(self._requests.take, BotSocket(socket, scope, shapes))
+        connection = Connection(services, socket, session, shapes, holder, take)
         login = SocketLogin(OpenSockets.of(services).logins, socket)
         login.begin(session)
         about = {"connection_info": {"app_id": ids.app_id(connection.bot)}, "debug_info": {"host": "raft-chat"}}
@@ -100,7 +101,7 @@ class Sockets:
             while (message := await receive())["type"] != "websocket.disconnect":
                 if isinstance(envelope := (frame := _object(message.get("text"))).get("envelope_id"), str):
                     connection.acknowledge(envelope)
-                    self._commands.acknowledge(connection.bot, envelope, frame.get("payload"))
+                    self._requests.acknowledge(connection.bot, envelope, frame.get("payload"))
         finally:
             running.cancel()
             self._connections.remove(connection)

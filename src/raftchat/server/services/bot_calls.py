@@ -1,4 +1,8 @@
-"""Reaches the socket that gets a bot's events, on whichever worker of whichever node it is."""
+"""Reaches the socket that gets a bot's events, on whichever worker of whichever node it is.
+
+A *holder* is a number at which one worker takes calls. That of a bot's socket is its `Place.holder`. Whoever waits for
+a bot's answer has one too, so the answer is a call, and the socket's worker can ask whether it is still awaited.
+"""
 
 from __future__ import annotations
 
@@ -13,7 +17,14 @@ from raftchat.server.services.services import Services
 
 ATTEMPTS = 6
 REPEAT_S = 0.5
+READING_S = 2.0
+"""For a bot to answer a ping."""
+ANSWER_S = 5.0
+"""For a bot to acknowledge. Slack waits three seconds."""
+_WANTED_S = 15.0
 _REMEMBERED_MAX = 1_000
+_ASKERS = 1 << 52
+"""Their holders begin here, above every index, and stay exact in any parser of JSON."""
 
 Call = dict[str, Any]
 """Empty: it only asks whether the socket is there."""
@@ -23,7 +34,7 @@ class BotCalls(Feature):
     def __init__(self, services: Services) -> None:
         super().__init__(services)
         self.holders: dict[int, Callable[[Call], None]] = {}
-        """This worker's sockets, by `Place.holder`. Their functions must neither wait nor raise."""
+        """This worker's. Their functions must neither wait nor raise."""
         self._signals = signals = services.signals
         self._names = (f"{signals.worker}-{number}" for number in count())
         self._waiting: dict[str, asyncio.Event] = {}
@@ -31,12 +42,35 @@ class BotCalls(Feature):
         signals.on("bot call", self._on_call, int, str, dict)
         signals.on("bot call taken", self._on_taken, str)
 
-    async def call(self, holder: int, call: Call) -> bool:
+    async def ask(self, holder: int, call: Call) -> Call | None:
+        """The answer for `call["asker"]`. Empty if none came in time, and None if the call was not confirmed."""
+        answers: asyncio.Queue[Call] = asyncio.Queue()
+        asker = self._new_asker(answers.put_nowait)
+        try:
+            if not await self.call(holder, call | {"asker": asker}) and answers.empty():
+                return None
+            return await asyncio.wait_for(answers.get(), READING_S + ANSWER_S + 1)
+        except TimeoutError:
+            return {}
+        finally:
+            del self.holders[asker]
+
+    async def tell(self, holder: int, call: Call) -> bool:
+        """Like `call`, with an `asker` that stays for as long as the call is still wanted."""
+        asker = self._new_asker(lambda _: None)
+        asyncio.get_running_loop().call_later(_WANTED_S, self.holders.pop, asker)
+        return await self.call(holder, call | {"asker": asker})
+
+    def _new_asker(self, take: Callable[[Call], None]) -> int:
+        self.holders[asker := _ASKERS + int.from_bytes(self._services.random_bytes(6))] = take
+        return asker
+
+    async def call(self, holder: int, call: Call, attempts: int = ATTEMPTS) -> bool:
         """Whether the socket confirmed the call. Signals can be lost, so it is repeated, but taken only once."""
         name = next(self._names)
         taken = self._waiting[name] = asyncio.Event()
         try:
-            for _ in range(ATTEMPTS):
+            for _ in range(attempts):
                 self._signals.send("bot call", holder, name, call)
                 try:
                     async with asyncio.timeout(REPEAT_S):

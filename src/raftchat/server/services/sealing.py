@@ -1,4 +1,4 @@
-"""Encrypts and authenticates what sign-on stores in cookies and in the log, with AES-GCM.
+"""Encrypts and authenticates what is handed out to come back later, such as a cookie, with AES-GCM.
 
 The cipher is imported late: it is rarely needed, and would delay every start.
 """

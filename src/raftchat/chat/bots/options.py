@@ -1,0 +1,34 @@
+"""What a bot offers besides slash commands, and how it is treated. `Bots` keeps it, from feature level 4 on."""
+
+from __future__ import annotations
+
+from typing import Annotated, NamedTuple
+
+from msgspec import Meta
+
+from raftchat.chat.values import Value
+
+LEVEL = 4
+SHORTCUTS_MAX = 20
+
+
+class Shortcut(Value):
+    label: Annotated[str, Meta(min_length=1, max_length=100)]
+    name: Annotated[str, Meta(min_length=1, max_length=255, description="What the bot is told: Slack's `callback_id`.")]
+    on_message: Annotated[bool, Meta(description="It is in the menu of each message, instead of the room's.")] = False
+
+
+class Options(Value):
+    invited_only: bool = False
+    """It is in no public room by default."""
+    home: bool = False
+    assistant: bool = False
+    reads_emails: bool = False
+    shortcuts: Annotated[tuple[Shortcut, ...], Meta(max_length=SHORTCUTS_MAX)] = ()
+
+
+class OptionsSet(NamedTuple):
+    """An event."""
+
+    account: int
+    options: Options

@@ -1,0 +1,93 @@
+"""The client's calls with which a bot streams an answer, and with which a person uses what a bot offers."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Any, Literal
+
+import httpx2
+
+from raftchat.client.connection import Connection, names, only_given
+from raftchat.client.paths import message_path, room_path, segment
+from raftchat.client.types import Layout
+
+State = Mapping[str, Mapping[str, Sequence[str]]]
+
+
+class InteractionCalls(Connection):
+    async def start_answer(
+        self,
+        room: str,
+        text: str = "",
+        *,
+        reply_to: int | None = None,
+        thread_only: bool = False,
+        key: str | None = None,
+    ) -> int:
+        """As a bot, post a message that grows by `add_to_answer`. Returns its ID. `key` is as in `post`."""
+        body = only_given({"Text": text, "ReplyTo": reply_to, "ThreadOnly": thread_only})
+        return int((await self._post_once(f"{room_path(room)}/answers", body, key)).json()["ID"])
+
+    async def add_to_answer(
+        self,
+        room: str,
+        message_id: int,
+        text: str = "",
+        *,
+        end: bool = False,
+        layout: Layout = (),
+        key: str | None = None,
+    ) -> None:
+        """Add one piece at a time, at least once a minute. `layout` is shown below the text at the `end`."""
+        body = {"Text": text, "End": end, "Layout": list(layout)}
+        await self._post_once(f"{room_path(room)}/answers/{int(message_id)}", body, key)
+
+    async def give_hint(
+        self, room: str, *, thread: int = 0, status: str | None = None, prompts: Mapping[str, str] | None = None
+    ) -> None:
+        """As a bot, show a status until you post, or suggest prompts: their texts by their labels."""
+        listed = None if prompts is None else [{"Label": label, "Text": text} for label, text in prompts.items()]
+        body = only_given({"Thread": thread, "Status": status, "Prompts": listed})
+        await self._request("POST", f"{room_path(room)}/hints", json=body)
+
+    async def click(
+        self, room: str, message_id: int, control: str, *values: str, block: str = "", state: State | None = None
+    ) -> None:
+        """Use a control of a bot's message. Raises Refused if the bot is away."""
+        body = only_given({"Block": block, "Control": control, "Values": names(values), "State": state})
+        await self._request("POST", f"{message_path(room, message_id)}/clicks", json=body, idempotent=False)
+
+    async def use_offer(
+        self,
+        offer: str,
+        control: str = "",
+        *values: str,
+        block: str = "",
+        state: State | None = None,
+        act: Literal["click", "submit", "close"] = "click",
+    ) -> dict[str, str]:
+        """Like `click`, for an ephemeral message or a form. Returns the mistakes in a submitted form, by block."""
+        body = {"Offer": offer, "Act": act, "Block": block, "Control": control, "Values": names(values), "State": state}
+        response = await self._request("POST", "/me/offers", json=only_given(body), idempotent=False)
+        return dict(response.json()["Mistakes"])
+
+    async def use_shortcut(
+        self, bot: str, name: str, *, room: str | None = None, message_id: int | None = None
+    ) -> None:
+        """A shortcut on messages needs `room` and `message_id`."""
+        body = only_given({"Name": name, "RoomName": room, "ID": message_id})
+        await self._request("POST", f"/me/bots/{segment(bot)}/shortcuts", json=body, idempotent=False)
+
+    async def open_bot_home(self, bot: str) -> None:
+        """The bot sends it to your open pages."""
+        await self._request("POST", f"/me/bots/{segment(bot)}/home")
+
+    async def open_assistant_thread(self, bot: str, *, context: str = "", thread: int | None = None) -> tuple[str, int]:
+        """Begin a conversation, or return to `thread`. Returns its room and first message. `context`: a room."""
+        body = only_given({"Context": context, "Thread": thread})
+        made = (await self._request("POST", f"/me/bots/{segment(bot)}/threads", json=body, idempotent=False)).json()
+        return made["RoomName"], made["ID"]
+
+    async def _post_once(self, path: str, body: dict[str, Any], key: str | None) -> httpx2.Response:
+        key = self._key(key)
+        return await self._request("POST", path, json=body, headers={"Idempotency-Key": key}, key=key)

@@ -1,0 +1,227 @@
+"""What a message keeps of a call: blocks, attachments, metadata and linked files; and Slack's limits."""
+
+from __future__ import annotations
+
+import json
+import time
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from raftchat.chat.feature_level import raise_level
+from raftchat.chat.schedule.clock import Tick
+from raftchat.chat.team.groups import set_group
+from tests.slack.workspace import Workspace, error_of, running_workspace
+from tests.support.blocks import actions, button, field, options, plain, section
+from tests.support.waiting import wait_for
+
+CARD = {"color": "danger", "text": "down"}
+METADATA = {"event_type": "deploy", "event_payload": {"id": 7}}
+
+
+def newest(space: Workspace, **arguments: Any) -> dict[str, Any]:
+    return space.bot.conversations_history(channel=space.hall, **arguments)["messages"][0]
+
+
+def test_blocks_attachments_and_metadata_come_back_as_they_were_given(space: Workspace) -> None:
+    blocks = [section("*Ready*", block_id="top", accessory=button("go", value="7"))]
+    space.bot.chat_postMessage(channel=space.hall, text="Ready?", blocks=blocks, attachments=[CARD], metadata=METADATA)
+    read = newest(space)
+    assert (read["text"], read["blocks"], read["metadata"]) == ("Ready?", blocks, METADATA)
+    assert read["attachments"] == [{"id": 1, **CARD}]
+    stored = space.latest()
+    assert stored["Message"] == "**Ready**\n[Go]\n> 🔴 down"
+    go = {"Type": "button", "Name": "go", "Label": "Go", "Value": "7"}
+    assert stored["Layout"] == [
+        {"Type": "text", "Name": "top", "Text": "**Ready**", "Controls": [go]},
+        {"Type": "text", "Text": "> 🔴 down"},
+    ]
+
+
+def test_an_update_keeps_the_attachments_and_metadata_that_it_does_not_name(space: Workspace) -> None:
+    given = {"text": "a", "blocks": [actions(button("go"))], "attachments": [CARD], "metadata": METADATA}
+    place = {"channel": space.hall, "ts": space.bot.chat_postMessage(channel=space.hall, **given)["ts"]}
+    space.bot.chat_update(**place, attachments=[CARD | {"text": "up"}])
+    assert (space.latest()["Message"], "Layout" in space.latest()) == ("a\n[Go]\n> 🔴 up", True)
+    space.bot.chat_update(**place, attachments=[CARD])
+    space.bot.chat_update(**place, text="b")
+    assert (space.latest()["Message"], "Layout" in space.latest()) == ("b\n> 🔴 down", False)
+    assert newest(space)["metadata"] == METADATA
+    space.bot.chat_update(**place, attachments=[])
+    assert space.latest()["Message"] == "b"
+    space.bot.chat_update(**place, metadata={"event_type": "undone", "event_payload": {}})
+    assert (space.latest()["Message"], newest(space)["metadata"]["event_type"]) == ("b", "undone")
+
+
+def test_a_message_that_is_sent_back_with_its_blocks_stays_as_it_is(space: Workspace) -> None:
+    """Bolt's assistant does that to store its context."""
+    text = f"# Hi\n| a | b |\n|---|---|\n| <@{space.user('zoe')}> | 2 |"
+    read = space.bot.chat_postMessage(channel=space.hall, markdown_text=text)["message"]
+    before = space.latest()["Message"]
+    assert {"type": "user", "user_id": space.user("zoe")} in read["blocks"][0]["elements"][0]["elements"]
+    space.bot.chat_update(
+        channel=space.hall, ts=read["ts"], text=read["text"], blocks=read["blocks"], metadata=METADATA
+    )
+    assert (space.latest()["Message"], newest(space)["metadata"]) == (before, METADATA)
+
+
+@pytest.mark.parametrize("as_block", [False, True])
+def test_markdown_has_names_for_ids_and_emoji_but_not_in_code(space: Workspace, as_block: bool) -> None:
+    space.commit(set_group("ops", [space.account("yan")]).command())
+    zoe, ops = space.user("zoe"), space.bot.usergroups_list()["usergroups"][0]["id"]
+    text = f"<@{zoe}> <#{space.hall}> <!subteam^{ops}> :tada: <https://a.example|a> `<@{zoe}> :tada:`\n```\n:tada:\n```"
+    given = {"blocks": [{"type": "markdown", "text": text}]} if as_block else {"markdown_text": text}
+    space.bot.api_call("chat.postMessage", json={"channel": space.hall, **given})
+    stored = space.latest()
+    assert stored["Message"] == f"@zoe #hall @ops 🎉 [a](https://a.example) `<@{zoe}> :tada:`\n```\n:tada:\n```"
+    assert sorted(stored["Mentions"]) == ["yan", "zoe"]
+
+
+@pytest.mark.parametrize("nudge", [0.000001, 0.00001, 0.001])
+def test_a_bound_just_beside_a_message_leaves_it_out(space: Workspace, nudge: float) -> None:
+    ts = float(space.bot.chat_postMessage(channel=space.hall, text="once")["ts"])
+
+    def texts(**bounds: Any) -> list[str]:
+        return [each["text"] for each in space.bot.conversations_history(channel=space.hall, **bounds)["messages"]]
+
+    assert texts(oldest=ts + nudge) == texts(oldest=ts + nudge, inclusive=True) == texts(latest=ts - nudge) == []
+    assert texts(oldest=ts - nudge) == texts(latest=ts + nudge) == ["once"]
+
+
+def test_a_poller_that_adds_a_microsecond_misses_no_neighbour_and_older_messages_keep_their_ts(tmp_path: Path) -> None:
+    def post(text: str) -> str:
+        return space.bot.chat_postMessage(channel=space.hall, text=text)["ts"]
+
+    with running_workspace(tmp_path, level=3) as space:
+        old = post("old")
+        space.commit(raise_level(4))
+        space.worker.raft.time_ms += 100
+        times = [old, *map(post, "abc")]
+        for at, ts in enumerate(times):
+            for oldest in (ts, float(ts) + 0.000001):
+                later = space.bot.conversations_history(channel=space.hall, oldest=oldest)["messages"]
+                assert [each["ts"] for each in later] == times[:at:-1]
+        assert [each["ts"] for each in space.bot.conversations_history(channel=space.hall)["messages"]] == times[::-1]
+
+
+def test_a_post_that_links_to_an_upload_is_safe_to_repeat(space: Workspace) -> None:
+    link = space.bot.files_upload_v2(filename="a.txt", content="abc")["file"]["permalink"]
+    space.worker.call(space.worker.raft.know_keys)
+    space.bot.headers["Idempotency-Key"] = "once"
+    assert len({space.bot.chat_postMessage(channel=space.hall, text=link)["ts"] for _ in range(2)}) == 1
+
+
+@pytest.mark.parametrize("way", ["text", "image", "update"])
+def test_a_link_to_an_upload_shares_the_file(space: Workspace, way: str) -> None:
+    file = space.bot.files_upload_v2(filename="a b.txt", content="abc")["file"]
+    path = file["permalink"].removeprefix(space.url)
+    assert space.ask("GET", path, space.zoe).status_code == 404
+    image = {"type": "image", "alt_text": "chart", "slack_file": {"id": file["id"]}}
+    ts = space.bot.chat_postMessage(
+        channel=space.hall,
+        text=f"<{file['permalink']}| >" if way == "text" else "soon",
+        blocks=[image] * (way == "image"),
+    )["ts"]
+    if way == "update":
+        space.bot.chat_update(channel=space.hall, ts=ts, text=f"see {file['permalink']}.")
+    assert [each["Name"] for each in space.latest()["Files"]] == ["a b.txt"]
+    assert space.ask("GET", path, space.zoe).content == b"abc"
+    space.bot.chat_postMessage(channel=space.hall, text=file["permalink"])
+    assert "Files" not in space.latest()
+
+
+def test_a_link_to_somebody_elses_upload_shares_nothing(space: Workspace) -> None:
+    file = space.client(space.zoe).files_upload_v2(filename="a.txt", content="abc", channel=space.vault)["file"]
+    space.let_in("robot")
+    space.bot.chat_postMessage(channel=space.hall, text=file["permalink"])
+    assert "Files" not in space.latest()
+
+
+TOO_MUCH = {
+    "blocks": [section("a")] * 50,
+    "text": [section("a" * 3001)],
+    "empty text": [section("")],
+    "fields": [{"type": "section", "fields": [plain("a")] * 11}],
+    "header": [{"type": "header", "text": plain("a" * 151)}],
+    "label": [actions(button("a", "a" * 76), name="x")],
+    "value": [actions(button("a", value="a" * 2001), name="x")],
+    "elements": [actions(*(button(f"a{n}") for n in range(26)), name="x")],
+    "options": [field("a", "static_select", options=options(*map(str, range(101))))],
+    "option": [field("a", "checkboxes", options=options("a" * 151))],
+    "same block": [actions(button("a"))],
+    "same action": [actions(button("a"), button("a"), name="x")],
+    "no type": [{"text": "a"}],
+}
+
+
+def test_blocks_past_slacks_limits_get_its_error(space: Workspace) -> None:
+    space.set_options(InvitedOnly=True)
+    space.bot.conversations_join(channel=space.hall)
+    index = space.state.applied_index
+    for name, blocks in TOO_MUCH.items():
+        arguments = {"channel": space.hall, "text": "x", "blocks": [actions(button("go")), *blocks]}
+        assert error_of(space.bot.api_call, api_method="chat.postMessage", json=arguments) == "invalid_blocks", name
+    assert space.state.applied_index == index
+    most = [actions(button("go", "a" * 75, value="a" * 2000)), section("a" * 3000), *[section("a")] * 48]
+    assert "warning" not in space.bot.chat_postMessage(channel=space.hall, text="x", blocks=most).data
+
+
+def test_an_alert_past_the_limits_is_still_posted_unless_its_bot_must_be_invited(space: Workspace) -> None:
+    for blocks, error in (
+        ([section("a" * 3001)], "invalid_blocks"),
+        ([section("a" * 3001), actions(button("go"))], "invalid_blocks"),
+        ([actions({"type": "multi_button"})], "invalid_blocks"),
+        ([section("a" * 3000)] * 30, "msg_blocks_too_long"),
+    ):
+        space.set_options(InvitedOnly=False)
+        assert space.bot.chat_postMessage(channel=space.hall, text="x", blocks=blocks)["warning"] == error
+        assert "Layout" not in space.latest()
+        space.set_options(InvitedOnly=True)
+        space.bot.conversations_join(channel=space.hall)
+        assert error_of(space.bot.chat_postMessage, channel=space.hall, text="x", blocks=blocks) == error
+
+
+def test_what_cannot_be_shown_is_named_and_only_web_addresses_are_opened(space: Workspace) -> None:
+    elements = {"type": "external_select", "action_id": "a"}, button("b", url="javascript:alert(1)")
+    answer = space.bot.chat_postMessage(channel=space.hall, text="x", blocks=[actions(*elements), {"type": "hologram"}])
+    assert answer["response_metadata"]["messages"][0].endswith("cannot be shown: external_select, hologram")
+    controls, other = space.latest()["Layout"]
+    assert controls["Controls"] == [
+        {"Type": "unsupported", "Name": "a", "Label": "external_select"},
+        {"Type": "button", "Name": "b", "Label": "Go"},
+    ]
+    assert (other["Type"], other["Text"]) == ("unsupported", "hologram")
+
+
+def test_only_a_bot_has_controls(space: Workspace) -> None:
+    space.client(space.zoe).chat_postMessage(channel=space.hall, text="x", blocks=[actions(button("go"))])
+    assert "Layout" not in space.latest()
+    layout = [{"Type": "controls", "Controls": [{"Type": "button", "Name": "go"}]}]
+    assert space.ask("POST", "/rooms/hall", space.zoe, {"Message": "x", "Layout": layout}).is_success
+    assert "Layout" not in space.latest()
+    assert space.ask("POST", "/rooms/hall", space.made.token, {"Message": "x", "Layout": layout}).is_success
+    assert space.latest()["Layout"] == layout
+    refused = space.ask("POST", "/rooms/hall", space.made.token, {"Message": "x", "Layout": layout * 2})
+    assert refused.json()["code"] == "layout_invalid"
+
+
+def test_a_scheduled_message_keeps_its_buttons(space: Workspace) -> None:
+    arguments = {"channel": space.hall, "text": "x", "blocks": [actions(button("go"))]}
+    assert error_of(space.bot.chat_scheduleMessage, **arguments, post_at=1) == "time_in_past"
+    at_s = int(time.time()) + 2
+    space.bot.chat_scheduleMessage(**arguments, post_at=at_s)
+    space.worker.raft.time_ms = at_s * 1000
+    space.commit(Tick().command())
+    wait_for("it is posted", lambda: space.texts(space.made.token, "hall"))
+    assert newest(space)["blocks"] == arguments["blocks"]
+    assert "Layout" in space.ask("GET", "/rooms/hall", space.made.token).json()[0]
+
+
+def test_until_all_nodes_are_upgraded_blocks_are_text_and_the_bot_is_warned(tmp_path: Path) -> None:
+    with running_workspace(tmp_path, level=3, leader_wait_max_ms=50) as space:
+        answer = space.bot.chat_postMessage(channel=space.hall, text="x", blocks=[actions(button("go"))])
+        assert answer["warning"] == "upgrade_pending"
+        assert space.latest().keys() == {"ID", "PostedAt", "User", "Message"}
+        refused = space.ask("POST", "/rooms/hall/answers", space.made.token, {})
+        assert json.loads(refused.content)["code"] == "upgrade_pending"
