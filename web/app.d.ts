@@ -42,6 +42,7 @@ export type App = {
   notifier: import("./push/index.js").Notifier;
   composer: import("./room/composer.js").Composer;
   files: { avatars: Map<string, string> };
+  bots: import("./bots/index.js").Bots;
   calls: ReturnType<typeof import("./calls/index.js").mountCalls>;
   find(id: string): HTMLElement;
   ask(question: string, options: object): Promise<unknown>;

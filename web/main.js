@@ -1,5 +1,6 @@
 // Composes the page: makes the parts and starts them.
 
+import { Bots } from "./bots/index.js";
 import { mountDialogs } from "./dialogs/index.js";
 import { mountFiles } from "./files/index.js";
 import { mountFrame } from "./frame/index.js";
@@ -34,6 +35,7 @@ const app = {
 
 app.signOn = new SignOn(app, base, settings.SignOn);
 Object.assign(app, mountDialogs(app));
+app.bots = new Bots(app);
 mountBrand(app);
 mountFiles(app);
 mountPages(app);

@@ -72,6 +72,7 @@ def test_a_bot_is_created_tagged_changed_and_ended(page: Page, node: Node) -> No
     open_room(page, "general")
     expect(row(page, id).locator(".bot")).to_have_text("bot")
     slack = WebClient(first["SLACK_BOT_TOKEN"], base_url=first["SLACK_API_URL"])
+    slack.conversations_join(channel=slack.conversations_list()["channels"][0]["id"])
     slack.chat_postMessage(channel="general", text="Alert", attachments=[{"color": "danger", "text": "<!here> full"}])
     expect(page.locator(".mentions-me .alert.red")).to_contain_text("@here full")
     row(page, id).locator("strong").click()

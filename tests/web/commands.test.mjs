@@ -8,6 +8,7 @@ import { layOut } from "../../web/room/layout.js";
 import { Commands } from "../../web/state/commands.js";
 import { people } from "../../web/state/people.js";
 import { Store } from "../../web/state/store.js";
+import { takeTrigger } from "../../web/state/triggers.js";
 
 const OPS = { room: "ops", thread: 0 };
 const ADA = { ID: 1, User: "ada" };
@@ -23,7 +24,8 @@ function page() {
     /** @type {object[]} */
     calls: [],
     say: (/** @type {object} */ said) => void said,
-    onFrame: (flag, name, listener) => (chat.say = (said) => listener({ [name]: said })),
+    withdraw: (/** @type {string} */ id) => void id,
+    onFrame: (flag, name, listener) => (chat[name === "Ephemeral" ? "say" : "withdraw"] = (said) => listener({ [name]: said })),
     commands: async () => {
       chat.lists += 1;
       return chat.offered;
@@ -38,7 +40,9 @@ test("typing a command asks for the list once, and sends the text to its bot", a
   assert.deepEqual(await commands.beginning("ops", "/D"), chat.offered);
   assert.deepEqual(await commands.beginning("ops", "/x"), []);
   assert.equal(await commands.run({ ...OPS, thread: 5 }, "/Deploy  web\nnow "), true);
-  assert.deepEqual([chat.lists, chat.calls], [1, [{ room: "ops", command: "/deploy", text: "web\nnow", thread: 5 }]]);
+  const [{ trigger }] = chat.calls;
+  assert.deepEqual([chat.lists, chat.calls], [1, [{ room: "ops", command: "/deploy", text: "web\nnow", thread: 5, trigger }]]);
+  assert.deepEqual([takeTrigger(trigger), takeTrigger(trigger), takeTrigger("other")], [true, false, false]);
   assert.deepEqual(commands.ephemerals.map(({ to }) => to), ["robot"]);
 });
 
@@ -66,6 +70,20 @@ test("the client takes a 202 without a body as success", async () => {
   const io = { fetch: async () => new Response(null, { status: 202 }) };
   const chat = new RaftChat({ nodes: "http://a:1", io });
   assert.equal(await chat.runCommand({ room: "ops", command: "/deploy" }), null);
+});
+
+test("a bot replaces and withdraws its newest message of an ID, and no other bot's", () => {
+  const { chat, commands } = page();
+  const say = (Text, more) => chat.say({ RoomName: "ops", User: "robot", ID: "a", Text, ...more });
+  for (const text of ["one", "two"]) say(text);
+  say("three", { Replaces: true });
+  say("four", { Replaces: true, User: "other" });
+  assert.deepEqual(commands.ephemerals.map(({ text }) => text), ["one", "three", "four"]);
+  chat.withdraw("a");
+  assert.equal(commands.ephemerals.length, 2);
+  say("with buttons", { ID: "b-1" });
+  say("five", { ID: "b", Replaces: true });
+  assert.deepEqual(commands.ephemerals.slice(2).map(({ text }) => text), ["five"]);
 });
 
 test("a refused call leaves no row", async () => {

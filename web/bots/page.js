@@ -1,4 +1,4 @@
-// The administrators' page of bots: create them, change their commands, replace their tokens, and end them.
+// The administrators' page of bots: create them, see how they do, change their settings, replace their tokens, and end them.
 
 import { Dialog } from "../dialogs/dialog.js";
 import { FormDialog } from "../dialogs/form-dialog.js";
@@ -10,6 +10,7 @@ import { copy } from "../ui/copy.js";
 import { Form } from "../ui/form.js";
 import { icon } from "../ui/icons.js";
 import { html, keyed } from "../ui/render.js";
+import { BotStatuses } from "./status.js";
 
 /** @typedef {import("../raftchat-calls.js").Bot} Bot */
 /** @typedef {Bot & import("../raftchat-calls.js").BotTokens} BotWithTokens */
@@ -23,6 +24,34 @@ const COMMANDS = {
   hint: "Optional, such as /deploy /rollback. The program must serve them.",
   codes: /^command/,
 };
+
+const MANIFEST = {
+  name: "manifest",
+  label: "Manifest of a Slack app",
+  hint: "Optional. Paste its manifest.json to set its commands, shortcuts, home and assistant.",
+  codes: /^(manifest|shortcuts)/,
+};
+const OPTIONS = /** @type {const} */ ([
+  ["invitedOnly", "InvitedOnly", "It hears only the rooms to which it was added, or that it joins"],
+  ["home", "Home", "It has a home"],
+  ["assistant", "Assistant", "It is an assistant, which answers direct messages in threads"],
+  ["readsEmails", "ReadsEmails", "It may read everybody's e-mail address"],
+]);
+
+/** @param {Values} values */
+function manifestMistake({ manifest }) {
+  try {
+    return manifest.trim() && JSON.parse(manifest) && null;
+  } catch {
+    return { manifest: "This is not JSON. Slack's page of the app shows the manifest in that form too." };
+  }
+}
+
+const manifestIn = (/** @type {string} */ text) => (text.trim() ? JSON.parse(text) : undefined);
+
+/** @param {Form} form */
+const manifestField = (form) => form.labelled(MANIFEST, (/** @type {any} */ { id, invalid, noteID }) => html`
+  <textarea id=${id} name="manifest" rows="3" spellcheck="false" dir="ltr" aria-invalid=${invalid} aria-describedby=${noteID}></textarea>`);
 
 const commandsIn = (/** @type {string} */ text) =>
   text.toLowerCase().split(/[\s,]+/).filter(Boolean).map((name) => (name.startsWith("/") ? name : `/${name}`));
@@ -42,10 +71,12 @@ export class BotsPage {
   #form;
   #creating;
   #changing;
+  #configuring;
   #tokens;
+  #statuses;
   /** @type {Bot[] | null} */
   #bots = null;
-  /** @type {Bot | null} Whose commands are being changed. */
+  /** @type {Bot | null} Whose settings are being changed. */
   #chosen = null;
   /** @type {BotWithTokens | null} */
   #made = null;
@@ -65,9 +96,15 @@ export class BotsPage {
       name: "create-bot",
       title: "Create a bot",
       yes: "Create bot",
-      fields: (/** @type {Form} */ form) => [form.field(NAME), commandsField(form, [])],
-      send: (/** @type {Values} */ { name, commands }) =>
-        app.chat.createBot({ name: cleanName(name), commands: commandsIn(commands) }),
+      fields: (/** @type {Form} */ form) => [form.field(NAME), commandsField(form, []), manifestField(form)],
+      check: /** @type {any} */ (manifestMistake),
+      send: (/** @type {Values} */ { name, commands, manifest }) =>
+        app.chat.createBot({
+          name: cleanName(name),
+          commands: commands.trim() ? commandsIn(commands) : undefined,
+          manifest: manifestIn(manifest),
+          invitedOnly: true,
+        }),
       done: (/** @type {Values} */ _, /** @type {BotWithTokens} */ made) => this.#showTokens(made),
       failed,
     });
@@ -81,13 +118,33 @@ export class BotsPage {
       done: () => this.enter(),
       failed,
     });
+    const box = (/** @type {typeof OPTIONS[number]} */ [name, field, label]) =>
+      html`<label class="form-check"><input name=${name} type="checkbox" .checked=${Boolean(this.#chosen?.[field])} />${label}</label>`;
+    this.#configuring = new FormDialog({
+      name: "bot-options",
+      title: "Change options",
+      yes: "Save",
+      fields: (/** @type {Form} */ form) => [OPTIONS.map(box), manifestField(form)],
+      check: /** @type {any} */ (manifestMistake),
+      send: (/** @type {Values} */ values) => {
+        // What is left as it was gives way to the manifest.
+        const changed = OPTIONS.filter(([name, field]) => name in values !== Boolean(this.#chosen?.[field]));
+        const options = Object.fromEntries(changed.map(([name]) => [name, name in values]));
+        return app.chat.setBot({ name: this.#chosen?.Name ?? "", manifest: manifestIn(values.manifest), ...options });
+      },
+      done: () => this.enter(),
+      failed,
+    });
+    this.#statuses = new BotStatuses(app.chat, draw);
   }
 
   async enter() {
     const load = ++this.#loads;
     try {
       const bots = await this.#app.chat.bots();
-      if (load === this.#loads) this.#bots = bots;
+      if (load !== this.#loads) return;
+      this.#bots = bots;
+      this.#statuses.follow(bots.filter(({ Disabled, HasTokens }) => HasTokens && !Disabled).map(({ Name }) => Name));
     } catch (problem) {
       if (load !== this.#loads) return;
       if (isRefusal(Object(problem))) this.#refusal = problem;
@@ -102,6 +159,8 @@ export class BotsPage {
     this.#bots = this.#refusal = null;
     this.#creating.discard();
     this.#changing.discard();
+    this.#configuring.discard();
+    this.#statuses.stop();
     this.#tokens.close();
     this.#form.reset();
   }
@@ -120,9 +179,9 @@ export class BotsPage {
     const run = async (/** @type {() => Promise<unknown>} */ call, /** @type {string} */ done) => {
       if (await this.#form.run(call, done)) this.enter();
     };
-    const change = () => {
+    const change = (/** @type {FormDialog} */ dialog) => () => {
       this.#chosen = bot;
-      this.#changing.show();
+      dialog.show();
     };
     const renew = async () => {
       const options = { explain: "The program stops until it has the new ones.", yes: "Replace tokens", danger: true };
@@ -140,7 +199,9 @@ export class BotsPage {
       await run(() => chat.deleteBot(name), `${name} was deleted.`);
     };
     return [
-      { label: "Change slash commands", run: change },
+      { label: "Show status", run: () => this.#statuses.show(name) },
+      { label: "Change slash commands", run: change(this.#changing) },
+      { label: "Change options", run: change(this.#configuring) },
       { label: "Create new tokens", run: renew },
       { label: Disabled ? "Enable" : "Disable", run: toggle },
       { label: "Delete bot", danger: true, run: remove },
@@ -154,7 +215,7 @@ export class BotsPage {
     return html`<li>
       <div class="who">
         ${avatar(Name)}
-        <div><bdi>${Name}</bdi><small>${Commands.join(" ") || "No slash commands"}</small></div>
+        <div><bdi>${Name}</bdi><small>${Commands.join(" ") || "No slash commands"}</small>${!obstacle && this.#statuses.summary(Name)}</div>
       </div>
       ${obstacle && html`<span class="tag bad">${obstacle}</span>`}
       ${rowMenu(Name, this.#form.busy, () => this.#menu(bot))}
@@ -188,7 +249,7 @@ export class BotsPage {
       <div class="section-head">
         <div>
           <h2>The team's bots</h2>
-          <p class="help">A bot reads and posts in public rooms, and in private rooms to which it was added.</p>
+          <p class="help">A new bot is in no room. Add it to one as you would add a person, or write to it directly.</p>
         </div>
         <button class="yes" id="to-create-bot" type="button" aria-haspopup="dialog"
           @click=${() => this.#creating.show()}>${icon("plus")}Create bot</button>

@@ -17,18 +17,18 @@ export class Confirm {
 
   // Resolves to true or false. With `field`, the label of a new password, it resolves to that password or null.
   // With `more`, a template with further fields, it resolves to their values by name, or false.
-  ask(question, { explain = "", yes = "Yes", danger = false, field = "", more = null } = {}) {
+  ask(question, { explain = "", yes = "Yes", no = "Cancel", danger = false, field = "", more = null } = {}) {
     this.#dialog.close();
     this.#form.reset();
     return new Promise((resolve) => {
-      this.#asked = { question, explain, yes, danger, field, more, resolve };
+      this.#asked = { question, explain, yes, no, danger, field, more, resolve };
       // A stray Enter must not confirm something dangerous.
       this.#dialog.show(field ? "input" : danger ? "#confirm-no" : "#confirm-yes");
     });
   }
 
   #view() {
-    const { question, explain, yes, danger, field, more, resolve } = this.#asked;
+    const { question, explain, yes, no, danger, field, more, resolve } = this.#asked;
     const agree = (values) => {
       resolve(field ? values.password : more ? values : true);
       this.#dialog.close();
@@ -39,7 +39,7 @@ export class Confirm {
       ${field && this.#form.field({ ...NEW_PASSWORD, label: field })}
       ${more}
       <div class="buttons trailing">
-        <button id="confirm-no" type="button" @click=${() => this.#dialog.close()}>Cancel</button>
+        <button id="confirm-no" type="button" @click=${() => this.#dialog.close()}>${no}</button>
         <button class="yes ${danger && "danger"}" id="confirm-yes" type="submit">${yes}</button>
       </div>
     `);

@@ -28,9 +28,16 @@ export function mountJoined({ store, chat }) {
     query = text;
     dialog.draw();
   };
+  const remove = (/** @type {string} */ user) =>
+    chat.removePerson({ room, user }).then(load, (error) => {
+      [users, problem] = [null, errorText(error)];
+      dialog.draw();
+    });
   const row = (/** @type {string} */ user) => html`<li>
     <span class="who">${avatar(user)}<span class="name">${nameView(user)}</span>${externalTag(people.get(user))}
       ${user === store.name && html`<small>you</small>`}</span>
+    ${people.get(user)?.Bot && store.account?.Role === "admin" && html`<button type="button" aria-label="Remove ${user}"
+      @click=${() => remove(user)}>Remove</button>`}
   </li>`;
   const view = () => {
     const found = (users ?? []).filter((user) => !query || people.rank(user, query) < Infinity);

@@ -78,6 +78,7 @@ export function mountHeader(app) {
         ${icon("search")}<span>Search</span><kbd>${shortcut}</kbd>
       </button>
       ${iconButton({ ...call, hidden: hidden || !app.calls.mayStart(store.room) })}
+      ${app.bots?.buttons(partner)}
       ${pinsButton(app)}
       ${filesButton(app)}
       ${iconButton({ ...settings, opens: "dialog", hidden, ...((room.direct || narrow.matches) && options) })}

@@ -56,6 +56,7 @@ export function showRoomMenu(app, opener, name) {
     app.calls.mayStart(name) && { label: "Start a call", icon: "video", run: () => app.calls.start(name) },
     { label: "Files", icon: "file", run: openFiles },
     { label: "Jump to date", icon: "calendar", run: () => app.jumpToDate(name) },
+    ...(app.bots?.shortcuts(name) ?? []),
     "-",
     { heading: "Notify me about" },
     ...(room.direct ? DIRECT_LEVELS : LEVELS).map(level),

@@ -166,6 +166,7 @@ export class MessageActions {
       this.hasAccount && { label: saveLabel(isSaved), icon: "bookmark", run: save },
       this.hasAccount && { label: "Remind me", icon: "clock", run: remind },
       this.#directItem(message),
+      ...(this.mayReact ? this.#app.bots?.shortcuts(room, message) ?? [] : []),
       this.hasAccount && { label: "About the author", icon: "user", run: () => this.author(message, opener) },
       "-",
       this.mayEdit(message) && { label: "Edit message", icon: "edit", run: () => this.edit(message) },

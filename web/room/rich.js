@@ -166,7 +166,7 @@ export function linkedText(text) {
 // New nodes on each call, so use it inside `memo`. The `mentioned` names are highlighted, `me` most of all.
 // "#name" is a link if `rooms` has that name. `byProgram`: quotes are its attachments, so mentions count there.
 // `quoted`: the links that are shown as quotes below. `edited`: when, in words.
-export function richText(text, { me = "", mentioned = [me], rooms = null, byProgram = false, quoted = [], edited = "" } = {}) {
+export function richText(text, { me = "", mentioned = [me], rooms = null, byProgram = false, quoted = [], edited = "", whole = false } = {}) {
   const tree = parsed(text);
   const names = markMentions(tree, text.includes("@") ? [...mentioned, ...teamLists.groups.keys()] : mentioned, byProgram);
   const isMe = (name) => addresses(name, me) || Boolean(mentioned.includes(me) && teamLists.groups.get(name)?.includes(me));
@@ -176,7 +176,7 @@ export function richText(text, { me = "", mentioned = [me], rooms = null, byProg
   const className = ONLY_EMOJI.test(teamEmojiIn(text).slice(0, 16).reduce((rest, code) => rest.replace(code.text, "🙂"), text)) ? "text only-emoji" : "text";
   const body = element("div", { className, dir: "auto" }, ...content);
   if (names.some(isMe)) body.classList.add("mentions-me");
-  const nodes = isLong(text) ? [body, foldButton(body)] : [body];
+  const nodes = isLong(text) && !whole ? [body, foldButton(body)] : [body];
   if (!edited) return nodes;
   // The style sheet draws its word, so that it is not copied with the text.
   const mark = element("small", { className: "edited", title: edited });

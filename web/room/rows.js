@@ -1,5 +1,6 @@
 // Templates for the days and rows that layout.js produces. A row keeps its elements when its message changes.
 
+import { streamingView } from "../bots/hints.js";
 import { botTag, isByProgram } from "../bots/tag.js";
 import { callOf, callView } from "../calls/card.js";
 import { filesView } from "../files/list.js";
@@ -34,14 +35,14 @@ const spokenText = ({ Message, Files = [] }) =>
 const hookIcon = ({ Icon }) => html`<span class="avatar hook" data-initials=${Icon} aria-hidden="true"></span>`;
 
 // A grouped row shows only its time, in the margin. Screen readers still get the name.
-export function messageContent(message, time, grouped, { me, rooms }, quote = null, tabIndex = 0, linked = []) {
+export function messageContent(message, time, grouped, { me, rooms }, quote = null, tabIndex = 0, linked = [], layout = null) {
   const { Message, Mentions, Hook, EditedAt } = message;
   const quoted = linked.map(({ href }) => href);
   const [byProgram, call] = [isByProgram(message), callOf(message)];
   const inputs = [Message, me, byProgram, mentioned(Mentions), linkCount(message, rooms), EditedAt, teamLists.revision, ...quoted];
   const text = () => {
-    const edited = EditedAt && fullText(new Date(EditedAt));
-    return richText(Message, { me, mentioned: Mentions, rooms, byProgram, quoted, edited });
+    const edited = EditedAt && !(byProgram && message.Source) && fullText(new Date(EditedAt));
+    return richText(Message, { me, mentioned: Mentions, rooms, byProgram, quoted, edited, whole: Boolean(message.Streaming) });
   };
   return html`
     ${!grouped && (Hook?.Icon ? hookIcon(Hook) : authorAvatar(message))}
@@ -52,12 +53,14 @@ export function messageContent(message, time, grouped, { me, rooms }, quote = nu
       ${guestTag(message, grouped ? "hidden" : undefined)}${time}
     </p>
     ${quote}
-    <div class="body">${call ? callView(call, tabIndex) : memo(inputs, text)}</div>
+    <div class="body">${call ? callView(call, tabIndex) : !(layout && message.Fallback) && memo(inputs, text)}${layout}${streamingView(message)}</div>
     ${linked.map((each) => linkedView(each, tabIndex))}
     ${filesView(message.Files, tabIndex)}`;
 }
 
-function messageRow({ key, message, grouped, quotes }, context) {
+function messageRow({ key, message: stored, grouped, quotes }, context) {
+  const { bots } = context.app;
+  const message = bots?.answers.shown(stored) ?? stored;
   const { timeline, me, rooms, actions, currentKey, hoveredKey, markedID } = context;
   const { ID, PostedAt, Pinned, Reactions, Replies } = message;
   const { room, thread } = timeline;
@@ -74,7 +77,8 @@ function messageRow({ key, message, grouped, quotes }, context) {
   const linked = quotesOf(message, context.app);
   const summary = Replies > 0 && !thread ? context.app.threads.summary(message) : null;
   if (summary) looks.push(JSON.stringify(summary), context.now.getDate());
-  return memo([message, room, me, people.revision, teamLists.revision, parent, actions.mayReact, ...quoteInputs(linked), ...looks], () => {
+  const layout = message.Layout && bots?.layoutOf({ timeline, key, message, tabIndex });
+  return memo([message, layout, room, me, people.revision, teamLists.revision, parent, actions.mayReact, ...quoteInputs(linked), ...looks], () => {
     const posted = new Date(PostedAt);
     const quote = quotes > 0 && quoteView(quotes, parent, actions, tabIndex);
     // A short cut for pointers. Keyboards and screen readers have the message's menu.
@@ -104,7 +108,7 @@ function messageRow({ key, message, grouped, quotes }, context) {
         aria-label="${authorName(message)}, ${clockText(posted)}: ${spokenText(message)}">
         ${Pinned && pinView()}
         ${saved && grouped && savedView()}
-        ${messageContent(message, time, grouped, context, quote, tabIndex, linked)}
+        ${messageContent(message, time, grouped, context, quote, tabIndex, linked, layout)}
         ${Reactions?.length > 0 && reactionsView(message, me, actions, tabIndex)}
         ${Replies > 0 && !thread && repliesView(message, summary, actions, tabIndex)}
         <div class=${inUse ? "acts" : "acts-idle"}>${shortcuts}${button("more", "More actions")}</div>
@@ -136,11 +140,13 @@ function unsentRow({ entry, grouped, held, quotes }, context) {
 }
 
 function ephemeralRow({ key, ephemeral }, context) {
-  const { user, text, to, date } = ephemeral;
+  const { user, text, to, date, offer } = ephemeral;
+  const message = { User: user, Message: text, Layout: ephemeral.layout, Fallback: true };
+  const layout = offer && context.app.bots.layoutOf({ timeline: context.timeline, key, message, offer, tabIndex: 0 });
   const time = html`<time class="when" datetime=${date.toISOString()}>${clockText(date)}</time>`;
   return html`
     <li class="message ephemeral" data-key=${key} tabindex="-1">
-      ${messageContent({ User: user, Message: text }, time, false, context)}
+      ${messageContent(message, time, false, context, null, 0, [], layout)}
       <p class="delivery">
         <span>${to ? html`Sent to <bdi>${shownName(to)}</bdi>, not to the room` : "Only you see this"}</span>
         <button type="button" data-act="dismiss" @click=${() => context.app.commands.dismiss(ephemeral)}>Dismiss</button>

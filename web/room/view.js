@@ -1,5 +1,6 @@
 // Shows one Timeline: keeps the reader's place, loads more near either end, and reports what was read.
 
+import { hintsView } from "../bots/hints.js";
 import { attention } from "../state/attention.js";
 import { Unseen } from "../state/unseen.js";
 import { copyText } from "../ui/copy.js";
@@ -120,6 +121,7 @@ export class RoomView {
       this.#store.on("inbox", this.#drawSoon),
       this.#store.on("team", this.#drawSoon),
       this.#store.on("ephemeral", this.#drawSoon),
+      this.#store.on("bots", this.#drawSoon),
       this.#store.on("linked", this.#drawSoon),
       this.#store.on("people", this.#drawSoon),
       this.#store.on("rooms", () => this.#onRooms()),
@@ -155,6 +157,7 @@ export class RoomView {
         <div class="empty ${problem && "bad"}" id="${prefix}empty" ?hidden=${!notice}>${notice}</div>
         <div class="live" id="${prefix}live" role="log" aria-live="off" aria-label=${label} aria-busy=${loading}>
           <div class="log" id="${prefix}log">${daysView(days, context)}</div>
+          ${hintsView(this.#app, timeline)}
         </div>
       </div>
       <div class="overlay">

@@ -2,6 +2,7 @@
 // Those stay in memory until the page is loaded again. Does not know the document.
 
 import { people } from "./people.js";
+import { newTrigger } from "./triggers.js";
 
 const FRESH_MS = 30_000;
 const KEPT_MAX = 50;
@@ -17,6 +18,9 @@ export const CALL = /^(\/[\p{L}\p{N}_-]+)(?:\s+([^]*))?$/u;
  * @property {string} user
  * @property {string} text
  * @property {string} [to] The bot that got it, if it is the user's own call.
+ * @property {string} [id] By which its bot replaces or withdraws it.
+ * @property {import("../protocol.js").Layout} [layout]
+ * @property {string} [offer]
  * @property {number} after It stands below the messages up to this ID.
  * @property {Date} date
  */
@@ -34,8 +38,14 @@ export class Commands {
   constructor(store, chat) {
     this.#store = store;
     this.#chat = chat;
-    chat.onFrame("ephemeral", "Ephemeral", ({ Ephemeral: said }) =>
-      this.#add({ room: said.RoomName, thread: said.Thread ?? 0, user: said.User, text: said.Text }));
+    const named = (/** @type {string | undefined} */ name) => this.ephemerals.filter(({ id }) => id && [id, id.split("-")[0]].includes(name ?? "?"));
+    chat.onFrame("ephemeral", "Ephemeral", ({ Ephemeral: said }) => {
+      const content = { text: said.Text, id: said.ID, layout: said.Layout, offer: said.Offer };
+      const old = said.Replaces && named(said.ID).findLast(({ user }) => user === said.User);
+      if (old) this.#keep(this.ephemerals.map((each) => (each === old ? { ...old, ...content } : each)));
+      else this.#add({ room: said.RoomName, thread: said.Thread ?? 0, user: said.User, ...content });
+    });
+    chat.onFrame("interactions", "Withdrawn", ({ Withdrawn }) => this.dismiss(named(Withdrawn).at(-1)));
     // The next person at this browser must not see them.
     let owner = store.account?.ID;
     store.on("account", () => {
@@ -82,7 +92,7 @@ export class Commands {
     // Added first, because the bot's answer may overtake that of the node.
     const call = this.#add({ room, thread, user: this.#store.name, text, to: found.Bot });
     try {
-      await this.#chat.runCommand({ room, command: found.Command, text: rest.trim(), thread: thread || undefined });
+      await this.#chat.runCommand({ room, command: found.Command, text: rest.trim(), thread: thread || undefined, trigger: newTrigger() });
     } catch (problem) {
       this.#known = null;
       this.dismiss(call);
@@ -91,7 +101,7 @@ export class Commands {
     return true;
   }
 
-  /** @param {Ephemeral} ephemeral */
+  /** @param {Ephemeral | undefined} ephemeral */
   dismiss(ephemeral) {
     this.#keep(this.ephemerals.filter((each) => each !== ephemeral));
   }

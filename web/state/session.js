@@ -1,5 +1,6 @@
 // Applies the user's actions and the server's events to the store. Does not know the document.
 
+import { whenWhole } from "./answers.js";
 import { coalesced } from "./coalesce.js";
 import { Conversation } from "./conversation.js";
 import { History } from "./history.js";
@@ -297,7 +298,7 @@ export class Session {
     store.changed("rooms");
     // A machine that wakes up receives everything it missed.
     const isRecent = this.#now() - Date.parse(message.PostedAt) < NEWS_MS;
-    if (isRecent) store.changed("arrived", { room, message, own, mentioned });
+    if (isRecent) whenWhole(this.#chat, message, (whole) => store.changed("arrived", { room, message: whole, own, mentioned }));
   }
 
   // index: the edit's place in the log, if that is known.

@@ -1,5 +1,7 @@
-// Tells the writer of a private message that it mentions people who cannot read it, and offers to add them.
+// Tells the writer of a message that it mentions people who cannot read it, or bots that are not in its room, and offers
+// to add them.
 
+import { isExternal } from "../people/external.js";
 import { people, shownName } from "../state/people.js";
 import { teamLists } from "../state/team-lists.js";
 import { errorText } from "../text/words.js";
@@ -9,6 +11,7 @@ import { mentionedIn } from "./before-sending.js";
 
 const OFFERED_MAX = 3;
 const NAMED_MAX = 6;
+const JOINED_MAX = 200; // of the names that begin like a bot's
 const LIST = new Intl.ListFormat("en");
 
 export class Outsiders {
@@ -30,13 +33,17 @@ export class Outsiders {
 
   /** @param {string} room @param {string} text What was just sent there. */
   async check(room, text) {
-    const { store, chat } = this.#app;
-    const mentioned = store.rooms.get(room)?.role ? mentionedIn(text).filter((name) => !/^(all|here)$/.test(name)) : [];
+    const { store, chat, bots } = this.#app;
+    const isPrivate = Boolean(store.rooms.get(room)?.role);
+    const mentioned = mentionedIn(text).filter((name) => (isPrivate ? !/^(all|here)$/.test(name) : bots?.isInvitedOnly(name)));
     const inGroup = (/** @type {string} */ name) => teamLists.groups.get(name)?.filter((user) => !people.get(user)?.Disabled);
     const named = [...new Set(mentioned.flatMap((name) => inGroup(name) ?? name))];
     const writer = store.owner;
+    const joined = async (/** @type {string} */ name) =>
+      (await chat.roomPeople(room, { after: [...name].slice(0, -1).join(""), limit: JOINED_MAX })).Users.map((User) => ({ User }));
+    const load = () => (isPrivate ? chat.members(room) : Promise.all(named.map(joined)).then((pages) => pages.flat()));
     /** @type {{ User: string }[] | null} */
-    const members = named.length ? await chat.members(room).catch(() => null) : null;
+    const members = named.length ? await load().catch(() => null) : null;
     if (!members) return;
     this.#writer = writer;
     this.#show(room, named.filter((name) => !members.some(({ User }) => User === name)));
@@ -52,7 +59,8 @@ export class Outsiders {
   async #add(room, user) {
     this.#host.focus();
     try {
-      await this.#app.chat.addMember({ room, user });
+      const { store, chat } = this.#app;
+      await (store.rooms.get(room)?.role ? chat.addMember({ room, user }) : chat.addPerson({ room, user }));
       if (room === this.#room) this.#show(room, this.#users.filter((each) => each !== user));
     } catch (problem) {
       this.#host.showError(errorText(problem));
@@ -63,10 +71,12 @@ export class Outsiders {
   view(room) {
     const { role, direct } = this.#app.store.rooms.get(room) ?? {};
     const users = this.#users;
-    if (room !== this.#room || this.#writer !== this.#app.store.owner || !users.length || !role) return null;
+    if (room !== this.#room || this.#writer !== this.#app.store.owner || !users.length || !(role || users.every((user) => people.get(user)?.Bot))) return null;
     const names = users.length > NAMED_MAX ? [...users.slice(0, NAMED_MAX - 1).map(shownName), `${users.length - NAMED_MAX + 1} others`] : users.map(shownName);
-    const mayAdd = role === "owner" && !direct;
-    const advice = mayAdd ? "New members see all earlier messages." : !direct && "An owner of the room can add people.";
+    const mayAdd = role ? role === "owner" && !direct : !isExternal(this.#app.store.account);
+    const ownersAdvice = mayAdd ? "New members see all earlier messages." : !direct && "An owner of the room can add people.";
+    const advice = role ? ownersAdvice : mayAdd && "After adding a bot, mention it again.";
+    const where = role ? "cannot read this room" : `${users.length > 1 ? "are" : "is"} not in this room`;
     const offer = (/** @type {string} */ user) =>
       html`<button type="button" @click=${() => this.#add(room, user)}>Add <bdi>${shownName(user)}</bdi></button>`;
     const dismiss = () => {
@@ -74,7 +84,7 @@ export class Outsiders {
       this.#show(room, []);
     };
     return html`<p class="hint">
-      <span><bdi>${LIST.format(names)}</bdi> cannot read this room, and ${users.length > 1 ? "were" : "was"}
+      <span><bdi>${LIST.format(names)}</bdi> ${where}, and ${users.length > 1 ? "were" : "was"}
         not notified. ${advice}</span>
       ${mayAdd && users.slice(0, OFFERED_MAX).map(offer)}
       ${iconButton({ id: null, sign: "close", label: "Dismiss", run: dismiss })}
