@@ -36,8 +36,8 @@ def apply_command(state: ChatState, entry: Entry) -> None:
             state.tell(AccountCreated(entry))
         if not had_backlog and state.dead:
             state.vacuum.step(state, state.vacuum.first_budget(state))
-    except ValueError as error:
-        raise BadCommand(entry.kind, entry.index, str(error)) from error
+    except ValueError as malformed:
+        raise BadCommand(entry.kind, entry.index, str(malformed)) from malformed
     except Exception as error:
         blame_entry(entry.kind, entry.index, error)
     if refusal is not None:

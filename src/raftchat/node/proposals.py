@@ -160,8 +160,8 @@ class Proposals:
                 return Refusal.DISK_FULL  # It would be in this log, and never be committed.
         try:
             first_index, last_index = self._raft.propose(records, wall_ms)
-        except NotLeader as error:
-            return error
+        except NotLeader as not_leader:
+            return not_leader
         except Overloaded:
             return Refusal.OVERLOADED
         except OSError as error:
