@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from functools import partial
 from typing import Annotated, Any, Literal
 
-from msgspec import convert, to_builtins
+from msgspec import Meta, convert, to_builtins
 
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.bots.bots import BotChanged
@@ -27,8 +27,8 @@ Choices = Annotated[dict[str, dict[str, list[str]]], Rule("The values of the con
 
 
 class BotShortcut(Shape):
-    label: str
-    name: str
+    label: Annotated[str, Meta(min_length=1, max_length=100)]
+    name: Annotated[str, Meta(min_length=1, max_length=255)]
     on_message: bool = False
 
 

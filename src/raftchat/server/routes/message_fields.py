@@ -26,11 +26,7 @@ def posted_schemas() -> dict[str, Json]:
 def layout_schemas() -> dict[str, Json]:
     """Of a post or an edit. Their types are open, since other values are ignored."""
     return {
-        "Layout": {
-            "if": {"type": "array"},
-            "then": api.ref("Layout"),
-            "description": "Only for bots: blocks with buttons, menus and fields, below the text.",
-        },
+        "Layout": {"description": "Of a bot: a `Layout` with controls, shown below the text. Otherwise ignored."},
         "Fallback": {"description": "`true`, with `Layout`: the text is only for clients that cannot show that."},
     }
 

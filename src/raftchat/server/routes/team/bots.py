@@ -53,6 +53,7 @@ _COMMANDS = Rule(
 _MANIFEST = Rule(
     "Of a Slack app, as an object. It sets `Commands`, `Home`, `Assistant` and `Shortcuts`, unless they are given.",
     check=lambda manifest, config: read_manifest(manifest),
+    schema={"required": ["display_information"], "properties": {"display_information": {"type": "object"}}},
     sent_as=dict[str, Any],
 )
 _INVITED_ONLY = Rule("It is only in the public rooms that it was added to, or has joined.", restricts=True)
