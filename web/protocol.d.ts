@@ -617,7 +617,7 @@ export type Typist = {
 export type View = {
   ID: string;
   User: string;
-  Act: "home" | "open" | "push" | "update";
+  Operation: "home" | "open" | "push" | "update";
   Trigger: string;
   Title: string;
   Submit: string;

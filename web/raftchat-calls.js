@@ -169,11 +169,11 @@ export class Calls {
 
   /**
    * In a form, a home or an ephemeral message.
-   * @param {{ offer: string, act?: "click" | "submit" | "close" } & ControlUse} use
+   * @param {{ offer: string, operation?: "click" | "submit" | "close" } & ControlUse} use
    * @returns {Promise<{ Mistakes: Record<string, string>, Closes: "" | "form" | "all" }>}
    */
-  useOffer({ offer, act, ...use }) {
-    return this.#call("POST", "me/offers", { Offer: offer, Act: act, ...useBody(use) });
+  useOffer({ offer, operation, ...use }) {
+    return this.#call("POST", "me/offers", { Offer: offer, Operation: operation, ...useBody(use) });
   }
 
   /** @param {{ bot: string, name: string, room?: string, id?: number, trigger?: string }} use `id`: of a message. */

@@ -64,7 +64,7 @@ def test_json_and_forms_are_posted(office: Office) -> None:
 
 def test_thread_ts_may_be_the_ts_that_slacks_api_gives_a_message(office: Office) -> None:
     def ts(post: dict[str, Any]) -> str:
-        return ts_of(post["ID"], time_ms_of(post["PostedAt"]))
+        return ts_of(post["ID"], time_ms_of(post["PostedAt"]), office.state)
 
     hook = office.hook()
     first = office.send(hook, text="alert")
@@ -216,7 +216,7 @@ def test_a_new_leader_begins_with_the_message_that_was_refused(office: Office, s
     assert list(dict.fromkeys(receiver.texts[before:])) == ["refused", "later"]
 
 
-def test_a_streamed_answer_is_sent_whole_and_in_its_place(office: Office) -> None:
+def test_a_streamed_answer_is_sent_whole_and_in_its_place(office: Office, tmp_path: Path) -> None:
     office.commit(raise_level(4))
     office.outgoing()
     token = make_bot(office.worker.client, token=office.root).token
@@ -224,9 +224,29 @@ def test_a_streamed_answer_is_sent_whole_and_in_its_place(office: Office) -> Non
     id = office.ask("POST", "/rooms/ops/answers", token, {"Text": "It"}).json()["ID"]
     office.say("ops", "after")
     office.arrives("before")
+    hook, operator = office.hooks()[0], Operator(office.worker, tmp_path)
+    assert hook["WaitsFor"] == id
+    operator.login("root")
+    assert "waiting" in operator.done("hook", "list", "ops")
+    assert f"end of message {id}" in operator.done("hook", "log", "ops", str(hook["ID"]))
     assert office.ask("POST", f"/rooms/ops/answers/{id}", token, {"Text": " is done.", "End": True}).is_success
     office.arrives("after")
     assert office.receiver.texts == ["before", "It is done.", "after"]
+    assert "WaitsFor" not in office.hooks()[0]
+
+
+def test_a_hook_with_a_word_waits_only_for_an_answer_that_may_begin_with_it(office: Office) -> None:
+    office.commit(raise_level(4))
+    office.outgoing(Word="!go")
+    token = make_bot(office.worker.client, token=office.root).token
+    office.say("ops", "a question")
+    other, undecided = (office.ask("POST", "/rooms/ops/answers", token, {"Text": "!go"}).json()["ID"] for _ in range(2))
+    assert office.ask("POST", f"/rooms/ops/answers/{other}", token, {"Text": "ne"}).is_success
+    office.say("ops", "!go later")
+    assert office.hooks()[0]["WaitsFor"] == undecided
+    assert office.ask("POST", f"/rooms/ops/answers/{undecided}", token, {"Text": " on", "End": True}).is_success
+    office.arrives("!go later")
+    assert office.receiver.texts == ["!go on", "!go later"]
 
 
 def test_the_allow_list_and_the_switch_hold_for_existing_hooks(office: Office) -> None:

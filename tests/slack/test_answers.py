@@ -3,18 +3,22 @@
 from __future__ import annotations
 
 import asyncio
+import json
 from pathlib import Path
 from typing import Any
 
 import pytest
+from msgspec.structs import replace
 
+from raftchat.chat.events import MessageExported
 from raftchat.client import Client, Edited, Growth
-from raftchat.server.services.answer_tails import AnswerTails
+from raftchat.server.feeds import answers as feed
+from raftchat.server.feeds.answers import AnswersFeed
+from raftchat.server.services.answer_tails import AnswerTails, Tail
 from raftchat.server.timer import answers as duties
 from tests.slack.workspace import Workspace, error_of, running_workspace
 from tests.support.blocks import actions, button, next_frame
 from tests.support.rest import problem
-from tests.support.server.sockets import frames
 from tests.support.server.team import NAME
 from tests.support.waiting import wait_for
 
@@ -134,6 +138,52 @@ def test_an_answer_whose_tail_is_forgotten_ends_with_what_the_log_has_and_the_bo
     assert (space.latest()["Message"], space.latest()["Streaming"]) == ("a" + "b" * 600, "interrupted")
 
 
+def test_an_answer_ends_with_the_tail_that_only_a_minority_still_has(
+    space: Workspace, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    add(space, id := start(space, "a"), "b")
+    send = AnswerTails._send
+
+    async def three_voters(_: AnswerTails) -> frozenset[int]:
+        return frozenset((1, 2, 3))
+
+    def with_peers(tails: AnswerTails, forgotten: Any) -> None:
+        for each in (forgotten, replace(forgotten, node=2), replace(forgotten, node=3, verdict="yes", tail=Tail("ab"))):
+            send(tails, each)
+
+    space.worker.call(AnswerTails.of(space.worker.server._services)._registers.clear)
+    monkeypatch.setattr(AnswerTails, "_current_voters", three_voters)
+    monkeypatch.setattr(AnswerTails, "_send", with_peers)
+    problem(add(space, id, "more"), 409, "answer_ended", retryable=False)
+    assert (space.latest()["Message"], space.latest()["Streaming"]) == ("ab", "interrupted")
+
+
+def test_an_export_has_as_much_of_an_open_answer_as_the_log(space: Workspace) -> None:
+    def exported(id: int) -> str:
+        space.state.tell(MessageExported(line := space.latest(), True, lambda *_: "", b"hall", id, id))
+        return line["Message"]
+
+    id = start(space, "a")
+    assert exported(id) == "a"
+    add(space, id, "b" * 600)
+    assert exported(id) == "a" + "b" * 600
+
+
+def test_pieces_share_frames_for_longer_the_more_frames_were_sent(
+    space: Workspace, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(AnswersFeed, "tick", lambda _: None)
+    monkeypatch.setattr(feed, "_PACE_S", 0)
+    monkeypatch.setattr(feed, "_PACE_PER_FRAME_S", 3600)
+    with space.socket(space.zoe, "?answers=true") as page:
+        space.wait_subscribed(1)
+        id = start(space, "a")
+        assert next_frame(page, "Growth")["Text"] == "a"
+        add(space, id, "b")
+        add(space, id, "c", End=True)
+        assert json.loads(page.recv(20))["Edited"]["Message"] == "abc"
+
+
 def test_a_deleted_answer_leaves_no_text_behind(space: Workspace) -> None:
     add(space, id := start(space), "secret " * 100)
     assert b"secret" in space.state.encode()
@@ -160,4 +210,5 @@ def test_growth_and_hints_of_a_private_room_reach_only_its_members(space: Worksp
             "Loading": ["a, b"],
         }
         assert next_frame(member, "Hint") == hint
-        assert not frames(other, 0.1)
+        space.post(space.zoe, "end", "hall")
+        assert json.loads(other.recv(20))["Post"]["Message"] == "end"

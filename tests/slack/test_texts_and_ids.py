@@ -119,7 +119,7 @@ def test_an_id_has_slacks_shape_and_leads_back_to_its_name(name: str) -> None:
 def test_ids_never_change_since_programs_store_them() -> None:
     found = ids.channel_id(ChatState(), b"general"), ids.user_id(1234), ids.file_id(1234, 2), ids.team_id("cluster")
     assert found == ("C7YKB767I6P8", "U00000000YA", "F0000000YA2", "T08OW7I3T01")
-    assert ts_of(1_234_567, 1_700_000_000_123) == "1700000000.134567"
+    assert ts_of(1_234_567, 1_700_000_000_123, ChatState()) == "1700000000.134567"
 
 
 def test_a_worker_loads_the_driver_only_when_it_is_asked() -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import json
+import threading
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -15,6 +16,7 @@ import pytest
 from raftchat.client import Click, Client
 from raftchat.server.services import bot_calls
 from raftchat.server.slack import ids
+from raftchat.server.slack.socket_mode.requests import Requests
 from tests.support.blocks import Json, actions, button, field, modal, next_frame, options, plain, section
 from tests.support.rest import problem
 from tests.support.server.people import member
@@ -68,7 +70,7 @@ class Desk:
 
     def submit(self, view: Json, ack: Json | None = None, **values: list[str]) -> tuple[Json, Json]:
         state = {name: {name: each} for name, each in values.items()}
-        payload, answer = self.use("/me/offers", {"Offer": view["Offer"], "Act": "submit", "State": state}, ack)
+        payload, answer = self.use("/me/offers", {"Offer": view["Offer"], "Operation": "submit", "State": state}, ack)
         return payload, answer.json()
 
     def respond(self, payload: Json, **reply: Any) -> None:
@@ -184,24 +186,34 @@ def test_a_bot_that_is_away_frozen_or_silent_says_so_and_gets_no_click_later(
         desk.assert_nothing_came()
 
 
-def test_a_click_whose_person_has_given_up_is_dropped(desk: Desk) -> None:
+def test_a_click_whose_person_has_given_up_is_dropped(desk: Desk, monkeypatch: pytest.MonkeyPatch) -> None:
     """As when a frozen node wakes up, and finds the signal."""
     office = desk.office
-    late = {"act": "shortcut", "index": 1, "person": office.account("zoe"), "name": "order", "asker": 1 << 52}
+    late = {"operation": "shortcut", "index": 1, "person": office.account("zoe"), "name": "order", "asker": 1 << 52}
     calls = bot_calls.BotCalls.of(office.worker.server._services)
     desk.use("/me/bots/robot/shortcuts", {"Name": "order"})
+    ended, interact = threading.Event(), Requests._interact
+
+    async def watched(*arguments: Any) -> None:
+        await interact(*arguments)
+        ended.set()
+
+    monkeypatch.setattr(Requests, "_interact", watched)
+    monkeypatch.setattr(bot_calls, "REPEAT_S", 0.01)
     office.worker.call(lambda: calls.holders[office.place.holder](late))
-    with pytest.raises(TimeoutError):
-        desk.bot.next(2 * bot_calls.ATTEMPTS * bot_calls.REPEAT_S)
+    assert ended.wait(20)
+    desk.assert_nothing_came()
 
 
 def test_a_form_is_checked_submitted_and_shows_the_bots_errors(desk: Desk) -> None:
     office, entered = desk.office, {name: values for name, (_, values, _) in FIELDS.items()}
     view = desk.open(modal(*(block for block, _, _ in FIELDS.values()), callback_id="order", private_metadata="hidden"))
-    assert (view["Act"], view["Trigger"], "hidden" in json.dumps(view)) == ("open", "tab", False)
+    assert (view["Operation"], view["Trigger"], "hidden" in json.dumps(view)) == ("open", "tab", False)
     wrong = {"note": ["too long"], "count": ["0"], "day": ["tomorrow"], "extras": [], "mail": ["nobody"]}
     state = {name: {name: values} for name, values in (entered | wrong).items()}
-    refused = office.ask("POST", "/me/offers", office.zoe, {"Offer": view["Offer"], "Act": "submit", "State": state})
+    refused = office.ask(
+        "POST", "/me/offers", office.zoe, {"Offer": view["Offer"], "Operation": "submit", "State": state}
+    )
     assert refused.json()["Mistakes"].keys() == wrong.keys()
     desk.assert_nothing_came()
 
@@ -217,7 +229,7 @@ def test_an_offer_is_for_one_person_and_ends_with_its_bots_tokens(desk: Desk) ->
     office, offer = desk.office, desk.open(modal())["Offer"]
 
     def submit(token: str, offer: str) -> None:
-        answer = office.ask("POST", "/me/offers", token, {"Offer": offer, "Act": "submit"})
+        answer = office.ask("POST", "/me/offers", token, {"Offer": offer, "Operation": "submit"})
         problem(answer, 409, "offer_ended", retryable=False)
 
     submit(office.yan, offer)
@@ -413,7 +425,7 @@ def test_every_payload_and_event_passes_the_types_of_slacks_sdks(desk: Desk, tmp
     submitted, _ = desk.submit(view, where=["hall"], **{name: values for name, (_, values, _) in FIELDS.items()})
     desk.respond(submitted["response_urls"][0], text="Ordered", response_type="in_channel")
     typed.append(("bolt.ViewSubmitAction", submitted))
-    typed.append(("bolt.ViewClosedAction", desk.use("/me/offers", {"Offer": view["Offer"], "Act": "close"})[0]))
+    typed.append(("bolt.ViewClosedAction", desk.use("/me/offers", {"Offer": view["Offer"], "Operation": "close"})[0]))
     typed.append(("bolt.EnvelopedEvent<types.AppHomeOpenedEvent>", desk.use("/me/bots/robot/home", {})[0]))
 
     thread = office.ask("POST", "/me/bots/robot/threads", office.zoe, {"Context": "hall"}).json()["ID"]

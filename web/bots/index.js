@@ -33,7 +33,7 @@ export class Bots {
     this.answers = new Answers(store, chat);
     chat.onFrame("interactions", "Bots", ({ Bots }) => this.#setOffers(Bots));
     chat.onFrame("interactions", "View", ({ View }) => {
-      const isNew = View.Act === "open" || View.Act === "push";
+      const isNew = View.Operation === "open" || View.Operation === "push";
       if (isNew ? takeTrigger(View.Trigger) : this.#loading) this.#use((surfaces) => surfaces.show(View));
     });
     chat.on("message", (room, message) => this.#follow(room, message));

@@ -63,14 +63,14 @@ export class Surfaces {
   /** @param {View} view */
   show(view) {
     const isSame = (/** @type {Open | undefined} */ open) => open?.view.ID === view.ID && open.view.User === view.User;
-    if (view.Act === "home" && this.#home?.bot === view.User) {
+    if (view.Operation === "home" && this.#home?.bot === view.User) {
       this.#home = { bot: view.User, open: this.#opened(view, this.#home.open) };
       this.#homeDialog.draw();
-    } else if (view.Act === "update" && this.#forms.some(isSame)) {
+    } else if (view.Operation === "update" && this.#forms.some(isSame)) {
       this.#opened(view, this.#forms.find(isSame));
       this.#formDialog.draw();
-    } else if (view.Act === "open" || (view.Act === "push" && this.#forms.length)) {
-      this.#forms = [...(view.Act === "push" ? this.#forms : []), this.#opened(view)];
+    } else if (view.Operation === "open" || (view.Operation === "push" && this.#forms.length)) {
+      this.#forms = [...(view.Operation === "push" ? this.#forms : []), this.#opened(view)];
       this.#showTop();
     }
   }
@@ -118,7 +118,7 @@ export class Surfaces {
     const { view, drawn } = closesAll ? this.#forms[0] : top;
     this.#forms = closesAll ? [] : this.#forms.slice(0, -1);
     // The form is gone for the user, whether or not the bot learns of it.
-    if (view.TellsOfClosing) this.#app.chat.useOffer({ offer: view.Offer, act: "close", state: drawn.state }).catch(() => {});
+    if (view.TellsOfClosing) this.#app.chat.useOffer({ offer: view.Offer, operation: "close", state: drawn.state }).catch(() => {});
     this.#showTop();
   }
 
@@ -129,7 +129,7 @@ export class Surfaces {
     this.#formDialog.draw();
     try {
       const use = { offer: open.view.Offer, state: open.drawn.state, trigger: newTrigger() };
-      const { Mistakes, Closes } = await this.#app.chat.useOffer({ ...use, act: "submit" });
+      const { Mistakes, Closes } = await this.#app.chat.useOffer({ ...use, operation: "submit" });
       open.drawn.showMistakes(Mistakes);
       if (Closes && this.#forms.includes(open)) {
         this.#forms = Closes === "all" ? [] : this.#forms.filter((each) => each !== open);

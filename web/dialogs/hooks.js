@@ -144,7 +144,7 @@ export class RoomHooks {
     `;
   }
 
-  #row({ ID, Label, CreatedBy, CreatedAt, Status, Target, Word, Deliveries = [] }) {
+  #row({ ID, Label, CreatedBy, CreatedAt, Status, Target, Word, WaitsFor, Deliveries = [] }) {
     const name = Label || "Unnamed";
     const hook = { room: this.#room, id: ID };
     const mayChange = Boolean(this.#isOwner || this.#policy || CreatedBy === this.#app.store.account?.User);
@@ -160,6 +160,7 @@ export class RoomHooks {
         ${Target && html`<small>${Word ? `Messages that begin with ${Word}` : "All messages"} go to ${Target}</small>`}
         <small>Added by ${CreatedBy ?? "the operator"}, ${momentText(new Date(CreatedAt))}</small>
         <small><span class="form-error">${TROUBLE[Status]} ${error}</span></small>
+        ${WaitsFor && Status === "active" && html`<small>Waits for the end of a bot's answer.</small>`}
         ${Deliveries.length > 0 && html`<details>
           <summary>Last deliveries</summary>
           ${keyed(Deliveries, ({ MessageID }) => MessageID, deliveryView)}

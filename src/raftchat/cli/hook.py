@@ -84,6 +84,7 @@ def list_hooks(url: str, room: str, as_json: bool) -> None:
         is_failing = each["Status"] == "active" and any(last["Error"] for last in each.get("Deliveries", [])[:1])
         direction = f"{each.get('Word') or 'all'} to {each['Target']}" if "Target" in each else "incoming"
         status = "failing" if is_failing else each["Status"]
+        status = "waiting" if status == "active" and "WaitsFor" in each else status
         output.echo(row(each["ID"], status, each["CreatedBy"] or "-", each["Label"], direction))
 
 
@@ -101,6 +102,8 @@ def log(url: str, room: str, number: int) -> None:
     output.echo(row("MESSAGE", "LAST TRIED", "ATTEMPTS", "RESULT"))
     for each in found["Deliveries"]:
         output.echo(row(each["MessageID"], each["TriedAt"], each["Attempts"], each["Error"] or "Delivered."))
+    if "WaitsFor" in found:
+        output.echo(f"It waits for the end of message {found['WaitsFor']}, a bot's streamed answer.")
 
 
 @hook.command(epilog=example("raft-chat hook retry ops 4711"))

@@ -45,6 +45,8 @@ class Hook:
     """Where to post to an incoming hook. Only `create_hook` returns it."""
     secret: str | None = field(repr=False)
     """The signing key of an outgoing hook. Only `create_hook` returns it."""
+    waits_for: int | None = None
+    """The ID of a streamed answer that must end before the hook goes on."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Hook:
@@ -58,6 +60,7 @@ class Hook:
             tuple(map(Delivery.from_json, value.get("Deliveries", ()))),
             value.get("URL"),
             value.get("Secret"),
+            value.get("WaitsFor"),
         )
 
 

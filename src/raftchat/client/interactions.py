@@ -64,10 +64,17 @@ class InteractionCalls(Connection):
         *values: str,
         block: str = "",
         state: State | None = None,
-        act: Literal["click", "submit", "close"] = "click",
+        operation: Literal["click", "submit", "close"] = "click",
     ) -> dict[str, str]:
         """Like `click`, for an ephemeral message or a form. Returns the mistakes in a submitted form, by block."""
-        body = {"Offer": offer, "Act": act, "Block": block, "Control": control, "Values": names(values), "State": state}
+        body = {
+            "Offer": offer,
+            "Operation": operation,
+            "Block": block,
+            "Control": control,
+            "Values": names(values),
+            "State": state,
+        }
         response = await self._request("POST", "/me/offers", json=only_given(body), idempotent=False)
         return dict(response.json()["Mistakes"])
 

@@ -16,9 +16,9 @@ from msgspec import convert
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
-    Exported,
     MessageDeleted,
     MessageEdited,
+    MessageExported,
     MessagesRemoved,
     ReadersChanged,
     Restored,
@@ -60,7 +60,7 @@ class Answer:
 class Answers(Part):
     member = "Answers"
     # The leader ends an answer that nobody continues.
-    unaffected_by = (AccountDeleted, ReadersChanged, RoomRemoved, Restored, Exported)
+    unaffected_by = (AccountDeleted, ReadersChanged, RoomRemoved, Restored)
 
     def __init__(self, journal: Journal) -> None:
         super().__init__(journal)
@@ -99,6 +99,11 @@ class Answers(Part):
         for id in [id for id, answer in self.open.items() if answer.key == removed.key]:
             if removed.below is None or id < removed.below:
                 del self.open[id]
+
+    @on(MessageExported)
+    def _export(self, state: ChatState, exported: MessageExported) -> None:
+        if (answer := self.open.get(exported.id)) is not None and answer.text.strip():
+            exported.line["Message"] = answer.text
 
     def to_json(self) -> Iterable[Any]:
         return ((id, each.key.decode(), each.bot, each.begun_ms, each.text) for id, each in self.open.items())

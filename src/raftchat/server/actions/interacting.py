@@ -62,7 +62,7 @@ async def click(services: Services, writer: Writer, room: bytes, message_id: int
         await _tell(services, bot, given, holder_of_clicks(bot.id))
 
 
-async def use_offer(services: Services, writer: Writer, sealed: str, act: str, choice: Choice) -> Reaction:
+async def use_offer(services: Services, writer: Writer, sealed: str, operation: str, choice: Choice) -> Reaction:
     """`click` in an ephemeral message, a form or a home; or `submit` or `close` a form. Raises Problem."""
     session = await _caught_up(services, writer)
     bot, offer = opened_offer(services, session.account.id, sealed)
@@ -70,17 +70,17 @@ async def use_offer(services: Services, writer: Writer, sealed: str, act: str, c
         await reach_room(services, writer, offer.room.encode())
         require_unarchived(services, offer.room.encode())
         _require_reader(services, bot, offer.room.encode())
-    if act == "click":
+    if operation == "click":
         return await _tell_with_pass(services, session, bot, _click(services, session, offer, choice), offer.thread)
     if offer.kind != "form":
         raise Problem("not_offered")
     blocks, exists = layout.layout_of(offer.layout), partial(_exists, services, session)
     given = Interaction("close", services.replica.applied_index, session.account.id, offer, trigger=choice.trigger)
     given.state = layout.checked_state(blocks, choice.state, exists)
-    if act == "submit":
+    if operation == "submit":
         if mistakes := layout.mistakes_in(blocks, choice.state, exists):
             return Reaction("taken", mistakes=mistakes)
-        given.act = "submit"
+        given.operation = "submit"
         for block, control in layout.controls_in(blocks):
             if control.takes_answer and (rooms := given.state.get(block.name, {}).get(control.name)):
                 given.block, given.name, given.room = block.name, control.name, rooms[0]
@@ -193,7 +193,9 @@ async def _tell_with_pass(services: Services, session: Session, bot: Bot, given:
     holder_of(services, bot)
     if given.room:
         clicked = (
-            "" if given.act != "click" or given.offer is None else str(given.message or EPHEMERAL + given.offer.id)
+            ""
+            if given.operation != "click" or given.offer is None
+            else str(given.message or EPHEMERAL + given.offer.id)
         )
         given.index, given.secret = await issue_pass(services, session, bot, given.room.encode(), thread, clicked)
     return await _tell(services, bot, given, holder_of(services, bot))
@@ -207,7 +209,9 @@ async def _tell(services: Services, bot: Bot, given: Interaction, holder: int) -
             raise offline(bot)
         case "frozen":
             why = "Its socket is open, but answered no ping."
-            BotRefusals.of(services).note(bot.session, f"{given.act} {given.name}".rstrip(), "not_responding", why)
+            BotRefusals.of(services).note(
+                bot.session, f"{given.operation} {given.name}".rstrip(), "not_responding", why
+            )
             raise Problem("bot_offline", f"{bot.account.name} does not respond, and did not get this.")
         case "silent":
             raise Problem("bot_silent", f"{bot.account.name} gave no answer in time. It may or may not have acted.")

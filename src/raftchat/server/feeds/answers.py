@@ -8,15 +8,16 @@ from typing import Annotated
 
 from msgspec import UNSET, Meta, UnsetType, convert, to_builtins
 
-from raftchat.server.feeds.feed import RoomFeed, Subscription
+from raftchat.server.feeds.feed import ShownRoomFeed, Subscription
 from raftchat.server.feeds.frame import Frame
 from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.services.answer_tails import AnswerTails
-from raftchat.server.services.fanout.hub import Sink
 from raftchat.server.services.services import Services
 
 _PACE_S = 0.05
 """Faster pieces share a frame."""
+_PACE_PER_FRAME_S = 0.000_05
+"""Several times what a frame costs, so that many answers with many readers leave a worker time for the rest."""
 _WAITING_MAX = 100
 LINE_MAX, PROMPT_MAX = 200, 4000
 _Line = Annotated[str, Meta(max_length=LINE_MAX)]
@@ -59,31 +60,22 @@ class HintFrame(Frame):
     hint: Hint
 
 
-class AnswersFeed(RoomFeed):
+class AnswersFeed(ShownRoomFeed):
     flag, frames = "answers", (GrowthFrame, HintFrame)
     note = "With `focus`, only of the rooms in `Show`, and the hints of all direct rooms."
 
     def __init__(self, services: Services) -> None:
         super().__init__(services)
-        self._focused: dict[Sink, Subscription] = {}
         self._told: dict[int, tuple[str, set[Subscription]]] = {}
         """By answer: a text, and the sockets that have it."""
         self._grown: set[int] = set()
+        self._frames = 0
+        """How many the last pieces took."""
         self._hints: deque[tuple[int, Hint]] = deque(maxlen=_WAITING_MAX)
         """With the sender's applied index. Before that, this worker may not know that somebody has lost the room."""
         AnswerTails.of(services).on_change = self._note_growth
         services.replica.subscribe(lambda _: self._send_hints() if self._hints else None, posts_too=True)
         services.signals.on("hint", self._on_hint, int, dict)
-
-    def opened(self, subscription: Subscription) -> None:
-        if subscription.socket in self._services.focuses.of:
-            self._focused[subscription.socket] = subscription
-        else:
-            super().opened(subscription)
-
-    def closed(self, subscription: Subscription) -> None:
-        super().closed(subscription)
-        self._focused.pop(subscription.socket, None)
 
     def hint(self, hint: Hint) -> None:
         """The caller checks the bot's right to the room."""
@@ -97,32 +89,32 @@ class AnswersFeed(RoomFeed):
             self._send_growth(id)
 
     def _readers(self, key: bytes) -> list[Subscription]:
-        services = self._services
-        showing = filter(None, map(self._focused.get, services.focuses.showing.get(key, ())))
-        watching = (each for each in (*self._subscriptions, *showing) if each.watches(key))
-        return [each for each in watching if services.visibility.sees(each.login.session, key)]
+        sees = self._services.visibility.sees
+        return [each for each in self._showing(key) if each.watches(key) and sees(each.login.session, key)]
 
     def _note_growth(self, id: int) -> None:
         if not self._grown:
-            asyncio.get_running_loop().call_later(_PACE_S, self._send_grown)
+            pause_s = max(_PACE_S, self._frames * _PACE_PER_FRAME_S)
+            asyncio.get_running_loop().call_later(pause_s, self._send_grown)
         self._grown.add(id)
 
     def _send_grown(self) -> None:
         grown, self._grown = self._grown, set()
-        for id in grown & self._services.replica.state.answers.open.keys():
-            self._send_growth(id)
+        self._frames = sum(map(self._send_growth, grown & self._services.replica.state.answers.open.keys()))
 
-    def _send_growth(self, id: int) -> None:
+    def _send_growth(self, id: int) -> int:
+        """Returns the number of its readers."""
         key, text = self._services.replica.state.answers.open[id].key, AnswerTails.of(self._services).text(id)
         (before, told), readers = self._told.get(id, ("", set())), set(self._readers(key))
         if not text:
-            return
+            return 0
         current = readers & told if text.startswith(before) else set()
         if current and text != before:
             self.send(key, GrowthFrame(Growth(key.decode(), id, text[len(before) :], False)), list(current))
         if others := readers - current:
             self.send(key, GrowthFrame(Growth(key.decode(), id, text, True)), list(others))
         self._told[id] = text, readers
+        return len(readers)
 
     def _on_hint(self, applied_index: int, hint: object) -> None:
         self._hints.append((applied_index, convert(hint, Hint)))
@@ -133,8 +125,5 @@ class AnswersFeed(RoomFeed):
             key = (hint := self._hints.popleft()[1]).room_name.encode()
             # An assistant greets before the page has said that it shows the new thread's room.
             is_direct = key in self._services.replica.state.directs.people
-            self.send(
-                key,
-                HintFrame(hint),
-                [*self._subscriptions, *self._focused.values()] if is_direct else self._readers(key),
-            )
+            sockets = [*self._subscriptions, *self._focused.values()] if is_direct else self._showing(key)
+            self.send(key, HintFrame(hint), sockets)

@@ -18,7 +18,8 @@
 | base class | who gets a frame |
 |---|---|
 | `RoomFeed` | the sockets that watch a room and may read it |
-| `RoomValueFeed` | the same, for one value of a room. A resumed socket gets the values that changed meanwhile |
+| `ShownRoomFeed` | the same, but a socket with `focus` only while it shows the room |
+| `RoomValueFeed` | as `RoomFeed`, for one value of a room. A resumed socket gets those that changed meanwhile |
 | `AccountFeed` | the sockets of one account |
 | `DirectoryFeed` | all sockets, but external people only what is about those in their rooms |
 | `Feed` | whoever the feed chooses, such as all sockets |
@@ -225,6 +226,27 @@ class RoomFeed(Feed, abstract=True):
         for each in list(self._subscriptions) if only is None else only:
             if each.watches(key) and sees(each.login.session, key):
                 each.socket.write(data)
+
+
+class ShownRoomFeed(RoomFeed, abstract=True):
+    def __init__(self, services: Services) -> None:
+        super().__init__(services)
+        self._focused: dict[Sink, Subscription] = {}
+
+    def opened(self, subscription: Subscription) -> None:
+        if subscription.socket in self._services.focuses.of:
+            self._focused[subscription.socket] = subscription
+        else:
+            super().opened(subscription)
+
+    def closed(self, subscription: Subscription) -> None:
+        super().closed(subscription)
+        self._focused.pop(subscription.socket, None)
+
+    def _showing(self, key: bytes) -> list[Subscription]:
+        """For `send`: the sockets with `focus` that show the room, and all without."""
+        showing = self._services.focuses.showing.get(key, ())
+        return [*self._subscriptions, *filter(None, map(self._focused.get, showing))]
 
 
 class RoomValueFeed(RoomFeed, abstract=True):

@@ -48,7 +48,7 @@ class BotsFrame(Frame):
 class View(Shape):
     id: str
     user: Annotated[str, Rule("The bot.")]
-    act: Annotated[
+    operation: Annotated[
         Literal["open", "push", "update", "home"],
         Rule("`open` begins a stack of forms, and `push` adds to it. Ignore an `update` of a form that is not open."),
     ]

@@ -6,11 +6,10 @@ from collections import OrderedDict
 from typing import NamedTuple
 
 from raftchat.chat.accounts.accounts import Session
-from raftchat.server.feeds.feed import RoomFeed, Subscription
+from raftchat.server.feeds.feed import ShownRoomFeed, Subscription
 from raftchat.server.feeds.frame import Frame
 from raftchat.server.feeds.presence import INTERVAL_S
 from raftchat.server.http.shape import Shape
-from raftchat.server.services.fanout.hub import Sink
 from raftchat.server.services.services import Services
 
 
@@ -55,7 +54,7 @@ class _Typed(NamedTuple):
     received_s: float
 
 
-class TypingFeed(RoomFeed):
+class TypingFeed(ShownRoomFeed):
     flag, frames, takes = "presence", (TypingFrame,), TypingRequest
 
     def __init__(self, services: Services) -> None:
@@ -66,19 +65,8 @@ class TypingFeed(RoomFeed):
         # The second one is for an account that types on several workers.
         self._sent, self._delivered = _Throttle(), _Throttle()
         self._waiting: dict[int, _Typed] = {}
-        self._focused: dict[Sink, Subscription] = {}
         replica.subscribe(lambda _: self._send_waiting() if self._waiting else None, posts_too=True)
         signals.on("typing", self._on_signal, int, str, int)
-
-    def opened(self, subscription: Subscription) -> None:
-        if subscription.socket in self._services.focuses.of:
-            self._focused[subscription.socket] = subscription
-        else:
-            super().opened(subscription)
-
-    def closed(self, subscription: Subscription) -> None:
-        super().closed(subscription)
-        self._focused.pop(subscription.socket, None)
 
     def received(self, subscription: Subscription, frame: TypingRequest) -> None:
         if subscription.login.session is not None and not subscription.login.revoked:
@@ -110,6 +98,4 @@ class TypingFeed(RoomFeed):
     def _send(self, account_id: int, room: str, now_s: float) -> None:
         account = self._replica.state.accounts.by_id.get(account_id)
         if account is not None and self._delivered.passes(account_id, now_s):
-            key, frame = room.encode(), TypingFrame(Typist(room, account.name))
-            showing = self._services.focuses.showing.get(key, ())
-            self.send(key, frame, [*self._subscriptions, *filter(None, map(self._focused.get, showing))])
+            self.send(key := room.encode(), TypingFrame(Typist(room, account.name)), self._showing(key))

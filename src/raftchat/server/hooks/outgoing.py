@@ -21,6 +21,7 @@ from raftchat.chat.hooks.registry import OUTGOING_MAX, Hook
 from raftchat.server.hooks.status import hook_status
 from raftchat.server.outgoing.kind import Attempt, Kind, Report, Verdict
 from raftchat.server.outgoing.request import Answer, Headers
+from raftchat.server.services.answer_tails import AnswerTails
 from raftchat.server.services.services import Services
 
 SECRET_PREFIX = "whsec_"
@@ -32,6 +33,16 @@ def begins_with(text: str, word: str) -> bool:
     """Ignores case. `!roll` does not match `!rollback`, but `!` matches both."""
     end = r"(?!\w)" if word[-1:].isalnum() else ""
     return re.match(re.escape(word) + end, text.lstrip(), re.IGNORECASE) is not None
+
+
+def awaited_answer(services: Services, hook: Hook) -> int | None:
+    """A streamed answer is sent when it has its whole text. Later messages wait for it, to keep the order."""
+    for id, answer in services.replica.state.answers.open.items():
+        if answer.key == hook.key and id > hook.cursor:
+            text = AnswerTails.of(services).text(id).lstrip()
+            if len(text) < len(hook.word) or begins_with(text, hook.word):
+                return id
+    return None
 
 
 def _signed(secret: str, webhook_id: str, time_s: int, body: bytes) -> Headers:
@@ -63,9 +74,7 @@ class OutgoingHooks(Kind[Hook]):
 
     def last_due(self, hook: Hook) -> int:
         room = self._replica.state.room(hook.key)
-        # A streamed answer is sent when it has its whole text. Later messages wait, to keep the order.
-        streamed = (id for id, answer in self._replica.state.answers.open.items() if answer.key == hook.key)
-        return 0 if room is None else next((id - 1 for id in streamed if id > hook.cursor), room.last_id)
+        return 0 if room is None else (awaited_answer(self._services, hook) or room.last_id + 1) - 1
 
     def search(self, hook: Hook, cursor: int) -> tuple[int, int | None]:
         """Skips messages that are gone or lack the hook's word."""
@@ -76,7 +85,9 @@ class OutgoingHooks(Kind[Hook]):
         ids = replica.reader.above(key, cursor, _SEARCHED_MAX, last_id)
         for message in ids:
             fields = replica.stored_fields(key, message)
-            if fields is not None and begins_with(fields["Message"], hook.word):
+            # An open answer that is not awaited lacks the word, even if its stored first piece has it.
+            is_whole = message not in replica.state.answers.open
+            if fields is not None and is_whole and begins_with(fields["Message"], hook.word):
                 return cursor, message
             cursor = message
         return cursor if ids else max(cursor, last_id), None

@@ -21,7 +21,7 @@ from raftchat.server.access.identity import TOKEN_SIZE_BYTES, caller_of, digest_
 from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.access.rights import is_api_token, login_required, refuse_external, require_room, require_visible
 from raftchat.server.hooks.incoming import HOOK_ID
-from raftchat.server.hooks.outgoing import SECRET_PREFIX, OutgoingHooks
+from raftchat.server.hooks.outgoing import SECRET_PREFIX, OutgoingHooks, awaited_answer
 from raftchat.server.hooks.status import STATUSES, hook_status
 from raftchat.server.http import api
 from raftchat.server.http.body import read_object
@@ -83,6 +83,7 @@ class HookShape(Shape):
     deliveries: Annotated[list[DeliveryShape], Meta(max_length=DELIVERIES_MAX), Rule("Newest first.")] | UnsetType = (
         UNSET
     )
+    waits_for: Annotated[api.Id | UnsetType, Rule("Outgoing: a streamed answer that must end first.")] = UNSET
 
 
 @api.Route(
@@ -227,7 +228,7 @@ def _shown(services: Services, hook: Hook, reader: int) -> HookShape:
     if hook.url:
         # The path of a receiver is often its password.
         shown.target = hook.url if reader == hook.by else target_of(hook.url).origin
-        shown.word = hook.word
+        shown.word, shown.waits_for = hook.word, awaited_answer(services, hook) or UNSET
         shown.deliveries = [
             DeliveryShape(
                 one.message, rfc3339(one.time_ms).decode(), one.attempts, one.status or None, one.error or None

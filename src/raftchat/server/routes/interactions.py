@@ -50,7 +50,7 @@ class ControlUse(Shape, kw_only=True):
 
 class OfferUse(ControlUse):
     offer: Annotated[str, Rule("Of a `View` or an `Ephemeral` frame.")]
-    act: Literal["click", "submit", "close"] = "click"
+    operation: Literal["click", "submit", "close"] = "click"
 
 
 class OfferResult(Shape):
@@ -102,7 +102,7 @@ async def _click(services: Services, request: Request) -> Response:
 )
 async def _use_offer(services: Services, request: Request) -> Response:
     writer, use = _writer(services, request), await read_shape(request, services.config, OfferUse)
-    reaction = await interacting.use_offer(services, writer, use.offer, use.act, _choice(use))
+    reaction = await interacting.use_offer(services, writer, use.offer, use.operation, _choice(use))
     return json_response(services, OfferResult(reaction.mistakes, reaction.closes))
 
 

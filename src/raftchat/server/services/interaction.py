@@ -44,7 +44,7 @@ class Offer(Struct, omit_defaults=True):
 
 
 class Interaction(Struct, omit_defaults=True):
-    act: Literal["click", "submit", "close", "shortcut", "home", "context"]
+    operation: Literal["click", "submit", "close", "shortcut", "home", "context"]
     index: int
     """It was checked against the state at this index."""
     person: int

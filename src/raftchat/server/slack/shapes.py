@@ -77,7 +77,7 @@ class Shapes:
     def message(self, room: bytes, served: Json) -> Json:
         """`served`: a decoded element of `Replica.messages`."""
         replica = self.services.replica
-        ts = ts_of(served["ID"], time_ms_of(served["PostedAt"]), replica)
+        ts = ts_of(served["ID"], time_ms_of(served["PostedAt"]), replica.state)
         author = self.author(served)
         shown: Json = {"type": "message", **author, "text": self.text(served["Message"]), "ts": ts, "team": self.team}
         shown |= self.parts(served, shown["text"])
@@ -165,7 +165,7 @@ class Shapes:
         user, time_ms = self.author(served).get("user", ""), time_ms_of(served["PostedAt"])
         shown = self.file(ids.file_id(served["ID"], position), served["Files"][position], user, time_ms)
         channel, kind = ids.channel_id(state, room), ids.channel_type(state, room)
-        ts = ts_of(served["ID"], time_ms, self.services.replica)
+        ts = ts_of(served["ID"], time_ms, self.services.replica.state)
         share = {"ts": ts, "channel_name": room.decode(), "team_id": self.team}
         return shown | {
             {"channel": "channels", "im": "ims"}.get(kind, "groups"): [channel],

@@ -82,11 +82,11 @@ def _id(person: int, number: int) -> str:
 
 
 async def _show(
-    call: Call, act: Literal["open", "push", "update", "home"], trigger: str, old: ShownView, given: Json
+    call: Call, operation: Literal["open", "push", "update", "home"], trigger: str, old: ShownView, given: Json
 ) -> Json:
     services, bot, person = call.services, logged_in_bot(call.writer), person_of(old.id)[0]
     await services.require_level(LEVEL)
-    _check(given, "home" if act == "home" else "modal")
+    _check(given, "home" if operation == "home" else "modal")
     add_ids(given)
     view = {name: default if given.get(name) is None else given[name] for name, default in _DEFAULTS.items()}
     revision = max(old.revision + 1, services.time_ms())
@@ -108,14 +108,14 @@ async def _show(
             services,
             bot,
             person,
-            Offer("home" if act == "home" else "form", layout, orjson.dumps(view).decode(), old.id),
+            Offer("home" if operation == "home" else "form", layout, orjson.dumps(view).decode(), old.id),
         )
     except Problem:
         raise SlackError("view_too_large") from None
     title, submit, close = (label_of(given.get(name)) for name in ("title", "submit", "close"))
     flags = view["clear_on_close"] is True, view["notify_on_close"] is True
     InteractionsFeed.of(services).show(
-        person, View(old.id, bot.account.name, act, trigger, title, submit, close, *flags, layout, offer)
+        person, View(old.id, bot.account.name, operation, trigger, title, submit, close, *flags, layout, offer)
     )
     await ShownViews.of(services).note(bot.account.id, ShownView(old.id, revision, old.stack, str(view["external_id"])))
     return view

@@ -16,6 +16,7 @@ from __future__ import annotations
 import re
 from bisect import bisect_left
 
+from raftchat.chat.state import ChatState
 from raftchat.server.services.applying.replica import Replica
 
 _TS = re.compile(r"([0-9]{1,12})(?:\.([0-9]{0,20}))?")
@@ -28,22 +29,22 @@ _TIMES_FROM_US = 10**14
 """In 1973. A lower `ts` is an ID."""
 
 
-def _spacing(step: int, replica: Replica | None) -> int:
-    since_ms = None if replica is None else replica.state.feature_level.fourth_ms
+def _spacing(step: int, state: ChatState) -> int:
+    since_ms = state.feature_level.fourth_ms
     return 1 if since_ms is None or step <= since_ms // _STEP_MS else _SPACING
 
 
-def ts_of(message_id: int, time_ms: int, replica: Replica | None = None) -> str:
-    """Also for entries that are no posts, such as an edit. Without `replica`: as below feature level 4."""
+def ts_of(message_id: int, time_ms: int, state: ChatState) -> str:
+    """Also for entries that are no posts, such as an edit."""
     step = time_ms // _STEP_MS
-    us = step * _STEP_US + message_id * _spacing(step, replica) % _STEP_US
+    us = step * _STEP_US + message_id * _spacing(step, state) % _STEP_US
     seconds, fraction = divmod(us if us >= _TIMES_FROM_US else message_id, 1_000_000)
     return f"{seconds:010}.{fraction:06}"
 
 
 def message_ts(replica: Replica, room: bytes, message_id: int) -> str:
     """Of a message that may have been deleted or removed. Raises the log's read errors."""
-    return ts_of(message_id, _posted_ms(replica, room, message_id) or 0, replica)
+    return ts_of(message_id, _posted_ms(replica, room, message_id) or 0, replica.state)
 
 
 def microseconds(ts: str) -> int | None:
@@ -65,7 +66,7 @@ def _message_at(replica: Replica, room: bytes, us: int) -> int | None:
         return us if microseconds(message_ts(replica, room, us)) == us else None
     step, digits = divmod(us, _STEP_US)
     first = first_since(replica, room, step * _STEP_MS)
-    message_id = first + (digits * pow(_spacing(step, replica), -1, _STEP_US) - first) % _STEP_US
+    message_id = first + (digits * pow(_spacing(step, replica.state), -1, _STEP_US) - first) % _STEP_US
     return message_id if (_posted_ms(replica, room, message_id) or 0) // _STEP_MS == step else None
 
 

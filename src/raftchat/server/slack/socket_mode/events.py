@@ -137,7 +137,7 @@ class Events:
             return None
         if event is None or not self._is_for_bot(room, number, event["type"]):
             return None
-        event["event_ts"] = ts_of(index, time_ms, replica)
+        event["event_ts"] = ts_of(index, time_ms, replica.state)
         if event["type"] == "message":
             event.setdefault("ts", event["event_ts"])
         return callback(self._shapes, event, number, time_ms)

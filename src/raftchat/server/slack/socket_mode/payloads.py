@@ -94,7 +94,7 @@ class Payloads:
         given, shapes = self._given, self._shapes
         if (person := self._replica.state.accounts.by_id.get(given.person)) is None:
             raise SlackError("user_not_found")
-        if given.act in ("home", "context"):
+        if given.operation in ("home", "context"):
             return callback(shapes, self._event() | {"event_ts": self._ts}, given.asker << 16, self.trigger.time_ms)
         common = {
             "team": _team(shapes),
@@ -109,11 +109,11 @@ class Payloads:
             "trigger_id": str(self.trigger),
             "is_enterprise_install": False,
         }
-        return common | {"click": self._click, "shortcut": self._shortcut}.get(given.act, self._form_event)()
+        return common | {"click": self._click, "shortcut": self._shortcut}.get(given.operation, self._form_event)()
 
     def _event(self) -> Json:
         given = self._given
-        if given.act == "context":
+        if given.operation == "context":
             thread = assistant_thread(self._shapes, self._room, given.message, given.name)
             return {"type": "assistant_thread_context_changed", "assistant_thread": thread}
         channel = ids.channel_id(self._replica.state, self._room)
@@ -121,7 +121,7 @@ class Payloads:
 
     def _form_event(self) -> Json:
         given, view = self._given, self._view()
-        if given.act == "close":
+        if given.operation == "close":
             return {"type": "view_closed", "view": view, "is_cleared": view["clear_on_close"] is True}
         urls = []
         if given.secret:

@@ -55,7 +55,9 @@ class Requests:
 
     def take(self, to: BotSocket, call: bot_calls.Call) -> None:
         serve = (
-            self._interact(to, convert(call, Interaction)) if "act" in call else self._command(to, convert(call, Use))
+            self._interact(to, convert(call, Interaction))
+            if "operation" in call
+            else self._command(to, convert(call, Use))
         )
         self._tasks.add(task := asyncio.create_task(serve))
         task.add_done_callback(self._tasks.discard)
@@ -119,7 +121,7 @@ class Requests:
 
     async def _interact(self, to: BotSocket, given: Interaction) -> None:
         services, calls = self._services, bot_calls.BotCalls.of(self._services)
-        what = f"{given.act} {given.name}".rstrip()
+        what = f"{given.operation} {given.name}".rstrip()
         try:
             await services.wait_applied(given.index)
             if not await to.socket.is_reading(bot_calls.READING_S):
@@ -141,7 +143,7 @@ class Requests:
 
     async def _hand_over(self, to: BotSocket, given: Interaction) -> Reaction:
         services, session = self._services, to.shapes.session
-        if given.room and not services.visibility.sees(session, given.room.encode()) and given.act != "submit":
+        if given.room and not services.visibility.sees(session, given.room.encode()) and given.operation != "submit":
             return Reaction("offline")
         payloads = Payloads(to.shapes, given)
         payload = payloads.payload()
@@ -149,7 +151,7 @@ class Requests:
         answer = await self._ask(to, f"interaction-{given.asker}", kind, payload)
         if payload["type"] == "interactive_message" and answer:
             await respond(services, to.scope, given.secret, answer)
-        if given.act != "submit":
+        if given.operation != "submit":
             return Reaction("taken")
         assert given.offer is not None
         action = answer.get("response_action")
