@@ -23,7 +23,7 @@ from raftchat.client import Client
 from raftchat.server.outgoing import sender
 from raftchat.server.slack.shapes import time_ms_of
 from raftchat.server.views.slack_ts import ts_of
-from tests.support.bots import make_bot
+from tests.support.bots import bot_client, make_bot
 from tests.support.server.hooks import Office
 from tests.support.server.operator import Operator
 from tests.support.server.people import FAST, member
@@ -247,6 +247,17 @@ def test_a_hook_with_a_word_waits_only_for_an_answer_that_may_begin_with_it(offi
     assert office.ask("POST", f"/rooms/ops/answers/{undecided}", token, {"Text": " on", "End": True}).is_success
     office.arrives("!go later")
     assert office.receiver.texts == ["!go on", "!go later"]
+
+
+def test_a_hook_gets_an_answer_whose_word_is_converted_at_the_end(office: Office) -> None:
+    office.commit(raise_level(4))
+    office.outgoing(Word="🚨")
+    bot = bot_client(f"http://127.0.0.1:{office.worker.port}", make_bot(office.worker.client, token=office.root).token)
+    office.say("ops", "a question")
+    begun = bot.chat_startStream(channel="ops", thread_ts=None, markdown_text=":rotating_light: down")
+    assert "WaitsFor" in office.hooks()[0]
+    bot.chat_stopStream(channel=begun["channel"], ts=begun["ts"])
+    office.arrives("🚨 down")
 
 
 def test_the_allow_list_and_the_switch_hold_for_existing_hooks(office: Office) -> None:

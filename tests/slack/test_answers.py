@@ -78,6 +78,7 @@ def test_the_log_gets_an_entry_for_hundreds_of_bytes_and_no_piece_twice(space: W
         assert add(space, id, "end", End=True, key="last").status_code == 204
     assert space.latest()["Message"] == "".join(pieces) + "end"
     problem(add(space, id, "more"), 409, "answer_ended", retryable=False)
+    problem(add(space, id, "more", End=True, key="another"), 409, "answer_ended", retryable=False)
 
 
 def test_only_its_bot_continues_an_answer_and_within_the_limit_of_a_message(space: Workspace) -> None:
@@ -121,12 +122,13 @@ def test_code_that_spans_pieces_stays_as_it_is(space: Workspace) -> None:
     assert space.latest()["Message"] == "".join(pieces[:-1]) + "@here"
 
 
-def test_a_piece_that_may_have_been_added_is_not_called_safe_to_repeat(tmp_path: Path) -> None:
+def test_a_piece_or_a_beginning_that_may_have_been_added_is_not_called_safe_to_repeat(tmp_path: Path) -> None:
     with running_workspace(tmp_path, leader_wait_max_ms=300) as space, pytest.MonkeyPatch.context() as monkeypatch:
         place = {"channel": space.hall, "ts": space.bot.chat_startStream(channel=space.hall, thread_ts=None)["ts"]}
         send = AnswerTails._send
         monkeypatch.setattr(AnswerTails, "_send", lambda tails, reply: reply.round[2] and send(tails, reply))
         assert error_of(space.bot.chat_appendStream, **place, markdown_text="a") == "fatal_error"
+        assert error_of(space.bot.chat_startStream, channel=space.hall, thread_ts=None) == "fatal_error"
 
 
 def test_an_answer_whose_tail_is_forgotten_ends_with_what_the_log_has_and_the_bot_is_told(space: Workspace) -> None:

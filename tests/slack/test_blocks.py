@@ -66,6 +66,47 @@ def test_a_message_that_is_sent_back_with_its_blocks_stays_as_it_is(space: Works
     assert (space.latest()["Message"], newest(space)["metadata"]) == (before, METADATA)
 
 
+@pytest.mark.parametrize("is_streamed", [False, True])
+def test_a_text_keeps_its_form_when_its_bot_changes_only_what_is_beside_it(space: Workspace, is_streamed: bool) -> None:
+    text, place = "# Hi\n```py\nx < 1\n```\n" + "a" * 12_000, {"channel": space.hall}
+    if is_streamed:
+        place["ts"] = space.bot.chat_startStream(**place, thread_ts=None, markdown_text=text)["ts"]
+        read = space.bot.chat_stopStream(**place, blocks=[actions(button("go"))])["message"]
+    else:
+        read = space.bot.chat_postMessage(**place, markdown_text=text)["message"]
+        place["ts"] = read["ts"]
+    assert "warning" not in space.bot.chat_update(**place, metadata=METADATA).data
+    assert (space.latest()["Message"].startswith(text), "Layout" in space.latest()) == (True, is_streamed)
+    space.bot.chat_update(**place, text=read["text"], blocks=[newest(space)["blocks"][0], section("Thanks")])
+    assert space.latest()["Message"] == f"{text}\nThanks"
+
+
+def test_the_block_of_a_text_can_be_posted_again(space: Workspace) -> None:
+    read = space.bot.chat_postMessage(
+        channel=space.hall, text=f"*v7* `a &lt; b` <@{space.user('zoe')}> <https://a.example|log> <!here>"
+    )["message"]
+    first = space.latest()
+    space.bot.chat_postMessage(channel=space.hall, text="x", blocks=[*read["blocks"], actions(button("go"))])
+    assert space.latest()["Layout"][0]["Text"] == first["Message"]
+    read["blocks"][0]["elements"][0]["elements"] = [{"type": "text", "text": "changed", "style": {"bold": True}}]
+    space.bot.chat_postMessage(channel=space.hall, text="x", blocks=[*read["blocks"], section("end")])
+    assert space.latest()["Message"] == "**changed**\nend"
+
+
+def test_blocks_without_controls_join_the_text_of_an_answer_once(space: Workspace) -> None:
+    place = {"channel": space.hall, "ts": space.bot.chat_startStream(channel=space.hall, thread_ts=None)["ts"]}
+    read = space.bot.chat_stopStream(**place, markdown_text="a", blocks=[section("Sources")])["message"]
+    assert json.dumps(read["blocks"]).count("Sources") == 1
+    space.bot.chat_update(**place, metadata=METADATA)
+    assert space.latest()["Message"] == "a\n\nSources"
+
+
+def test_a_file_without_a_comment_can_get_one_in_markdown(space: Workspace) -> None:
+    space.bot.files_upload_v2(channel=space.hall, filename="a.txt", content="abc")
+    space.bot.chat_update(channel=space.hall, ts=newest(space)["ts"], markdown_text="caption")
+    assert space.latest()["Message"] == "caption"
+
+
 @pytest.mark.parametrize("as_block", [False, True])
 def test_markdown_has_names_for_ids_and_emoji_but_not_in_code(space: Workspace, as_block: bool) -> None:
     space.commit(set_group("ops", [space.account("yan")]).command())

@@ -28,6 +28,7 @@ from raftchat.slack_text.mrkdwn import (
     unescaped,
     url_of,
 )
+from raftchat.slack_text.text_block import mrkdwn_in
 
 _DEPTH_MAX = 24
 """Of objects and arrays. Deeper ones keep their words, but not their form."""
@@ -108,6 +109,8 @@ def _block(part: Part, reading: Reading, depth: int) -> str:
         case "markdown" if is_text:
             reading.mentions.append(from_markdown(string_of(part.get("text")), reading))
             return reading.mentions[-1]
+        case "rich_text" if (mrkdwn := mrkdwn_in(part)) is not None:
+            return from_mrkdwn(mrkdwn, reading)
         case "header":
             return joined((bold(text("text")), _members(part, reading, depth, "text", "level")))
         case "divider":

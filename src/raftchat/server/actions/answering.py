@@ -50,7 +50,10 @@ async def start_answer(
     _require_fit(services, text)
     value = posting.check(services, writer, room, body | {"Message": _shown(text)}, {"Streaming": OPEN})
     posted = await posting.commit(services, writer.session, room, value, key)
-    await AnswerTails.of(services).begin(posted.id, Tail(text))
+    try:
+        await AnswerTails.of(services).begin(posted.id, Tail(text))
+    except Problem:  # The message exists, so only a key makes a repeat safe.
+        raise _outcome_unknown(key) from None
     return posted
 
 
@@ -62,8 +65,8 @@ async def add_to_answer(
     found = await reach_message(services, writer, room, id)
     if found.user != session.account.name or id < session.account.id:
         raise Problem("not_author", "Only the bot that began an answer continues it.")
-    if finish and key and found.members.get("Streaming") == ENDED:
-        return
+    if finish and key and found.members.get("Streaming") == ENDED and found.text.endswith(text):
+        return  # A repeat.
     posting.require_may_post(services, session, room, found.members.get("Thread", 0))
     name = (key or services.random_bytes(8)).hex()
 
@@ -88,9 +91,7 @@ async def add_to_answer(
             "answer_ended", "It has ended: most nodes have restarted or failed since its last piece."
         ) from None
     except Problem as problem:
-        if key and problem.code == "outcome_unknown":
-            raise Problem("outcome_unknown", kind="outcome_unknown_keyed") from None
-        raise
+        raise _outcome_unknown(key) if problem.code == "outcome_unknown" else problem from None
     if finish:
         await _end(services, session, id, await finish(_whole(services, id, tail)), ENDED)
     elif len(tail.text.encode()) >= _CHECKPOINT_BYTES and _is_unlogged(services, id, tail):
@@ -126,6 +127,10 @@ async def _interrupt(services: Services, id: int, tail: Tail | None) -> None:
     await services.wait_applied(tail.index if tail else 0)
     _open(services, id)
     await _end(services, None, id, Draft(AnswerTails.of(services).text(id, tail)), INTERRUPTED)
+
+
+def _outcome_unknown(key: bytes | None) -> Problem:
+    return Problem("outcome_unknown", kind="outcome_unknown_keyed" if key else "outcome_unknown")
 
 
 def _open(services: Services, id: int) -> Answer:

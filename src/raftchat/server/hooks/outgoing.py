@@ -27,6 +27,8 @@ from raftchat.server.services.services import Services
 SECRET_PREFIX = "whsec_"
 _SEARCHED_MAX = 100
 """Messages in one step."""
+_UNCONVERTED = re.compile("[:<&]")
+"""In an answer through Slack's API, what follows may still become an emoji or a name."""
 
 
 def begins_with(text: str, word: str) -> bool:
@@ -40,7 +42,7 @@ def awaited_answer(services: Services, hook: Hook) -> int | None:
     for id, answer in services.replica.state.answers.open.items():
         if answer.key == hook.key and id > hook.cursor:
             text = AnswerTails.of(services).text(id).lstrip()
-            if len(text) < len(hook.word) or begins_with(text, hook.word):
+            if hook.word.lower().startswith(_UNCONVERTED.split(text, 1)[0].lower()) or begins_with(text, hook.word):
                 return id
     return None
 

@@ -18,10 +18,11 @@ from raftchat.server.files.rights import own_upload
 from raftchat.server.slack.calls import Call
 from raftchat.server.slack.conversion import reading_of, to_message
 from raftchat.server.slack.errors import SlackError
-from raftchat.server.slack.shapes import TEXT_BLOCK, Json, source_of
+from raftchat.server.slack.shapes import Json, blocks_below, source_of
 from raftchat.slack_text.elements import add_ids, has_controls, objects_in
 from raftchat.slack_text.layout import layout_from
 from raftchat.slack_text.limits import ATTACHMENTS_MAX, faults_of_blocks
+from raftchat.slack_text.text_block import TEXT_BLOCK, text_block
 
 SOURCE_MAX_BYTES = 64 * KIB
 _FILE = re.compile(r'/files/([0-9a-f]{64})/([^\s"\\|<>()?]+)|"(FZ[0-9A-Z]{10,13})"')
@@ -50,15 +51,21 @@ def payload_of(call: Call, text_name: str = "text") -> Json:
 def updated_payload(call: Call, found: Message) -> Json:
     """As at Slack, attachments and metadata stay unless they are given, but a new text removes the blocks."""
     old, payload = source_of(found.members), payload_of(call)
+    # Converting the text there and back could change it, so it is taken as it is wherever the bot only repeats it.
+    served, same = call.shapes.text(found.text), {"type": "markdown", "block_id": TEXT_BLOCK, "text": found.text}
+    if "Streaming" in found.members:
+        old["blocks"] = [same, *below] if (below := blocks_below(found.members)) else []
+    repeating = text_block(served)
+    payload["blocks"] = [same if block == repeating else block for block in payload["blocks"]]
     kept = [name for name in ("attachments", "metadata") if call.arguments.get(name) is None]
     has_parts = bool(old.get("blocks") or old.get("attachments"))
     content = ("text", "markdown_text", "blocks", *(() if old.get("blocks") else ("attachments",)))
     if not any(payload[name] for name in content) and len(kept) < 2:
         kept += ("text", "markdown_text", "blocks")  # It changes only the metadata or the attachments.
     payload |= {name: old[name] for name in kept if name in old}
-    is_echo = not payload["blocks"] and payload["text"] == call.shapes.text(found.text)
+    is_echo = not (payload["blocks"] or payload["markdown_text"]) and payload["text"] == served
     if not has_parts and ("text" in kept or is_echo):
-        payload |= {"text": "", "markdown_text": found.text}  # Converting it there and back could change it.
+        payload |= {"text": "", "markdown_text": found.text}
     return payload
 
 

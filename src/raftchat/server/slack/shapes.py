@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from datetime import UTC, datetime, timedelta
 from pathlib import PurePosixPath
 from typing import Any
@@ -19,14 +18,10 @@ from raftchat.server.slack.emoji_names import emoji_name
 from raftchat.server.slack.mrkdwn import Names, escaped, to_mrkdwn
 from raftchat.server.views.slack_ts import message_ts, ts_of
 from raftchat.slack_text.elements import objects_in
-from raftchat.slack_text.mrkdwn import unescaped
+from raftchat.slack_text.text_block import text_block
 
 Json = dict[str, Any]
 
-TEXT_BLOCK = "=text"
-"""The ID of the block that only repeats a message's text."""
-_REFERENCE = re.compile("<([^<>]+)>")
-_SPANS = {"@": ("user", "user_id"), "#": ("channel", "channel_id"), "!": ("broadcast", "range")}
 _STREAMING_STATES = {OPEN: "in_progress", ENDED: "completed"}
 _EPOCH = datetime.fromtimestamp(0, UTC)
 
@@ -45,23 +40,9 @@ def source_of(members: Json) -> Json:
     return source if isinstance(source, dict) else {}
 
 
-def _as_blocks(mrkdwn: str) -> list[Json]:
-    """Slack gives every text a `rich_text` block. This one has its references, but no styles."""
-    spans = [
-        _span(piece) if at % 2 else {"type": "text", "text": unescaped(piece)}
-        for at, piece in enumerate(_REFERENCE.split(mrkdwn))
-        if piece
-    ]
-    return [
-        {"type": "rich_text", "block_id": TEXT_BLOCK, "elements": [{"type": "rich_text_section", "elements": spans}]}
-    ]
-
-
-def _span(reference: str) -> Json:
-    target, _, label = map(unescaped, reference.partition("|"))
-    if (known := _SPANS.get(target[:1])) is not None:
-        return {"type": known[0], known[1]: target[1:]}
-    return {"type": "link", "url": target, **({"text": label} if label else {})}
+def blocks_below(answer: Json) -> list[Json]:
+    """Those that came with the end of a streamed answer. Without controls, they have become a part of its text."""
+    return objects_in(source_of(answer).get("blocks")) if "Layout" in answer else []
 
 
 class Shapes:
@@ -111,15 +92,15 @@ class Shapes:
         """`blocks`, `attachments` and `metadata` as they were given, and the `text` that came with them."""
         source = source_of(served)
         parts: Json = {name: source[name] for name in ("blocks", "attachments", "metadata") if name in source}
-        if "Streaming" in served:  # Its blocks came with its end.
-            return parts | {"blocks": [*_as_blocks(text), *source.get("blocks", ())]}
+        if "Streaming" in served:
+            return parts | {"blocks": [text_block(text), *blocks_below(served)]}
         if "attachments" in parts:
             parts["attachments"] = [{"id": at, **each} for at, each in enumerate(objects_in(parts["attachments"]), 1)]
         if source.get("text"):
             parts["text"] = text = source["text"]
         elif "attachments" in parts and "blocks" not in parts:
             parts["text"] = text = self.text(source.get("markdown_text", ""))
-        return ({"blocks": _as_blocks(text)} if text else {}) | parts
+        return ({"blocks": [text_block(text)]} if text else {}) | parts
 
     def author(self, served: Json) -> Json:
         """`user`, and the members that tell a program's message from a person's."""

@@ -50,7 +50,7 @@ async def _append(call: Call) -> Json:
 @method("chat.stopStream", writes=True, counts=False, errors=_ERRORS)
 async def _stop(call: Call) -> Json:
     room, id = await call.message()
-    payload = payload_of(call) | {"text": "", "markdown_text": ""}
+    payload = payload_of(call) | {"text": "", "markdown_text": "", "attachments": []}
     below, last = await draft_of(call, room, payload, is_strict=True), Draft("")
     has_layout, piece = "Layout" in below.members, await _piece(call, room, id)
 
