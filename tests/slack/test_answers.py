@@ -113,8 +113,9 @@ def test_an_answer_that_is_only_kept_alive_ends_too(space: Workspace, monkeypatc
     wait_for("its end", lambda: not space.state.answers)
 
 
-def test_code_that_spans_pieces_stays_as_it_is(space: Workspace) -> None:
-    pieces = "```\n", "<https://a.example|a> <!here>", "\n```\n`<!here>", "` ", "<!here>"
+@pytest.mark.parametrize("fence", ["```", "````", "~~~"])
+def test_code_that_spans_pieces_stays_as_it_is(space: Workspace, fence: str) -> None:
+    pieces = f"{fence}\n", "<https://a.example|a> <!here>", f"\n{fence}\n`<!here>", "` ", "<!here>"
     stream = space.bot.chat_stream(channel=space.hall, thread_ts=None, buffer_size=1)
     for piece in pieces:
         stream.append(markdown_text=piece)

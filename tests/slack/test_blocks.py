@@ -81,6 +81,13 @@ def test_a_text_keeps_its_form_when_its_bot_changes_only_what_is_beside_it(space
     assert space.latest()["Message"] == f"{text}\nThanks"
 
 
+def test_an_answer_keeps_its_form_when_its_buttons_are_removed(space: Workspace) -> None:
+    place = {"channel": space.hall, "ts": space.bot.chat_startStream(channel=space.hall, thread_ts=None)["ts"]}
+    read = space.bot.chat_stopStream(**place, markdown_text="# Hi", blocks=[actions(button("go"))])["message"]
+    space.bot.chat_update(**place, text=read["text"], blocks=read["blocks"][:-1])
+    assert (space.latest()["Message"], "Layout" in space.latest()) == ("# Hi", False)
+
+
 def test_the_block_of_a_text_can_be_posted_again(space: Workspace) -> None:
     read = space.bot.chat_postMessage(
         channel=space.hall, text=f"*v7* `a &lt; b` <@{space.user('zoe')}> <https://a.example|log> <!here>"

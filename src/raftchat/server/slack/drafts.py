@@ -64,7 +64,7 @@ def updated_payload(call: Call, found: Message) -> Json:
         kept += ("text", "markdown_text", "blocks")  # It changes only the metadata or the attachments.
     payload |= {name: old[name] for name in kept if name in old}
     is_echo = not (payload["blocks"] or payload["markdown_text"]) and payload["text"] == served
-    if not has_parts and ("text" in kept or is_echo):
+    if (is_echo and "Streaming" in found.members) or (not has_parts and ("text" in kept or is_echo)):
         payload |= {"text": "", "markdown_text": found.text}
     return payload
 

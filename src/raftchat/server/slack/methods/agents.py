@@ -136,8 +136,8 @@ async def _piece(call: Call, room: bytes, id: int = 0) -> str:
         elif not (next(filter(None, reversed(texts)), before) or "\n").endswith("\n"):
             texts.append("\n\n")  # At Slack a step stands between two texts.
     text = string_of("".join(texts))
-    if any(each.count(mark) % 2 for each in (before, text) for mark in ("`", "~~~")):
-        return finished(text)  # Code spans several pieces. The end converts what lies outside it.
+    if any(mark in each for each in (before, text) for mark in ("`", "~~~")):
+        return finished(text)  # Code may span several pieces. The end converts what lies outside it.
     return finished(from_markdown(text, reading_of(services, call.session, room, text), emoji_too=False))
 
 
