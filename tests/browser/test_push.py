@@ -61,6 +61,16 @@ def is_subscription(answer: Response) -> bool:
     return answer.url.endswith("/me/devices") and answer.request.method == "POST"
 
 
+def turn_on(page: Page) -> int:
+    """Returns the device's ID. The page sends it once more before it lists it, so only then is no request in flight."""
+    open_page(page, "notifications")
+    expect(page.get_by_text("No device gets pushes yet.")).to_be_visible()
+    with page.expect_response(is_subscription) as added:
+        page.click("#push-toggle")
+    expect(page.locator("#devices li")).to_have_count(1)
+    return added.value.json()["ID"]
+
+
 def log_out(page: Page) -> None:
     open_page(page, "account")
     page.click("#logout")
@@ -76,8 +86,9 @@ def test_notifications_are_offered_after_the_first_message_and_turned_on(
     offer = page.get_by_role("region", name="Notify me of replies and mentions")
     expect(offer).to_have_count(0)
     enter(page, "hello")
-    offer.get_by_role("button", name="Turn on").click()
-    (device,) = wait_for("a device", lambda: ask(node, ada, "GET", "/me/devices"), 60)
+    with page.expect_response(is_subscription):
+        offer.get_by_role("button", name="Turn on").click()
+    (device,) = ask(node, ada, "GET", "/me/devices")
     expect(offer).to_have_count(0)
     registration = "navigator.serviceWorker.getRegistration().then((found) => [found.scope, found.active.scriptURL])"
     assert page.evaluate(registration) == [f"{node.url}/", f"{node.url}/web/service-worker.js"]
@@ -98,9 +109,7 @@ def test_a_subscription_follows_the_key_and_belongs_to_one_account(
     register(node, "Ben", token=ada)
     page = browser_of(new_context, Phone(service))
     log_in(page, node, "Ada")
-    open_page(page, "notifications")
-    with page.expect_response(is_subscription):
-        page.click("#push-toggle")
+    turn_on(page)
     key = page.evaluate("localStorage.key_")
     page.evaluate("localStorage.key_ = '[4, 1]'")
     with page.expect_response(is_subscription):
@@ -137,12 +146,9 @@ def test_an_ended_subscription_is_replaced_and_an_ended_login_is_told(
     ada, page = token_of(node, "Ada"), browser_of(new_context, Phone(service))
     log_in(page, node, "Ada")
     ask(node, ada, "PUT", "/team/profile", {"Closed": is_closed})
-    open_page(page, "notifications")
-    with page.expect_response(is_subscription) as added:
-        page.click("#push-toggle")
-    expect(page.locator("#devices li")).to_have_count(1)
+    device = turn_on(page)
     service.refuse(410)
-    ask(node, ada, "POST", f"/me/devices/{added.value.json()['ID']}/test")
+    ask(node, ada, "POST", f"/me/devices/{device}/test")
     with page.expect_response(is_subscription):
         page.reload()
     assert page.evaluate("localStorage.made") == "2"
