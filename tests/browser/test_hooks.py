@@ -8,11 +8,12 @@ import httpx2
 import pytest
 from playwright.sync_api import Page, expect
 
+from raftchat.client import SyncClient
 from tests.browser import axe
 from tests.browser.dialogs import agree, press, settings
 from tests.support.browser.page import log_in, open_room
 from tests.support.nodes.cluster import Node
-from tests.support.nodes.people import register
+from tests.support.nodes.people import register, token_of
 from tests.support.stand_ins.hook_receiver import Receiver
 from tests.support.stand_ins.slack_senders import SAMPLES
 
@@ -78,3 +79,22 @@ def test_hooks_from_adding_to_removing(page: Page, node: Node) -> None:
     expect(title).to_have_attribute("href", "https://g.example/alerting/list")
     assert not re.search(r"[*<>|\\]|\]\(", "".join(page.locator(".message .text").all_inner_texts()))
     check(page)
+
+
+@pytest.mark.deep
+def test_a_hook_says_that_it_waits_for_a_streamed_answer(page: Page, node: Node) -> None:
+    register(node, "root", Role="admin")
+    root, line = token_of(node, "root"), page.get_by_text("Waits for the end of a bot's answer.")
+    with Receiver() as receiver, SyncClient(node.url, token=root) as admin:
+        admin.post("ops", "a question")
+        admin.set_hook_policy(allowed=[receiver.url])
+        admin.create_hook("ops", target=receiver.url)
+        with SyncClient(node.url, token=admin.create_bot("robot").token) as bot:
+            id = bot.start_answer("ops", "It")
+            log_in(page, node, "root")
+            open_room(page, "ops")
+            settings(page)
+            choose(page, "Webhooks")
+            expect(line).to_be_visible()
+            bot.add_to_answer("ops", id, " is done.", end=True)
+        expect(line).to_have_count(0, timeout=30_000)

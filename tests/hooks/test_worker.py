@@ -19,7 +19,7 @@ from raftchat.chat.hooks import registry
 from raftchat.chat.hooks.commands import Progress, create_hook, report_progress
 from raftchat.chat.rooms.direct import open_direct
 from raftchat.chat.state import ChatState
-from raftchat.client import Client
+from raftchat.client import Client, SyncClient
 from raftchat.server.outgoing import sender
 from raftchat.server.slack.shapes import time_ms_of
 from raftchat.server.views.slack_ts import ts_of
@@ -225,7 +225,8 @@ def test_a_streamed_answer_is_sent_whole_and_in_its_place(office: Office, tmp_pa
     office.say("ops", "after")
     office.arrives("before")
     hook, operator = office.hooks()[0], Operator(office.worker, tmp_path)
-    assert hook["WaitsFor"] == id
+    with SyncClient(f"http://127.0.0.1:{office.worker.port}", token=office.root) as client:
+        assert [each.waits_for for each in client.list_hooks("ops")] == [hook["WaitsFor"]] == [id]
     operator.login("root")
     assert "waiting" in operator.done("hook", "list", "ops")
     assert f"end of message {id}" in operator.done("hook", "log", "ops", str(hook["ID"]))

@@ -6,11 +6,11 @@ import asyncio
 import json
 from pathlib import Path
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 from msgspec.structs import replace
 
-from raftchat.chat.events import MessageExported
 from raftchat.client import Client, Edited, Growth
 from raftchat.server.feeds import answers as feed
 from raftchat.server.feeds.answers import AnswersFeed
@@ -79,6 +79,18 @@ def test_the_log_gets_an_entry_for_hundreds_of_bytes_and_no_piece_twice(space: W
     assert space.latest()["Message"] == "".join(pieces) + "end"
     problem(add(space, id, "more"), 409, "answer_ended", retryable=False)
     problem(add(space, id, "more", End=True, key="another"), 409, "answer_ended", retryable=False)
+
+
+def test_a_bot_is_warned_of_what_the_end_of_an_answer_leaves_out(space: Workspace) -> None:
+    place = {"channel": space.hall, "ts": space.bot.chat_startStream(channel=space.hall, thread_ts=None)["ts"]}
+
+    def stop(key: str, **arguments: Any) -> str:
+        answer = space.bot.api_call("chat.stopStream", json=place | arguments, headers={"Idempotency-Key": key})
+        return answer.get("warning", "")
+
+    assert stop("first", markdown_text="a", attachments=[{"text": "b"}]) == "attachments_ignored"
+    assert stop("second", markdown_text="c") == "message_not_in_streaming_state"
+    assert space.latest()["Message"] == "a"
 
 
 def test_only_its_bot_continues_an_answer_and_within_the_limit_of_a_message(space: Workspace) -> None:
@@ -161,30 +173,27 @@ def test_an_answer_ends_with_the_tail_that_only_a_minority_still_has(
     assert (space.latest()["Message"], space.latest()["Streaming"]) == ("ab", "interrupted")
 
 
-def test_an_export_has_as_much_of_an_open_answer_as_the_log(space: Workspace) -> None:
-    def exported(id: int) -> str:
-        space.state.tell(MessageExported(line := space.latest(), True, lambda *_: "", b"hall", id, id))
-        return line["Message"]
-
-    id = start(space, "a")
-    assert exported(id) == "a"
-    add(space, id, "b" * 600)
-    assert exported(id) == "a" + "b" * 600
-
-
-def test_pieces_share_frames_for_longer_the_more_frames_were_sent(
+def test_pieces_share_frames_for_longer_the_more_readers_they_have(
     space: Workspace, monkeypatch: pytest.MonkeyPatch
 ) -> None:
+    pauses = []
+
+    def call_later(pause_s: float, send: Any) -> None:
+        pauses.append(pause_s)
+        asyncio.get_running_loop().call_later(pause_s, send)
+
+    monkeypatch.setattr(feed, "asyncio", Mock(get_running_loop=lambda: Mock(call_later=call_later)))
     monkeypatch.setattr(AnswersFeed, "tick", lambda _: None)
     monkeypatch.setattr(feed, "_PACE_S", 0)
     monkeypatch.setattr(feed, "_PACE_PER_FRAME_S", 3600)
-    with space.socket(space.zoe, "?answers=true") as page:
-        space.wait_subscribed(1)
+    with space.socket(space.zoe, "?answers=true") as page, space.socket(space.yan, "?answers=true"):
+        space.wait_subscribed(2)
         id = start(space, "a")
         assert next_frame(page, "Growth")["Text"] == "a"
         add(space, id, "b")
         add(space, id, "c", End=True)
         assert json.loads(page.recv(20))["Edited"]["Message"] == "abc"
+    assert pauses[-1] == 2 * 3600
 
 
 def test_a_deleted_answer_leaves_no_text_behind(space: Workspace) -> None:

@@ -81,6 +81,18 @@ def test_a_text_keeps_its_form_when_its_bot_changes_only_what_is_beside_it(space
     assert space.latest()["Message"] == f"{text}\nThanks"
 
 
+def test_only_the_text_that_a_message_has_may_exceed_the_limit_of_a_block(space: Workspace) -> None:
+    text, controls = "a" * 12_001, actions(button("go"))
+    read = space.bot.chat_postMessage(channel=space.hall, markdown_text=text)["message"]
+    place = {"channel": space.hall, "ts": read["ts"]}
+    for _ in range(2):
+        assert "warning" not in space.bot.chat_update(**place, text="x", blocks=[read["blocks"][0], controls]).data
+        read = newest(space)
+    blocks = [{"type": "markdown", "block_id": "=text", "text": f"{text}b"}, controls]
+    assert space.bot.chat_update(**place, text="x", blocks=blocks).get("warning") == "invalid_blocks"
+    assert space.bot.chat_postMessage(channel=space.hall, text="x", blocks=blocks).get("warning") == "invalid_blocks"
+
+
 def test_an_answer_keeps_its_form_when_its_buttons_are_removed(space: Workspace) -> None:
     place = {"channel": space.hall, "ts": space.bot.chat_startStream(channel=space.hall, thread_ts=None)["ts"]}
     read = space.bot.chat_stopStream(**place, markdown_text="# Hi", blocks=[actions(button("go"))])["message"]

@@ -147,3 +147,19 @@ def test_an_answer_of_2000_pieces_ends_whole_though_each_node_dies_and_costs_the
     grown_bytes = written_bytes(three_nodes[1]) - before_bytes
     figure(f"an answer of 2,000 pieces cost the log {grown_bytes / len(last['Message']):.1f} times its text")
     assert len(last["Message"]) < grown_bytes <= 5 * len(last["Message"])
+
+
+def test_an_export_has_as_much_of_an_open_answer_as_the_log(
+    new_cluster: Callable[..., Cluster], tmp_path: Path
+) -> None:
+    (node,) = cluster = new_cluster(1)
+    cluster.start()
+    node.must_post("stream", "a question")
+    bot, path = slack_client(node.url, bot_at(node).token), tmp_path / "team.jsonl"
+    for piece in ("b", "b" * 600):
+        place = bot.chat_startStream(channel="stream", thread_ts=None, markdown_text="a")
+        bot.chat_appendStream(channel=place["channel"], ts=place["ts"], markdown_text=piece)
+    node.stop()
+    command("export", path, "--data-dir", node.data_dir)
+    texts = [line["Message"] for line in map(json.loads, path.read_text().splitlines()) if "Message" in line]
+    assert texts == ["a question", "a", "a" + "b" * 600]

@@ -186,6 +186,16 @@ def test_a_bot_that_is_away_frozen_or_silent_says_so_and_gets_no_click_later(
         desk.assert_nothing_came()
 
 
+def test_an_answer_keeps_its_form_when_the_reply_to_a_click_replaces_its_buttons(desk: Desk) -> None:
+    started = desk.office.slack("chat.startStream", channel="hall", markdown_text="# Hi")
+    path = f"/rooms/hall/messages/{desk.office.state.rooms[b'hall'].last_id}/clicks"
+    desk.office.slack("chat.stopStream", channel=started["channel"], ts=started["ts"], blocks=[actions(button("go"))])
+    assert "Layout" in next_frame(desk.page, "Edited")
+    payload, _ = desk.use(path, {"Block": "row", "Control": "go"})
+    desk.respond(payload, blocks=[payload["message"]["blocks"][0], section("Thanks")])
+    assert next_frame(desk.page, "Edited")["Message"] == "# Hi\nThanks"
+
+
 def test_a_click_whose_person_has_given_up_is_dropped(desk: Desk, monkeypatch: pytest.MonkeyPatch) -> None:
     """As when a frozen node wakes up, and finds the signal."""
     office = desk.office

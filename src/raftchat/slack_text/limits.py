@@ -6,7 +6,6 @@ from collections.abc import Iterator
 from typing import Any, NamedTuple
 
 from raftchat.slack_text.elements import Json, type_of
-from raftchat.slack_text.text_block import TEXT_BLOCK
 
 MESSAGE_BLOCKS_MAX, VIEW_BLOCKS_MAX, ATTACHMENTS_MAX = 50, 100, 100
 _DEPTH_MAX = 12
@@ -79,7 +78,7 @@ def _faults(value: Any, place: str, pointer: str, depth: int) -> Iterator[str]:
             if place == "blocks" and not (isinstance(each, dict) and type_of(each)):
                 yield f"must provide an object with a type [json-pointer:{pointer}/{at}]"
             yield from _faults(each, place, f"{pointer}/{at}", depth + 1)
-    elif isinstance(value, dict) and (type_of(value), value.get("block_id")) != ("markdown", TEXT_BLOCK):
+    elif isinstance(value, dict):
         limits = _ANY | _BY_TYPE.get(type_of(value), {}) if type_of(value) else _BY_PLACE.get(place, {})
         for member, limit in limits.items():
             yield from _excess(value.get(member), limit, f"{pointer}/{member}")

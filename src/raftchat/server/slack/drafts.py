@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Sequence
 from urllib.parse import unquote
 
 import orjson
@@ -13,16 +14,15 @@ from raftchat.chat.files.attachments import ATTACHMENTS_MAX as FILES_MAX
 from raftchat.chat.files.attachments import checked_name
 from raftchat.config import KIB
 from raftchat.server.actions.message_fields import Draft
-from raftchat.server.actions.reach import Message
 from raftchat.server.files.rights import own_upload
 from raftchat.server.slack.calls import Call
 from raftchat.server.slack.conversion import reading_of, to_message
 from raftchat.server.slack.errors import SlackError
-from raftchat.server.slack.shapes import Json, blocks_below, source_of
+from raftchat.server.slack.shapes import Json
 from raftchat.slack_text.elements import add_ids, has_controls, objects_in
 from raftchat.slack_text.layout import layout_from
 from raftchat.slack_text.limits import ATTACHMENTS_MAX, faults_of_blocks
-from raftchat.slack_text.text_block import TEXT_BLOCK, text_block
+from raftchat.slack_text.text_block import TEXT_BLOCK
 
 SOURCE_MAX_BYTES = 64 * KIB
 _FILE = re.compile(r'/files/([0-9a-f]{64})/([^\s"\\|<>()?]+)|"(FZ[0-9A-Z]{10,13})"')
@@ -48,32 +48,14 @@ def payload_of(call: Call, text_name: str = "text") -> Json:
     return payload
 
 
-def updated_payload(call: Call, found: Message) -> Json:
-    """As at Slack, attachments and metadata stay unless they are given, but a new text removes the blocks."""
-    old, payload = source_of(found.members), payload_of(call)
-    # Converting the text there and back could change it, so it is taken as it is wherever the bot only repeats it.
-    served, same = call.shapes.text(found.text), {"type": "markdown", "block_id": TEXT_BLOCK, "text": found.text}
-    if "Streaming" in found.members:
-        old["blocks"] = [same, *below] if (below := blocks_below(found.members)) else []
-    repeating = text_block(served)
-    payload["blocks"] = [same if block == repeating else block for block in payload["blocks"]]
-    kept = [name for name in ("attachments", "metadata") if call.arguments.get(name) is None]
-    has_parts = bool(old.get("blocks") or old.get("attachments"))
-    content = ("text", "markdown_text", "blocks", *(() if old.get("blocks") else ("attachments",)))
-    if not any(payload[name] for name in content) and len(kept) < 2:
-        kept += ("text", "markdown_text", "blocks")  # It changes only the metadata or the attachments.
-    payload |= {name: old[name] for name in kept if name in old}
-    is_echo = not (payload["blocks"] or payload["markdown_text"]) and payload["text"] == served
-    if (is_echo and "Streaming" in found.members) or (not has_parts and ("text" in kept or is_echo)):
-        payload |= {"text": "", "markdown_text": found.text}
-    return payload
-
-
-async def draft_of(call: Call, room: bytes, payload: Json, *, is_strict: bool = False) -> Draft:
+async def draft_of(
+    call: Call, room: bytes, payload: Json, *, is_strict: bool = False, exempt: Sequence[Json] = ()
+) -> Draft:
     """Its text is empty if there is nothing to show. Raises SlackError.
 
     Releases took blocks beyond Slack's limits, and alerts rely on that. So these are refused only from a bot that must
-    be invited, or if `is_strict`. Otherwise they become text, as they did then.
+    be invited, or if `is_strict`. Otherwise they become text, as they did then. `exempt`: blocks that hold the text
+    of the message, which may be longer than that of a block.
     """
     services, account = call.services, call.session.account
     is_strict |= services.replica.state.bots.options_of(account.id).invited_only
@@ -90,7 +72,7 @@ async def draft_of(call: Call, room: bytes, payload: Json, *, is_strict: bool = 
             is_strict,
         )
     elif source:
-        fault = _fault(source)
+        fault = _fault(source, exempt)
         add_ids(source)
         members = {"Source": orjson.dumps(source).decode()}
         if not fault and account.is_bot and has_controls(source):
@@ -165,9 +147,10 @@ def _fits(source: Json) -> bool:
         return False
 
 
-def _fault(source: Json) -> tuple[str, str] | None:
+def _fault(source: Json, exempt: Sequence[Json]) -> tuple[str, str] | None:
     """Slack's error, and its detail."""
-    if detail := next(faults_of_blocks(source.get("blocks", []), "/blocks"), None):
+    blocks = [block | {"text": "…"} if block in exempt else block for block in source.get("blocks", ())]
+    if detail := next(faults_of_blocks(blocks, "/blocks"), None):
         return "invalid_blocks", detail
     if len(source.get("attachments", ())) > ATTACHMENTS_MAX:
         return "too_many_attachments", f"no more than {ATTACHMENTS_MAX} items allowed [json-pointer:/attachments]"

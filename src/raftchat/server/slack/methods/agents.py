@@ -50,8 +50,10 @@ async def _append(call: Call) -> Json:
 @method("chat.stopStream", writes=True, counts=False, errors=_ERRORS)
 async def _stop(call: Call) -> Json:
     room, id = await call.message()
-    payload = payload_of(call) | {"text": "", "markdown_text": "", "attachments": []}
-    below, last = await draft_of(call, room, payload, is_strict=True), Draft("")
+    if (payload := payload_of(call))["attachments"]:
+        call.warn("attachments_ignored", "A streamed answer can end with blocks, but not with attachments.")
+    below = await draft_of(call, room, payload | {"text": "", "markdown_text": "", "attachments": []}, is_strict=True)
+    last: Draft | None = None
     has_layout, piece = "Layout" in below.members, await _piece(call, room, id)
 
     async def finish(text: str) -> Draft:
@@ -62,7 +64,10 @@ async def _stop(call: Call) -> Json:
 
     # `finish` adds the last piece, so that one which is too long is shortened and still ends the answer.
     await add_to_answer(call.services, call.writer, room, id, "", call.idempotency_key(), finish)
-    await share_linked(call, room, id, last)
+    if last is None:  # The key of the call that ended it is not stored, so this one may or may not be its repeat.
+        call.warn("message_not_in_streaming_state", "The answer had already ended, so this call changed nothing.")
+    else:
+        await share_linked(call, room, id, last)
     return answer_of(call, room, id)
 
 

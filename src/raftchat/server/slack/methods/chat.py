@@ -13,9 +13,10 @@ from raftchat.server.actions.reach import stored_message
 from raftchat.server.actions.rooms import open_direct
 from raftchat.server.slack import ids
 from raftchat.server.slack.calls import Call, method
-from raftchat.server.slack.drafts import draft_of, linked_files, payload_of, required_draft, updated_payload
+from raftchat.server.slack.drafts import linked_files, payload_of, required_draft
 from raftchat.server.slack.errors import SlackError
 from raftchat.server.slack.shapes import Json
+from raftchat.server.slack.updates import updated_draft
 from raftchat.server.views.slack_ts import message_ts, parent_of
 
 
@@ -56,7 +57,7 @@ async def update(call: Call, room: bytes, message_id: int, *, is_whole: bool) ->
     """`is_whole`: nothing of the old message stays."""
     if (found := stored_message(call.services, room, message_id)) is None:
         raise SlackError("message_not_found")
-    draft = await draft_of(call, room, payload_of(call) if is_whole else updated_payload(call, found))
+    draft = await updated_draft(call, room, found, is_whole=is_whole)
 
     async def read_draft() -> Draft:
         return draft
