@@ -93,11 +93,46 @@ def test_only_the_text_that_a_message_has_may_exceed_the_limit_of_a_block(space:
     assert space.bot.chat_postMessage(channel=space.hall, text="x", blocks=blocks).get("warning") == "invalid_blocks"
 
 
-def test_an_answer_keeps_its_form_when_its_buttons_are_removed(space: Workspace) -> None:
+@pytest.mark.parametrize("fallback", [None, "Thanks"])
+@pytest.mark.parametrize("before", [{}, {"metadata": METADATA}, {"attachments": [CARD]}])
+def test_an_answer_keeps_its_form_when_its_buttons_are_removed(
+    space: Workspace, before: dict[str, Any], fallback: str | None
+) -> None:
     place = {"channel": space.hall, "ts": space.bot.chat_startStream(channel=space.hall, thread_ts=None)["ts"]}
-    read = space.bot.chat_stopStream(**place, markdown_text="# Hi", blocks=[actions(button("go"))])["message"]
-    space.bot.chat_update(**place, text=read["text"], blocks=read["blocks"][:-1])
-    assert (space.latest()["Message"], "Layout" in space.latest()) == ("# Hi", False)
+    first = space.bot.chat_stopStream(**place, markdown_text="# Hi", blocks=[actions(button("go"))])["message"]
+    if before:
+        space.bot.chat_update(**place, **before)
+    read = newest(space)
+    assert (read["text"], read["blocks"]) == (first["text"], first["blocks"])
+    space.bot.chat_update(**place, text=fallback or read["text"], blocks=read["blocks"][:-1])
+    text = "# Hi\n> 🔴 down" if "attachments" in before else "# Hi"
+    assert (space.latest()["Message"], "Layout" in space.latest()) == (text, False)
+
+
+@pytest.mark.parametrize("names", [("text",), ("blocks",), ("text", "blocks")])
+def test_a_text_beside_attachments_keeps_its_form_when_it_is_sent_back(space: Workspace, names: tuple[str]) -> None:
+    place = {"channel": space.hall, "ts": space.bot.chat_startStream(channel=space.hall, thread_ts=None)["ts"]}
+    space.bot.chat_stopStream(**place, markdown_text="# Hi")
+    space.bot.chat_update(**place, attachments=[CARD])
+    for _ in range(2):
+        space.bot.chat_update(**place, **{name: newest(space)[name] for name in names})
+        assert space.latest()["Message"] == "# Hi\n> 🔴 down"
+
+
+def test_a_new_text_counts_if_its_bot_only_passes_on_the_block_of_the_old_one(space: Workspace) -> None:
+    """Releases served no blocks, so a program that passes them on changed the text."""
+    read = space.bot.chat_postMessage(channel=space.hall, text="old")["message"]
+    space.bot.chat_update(channel=space.hall, ts=read["ts"], text="edited", blocks=read["blocks"])
+    assert space.latest()["Message"] == "edited"
+    space.bot.chat_postMessage(channel=space.hall, text="new", blocks=read["blocks"])
+    assert space.latest()["Message"] == "new"
+
+
+def test_the_longest_answer_can_be_sent_back_with_its_blocks(space: Workspace) -> None:
+    place = {"channel": space.hall, "ts": space.bot.chat_startStream(channel=space.hall, thread_ts=None)["ts"]}
+    read = space.bot.chat_stopStream(**place, markdown_text="a" * 32_700, blocks=[actions(button("go"))])["message"]
+    assert "warning" not in space.bot.chat_update(**place, text=read["text"], blocks=read["blocks"]).data
+    assert (newest(space)["text"], "Layout" in space.latest()) == (read["text"], True)
 
 
 def test_the_block_of_a_text_can_be_posted_again(space: Workspace) -> None:

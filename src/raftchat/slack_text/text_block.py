@@ -23,6 +23,15 @@ def text_block(mrkdwn: str) -> Part:
     return {"type": "rich_text", "block_id": TEXT_BLOCK, "elements": [{"type": "rich_text_section", "elements": spans}]}
 
 
+def verbatim_block(markdown: str) -> dict[str, str]:
+    """How an edit stores that block, since mrkdwn cannot hold all of Markdown. Bots never get it in this form."""
+    return {"type": "markdown", "block_id": TEXT_BLOCK, "text": markdown}
+
+
+def is_verbatim(block: Part) -> bool:
+    return block == verbatim_block(string_of(block.get("text")))
+
+
 def mrkdwn_in(block: Part) -> str | None:
     """The inverse of `text_block`, for bots that send such a block back. None for any other."""
     if block.get("block_id") != TEXT_BLOCK:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
 from urllib.parse import unquote
 
 import orjson
@@ -42,19 +41,19 @@ def payload_of(call: Call, text_name: str = "text") -> Json:
         "metadata": _metadata(call),
     }
     if len(blocks) == 1 and blocks[0].get("block_id") == TEXT_BLOCK and payload["text"]:
-        payload["blocks"] = []  # It came from here, and repeats the text.
+        payload["blocks"] = []  # It came from here. Releases served no such block, so the text counts.
     if text_name != "text":
         payload.pop("title", None)  # It is the title of a file.
     return payload
 
 
 async def draft_of(
-    call: Call, room: bytes, payload: Json, *, is_strict: bool = False, exempt: Sequence[Json] = ()
+    call: Call, room: bytes, payload: Json, *, is_strict: bool = False, exempt: Json | None = None
 ) -> Draft:
     """Its text is empty if there is nothing to show. Raises SlackError.
 
     Releases took blocks beyond Slack's limits, and alerts rely on that. So these are refused only from a bot that must
-    be invited, or if `is_strict`. Otherwise they become text, as they did then. `exempt`: blocks that hold the text
+    be invited, or if `is_strict`. Otherwise they become text, as they did then. `exempt`: the block with the text
     of the message, which may be longer than that of a block.
     """
     services, account = call.services, call.session.account
@@ -147,9 +146,9 @@ def _fits(source: Json) -> bool:
         return False
 
 
-def _fault(source: Json, exempt: Sequence[Json]) -> tuple[str, str] | None:
+def _fault(source: Json, exempt: Json | None) -> tuple[str, str] | None:
     """Slack's error, and its detail."""
-    blocks = [block | {"text": "…"} if block in exempt else block for block in source.get("blocks", ())]
+    blocks = [block | {"text": "…"} if block == exempt else block for block in source.get("blocks", ())]
     if detail := next(faults_of_blocks(blocks, "/blocks"), None):
         return "invalid_blocks", detail
     if len(source.get("attachments", ())) > ATTACHMENTS_MAX:

@@ -18,7 +18,7 @@ from raftchat.server.slack.emoji_names import emoji_name
 from raftchat.server.slack.mrkdwn import Names, escaped, to_mrkdwn
 from raftchat.server.views.slack_ts import message_ts, ts_of
 from raftchat.slack_text.elements import objects_in
-from raftchat.slack_text.text_block import text_block
+from raftchat.slack_text.text_block import is_verbatim, text_block
 
 Json = dict[str, Any]
 
@@ -43,6 +43,13 @@ def source_of(members: Json) -> Json:
 def blocks_below(answer: Json) -> list[Json]:
     """Those that came with the end of a streamed answer. Without controls, they have become a part of its text."""
     return objects_in(source_of(answer).get("blocks")) if "Layout" in answer else []
+
+
+def own_text(source: Json) -> str | None:
+    """The Markdown that stands beside the other blocks and the attachments of a `Source`, if it is known."""
+    if blocks := objects_in(source.get("blocks")):
+        return next((block["text"] for block in blocks if is_verbatim(block)), None)
+    return str(source.get("markdown_text", "")) if source.get("attachments") else None
 
 
 class Shapes:
@@ -98,8 +105,11 @@ class Shapes:
             parts["attachments"] = [{"id": at, **each} for at, each in enumerate(objects_in(parts["attachments"]), 1)]
         if source.get("text"):
             parts["text"] = text = source["text"]
-        elif "attachments" in parts and "blocks" not in parts:
-            parts["text"] = text = self.text(source.get("markdown_text", ""))
+        elif (own := own_text(source)) is not None:
+            parts["text"] = text = self.text(own)
+        if "blocks" in parts:
+            given = objects_in(parts["blocks"])
+            parts["blocks"] = [text_block(self.text(each["text"])) if is_verbatim(each) else each for each in given]
         return ({"blocks": [text_block(text)]} if text else {}) | parts
 
     def author(self, served: Json) -> Json:

@@ -6,9 +6,9 @@ from raftchat.server.actions.message_fields import Draft
 from raftchat.server.actions.reach import Message
 from raftchat.server.slack.calls import Call
 from raftchat.server.slack.drafts import draft_of, payload_of
-from raftchat.server.slack.shapes import Json, blocks_below, source_of
+from raftchat.server.slack.shapes import Json, blocks_below, own_text, source_of
 from raftchat.slack_text.elements import objects_in
-from raftchat.slack_text.text_block import TEXT_BLOCK, text_block
+from raftchat.slack_text.text_block import text_block, verbatim_block
 
 _CONTENT = ("text", "markdown_text", "blocks")
 _EXTRAS = ("attachments", "metadata")
@@ -16,40 +16,39 @@ _EXTRAS = ("attachments", "metadata")
 
 async def updated_draft(call: Call, room: bytes, found: Message, *, is_whole: bool) -> Draft:
     """`is_whole`: only what the call gives stays."""
-    old = _stored_payload(found)
-    payload = _without_echo(payload_of(call), call.shapes.text(found.text), found, old)
+    old, payload = _stored_payload(found), payload_of(call)
+    if len(objects_in(old.get("blocks"))) > 1:  # A lone block of the text then means that the others are removed.
+        payload["blocks"] = call.array("blocks")
+    if own := own_text(old) if old.get("blocks") or old.get("attachments") else found.text:
+        payload = _without_echo(payload, own, call.shapes.text(own))
     if not is_whole:
         payload |= _kept(call, payload, old)
-    repeated = [block for block in objects_in(old.get("blocks")) if block.get("block_id") == TEXT_BLOCK]
-    return await draft_of(call, room, payload, exempt=[_verbatim_block(found), *repeated])
-
-
-def _kept(call: Call, payload: Json, old: Json) -> Json:
-    """As at Slack, attachments and metadata stay unless they are given, but a new text removes the blocks."""
-    kept = [name for name in _EXTRAS if call.arguments.get(name) is None]
-    # Attachments are the content of a message without blocks, and then replace its text.
-    content = _CONTENT if old.get("blocks") else (*_CONTENT, "attachments")
-    if len(kept) < len(_EXTRAS) and not any(payload[name] for name in content):
-        kept += _CONTENT
-    return {name: old[name] for name in kept if name in old}
+    return await draft_of(call, room, payload, exempt=verbatim_block(own or ""))
 
 
 def _stored_payload(found: Message) -> Json:
     """A payload that would give the message as it is."""
     source = source_of(found.members)
     if "Streaming" in found.members:
-        source["blocks"] = [_verbatim_block(found), *below] if (below := blocks_below(found.members)) else []
+        source["blocks"] = [verbatim_block(found.text), *blocks_below(found.members)]
     return source if source.get("blocks") or source.get("attachments") else source | {"markdown_text": found.text}
 
 
-def _without_echo(payload: Json, served: str, found: Message, old: Json) -> Json:
-    """Where the bot only repeats the `served` text, the stored one is put in. Converting it back could change it."""
-    is_plain = "Streaming" in found.members or not (old.get("blocks") or old.get("attachments"))
-    if is_plain and payload["text"] == served and not (payload["blocks"] or payload["markdown_text"]):
-        return payload | {"text": "", "markdown_text": found.text}
-    echo = text_block(served)
-    return payload | {"blocks": [_verbatim_block(found) if block == echo else block for block in payload["blocks"]]}
+def _without_echo(payload: Json, own: str, served: str) -> Json:
+    """Where the bot only repeats the `served` text, its `own` is put in. Converting it back could change it."""
+    if payload["text"] == served and not (payload["blocks"] or payload["markdown_text"]):
+        return payload | {"text": "", "markdown_text": own}
+    if (echo := text_block(served)) not in payload["blocks"]:
+        return payload
+    blocks = [verbatim_block(own) if block == echo else block for block in payload["blocks"]]
+    return payload | {"blocks": blocks, "text": "" if payload["text"] == served else payload["text"]}
 
 
-def _verbatim_block(found: Message) -> Json:
-    return {"type": "markdown", "block_id": TEXT_BLOCK, "text": found.text}
+def _kept(call: Call, payload: Json, old: Json) -> Json:
+    """As at Slack, attachments and metadata stay unless they are given, but a new text removes the blocks."""
+    kept = [name for name in _EXTRAS if call.arguments.get(name) is None]
+    # New attachments replace the text of a message without blocks, because releases stored attachments as its text.
+    content = _CONTENT if old.get("blocks") else (*_CONTENT, "attachments")
+    if len(kept) < len(_EXTRAS) and not any(payload[name] for name in content):
+        kept += _CONTENT
+    return {name: old[name] for name in kept if name in old}
