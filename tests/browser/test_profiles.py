@@ -83,8 +83,14 @@ def test_people_are_listed_found_by_title_and_edit_their_own_profile(new_context
         expect(page.get_by_role("button", name="Message", exact=True)).to_be_focused()
         page.keyboard.press("Enter")
         expect(page.locator("#title")).to_have_text("Dmitri Volkov")
-        dmitri.typing(dmitri.direct("ada"))
-        expect(page.locator("#typing")).to_contain_text("Dmitri Volkov")
+        room = dmitri.direct("ada")
+
+        def is_seen_typing() -> bool:
+            """Repeated, as by a typist's page: the node passes it on only once it knows that Ada shows the room."""
+            dmitri.typing(room)
+            return "Dmitri Volkov" in page.inner_text("#typing")
+
+        wait_for("the typist's name", is_seen_typing, 20, 0.25)
 
 
 @pytest.mark.deep
