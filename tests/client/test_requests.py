@@ -179,6 +179,26 @@ def test_a_node_that_hangs_takes_no_more_than_the_patience_there_is() -> None:
         run(asyncio.wait_for(work(hang_while_connecting), 10))
 
 
+@pytest.mark.parametrize(
+    ("first", "reason"),
+    [
+        (httpx2.ConnectError("certificate verify failed"), "certificate verify failed"),
+        (problem(507, "disk_full", retryable=True), "507 disk_full: about disk_full"),
+    ],
+)
+def test_a_last_attempt_that_has_no_time_left_does_not_hide_why_the_others_failed(first: Any, reason: str) -> None:
+    rest, clock = Rest(first), Clock()
+
+    async def answer(request: httpx2.Request) -> httpx2.Response:
+        if rest.answers:
+            return await rest(request)
+        return await hang_while_connecting(request)
+
+    with pytest.raises(Unreachable) as raised:
+        run(client(answer, clock, patience_s=0.11).post("r", "u", "x"))
+    assert str(raised.value) == f"http://b:1: no answer within 0 s; before that, http://a:1: {reason}"
+
+
 def test_a_real_connection_tells_when_it_is_there() -> None:
     async def work() -> None:
         connected = asyncio.Event()

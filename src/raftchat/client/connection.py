@@ -176,6 +176,7 @@ class Connection:
         end_s = self._clock.now_s() + self._patience_s
         backoff = Backoff(self._random)
         may_be_done, may_leave = False, idempotent and not extra_s
+        reason = ""
         while True:
             url = self._nodes.current
             least_s = 0.0
@@ -183,6 +184,10 @@ class Connection:
                 response = await self._attempt(end_s + extra_s, method, url, path, may_leave, **arguments)
             except _NoAnswer as error:
                 why = f"{url}: {error}"
+                if not error.gave_up:
+                    reason = why
+                elif reason:  # The last attempt may have had too little time to fail as the others did.
+                    why += f"; before that, {reason}"
                 is_cut_short = isinstance(body := arguments.get("content"), Body) and not body.was_read
                 may_be_done |= error.was_sent and method != "GET" and not is_cut_short
             else:
@@ -190,7 +195,7 @@ class Connection:
                     self._learn_nodes(url)
                     return response
                 problem = _problem(response)
-                why = f"{url}: {problem}"
+                why = reason = f"{url}: {problem}"
                 if response.status_code not in _RETRYABLE:
                     raise Unknown(key, why) if may_be_done else Refused(problem)
                 may_be_done |= method != "GET" and (problem.code == "outcome_unknown" or not problem.retryable)
@@ -247,9 +252,8 @@ class Connection:
                 self._nodes.gave_up(url, kind, asked_s, self._clock.now_s())
             if isinstance(error, asyncio.CancelledError):
                 raise
-            raise _NoAnswer(
-                f"no answer within {min(limit_s, self._clock.now_s() - began_s):.3g} s", was_sent=was_sent
-            ) from None
+            waited_s = min(limit_s, self._clock.now_s() - began_s)
+            raise _NoAnswer(f"no answer within {waited_s:.3g} s", was_sent=was_sent, gave_up=True) from None
         except httpx2.RequestError as error:
             # An exhausted pool is not the node's fault.
             if not isinstance(error, httpx2.PoolTimeout):
@@ -259,10 +263,12 @@ class Connection:
 
 
 class _NoAnswer(Exception):
-    def __init__(self, why: str, *, was_sent: bool) -> None:
+    def __init__(self, why: str, *, was_sent: bool, gave_up: bool = False) -> None:
         super().__init__(why)
         self.was_sent = was_sent
         """Some of the request may have come to the node."""
+        self.gave_up = gave_up
+        """The client ended the attempt before the node's own time was over."""
 
 
 def _kind(method: str, path: str, params: Mapping[str, Any]) -> str:
