@@ -128,6 +128,48 @@ def test_a_new_text_counts_if_its_bot_only_passes_on_the_block_of_the_old_one(sp
     assert space.latest()["Message"] == "new"
 
 
+def test_a_new_markdown_text_replaces_the_old_text_and_its_block(space: Workspace) -> None:
+    read = space.bot.chat_postMessage(channel=space.hall, text="old")["message"]
+    space.bot.chat_update(channel=space.hall, ts=read["ts"], markdown_text="new", blocks=read["blocks"])
+    assert (space.latest()["Message"], newest(space)["text"]) == ("new", "new")
+
+
+def test_an_answer_outlasts_repeated_edits_of_its_fallback_text(space: Workspace) -> None:
+    place = {"channel": space.hall, "ts": space.bot.chat_startStream(channel=space.hall, thread_ts=None)["ts"]}
+    read = space.bot.chat_stopStream(**place, markdown_text="# Hi", blocks=[actions(button("go"))])["message"]
+    for fallback in ("Thanks", "Thanks", "Done"):
+        space.bot.chat_update(**place, text=fallback, blocks=read["blocks"][:1])
+        assert (space.latest()["Message"], newest(space)["text"]) == ("# Hi", fallback)
+
+
+@pytest.mark.parametrize("is_streamed", [False, True])
+@pytest.mark.parametrize("attachments", ["none", "old", "new"])
+def test_no_blocks_remove_the_buttons_and_keep_the_text(space: Workspace, is_streamed: bool, attachments: str) -> None:
+    place, blocks = {"channel": space.hall}, [actions(button("go"))]
+    if is_streamed:
+        place["ts"] = space.bot.chat_startStream(**place, thread_ts=None, markdown_text="# Hi")["ts"]
+        space.bot.chat_stopStream(**place, blocks=blocks)
+    else:
+        place["ts"] = space.bot.chat_postMessage(**place, text="Hi", blocks=blocks)["ts"]
+    if attachments == "old":
+        space.bot.chat_update(**place, attachments=[CARD])
+    text = ("# Hi" if is_streamed else "Hi") + ("" if attachments == "none" else "\n> 🔴 down")
+    space.bot.chat_update(**place, blocks=[], attachments=[CARD] if attachments == "new" else None)
+    assert (space.latest()["Message"], "Layout" in space.latest()) == (text, False)
+    space.bot.chat_update(**place, blocks=[])
+    assert space.latest()["Message"] == text
+    if attachments != "none":
+        space.bot.chat_update(**place, text="", blocks=[])
+        assert space.latest()["Message"] == "> 🔴 down"
+
+
+def test_a_text_with_control_characters_is_served_as_before_an_edit(space: Workspace) -> None:
+    read = space.bot.chat_postMessage(channel=space.hall, markdown_text="a\r\nb", attachments=[CARD])["message"]
+    blocks = [*read["blocks"], {"type": "markdown", "block_id": "own", "text": "c"}]
+    space.bot.chat_update(channel=space.hall, ts=read["ts"], blocks=blocks)
+    assert (newest(space)["text"], newest(space)["blocks"]) == (read["text"], blocks)
+
+
 def test_the_longest_answer_can_be_sent_back_with_its_blocks(space: Workspace) -> None:
     place = {"channel": space.hall, "ts": space.bot.chat_startStream(channel=space.hall, thread_ts=None)["ts"]}
     read = space.bot.chat_stopStream(**place, markdown_text="a" * 32_700, blocks=[actions(button("go"))])["message"]

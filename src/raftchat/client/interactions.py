@@ -53,7 +53,11 @@ class InteractionCalls(Connection):
     async def click(
         self, room: str, message_id: int, control: str, *values: str, block: str = "", state: State | None = None
     ) -> None:
-        """Use a control of a bot's message. Raises Refused if the bot is away."""
+        """Use a control of a bot's message. Raises Refused if the bot is away.
+
+        `control` and `block` are the `Name` of each in the layout, or Slack's `action_id` and `block_id`. Only a block
+        without a name needs no `block`.
+        """
         body = only_given({"Block": block, "Control": control, "Values": names(values), "State": state})
         await self._request("POST", f"{message_path(room, message_id)}/clicks", json=body, idempotent=False)
 

@@ -24,12 +24,12 @@ def text_block(mrkdwn: str) -> Part:
 
 
 def verbatim_block(markdown: str) -> dict[str, str]:
-    """How an edit stores that block, since mrkdwn cannot hold all of Markdown. Bots never get it in this form."""
+    """How an edit stores that block, since mrkdwn cannot hold all of Markdown. Slack's API never serves it so."""
     return {"type": "markdown", "block_id": TEXT_BLOCK, "text": markdown}
 
 
 def is_verbatim(block: Part) -> bool:
-    return block == verbatim_block(string_of(block.get("text")))
+    return isinstance(text := block.get("text"), str) and block == verbatim_block(text)
 
 
 def mrkdwn_in(block: Part) -> str | None:

@@ -40,7 +40,7 @@ def payload_of(call: Call, text_name: str = "text") -> Json:
         "attachments": call.array("attachments", "invalid_attachments"),
         "metadata": _metadata(call),
     }
-    if len(blocks) == 1 and blocks[0].get("block_id") == TEXT_BLOCK and payload["text"]:
+    if len(blocks) == 1 and blocks[0].get("block_id") == TEXT_BLOCK and (payload["text"] or payload["markdown_text"]):
         payload["blocks"] = []  # It came from here. Releases served no such block, so the text counts.
     if text_name != "text":
         payload.pop("title", None)  # It is the title of a file.

@@ -2,25 +2,33 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+
 from raftchat.server.actions.message_fields import Draft
 from raftchat.server.actions.reach import Message
 from raftchat.server.slack.calls import Call
 from raftchat.server.slack.drafts import draft_of, payload_of
 from raftchat.server.slack.shapes import Json, blocks_below, own_text, source_of
-from raftchat.slack_text.elements import objects_in
 from raftchat.slack_text.text_block import text_block, verbatim_block
 
-_CONTENT = ("text", "markdown_text", "blocks")
+_TEXTS = ("text", "markdown_text")
+_CONTENT = (*_TEXTS, "blocks")
 _EXTRAS = ("attachments", "metadata")
 
 
 async def updated_draft(call: Call, room: bytes, found: Message, *, is_whole: bool) -> Draft:
     """`is_whole`: only what the call gives stays."""
     old, payload = _stored_payload(found), payload_of(call)
-    if len(objects_in(old.get("blocks"))) > 1:  # A lone block of the text then means that the others are removed.
+    if old.get("blocks"):  # Then even a lone block of the text counts, and `text` is only its fallback.
         payload["blocks"] = call.array("blocks")
     if own := own_text(old) if old.get("blocks") or old.get("attachments") else found.text:
         payload = _without_echo(payload, own, call.shapes.text(own))
+    elif (
+        payload["blocks"] == old.get("blocks")
+        and not old.get("text")
+        and payload["text"] == call.shapes.text(found.text)
+    ):
+        payload["text"] = ""  # It was made from these blocks, and would be shown beside them.
     if not is_whole:
         payload |= _kept(call, payload, old)
     return await draft_of(call, room, payload, exempt=verbatim_block(own or ""))
@@ -46,9 +54,19 @@ def _without_echo(payload: Json, own: str, served: str) -> Json:
 
 def _kept(call: Call, payload: Json, old: Json) -> Json:
     """As at Slack, attachments and metadata stay unless they are given, but a new text removes the blocks."""
-    kept = [name for name in _EXTRAS if call.arguments.get(name) is None]
+    given = {name for name, value in call.arguments.items() if value is not None}
+    kept = _picked(old, [name for name in _EXTRAS if name not in given])
     # New attachments replace the text of a message without blocks, because releases stored attachments as its text.
     content = _CONTENT if old.get("blocks") else (*_CONTENT, "attachments")
-    if len(kept) < len(_EXTRAS) and not any(payload[name] for name in content):
-        kept += _CONTENT
-    return {name: old[name] for name in kept if name in old}
+    if any(payload[name] for name in content):
+        return kept
+    if "blocks" not in given:
+        return kept | _picked(old, _CONTENT) if given.intersection(_EXTRAS) else kept
+    if given.intersection(_TEXTS):
+        return kept
+    own = old.get("blocks") and own_text(old)
+    return kept | ({"markdown_text": own} if own else _picked(old, _TEXTS))
+
+
+def _picked(payload: Json, names: Iterable[str]) -> Json:
+    return {name: payload[name] for name in names if name in payload}
