@@ -121,7 +121,11 @@ def test_an_assistant_suggests_streams_and_has_a_home(new_context: NewContext, n
         expect(page.locator("#bot-home-dialog")).to_contain_text("Welcome, @Ada.")
         look(page, "home")
         page.keyboard.press("Escape")
-        page.click("#bot-thread")
+        with page.expect_request(
+            lambda request: request.method == "POST" and "Context" in (request.post_data or "")
+        ) as sent:
+            page.click("#bot-thread")
+        assert sent.value.post_data_json["Context"] != room
         expect(thread).to_contain_text("What would you like?")
         look(page, "prompts")
         thread.get_by_role("button", name="The menu").click()

@@ -4,6 +4,7 @@ import { goToThread } from "../frame/parts.js";
 import { partnerOf, roomOf } from "../frame/rooms.js";
 import { Answers } from "../state/answers.js";
 import { shownName } from "../state/people.js";
+import { isDirect } from "../state/room-settings.js";
 import { newTrigger, takeTrigger } from "../state/triggers.js";
 import { errorText } from "../text/words.js";
 import { iconButton } from "../ui/controls.js";
@@ -37,7 +38,7 @@ export class Bots {
       if (isNew ? takeTrigger(View.Trigger) : this.#loading) this.#use((surfaces) => surfaces.show(View));
     });
     chat.on("message", (room, message) => this.#follow(room, message));
-    store.on("room", () => roomOf(store, store.room).direct || (this.#context = store.room));
+    store.on("room", () => isDirect(store.room, roomOf(store, store.room)) || (this.#context = store.room));
     store.on("owner", () => {
       this.#setOffers([]);
       this.#surfaces?.closeAll();
