@@ -224,3 +224,19 @@ def test_growth_and_hints_of_a_private_room_reach_only_its_members(space: Worksp
         assert next_frame(member, "Hint") == hint
         space.post(space.zoe, "end", "hall")
         assert json.loads(other.recv(20))["Post"]["Message"] == "end"
+
+
+@pytest.mark.parametrize(
+    ("states", "shown"),
+    [(["in_progress", "pending"], "step 0"), (["complete", "in_progress"], "step 1"), (["complete"], "")],
+)
+def test_the_task_that_runs_is_the_status_of_an_answer(space: Workspace, states: list[str], shown: str) -> None:
+    place = {"channel": space.hall, "ts": space.bot.chat_startStream(channel=space.hall, thread_ts=None)["ts"]}
+    chunks = [
+        {"type": "task_update", "id": str(at), "title": f"step {at}", "status": state}
+        for at, state in enumerate(states)
+    ]
+    with space.socket(space.zoe, "?answers=true") as page:
+        space.wait_subscribed(1)
+        space.bot.chat_appendStream(**place, chunks=chunks)
+        assert next_frame(page, "Hint")["Status"] == shown

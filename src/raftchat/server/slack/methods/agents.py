@@ -150,13 +150,14 @@ async def _show_tasks(call: Call, room: bytes, id: int) -> None:
     """Steps of a plan are shown as the status, and are not kept."""
     steps = [each for each in objects_in(call.array("chunks")) if each.get("type") in ("task_update", "plan_update")]
     if steps:
-        is_done = steps[-1].get("status") in ("complete", "error")
+        step = next((each for each in reversed(steps) if each.get("status") == "in_progress"), steps[-1])
+        is_done = step.get("status") in ("complete", "error")
         thread = thread_of(call.services, room, id)
         with suppress(Problem):  # The piece was added, so the call must not fail.
             await _hint(
                 call,
                 room,
                 0 if thread == id else id,
-                status="" if is_done else _line(steps[-1].get("title")),
+                status="" if is_done else _line(step.get("title")),
                 loading=[],
             )
