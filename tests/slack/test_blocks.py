@@ -163,6 +163,16 @@ def test_no_blocks_remove_the_buttons_and_keep_the_text(space: Workspace, is_str
         assert space.latest()["Message"] == "> 🔴 down"
 
 
+@pytest.mark.parametrize(("old", "new", "more"), [("Hi", "Hi", []), (None, "Hi", [section("b")]), (None, "new", [])])
+def test_the_fallback_text_of_an_edit_stays_when_the_blocks_are_removed(
+    space: Workspace, old: str | None, new: str, more: list[Any]
+) -> None:
+    read = space.bot.chat_postMessage(channel=space.hall, text=old, blocks=[section("Hi")])["message"]
+    space.bot.chat_update(channel=space.hall, ts=read["ts"], text=new, blocks=read["blocks"] + more)
+    space.bot.chat_update(channel=space.hall, ts=read["ts"], blocks=[])
+    assert space.latest()["Message"] == new
+
+
 def test_a_text_with_control_characters_is_served_as_before_an_edit(space: Workspace) -> None:
     read = space.bot.chat_postMessage(channel=space.hall, markdown_text="a\r\nb", attachments=[CARD])["message"]
     blocks = [*read["blocks"], {"type": "markdown", "block_id": "own", "text": "c"}]
