@@ -61,9 +61,12 @@ RELEASES = (
     Release("0.1.0", "2bee769", feature_level=1),
     Release("0.2.0", "78a7450", feature_level=2),
     Release("0.3.0", "6a5be12", feature_level=3),
+    Release("0.4.0", "75fe09e", feature_level=4),
 )
 FIRST = RELEASES[0]
 """Only for tests that need a node without search, or one at feature level 1."""
 SECOND = RELEASES[1]
 """Only for tests that need a node at feature level 2."""
+THIRD = RELEASES[2]
+"""Only for tests that need a node at feature level 3, without health reports or encryption between peers."""
 LATEST = RELEASES[-1]

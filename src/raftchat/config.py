@@ -26,7 +26,7 @@ REQUEST_ELECTIONS_MIN = 4
 time is for finding a leader."""
 
 FEATURE_LEVEL_FIRST = 1
-FEATURE_LEVEL = 4
+FEATURE_LEVEL = 5
 """The highest feature level that this program understands.
 
 Level 1 is the first release. Each kind of command declares its level (`chat/part.py`).
