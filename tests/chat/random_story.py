@@ -1,6 +1,6 @@
 """Prints a random story of every kind of entry up to feature level 3, with the hash and the refusal after each.
 
-It uses only what release 0.3.0 has too, so that both versions can run it (`test_released_state.py`).
+It uses only what the last release has too, so that both versions can run it (`test_released_state.py`).
 """
 
 from __future__ import annotations
@@ -57,8 +57,7 @@ class Story:
             index = self.log.command(command)
             advance(self.state, self.log, index, index)
             refusal = self.state.refusal(index)
-            # Without a push key, 0.3.0 may keep a cursor until it loads a snapshot. Later versions drop it at once.
-            if number % 50 == 0 or command.kind == push.KIND_PUSH:
+            if number % 50 == 0:
                 self.state = ChatState.decode(self.state.encode())
             yield f"{command.kind} {command.key!r} {command.value!r} {refusal} {self.state.state_hash()}"
 

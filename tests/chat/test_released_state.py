@@ -2,34 +2,49 @@
 
 from __future__ import annotations
 
+import json
 import os
-import re
+import shutil
 import subprocess
 import sys
-from pathlib import Path
 
 import pytest
 
-from raftchat.chat.state import COMMANDS
+from raftchat.chat.apply import advance
+from raftchat.chat.state import COMMANDS, ChatState
 from tests.chat.random_story import stories
 from tests.released import LATEST, ROOT
+from tests.support.chat.memory_log import MemoryLog
 
 pytestmark = pytest.mark.process
 
-# The release has the modules of these packages directly in `chat/`.
-FLAT_IN_THE_RELEASE = re.compile(r"raftchat\.chat\.(accounts|bots|messages|retention)\b")
+
+def printed_by_the_release(module, seeds, directory):
+    """The output of a module of `tests/chat/`, with the release's source and the release's other test helpers."""
+    archive = subprocess.check_output(["git", "archive", LATEST.commit, "tests/chat", "tests/support"], cwd=ROOT)
+    subprocess.run(["tar", "-x", "-C", directory], input=archive, check=True)
+    (directory / "tests/__init__.py").touch()
+    shutil.copy(ROOT / f"tests/chat/{module}.py", directory / "tests/chat")
+    command = [sys.executable, "-m", f"tests.chat.{module}", str(seeds)]
+    environment = os.environ | {"PYTHONPATH": str(LATEST.build())}
+    return subprocess.check_output(command, cwd=directory, env=environment, text=True).rstrip("\n").split("\n")
+
+
+@pytest.mark.parametrize("seeds", [5, pytest.param(100, marks=pytest.mark.deep)])
+def test_each_entry_gives_the_released_bytes_refusal_and_hash(seeds, tmp_path):
+    for line, theirs in zip(stories(seeds), printed_by_the_release("random_story", seeds, tmp_path), strict=True):
+        assert line == theirs
 
 
 @pytest.mark.parametrize("seeds", [15, pytest.param(100, marks=pytest.mark.deep)])
-def test_each_entry_gives_the_released_bytes_refusal_and_hash(seeds: int, tmp_path: Path) -> None:
-    for path in (ROOT / "tests/chat/random_story.py", ROOT / "tests/support/chat/memory_log.py"):
-        source = path.read_text().replace("from tests.support.chat.", "from ")
-        (tmp_path / path.name).write_text(FLAT_IN_THE_RELEASE.sub("raftchat.chat", source))
-    command = [sys.executable, "random_story.py", str(seeds)]
-    environment = os.environ | {"PYTHONPATH": str(LATEST.build())}
-    released = subprocess.run(command, cwd=tmp_path, env=environment, capture_output=True, text=True, check=True)
-    ours = stories(seeds)
-    for line, theirs in zip(ours, released.stdout.rstrip("\n").split("\n"), strict=True):
-        assert line == theirs
-    applied = {int(line.split()[0]) for line in ours if line.split()[-2] == "None"}
+def test_a_log_that_the_release_wrote_gives_its_refusals_and_hashes(seeds, tmp_path):
+    applied = set()
+    for seed, line in enumerate(printed_by_the_release("print_story", seeds, tmp_path)):
+        log, state = MemoryLog(), ChatState()
+        for kind, key, value, time_ms, refusal, state_hash in json.loads(line):
+            index = log.append(kind, bytes.fromhex(key), bytes.fromhex(value), time_ms)
+            advance(state, log, index, index)
+            assert (state.refusal(index), state.state_hash()) == (refusal, state_hash), f"seed {seed}: {log.all[-1]}"
+            if refusal is None:
+                applied.add(kind)
     assert applied >= {kind for kind, row in COMMANDS.items() if row.since_level <= LATEST.feature_level}

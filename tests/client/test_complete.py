@@ -147,10 +147,11 @@ def released_modules(release: Release) -> Iterator[tuple[str, ast.Module]]:
 def require_same_use(released: ast.stmt, owner: Any) -> None:
     """What the statement defined is in `owner`, and takes the arguments that it took."""
     if isinstance(released, ast.Assign | ast.AnnAssign):
-        name = ast.unparse(released.targets[0] if isinstance(released, ast.Assign) else released.target)
-        if name == "__all__":
-            assert set(ast.literal_eval(released.value)) <= set(owner.__all__)
-        assert name.startswith("_") or name in dir(owner), (owner, name)
+        target = released.targets[0] if isinstance(released, ast.Assign) else released.target
+        for name in map(ast.unparse, target.elts if isinstance(target, ast.Tuple) else [target]):
+            if name == "__all__":
+                assert set(ast.literal_eval(released.value)) <= set(owner.__all__)
+            assert name.startswith("_") or name in dir(owner), (owner, name)
     elif isinstance(released, ast.ClassDef) and not released.name.startswith("_"):
         now = getattr(owner, released.name)
         # Only the client creates its groups, such as `chat.hooks`.

@@ -351,7 +351,7 @@ def test_a_member_whose_disk_hangs_is_behind(new_cluster):
 
 def as_released(cluster):
     for node in cluster:
-        node.command = [*released.LATEST.command(), *node.command[1:]]
+        node.command = [*released.THIRD.command(), *node.command[1:]]
     return cluster.start()
 
 

@@ -54,7 +54,7 @@ def run(node, program):
 def test_an_upgrade_hides_messages_and_files_and_an_old_node_stays_out():
     with NetworkCluster(3) as cluster, captured(cluster.link(3)) as seen:
         for node in cluster:
-            run(node, released.LATEST.command())
+            run(node, released.THIRD.command())
         token = account(cluster.start()[1], "ann")
 
         def is_visible(text):
@@ -75,13 +75,13 @@ def test_an_upgrade_hides_messages_and_files_and_an_old_node_stays_out():
             node.start()
             node.wait_ready()
             assert is_visible(f"with {node.id} upgraded") == (node.id < 3)
-        wait_for("the level", lambda: all(node.get("/raft").json()["FeatureLevel"] == 4 for node in cluster))
+        wait_for("the level", lambda: all(node.get("/raft").json()["FeatureLevel"] >= 4 for node in cluster))
         seen.clear()
         cluster.replace_disk(cluster[3])
         assert len(seen) > 10_000
         assert not [word for word in (b"upgraded", b"before") if word in seen]
         assert cluster[3].stop() == 0
-        run(cluster[3], released.LATEST.command())
+        run(cluster[3], released.THIRD.command())
         cluster[3].command += ["--data-dir", "empty"]
         cluster[3].start()
         wait_for("the refusal", lambda: "upgrade your node" in cluster[3].said(), 60)

@@ -382,9 +382,9 @@ def test_an_aged_cluster_repairs_an_imported_message_and_a_table(new_cluster):
 
 
 @pytest.mark.deep
-def test_over_tls_a_member_of_the_last_release_is_passed_over(new_cluster, tmp_path):
+def test_over_tls_a_member_too_old_to_repair_is_passed_over(new_cluster, tmp_path):
     cluster = new_cluster(3, *SMALL, *Authority(tmp_path).issue().peer_flags, scheme="https")
-    cluster[1].command = [*released.LATEST.command(), *cluster[1].command[1:]]
+    cluster[1].command = [*released.THIRD.command(), *cluster[1].command[1:]]
     with_tables(cluster, cluster.nodes[1:])
     node, expected = cluster[3], cluster[2].history("general")
     spoil_text(node, "<7> ")
