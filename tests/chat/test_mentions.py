@@ -16,7 +16,7 @@ from raftchat.chat.accounts import account_commands
 from raftchat.chat.accounts.accounts import Accounts
 from raftchat.chat.accounts.names import check_account_name
 from raftchat.chat.conversation import markdown
-from raftchat.chat.conversation.markdown import texts_with_at
+from raftchat.chat.conversation.markdown import one_line, texts_with_at
 from raftchat.chat.conversation.mentions import mentions_in
 from raftchat.config import Config
 from tests.chat.account_story import HERE, Story
@@ -35,6 +35,7 @@ MESSAGES = {
 LINE_STARTS = [
     *("", "", "", " ", "  ", "    ", "\t", "> ", ">", "> > ", "- ", "  - ", "* ", "+ ", "• ", "1. ", "2) ", "- [x] "),
     *("# ", "```", "```js", "````", "~~~", "  ```", "---", "* * *", "|", "-|-", "|:-|", "\\-", "\\>", "1\\. ", "-"),
+    *("01. ", "# of "),
 ]
 MARKUP = [
     *"*_~`[]()|\\<>#-+:./=\"'“, \t@@",
@@ -57,6 +58,7 @@ MARKUP = [
         "a",
         "1",
     ),
+    *("a**b", "b**", ";_;", '"*"', "-*-", " /a", "/_a_/", "www.", "**/a/**", "__A_B__", ".*a", "a`s ", ")*", "~~a~~"),
     *(
         "http://a.b",
         "http://a.bc中",
@@ -96,8 +98,8 @@ def on_the_server(accounts: Accounts, text: str, by_hook: bool = False) -> list[
     return mentions_in(text, name_of, accounts.begins_name, quotes_too=by_hook)
 
 
-def on_the_page(messages: Iterable[tuple[str, bool]]) -> list[tuple[list[str], list[str]]]:
-    """For each message, the mentioned names and the runs of ordinary text that have an `@`."""
+def on_the_page(messages: Iterable[tuple[str, bool]]) -> list[tuple[list[str], list[str], str]]:
+    """For each message, the mentioned names, the runs of ordinary text that have an `@`, and the excerpt."""
     given = json.dumps({"names": NAMES, "messages": list(messages)}).encode()
     return json.loads(subprocess.check_output([NODEJS, ROOT / "tests/web/read-mentions.mjs"], input=given))
 
@@ -119,7 +121,7 @@ def test_the_server_finds_the_mentions_of_the_examples(accounts: Accounts) -> No
 
 
 def test_the_page_finds_the_mentions_of_the_examples() -> None:
-    assert {message: names for message, (names, _) in zip(MESSAGES, on_the_page(MESSAGES), strict=True)} == MESSAGES
+    assert {message: names for message, (names, *_) in zip(MESSAGES, on_the_page(MESSAGES), strict=True)} == MESSAGES
 
 
 @pytest.mark.parametrize("count", [3000, pytest.param(20_000, marks=pytest.mark.deep)])
@@ -129,11 +131,12 @@ def test_server_and_page_agree_on_generated_texts(accounts: Accounts, count: int
     # The page stops looking for blocks after 2,000 lines.
     messages += [("a\n" * lines + "> @all", False) for lines in (1999, 2000)]
     mentioning = 0
-    for (text, by_hook), (names, texts) in zip(messages, on_the_page(messages), strict=True):
+    for (text, by_hook), (names, texts, excerpt) in zip(messages, on_the_page(messages), strict=True):
         # The server replaces the characters that are white space in only one of the two languages.
         expected = [each.translate({0x1C: 1, 0x85: 1, 0xFEFF: 0xA0}).strip() for each in texts]
         assert [each.strip() for each in texts_with_at(text, quotes_too=by_hook)] == expected, ascii(text)
         assert on_the_server(accounts, text, by_hook) == names, ascii(text)
+        assert one_line(text) == " ".join(excerpt.translate({0x1C: 1, 0x85: 1}).split()), ascii(text)
         mentioning += bool(names)
     assert count / 4 < mentioning < count * 3 / 4
 

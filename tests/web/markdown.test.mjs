@@ -114,7 +114,7 @@ test("marks, code, lists, quotes, headings and tables", () => {
     ["```ls -l```\n```one\ntwo```\n```js\nx```", "code(ls -l) code(one\ntwo) code(x)"],
     ["look: ```\n- a\n``` \n````md\n```\n````\n~~~\nb\n~~~", "look: code(- a) code(```) code(b)"],
     ["to do\n- a\n  - b\n\t* c\n- d\n  e\nf", "to do list((alist((blist((c)))))(d\ne)) f"],
-    ["1. a\n  - b\n\n1. c\n   ```\n    d\n   ```", "list(1(alist((b)))2(ccode( d)))"],
+    ["1. a\n  - b\n\n1. c\n   ```\n    d\n   ```", "list(1(alist((b)))1(ccode( d)))"],
     ["**a\nb** **c\n\nd**\n1. e\n2.\n3. f", "strong(a\nb) **c\n\nd** list(1(e)2()3(f))"],
     ["2) yes\n5) no\n• [ ] a\n• [x] b", "list(2(yes)5(no)) list(false(a)true(b))"],
     ["> a\n> > b\n>\n> - c\nd", "quote(aquote(b)list((c))) d"],
@@ -124,6 +124,26 @@ test("marks, code, lists, quotes, headings and tables", () => {
     assert.equal(shown(typed), expected);
   }
   assert.equal(plainText("# a\n1. **b**\n- [x] c\n\nd|e\n-|-"), "a\n1. b\n☑ c\nd, e");
+});
+
+test("a list's numbers are shown as they were written", () => {
+  const lists = ["1. März\n1. April\n1. Mai", "3. a\n7. b", "1) a\n2) b", "01. a\n007. b", "0. a", "3. 4. 2027", "1989. What a year"];
+  for (const text of lists) assert.equal(plainText(text), text);
+});
+
+test("text without its marks still tells what is struck, and where an item begins", () => {
+  assert.equal(plainText("at ~~10~~ **11**\n- 5\n- 6"), "at ~~10~~ 11\n• 5\n• 6");
+});
+
+test("marks beside what only looks like one still count", () => {
+  for (const [typed, expected] of [
+    ["un**believ**able a**b c** **d e**f", "unstrong(believ)able astrong(b c) strong(d e)f"],
+    ["...*sigh* _etc._. *a*/*b* and/_or_ _see /tmp/a_", "...emphasis(sigh) emphasis(etc.). emphasis(a)/emphasis(b) and/emphasis(or) emphasis(see /tmp/a)"],
+    ['__Note__ __NOW__ "*a*" **/remind** `a`s b', 'strong(Note) strong(NOW) "emphasis(a)" strong(/remind) code(a)s b'],
+    ["/to/https://a.example/ ¯\\\\_(ツ)_/¯", "/to/link(https://a.example/) ¯\\_(ツ)_/¯"],
+  ]) {
+    assert.equal(shown(typed), expected);
+  }
 });
 
 test("an escaped @ is shown without its backslash, except in a path", () => {
@@ -148,8 +168,17 @@ test("what only looks like Markdown stays as typed", () => {
     2024. What a year
     * * * * * backup
     ********
+    (a+b)*(c+d)*(e+f) a[i]*b[j]*(c) [a-z]*-[0-9]*
+    2**n + 3**n, a**b+c**d
+    f**k this s**t
+    __FILE__ __NEXT_DATA__ __toString__ obj._private_
+    /tmp/_build_ ~/_a_/b a/_b_/c s3://b/_tmp_ www.a.example/_x_
+    s/.*foo.*/x/ /*a*/ **/dist/** -*- coding: utf-8 -*-
+    Origin: "*", Methods: "*", '_' or '_'
+    (^_^) (-_-) (>_<) ;_; ;_; >_> <_< ._. ._. (*_*)
+    # of users: 5
     a | b &amp; <b>`;
-  for (const text of [...lines.split(/\n */), "- old\n+ new", "a\n\n    b", "*a\nb*", ">", "-", " "]) {
+  for (const text of [...lines.split(/\n */), "it`s fine, that`s ok", "- old\n+ new", "a\n\n    b", "*a\nb*", ">", "-", " "]) {
     assert.deepEqual(blocks(text), [{ kind: "text", inline: [text] }]);
   }
 });
@@ -214,6 +243,7 @@ test("hostile texts of 32 KiB take little processor time and make a bounded tree
     ...["**a ", "[a](", "```\n", "> ", "http://", "http://.", "* a", "[](https://", "_a", "*a ", "*a* ", "_a b* "],
     ...["http://x(", "http://x)", "http://(a)", "[a](http://b(", "[a](http://b(c)", "[a](http://b[a](http://c)"],
     ...["[a](http://(b)(", "```a\n", "\\``", "- ", "1. ", "- a\n", "+ a\n- a\n", "-|-\n", "\\a", "<http://a", "[[]"],
+    ...["a**b ", " /", " /_", "/a", "a/_a", "www.", "**/", '"*', "__A_"],
   ];
   const texts = hostile.flatMap((piece) => [
     piece.repeat(32768 / piece.length),

@@ -26,6 +26,9 @@ def test_the_page_and_hooks_convert_the_same_codes() -> None:
     texts += [":-1: :flag-de: :male-technologist: :large_blue_circle: :white_check_mark: :simple_smile: :our_logo:"]
     texts += [":+1::skin-tone-2::tada: :v::skin-tone-6: :tada::skin-tone-3: :wave_medium_dark_skin_tone:"]
     texts += ["12:30:45 fe80::a:b: a:tada: :tada:x (:tada:) :TADA: :constructor:"]
+    addresses = "acme.sharepoint.example/:x:/r/plan rows[:100:] 10:100:5"
+    assert with_emoji(f"{addresses} :+1:/:-1:") == f"{addresses} 👍/👎"
+    texts += [f"{addresses} :+1:/:-1:"]
     command = [NODEJS, "--input-type=module", "-e", SCRIPT]
     shown = subprocess.check_output(command, cwd=Path(__file__).parent, input=json.dumps([names, texts]).encode())
     assert len(names) > 3000

@@ -73,7 +73,9 @@ function container(tag, children) {
 function list({ items }, context) {
   const isNumbered = "number" in items[0];
   const made = container(isNumbered ? "ol" : "ul", items.map((each) => item(each, context)));
-  if (isNumbered) made.style.setProperty("--digits", Math.max(...items.map(({ number }) => String(number).length)));
+  if (!isNumbered) return made;
+  made.style.setProperty("--digits", Math.max(...items.map(({ label }) => label.length - 1)));
+  items.forEach(({ number, label }, n) => label !== `${number}.` && made.children[n].style.setProperty("list-style-type", `"${label} "`));
   return made;
 }
 

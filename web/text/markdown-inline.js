@@ -20,10 +20,24 @@ const AFTER_URL =
 const UNSPACED = String.raw`[\u0e00-\u0e7f\u3040-\u9fff\uac00-\ud7af]`;
 const HOST_IN_SENTENCE =
   String.raw`https?:\/\/[A-Za-z\d.-]{1,253}\.[A-Za-z]{2,24}(?::\d{1,5})?(?=${UNSPACED})(?!${UNSPACED}{1,20}\.[A-Za-z])`;
+const FACE = /(?:\\|(?<=\\))_\(.{1,12}?\)_\/|(?<![^\s(])(?:[-^>*]_+[-^<*]|;_;|\._\.|>_>|<_<)(?!\w)/u;
+// Other words between two underscores are bold.
+const DUNDER = /(?<!\w)__(?:[a-z]\w{0,30}|[A-Z]{1,20}_[A-Z_]{1,30}|FILE|LINE|DIR|CLASS|METHOD|FUNCTION|DEV)__(?!\w)/u;
+const QUOTED_MARK = /"[*_]{1,2}"|'[*_]{1,2}'|-\*-/u;
+// It ends before a last underscore, which may close a span.
+const SLASHED_PATH = /(?:(?<![^\s("':=~.])\/|(?<!\w)www\.)[\w./-]{0,200}[A-Za-z\d/](?![A-Za-z]{0,5}:[/\\])|\*\*\/[\w./-]{1,100}\/\*\*/u;
+// a._b_, .*a.*, /*a*/ and a/_b_/c, but not ...*sigh*, *a*/*b* or and/_or_
+const IN_NAME = /(?:(?<=\.)(?<!\.\.)[*_]|(?<=\/)(?<!\*\/)\*)(?=[A-Za-z\d])|(?<=[A-Za-z\d]\/)_(?=\w{1,60}\/)/u;
+export const APOSTROPHE = /(?<=[A-Za-z])`(?=(?:[stmd]|re|ve|ll) )/u; // it`s
 const TOKEN = new RegExp(
   either(
     // These have no named group, so they stay as typed.
-    /\\_\(.{1,12}?\)_\/|(?<!\w)__[a-z][a-z\d_]{0,30}__(?!\w)|(?<!\S)[-^>*]_+[-^<*](?!\w)/u,
+    FACE,
+    DUNDER,
+    QUOTED_MARK,
+    SLASHED_PATH,
+    IN_NAME,
+    APOSTROPHE,
     `(?:${PATH_START})${PATH_REST}`,
     // A backslash is an escape only before a character that could mean something there.
     /\\(?<escaped>[*_~`[\]]|\\(?=[*_~`[])|(?<=^ *\\)[-+#>|]|(?<=^ *\d+\\)[.)](?= ))/u,
@@ -61,16 +75,24 @@ function roles(mark, before = " ", after = " ") {
   };
   const isFilePattern = before === "/" ? "./".includes(after) : mark === "*" && "./".includes(after);
   const isPower = mark === "**" && /[A-Za-z\d)]/.test(before) && /\d/.test(after);
+  const isProduct = mark === "*" && ")]".includes(before);
   const isName = before === "@" && mark[0] === "_";
   return {
-    opens: fits(after, before) && !isFilePattern && !isPower && !isName && !")],".includes(after),
+    opens: fits(after, before) && !isFilePattern && !isPower && !isProduct && !isName && !")],".includes(after),
     closes: fits(before, after) && !"([".includes(before) && !(before === "/" && (isFilePattern || mark === "*")),
   };
+}
+
+// Two runs that are both inside words pair up only within one word: un**believ**able, but not 2**n + 3**n.
+function placeInWord(text, start, end) {
+  const inWord = /^[A-Za-z\d]\*+[A-Za-z\d]$/.test(text.slice(Math.max(0, start - 1), end + 1));
+  return { inWord, leavesWord: inWord && !/^[\p{L}\p{N}]{1,20}\*/u.test(text.slice(end, end + 41)) };
 }
 
 // CommonMark's "rule of three": in *a**b**c* the first ** does not close the *.
 const isPair = (opener, closer) =>
   opener.mark[0] === closer.mark[0] &&
+  !(opener.leavesWord && closer.inWord) &&
   !((opener.closes || closer.opens) && opener.mark.length + closer.mark.length === 3);
 
 function joinStrings(parts) {
@@ -134,7 +156,8 @@ export function inline(text, inLink = false) {
     end = token.index + typed.length;
     // A single mark ends with its line, others with their paragraph.
     if (newline) openers = openers.filter((opener) => opener.mark.length > 1 && !newline.includes("\n", 1));
-    if (mark) addMark({ mark, ...roles(mark, characterBefore(text, token.index), characterAt(text, end)) }, parts, openers);
+    const run = mark && { mark, ...roles(mark, characterBefore(text, token.index), characterAt(text, end)) };
+    if (run) addMark({ ...run, ...placeInWord(text, token.index, end) }, parts, openers);
     else parts.push(partOf(token.groups, typed, inLink));
   }
 }

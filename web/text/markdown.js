@@ -4,7 +4,7 @@
 //
 // A block is one of these; markdown-inline.js describes `inline`.
 //   { kind: "text", inline }   { kind: "heading", level, inline }   { kind: "code", text, language? }   { kind: "rule" }
-//   { kind: "quote", blocks }  { kind: "list", items: [{ number?, checked?, blocks }] }
+//   { kind: "quote", blocks }  { kind: "list", items: [{ number?, label?, checked?, blocks }] }, where `label` is the number as typed: "01)"
 //   { kind: "table", align, rows: [{ cells: [{ inline }] }] }, where the first row is the head
 
 import { inline } from "./markdown-inline.js";
@@ -19,7 +19,7 @@ const TILDE_FENCE = /^( *)(~~~)(\w*)$/;
 const ONE_LINE_FENCE = /^ *```(?!`)((?:(?!```).)+)``` *$/;
 const LANGUAGE = /^ ?[\w+#.-]*$/;
 const COMMON_LANGUAGE = /^(|c|cpp|css|diff|go|html|java|js|json|py|python|rust|sh|bash|sql|text|ts|xml|yaml)$/;
-const HEADING = /^ {0,3}(#{1,6})[ \t]+(\S.*)$/;
+const HEADING = /^ {0,3}(?!# of )(#{1,6})[ \t]+(\S.*)$/; // not "# of users"
 const RULE = /^ {0,3}([-*_])(?: *\1){2,} *$/;
 const QUOTE = /^ {0,3}>(?![=:\d]|[_.]?<) ?/; // not ">= 3" or ">_<"
 const ITEM = /^[ \t]*(?:([-*+•])|(\d{1,3})[.)])[ \t]+(?=\S)/;
@@ -114,7 +114,8 @@ function readList(lines, start, { depth }) {
     const [marker, bullet, number] = itemAt(lines[n]) ?? EMPTY_ITEM.exec(lines[n] ?? "") ?? [];
     if (!marker || Boolean(bullet) !== Boolean(first[1])) break;
     const read = readItem(lines, n, marker, depth);
-    if (number) read.item.number = Number(number);
+    // Numbers stay as typed: "2." and "5." may answer two questions, and "1. März" is a date.
+    if (number) Object.assign(read.item, { number: Number(number), label: marker.trim() });
     items.push(read.item);
     bullets.add(bullet);
     end = read.end;
@@ -122,8 +123,6 @@ function readList(lines, start, { depth }) {
   // The signs have a meaning in "+ 1", in a diff, and in pros and cons.
   const isSigned = bullets.has("+") && (bullets.has("-") || (!depth && end === start + 1));
   if (isSigned) return { text: lines.slice(start, end), end };
-  // Numbers stay as typed, since "2." and "5." may answer two questions. Only "1. 1. 1." is counted up.
-  if (items.every(({ number }) => number === 1)) items.forEach((item, n) => (item.number += n));
   return { block: { kind: "list", items }, end };
 }
 
@@ -193,14 +192,15 @@ export function blocks(text, tree = parsed(text)) {
 function textOf(node, asCode, isInline = false) {
   if (typeof node === "string") return node;
   if (node.kind === "code") return asCode(node.text, !isInline);
-  const number = "number" in node ? `${node.number}. ` : "";
+  const label = node.label ? `${node.label} ` : node.blocks && !node.kind && !("checked" in node) ? "• " : "";
+  const edge = node.kind === "struck" ? "~~" : ""; // without it, what was taken back would count
   const box = "checked" in node ? (node.checked ? "☑ " : "☐ ") : "";
   const separator = node.inline ? "" : node.cells ? ", " : "\n";
-  return node.text ?? number + box + childrenOf(node).map((child) => textOf(child, asCode, Boolean(node.inline))).join(separator);
+  return node.text ?? label + box + edge + childrenOf(node).map((child) => textOf(child, asCode, Boolean(node.inline))).join(separator) + edge;
 }
 
 // The text without its marks, for notifications and screen readers. asCode(text, isBlock): what code becomes.
-export const plainText = (text, asCode = (code) => code) => textOf({ blocks: blocks(text) }, asCode);
+export const plainText = (text, asCode = (code) => code) => textOf({ kind: "message", blocks: blocks(text) }, asCode);
 
 // Whether a message is long enough to be folded.
 export const isLong = (text) => text.length > 2500 || text.split(LINE_END, 26).length > 25;

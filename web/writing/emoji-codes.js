@@ -5,7 +5,8 @@ import { prose } from "./code.js";
 /** @typedef {(name: string) => string | null | undefined} Names */
 
 // Not after a letter, a digit or a colon: times, IPv6 addresses and names of metrics have colons too.
-const RUN = /(?<![A-Za-z0-9:])(?::[a-z0-9_+'-]{1,80}:)+(?![A-Za-z0-9])/g;
+// Nor in a path or a slice: host/:x:/file, rows[:100:].
+const RUN = /(?<![A-Za-z0-9:])(?<![A-Za-z0-9][/[])(?::[a-z0-9_+'-]{1,80}:)+(?![A-Za-z0-9])/g;
 const ONE = /:([^:]+):(?::skin-tone-([2-6]):)?/g;
 const TONE_WORDS = ["light", "medium_light", "medium", "medium_dark", "dark"];
 const TONE_IN_WORDS = new RegExp(`^(.+?)_(${TONE_WORDS.join("|")})_skin_tone$`);

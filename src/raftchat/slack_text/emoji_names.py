@@ -13,7 +13,8 @@ from string import ascii_lowercase
 
 _NAME = re.compile(r":?([\w+'-]{1,80})(?:::skin-tone-([2-6])(?:-[2-6])?)?:?")
 # Not after a letter, a digit or a colon: times, IPv6 addresses and names of metrics have colons too.
-_RUN = re.compile(r"(?<![A-Za-z0-9:])(?::[a-z0-9_+'-]{1,80}:)+(?![A-Za-z0-9])")
+# Nor in a path or a slice: host/:x:/file, rows[:100:].
+_RUN = re.compile(r"(?<![A-Za-z0-9:])(?<![A-Za-z0-9][/\[])(?::[a-z0-9_+'-]{1,80}:)+(?![A-Za-z0-9])")
 _ONE = re.compile(r":[^:]+:(?::skin-tone-[2-6]:)?")
 _TONES = {"2": "\U0001f3fb", "3": "\U0001f3fc", "4": "\U0001f3fd", "5": "\U0001f3fe", "6": "\U0001f3ff"}
 _TONE_WORDS = {"light": "2", "medium_light": "3", "medium": "4", "medium_dark": "5", "dark": "6"}

@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator
 
-from raftchat.chat.conversation.markdown_inline import pieces_of
+from raftchat.chat.conversation.markdown_inline import pieces_of, without_marks
 
 _TRIES_MAX = 2000
 """After so many blocks and lines, the rest is one paragraph."""
@@ -20,7 +20,7 @@ _TILDE_FENCE = re.compile(r"( *)(~~~)([A-Za-z0-9_]*)")
 _ONE_LINE_FENCE = re.compile(r" *```(?!`)((?:(?!```).)+)``` *")
 _LANGUAGE = re.compile(r" ?[A-Za-z0-9_+#.-]*")
 _COMMON_LANGUAGE = re.compile(r"|c|cpp|css|diff|go|html|java|js|json|py|python|rust|sh|bash|sql|text|ts|xml|yaml")
-HEADING = re.compile(r" {0,3}#{1,6}[ \t]+(\S.*)")
+HEADING = re.compile(r" {0,3}(?!# of )#{1,6}[ \t]+(\S.*)")
 _RULE = re.compile(r" {0,3}([-*_])(?: *\1){2,} *")
 QUOTE = re.compile(r" {0,3}>(?![=:0-9]|[_.]?<) ?")
 _ITEM = re.compile(r"[ \t]*(?:([-*+•])|[0-9]{1,3}[.)])[ \t]+(?=\S)")
@@ -35,6 +35,13 @@ _SPACE_ONLY_IN_PYTHON = re.compile("[\x1c-\x1f\x85]")
 _MAY_BE_MARKUP = re.compile(r"[\\_*~`\[<>|#\r\x1c-\x1f\x85\u2028\u2029\ufeff]|://|^[^\S\n]*[-+•0-9]", re.MULTILINE)
 """A message without any of this is one run of ordinary text."""
 
+
+class _Literal(str):
+    """What a message shows beside its paragraphs: a block of code, an item's number, or what separates them."""
+
+
+_NEW_LINE = _Literal("\n")
+
 _Read = tuple[int, list[str], Iterable[str] | None]
 """The first line that a reader did not use; the lines of ordinary text before its block; and the block's paragraphs,
 or None if there is no block."""
@@ -45,11 +52,22 @@ def texts_with_at(message: str, *, quotes_too: bool) -> Iterator[str]:
     if "@" in message and _MAY_BE_MARKUP.search(message) is None:
         yield message
         return
-    # Python and JavaScript differ in what is white space.
-    lines = _LINE_END.split(_SPACE_ONLY_IN_PYTHON.sub("\x01", message).replace("\ufeff", "\xa0"))
-    for paragraph in _Blocks(lines, 0, quotes_too).paragraphs():
-        if "@" in paragraph:
+    for paragraph in _Blocks(_lines_of(message), 0, quotes_too, "@").paragraphs():
+        if "@" in paragraph and not isinstance(paragraph, _Literal):
             yield from (piece for piece in pieces_of(paragraph) if "@" in piece)
+
+
+def one_line(message: str) -> str:
+    """The message without its marks and line breaks, as in the web client's excerpts. Takes linear time."""
+    if _MAY_BE_MARKUP.search(message):
+        parts = _Blocks(_lines_of(message), 0, True).paragraphs()
+        message = "".join(part if isinstance(part, _Literal) else without_marks(part) for part in parts)
+    return " ".join(message.split())
+
+
+def _lines_of(message: str) -> list[str]:
+    # Python and JavaScript differ in what is white space.
+    return _LINE_END.split(_SPACE_ONLY_IN_PYTHON.sub("\x01", message).replace("\ufeff", "\xa0"))
 
 
 def code_and_lines(lines: list[str]) -> Iterator[tuple[str, bool]]:
@@ -61,14 +79,12 @@ def code_and_lines(lines: list[str]) -> Iterator[tuple[str, bool]]:
             n += 1
             continue
         yield from ((line, False) for line in read[1] if line)
-        yield _code_in(lines[n : read[0]]), True
+        yield "".join(read[2] or ()), True
         n = read[0]
 
 
 def _code_in(block: list[str]) -> str:
     """Without the fences and the name of the language."""
-    if single := _ONE_LINE_FENCE.fullmatch(block[0]):
-        return single[1]
     opening = _FENCE.fullmatch(block[0].rstrip()) or _TILDE_FENCE.fullmatch(block[0].rstrip())
     assert opening is not None
     first, last = opening[3], block[-1].rstrip().rstrip(opening[2][0]).strip()
@@ -98,6 +114,15 @@ def _cells_of(line: str) -> list[str]:
     return [cell.strip().replace("\\|", "|") for cell in _BAR.split(_OUTER_BAR.sub("", line.strip()))]
 
 
+def _cells(rows: list[list[str]]) -> Iterator[str]:
+    """Short rows are filled up."""
+    width, comma = max(map(len, rows)), _Literal(", ")
+    for first, *others in rows:
+        yield from (_NEW_LINE, first)
+        for cell in (*others, *[""] * (width - 1 - len(others))):
+            yield from (comma, cell)
+
+
 def _closes(line: str, fence: str) -> bool:
     line = line.rstrip()
     code = line.rstrip(fence[0])
@@ -107,12 +132,13 @@ def _closes(line: str, fence: str) -> bool:
 class _Blocks:
     """The lines of a message, of a quote or of a list's item."""
 
-    def __init__(self, lines: list[str], depth: int, quotes_too: bool) -> None:
-        self._lines, self._depth, self._quotes_too = lines, depth, quotes_too
+    def __init__(self, lines: list[str], depth: int, quotes_too: bool, wanted: str = "") -> None:
+        """Quotes and items that lack the text `wanted` are not read."""
+        self._lines, self._depth, self._quotes_too, self._wanted = lines, depth, quotes_too, wanted
         self._unclosed: set[str] = set()
 
     def paragraphs(self) -> Iterator[str]:
-        """Paragraphs, headings and cells. Some without an `@` are left out."""
+        """The Markdown of paragraphs, headings and cells, and each `_Literal` between them."""
         lines, n, tries = self._lines, 0, _TRIES_MAX
         text: list[str] = []
         while n < len(lines):
@@ -123,15 +149,18 @@ class _Blocks:
             n, before, block = read or (n + 1, [lines[n]], None)
             text += before
             if block is not None:
-                yield "\n".join(text)
+                yield from ("\n".join(text), _NEW_LINE)
                 yield from block
+                yield _NEW_LINE
                 text = []
         yield "\n".join(text)
 
-    def _inside(self, containers: Iterable[list[str]]) -> Iterator[str]:
-        for lines in containers:
-            if "@" in "".join(lines):
-                yield from _Blocks(lines, self._depth + 1, self._quotes_too).paragraphs()
+    def _inside(self, containers: Iterable[tuple[str, list[str]]]) -> Iterator[str]:
+        """Each container is what stands before it, and its lines."""
+        for label, lines in containers:
+            if self._wanted in "".join(lines):
+                yield _Literal(f"\n{label} ")
+                yield from _Blocks(lines, self._depth + 1, self._quotes_too, self._wanted).paragraphs()
 
     def _skip_blank(self, n: int) -> int:
         while n < len(self._lines) and not self._lines[n].strip():
@@ -143,7 +172,7 @@ class _Blocks:
         if "```" not in line and "~~~" not in line:
             return None
         if (single := _ONE_LINE_FENCE.fullmatch(line)) and single[1].strip():
-            return start + 1, [], ()
+            return start + 1, [], [_Literal(single[1])]
         line = line.rstrip()
         opening = _FENCE.fullmatch(line) or _TILDE_FENCE.fullmatch(line)
         if opening is None or opening[2] in self._unclosed:
@@ -153,7 +182,7 @@ class _Blocks:
             return None
         for n in range(start + 1, len(self._lines)):
             if _closes(self._lines[n], fence):
-                return n + 1, [before.rstrip()], ()
+                return n + 1, [before.rstrip()], [_Literal(_code_in(self._lines[start : n + 1]))]
         self._unclosed.add(fence)
         return None
 
@@ -173,10 +202,10 @@ class _Blocks:
             return None
         if not "".join(inner).strip():
             return end, lines[start:end], None
-        return end, [], self._inside([inner] if self._quotes_too else [])
+        return end, [], self._inside([("", inner)] if self._quotes_too else [])
 
-    def _item(self, start: int, marker: str) -> list[str]:
-        """The item's lines, without marker and indentation."""
+    def _item(self, start: int, marker: str) -> tuple[str, list[str]]:
+        """The item's number, bullet or box as it is shown, and its lines without marker and indentation."""
         lines, end = self._lines, start + 1
         least, indents = _indent_of(marker) + 2, []
         while (n := self._skip_blank(end)) < len(lines) and (indent := _indent_of(lines[n])) >= least:
@@ -184,7 +213,9 @@ class _Blocks:
             end = n + 1
         columns = min(indents, default=0)
         rest = [_dedented(line, columns) for line in lines[start + 1 : end]]
-        return [_TASK.sub("", lines[start][len(marker) :]), *rest]
+        first, number = lines[start][len(marker) :], marker.strip().strip("-*+•")
+        box = "" if not _TASK.match(first) else "☐" if first[1] == " " else "☑"
+        return f"{number} {box}".strip() or "•", [_TASK.sub("", first), *rest]
 
     def _list(self, start: int) -> _Read | None:
         lines, end = self._lines, start
@@ -197,7 +228,7 @@ class _Blocks:
                 break
             items.append(self._item(n, marker[0]))
             bullets.add(marker[1])
-            end = n + len(items[-1])
+            end = n + len(items[-1][1])
         if "+" in bullets and ("-" in bullets or (not self._depth and end == start + 1)):
             return end, lines[start:end], None
         return end, [], self._inside(items)
@@ -215,4 +246,4 @@ class _Blocks:
         length_in_javascript = len("".join(lines[start:end]).encode("utf-16-le", "surrogatepass")) // 2
         if max(map(len, rows)) * len(rows) > length_in_javascript:
             return end, lines[start:end], None
-        return end, [], (cell for row in rows for cell in row)
+        return end, [], _cells(rows)

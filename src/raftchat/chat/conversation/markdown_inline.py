@@ -32,8 +32,19 @@ HOST_IN_SENTENCE = (
     rf"https?://[A-Za-z0-9.-]{{1,253}}\.[A-Za-z]{{2,24}}(?::[0-9]{{1,5}})?(?={_UNSPACED})"
     rf"(?!{_UNSPACED}{{1,20}}\.[A-Za-z])"
 )
+_FACE = rf"(?:\\|(?<=\\))_\(.{{1,12}}?\)_/|(?<![^\s(])(?:[-^>*]_+[-^<*]|;_;|\._\.|>_>|<_<)(?!{_W})"
+_DUNDER = (
+    rf"(?<!{_W})__(?:[a-z]{_W}{{0,30}}|[A-Z]{{1,20}}_[A-Z_]{{1,30}}|FILE|LINE|DIR|CLASS|METHOD|FUNCTION|DEV)__(?!{_W})"
+)
+_QUOTED_MARK = r""""[*_]{1,2}"|'[*_]{1,2}'|-\*-"""
+_SLASHED_PATH = (
+    rf"""(?:(?<![^\s("':=~.])/|(?<!{_W})www\.)[A-Za-z0-9_./-]{{0,200}}[A-Za-z0-9/](?![A-Za-z]{{0,5}}:[/\\])"""
+    r"|\*\*/[A-Za-z0-9_./-]{1,100}/\*\*"
+)
+_IN_NAME = rf"(?:(?<=\.)(?<!\.\.)[*_]|(?<=/)(?<!\*/)\*)(?=[A-Za-z0-9])|(?<=[A-Za-z0-9]/)_(?={_W}{{1,60}}/)"
+_APOSTROPHE = "(?<=[A-Za-z])`(?=(?:[stmd]|re|ve|ll) )"
 _TOKENS = (
-    rf"\\_\(.{{1,12}}?\)_/|(?<!{_W})__[a-z][a-z0-9_]{{0,30}}__(?!{_W})|(?<!\S)[-^>*]_+[-^<*](?!{_W})",
+    *(_FACE, _DUNDER, _QUOTED_MARK, _SLASHED_PATH, _IN_NAME, _APOSTROPHE),
     f"(?:{_PATH_START}){_PATH_REST}",
     r"\\(?P<escaped>[*_~`\[\]]|\\(?=[*_~`\[]))|(?P<maybe_escape>\\)(?=[-+#>|.)])",
     rf"(?<={_W})\\@[A-Za-z0-9_.-]+(?=\\{_W})|\\(?P<silent>@+)",
@@ -44,7 +55,8 @@ _TOKENS = (
     r"(?P<mark>\*+|_+|~+)|(?P<newline>\n\s*)",
 )
 # Looking at the first character alone passes ordinary words several times as fast.
-_TOKEN = re.compile(rf"(?=[-\\_^>*.%`\[<~\n]|[A-Za-z]:|http)(?:{'|'.join(_TOKENS)})")
+_TOKEN = re.compile(rf"(?=[-\\_^>*.%`\[<~\n;/\x22']|[A-Za-z]:|http|www)(?:{'|'.join(_TOKENS)})")
+_IN_WORD = re.compile(r"(?<=[A-Za-z0-9])\*+(?=[A-Za-z0-9])(?P<rest_of_word>[^\W_]{1,20}\*)?")
 _BEFORE_BLOCK_ESCAPE = re.compile(r"^ *(?:(?=\\[-+#>|])|[0-9]+(?=\\[.)] ))", re.MULTILINE)
 """The web client looks behind for this, which Python cannot."""
 _UNSPACED_SCRIPTS = ("CJK", "IDEOGRAPHIC ITERATION", "HIRAGANA", "KATAKANA ", "HALFWIDTH", "HANGUL", "THAI")
@@ -56,11 +68,32 @@ class _Run(NamedTuple):
     mark: str
     opens: bool
     closes: bool
+    in_word: bool = False
+    leaves_word: bool = False
+    """It is inside a word that has no further run."""
 
 
 def pieces_of(text: str) -> list[str]:
     """The runs of ordinary text, without marks and escapes. Takes linear time."""
     return rewritten(text, lambda mark: _BREAK, lambda token, typed: _BREAK).split(_BREAK)
+
+
+def without_marks(text: str, *, in_link: bool = False) -> str:
+    """The characters that the web client shows. Struck words keep their `~~`."""
+
+    def shown(token: re.Match[str], typed: str) -> str:
+        if code := token["code"]:
+            return code[1:-1] if code[0] == code[-1] == " " and code.strip() else code
+        if token["href"] and not in_link:
+            return without_marks(label_of(token), in_link=True)
+        return token["silent"] or (not in_link and token["bracketed"]) or typed
+
+    return rewritten(text, lambda mark: mark if mark == "~~" else "", shown)
+
+
+def label_of(link: re.Match[str]) -> str:
+    """The Markdown between the brackets of `[label](URL)`."""
+    return link.string[link.start() + 1 : link.start("href") - len("](")]
 
 
 def rewritten(text: str, edge: Callable[[str], str], verbatim: Callable[[re.Match[str], str], str]) -> str:
@@ -80,6 +113,8 @@ def rewritten(text: str, edge: Callable[[str], str], verbatim: Callable[[re.Matc
         end = start + len(typed)
         if kind == "mark":
             run = _run(typed[:4], text[start - 1 : start] or " ", text[end : end + 1] or " ")
+            if in_word := _IN_WORD.match(text, start):
+                run = run._replace(in_word=True, leaves_word=not in_word["rest_of_word"])
             _add_mark(run, typed, parts, openers, edge)
         elif kind == "newline":
             openers = [(run, at) for run, at in openers if len(run.mark) > 1 and "\n" not in typed[1:]]
@@ -124,17 +159,20 @@ def _run(mark: str, before: str, after: str) -> _Run:
 
     is_file_pattern = after in "./" and (before == "/" or mark == "*")
     is_power = mark == "**" and before.isascii() and (before.isalnum() or before == ")") and "0" <= after <= "9"
+    is_product = mark == "*" and before in ")]"
     is_name = before == "@" and mark[0] == "_"
     return _Run(
         mark,
-        opens=fits(after, before) and not (is_file_pattern or is_power or is_name) and after not in ")],",
+        opens=fits(after, before) and not (is_file_pattern or is_power or is_product or is_name) and after not in ")],",
         closes=fits(before, after) and before not in "([" and not (before == "/" and (is_file_pattern or mark == "*")),
     )
 
 
 def _is_pair(opener: _Run, closer: _Run) -> bool:
-    return opener.mark[0] == closer.mark[0] and not (
-        (opener.closes or closer.opens) and len(opener.mark) + len(closer.mark) == 3
+    return (
+        opener.mark[0] == closer.mark[0]
+        and not (opener.leaves_word and closer.in_word)
+        and not ((opener.closes or closer.opens) and len(opener.mark) + len(closer.mark) == 3)
     )
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-import re
+from functools import lru_cache
 from ipaddress import ip_address
 from urllib.parse import quote, urlsplit
 
@@ -10,6 +10,7 @@ import orjson
 
 from raftchat.chat.attention.push import Device
 from raftchat.chat.attention.rule import Fields, Reason, is_quiet
+from raftchat.chat.conversation.markdown import one_line
 from raftchat.chat.state import ChatState
 from raftchat.server.outgoing.request import Headers
 from raftchat.server.push import protocol
@@ -18,7 +19,8 @@ from raftchat.server.views.directory import Directory
 
 _BODY_MAX = 300
 """Characters. No phone shows more."""
-_MARKS = re.compile(r"```\w*|`|\*\*|~~|\[([^\[\]\n]{1,300})\]\(<?https?://[^\s()]{1,2000}\)|^ {0,3}(?:>|#{1,6} )", re.M)
+_one_line = lru_cache(maxsize=16)(one_line)
+"""A message is pushed to many devices."""
 _INTERNAL = (".local", ".localhost", ".internal", ".lan", ".test", ".invalid", ".home.arpa")
 _NOBODY = "mailto:raft-chat@example.org"
 
@@ -32,8 +34,7 @@ def of_message(
     title = f"{author} replied in {room}" if reason is Reason.REPLY else f"{author} in {room}"
     if key in state.directs.people:
         title = author if len(state.directs.people[key]) == 2 else f"{author} in a group"
-    text = _MARKS.sub(r"\1", fields["Message"][: 10 * _BODY_MAX])
-    text = " ".join(text.split()) or ", ".join(file["Name"] for file in fields.get("Files", ()))
+    text = _one_line(fields["Message"]) or ", ".join(file["Name"] for file in fields.get("Files", ()))
     body = text if len(text) <= _BODY_MAX else text[:_BODY_MAX] + "…"
     options = {}
     if "Call" in fields and key in state.directs.people:

@@ -12,7 +12,7 @@ from itertools import islice
 from typing import NamedTuple
 
 from raftchat.chat.conversation.markdown import HEADING, QUOTE, code_and_lines
-from raftchat.chat.conversation.markdown_inline import rewritten
+from raftchat.chat.conversation.markdown_inline import label_of, rewritten
 from raftchat.chat.conversation.mentions import Finder
 
 _GROUPS = {"here": "<!here>", "all": "<!channel>"}
@@ -99,8 +99,7 @@ class _Writer:
         url = escaped((token["href"] or token["bracketed"] or typed).strip("<>")).replace("|", "%7C")
         if not token["href"]:
             return f"<{url}>"
-        label = typed[1 : token.start("href") - token.start() - len("](")]
-        return f"<{url}|{self._inline(label, in_link=True)}>"
+        return f"<{url}|{self._inline(label_of(token), in_link=True)}>"
 
     def _with_users(self, text: str) -> str:
         pieces, end = list[str](), 0
