@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from tests.support.storage.exports import lines
+
 
 def line(kind, **members):
     return {"type": kind, kind: members}
@@ -38,3 +40,25 @@ EXPORT = [
     line("direct_post", channel_members=["yan", "zoe"], **post(5, "hi")),
     line("direct_post", channel_members=["zoe", "gone"], **post(6, "bye")),
 ]
+
+
+def team(name="a", **more):
+    return line("team", name=name, display_name=name.upper(), type="O", **more)
+
+
+def channel(name, team="a", type="O", **more):
+    return line("channel", team=team, name=name, type=type, **more)
+
+
+def user(name, *channels, team="a", **more):
+    """A channel is its name, or the fields of the membership."""
+    listed = [each if isinstance(each, dict) else {"name": each} for each in channels]
+    return line("user", **{"username": name, "teams": [{"name": team, "channels": listed}], **more})
+
+
+def posted(at, text, channel="harvest", team="a", **more):
+    return line("post", team=team, channel=channel, **post(at, text, **more))
+
+
+def bulk(folder, *values, name="import.jsonl"):
+    return "mattermost", lines(folder / name, *values)

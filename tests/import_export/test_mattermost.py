@@ -28,7 +28,7 @@ def test_a_bulk_export(tmp_path, encoding, packed):
     assert (hook["User"], hook["RoomName"], out.rooms["town-square"]["Topic"]) == ("ci", "plans-2", "Grüße")
     directs = [("direct", "gone", "zoe"), ("direct", "yan", "zoe")]
     assert out.access() == [*directs, ("private", "yan"), ("private", "zoe"), ("public", "zoe")]
-    assert "custom emoji\t:our-logo:" in out.report
+    assert "not in the export\tx.png in the emoji our-logo" in out.report
 
 
 def test_the_channels_of_a_closed_team_stay_with_its_people(tmp_path):

@@ -128,7 +128,7 @@ def test_mattermosts_names_descriptions_and_files_are_kept_or_named(tmp_path):
     assert about == [("Customer Launch", "May · Ship"), ("Town Square", None)]
     assert (out.column("Message"), out.bytes_of(out.messages[0]["Files"][0])) == (["hi\n\ndetails"], b"42")
     named = sorted(one.split("\t")[1] for one in out.report.splitlines())
-    assert named == ["South", "a: Up there", "data/spare.txt", "import.jsonl, line 5"]
+    assert named == ["South", "a: Up there", "data/spare.txt"]
 
 
 def plain(user, day):

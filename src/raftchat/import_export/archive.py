@@ -35,6 +35,7 @@ _UNPACK = "unpack it, and import the folder"
 DAMAGED = (zipfile.BadZipFile, zlib.error, EOFError)
 _METADATA = re.compile(r"(?:^|/)(?:\._[^/]*$|\.DS_Store$|\.git/)")
 """What macOS and Git add to a folder."""
+_NOT_BLANK = re.compile(r"\S")
 _PART_CHARACTERS = 1 << 20
 _UTF8_NAME = 0x800
 """The flag of a ZIP entry whose name is declared as UTF-8."""
@@ -148,8 +149,17 @@ class Archive:
             raise BadExport(f"{self.path} holds {len(found)} .jsonl files; name the one to import")
         return found[0]
 
-    def line_parts(self, name: str, read: Callable[[Any, int], Iterable[Item]]) -> Iterator[Part]:
-        """`read(value, line number)` for each line of a JSON Lines file in UTF-8, UTF-16 or UTF-32."""
+    def beginning(self, name: str, size_bytes: int) -> bytes:
+        with self.open(name) as file:
+            return file.read(size_bytes)
+
+    def line_parts(
+        self, name: str, read: Callable[[Any, int], Iterable[Item]], only: re.Pattern[str] = _NOT_BLANK
+    ) -> Iterator[Part]:
+        """`read(value, line number)` for each line of a JSON Lines file in UTF-8, UTF-16 or UTF-32.
+
+        Lines in which `only` finds nothing are not parsed.
+        """
 
         def one(line: str, number: int) -> Iterator[Item]:
             if len(line) > CONTAINERS_MAX:
@@ -161,8 +171,7 @@ class Archive:
                 yield from checked(one(line, number), f"{name}, line {number}")
 
         self._check_packing(name)
-        with self.open(name) as start:
-            encoding = json.detect_encoding(start.read(4))
+        encoding = json.detect_encoding(self.beginning(name, 4))
         lines: list[tuple[str, int]] = []
         characters = done_bytes = 0
         with io.TextIOWrapper(self.open(name), encoding) as file:
@@ -171,7 +180,7 @@ class Archive:
                     if len(line) == DOCUMENT_MAX_BYTES:
                         raise BadExport(f"{name}, line {number} is longer than {DOCUMENT_MAX_BYTES >> 20} MiB")
                     characters += len(line)
-                    if line.strip():
+                    if only.search(line):
                         lines.append((line, number))
                     if characters >= _PART_CHARACTERS:
                         yield Part(file.buffer.tell() - done_bytes, partial(items, lines))

@@ -8,6 +8,7 @@ from functools import cached_property, partial
 from itertools import zip_longest
 from typing import Any
 
+from raftchat.chat.attention.threads import accounts_in
 from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.conversation.commands import is_emoji, pin, react
 from raftchat.chat.conversation.mentions import EVERYBODY, fitting, mentions_in
@@ -44,6 +45,7 @@ class History:
             self._add(copies)
         for command in self._last_commands:
             self._log.append(command)
+        self._roster.attention.add_followers()
 
     def id_of(self, parent: Ref) -> int:
         """The new ID of one of the `parents`. 0: it was not imported."""
@@ -84,6 +86,7 @@ class History:
         members["Mentions"] = self._mentions(source, key, message)
         if message.edited_ms:  # Not as an edit, which would count against the author's quota.
             members["EditedAt"] = rfc3339(message.edited_ms).decode()
+        self._note_attention(key, id, copies, {**members, "User": user})
         files = (stored[at : at + ATTACHMENTS_MAX] for at in range(0, len(stored), ATTACHMENTS_MAX))
         for piece, shown in zip_longest(_pieces(text, self._log.config.message_size_max_bytes), files):
             self._log.append(Command(KIND_POST, key, encode_post(user, piece or "", {**members, "Files": shown})))
@@ -102,6 +105,22 @@ class History:
             if copy.others:
                 thread, account_of = members.get("Thread", id), partial(self._account_of, number)
                 self._add_others(MessageImported(key, id, thread, copy.others, account_of), message)
+
+    def _note_attention(self, key: bytes, id: int, copies: Copies, members: dict[str, Any]) -> None:
+        """Note what a message tells about followers and read marks. raft-chat's own export has that in `others`."""
+        (source, message), attention, thread = copies[0], self._roster.attention, (key, members.get("Thread", id))
+        if not members["ThreadOnly"]:
+            attention.note_message(key, id, message.time_ms)
+        for account in filter(None, (self._account_of(source, name) for name in message.first_unread_for)):
+            attention.note_unread_reply(account, thread, id)
+        if any(self._roster.is_own(number) for number, _ in copies):
+            return
+        if any(copy.followers is not None for _, copy in copies):
+            listed = (self._account_of(number, name) for number, copy in copies for name in copy.followers or ())
+            attention.note_followers(thread, filter(None, listed), are_all=True)
+        elif "Thread" not in members and any((number, copy.room, copy.ref) in self._parents for number, copy in copies):
+            author, mentioned = accounts_in(self._log.state, id, {name: one for name, one in members.items() if one})
+            attention.note_followers(thread, filter(None, (author, *mentioned)), are_all=False)
 
     def _add_others(self, imported: MessageImported, message: Message) -> None:
         try:

@@ -99,6 +99,8 @@ class Member:
     joined: bool = True
     starred: bool = False
     notify: str = "mentions"
+    read_ms: int = 0
+    """The room's later messages are unread. 0: all are read."""
 
 
 @dataclass(slots=True)
@@ -134,6 +136,10 @@ class Message:
     files: list[dict[str, Any]] = field(default_factory=list)
     """As they are served, but with `Path` for `Reader.open` in place of `Hash` and `Size`. `ID` identifies a file
     whose path differs between exports. `Missing` says why there are no bytes, and `Excerpt` is then shown instead."""
+    followers: list[str] | None = None
+    """Of the thread that it begins: all who follow it. None: the export has no such list."""
+    first_unread_for: list[str] = field(default_factory=list)
+    """The followers who have read its thread up to this reply, and no further."""
     others: dict[str, Any] = field(default_factory=dict)
     """Members of raft-chat's own export that a part of the chat state reads (`MessageImported`)."""
     is_partial: bool = False

@@ -34,6 +34,7 @@ from raftchat.chat.rooms import access_commands, direct, my_rooms, settings, top
 from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.team.commands import set_closed, set_name
 from raftchat.config import NAME_SIZE_MAX_BYTES
+from raftchat.import_export.attention import Attention
 from raftchat.import_export.factors import add_factors, add_rule
 from raftchat.import_export.look_alikes import look_alikes
 from raftchat.import_export.model import NAMELESS_BOT, BadExport, Member, Message, Person, Room, Team
@@ -72,6 +73,13 @@ class Roster:
         """The private rooms of each name and set of members."""
         self._authors: dict[tuple[str, bool], str] = {}
         self._settings: dict[bytes, settings.Settings] = {}
+        self._public: set[tuple[int, bytes]] = set()
+        """The public rooms so far, each with the number of its export."""
+        self.attention = Attention(log, lose, keeps_unread=len({source for source, _ in staging.items(Person)}) == 1)
+
+    def is_own(self, source: int) -> bool:
+        """Whether raft-chat wrote the export."""
+        return source in self._own
 
     def add_people(self, hash_of: Callable[[str, str], str]) -> None:
         """`hash_of(new name, name in the export)`: the hash of an account's first password; empty: none."""
@@ -79,10 +87,10 @@ class Roster:
         people = sorted(self._staging.items(Person), key=lambda found: not found[1].password_hash)
         programs = [found for found in people if found[1].bot_commands is not None]
         people = [found for found in people if found[1].bot_commands is None]
-        enabled = {person.name for _, person in people if not person.disabled}
+        enabled = self._enabled_names(people)
         by_name: dict[str, Account] = {}
         for source, person in people:
-            person.disabled = person.disabled if person.password_hash else person.name not in enabled
+            person.disabled = person.name not in enabled
             if person.name in by_name and (source, person.name) not in self.accounts:
                 self._lose("name in several exports: one account reads all its private rooms", person.name)
             if (account := by_name.get(person.name) or self._register(person, hash_of)) is not None:
@@ -100,11 +108,23 @@ class Roster:
                 if person.quiet_days and not self._state.quiet.of(account.id).quiet_days:
                     self._log.commit(quiet.SetQuiet(account.id, quiet_days=person.quiet_days).command())
 
-        # Bots of several exports are never merged, and a person keeps a name that a bot has too.
-        for source, person in programs:
-            if (source, person.name) not in self.accounts and (account := self._register(person, hash_of)) is not None:
-                self.accounts[source, person.name] = account
+        # A person keeps a name that a bot has too. Bots of raft-chat's exports are never merged with each other.
+        # Older exports of Mattermost list a bot as a person in no team, who is disabled here.
+        bots_by_name = {name: account for name, account in by_name.items() if name not in enabled}
+        for source, person in sorted(programs, key=lambda found: found[0] not in self._own):
+            known = None if source in self._own else bots_by_name.get(person.name)
+            if (source, person.name) not in self.accounts and (account := known or self._register(person, hash_of)):
+                self.accounts[source, person.name] = bots_by_name[person.name] = account
                 self._add_profile(account, person)
+
+    def _enabled_names(self, people: list[tuple[int, Person]]) -> set[str]:
+        """Who may log in. If exports disagree, raft-chat's own decides; otherwise one removal is enough."""
+        own = {person.name for source, person in people if source in self._own}
+        deciding = [person for source, person in people if source in self._own or person.name not in own]
+        disabled = {person.name for person in deciding if person.disabled}
+        for name in sorted(disabled & {person.name for _, person in people if not person.disabled}):
+            self._lose("person who is disabled in one of the exports: the account is disabled", name)
+        return {person.name for person in deciding} - disabled
 
     def _note_external(self, account: Account, person: Person) -> None:
         """Whoever is a guest in one export becomes external, which gives the fewest rights."""
@@ -275,6 +295,8 @@ class Roster:
             for id, member in members[ref].items():
                 member.joined &= not room.archived or source in self._own
                 self._marks.setdefault((id, key), member)
+                if member.read_ms and id in self._enabled and not room.archived:
+                    self.attention.note_read_mark(id, key, member.read_ms)
 
     def _last_author(self, source: int, room: Room) -> dict[int, Member]:
         """The member for a room whose members are unknown. Only the last author is sure to have seen all of it."""
@@ -292,6 +314,11 @@ class Roster:
             for source, person in self._staging.items(Person)
             if person.teams and not person.disabled and (account := self.accounts.get((source, person.name)))
         ]
+        for source, team in self._staging.items(Team):
+            for number, teams, account in active if team.is_open else ():
+                if number == source and team.ref not in teams:
+                    what = "person outside a team that all could join: reads its public channels"
+                    self._lose(what, f"{account.name}, {team.ref}")
         return {
             (source, team.ref): [account for number, teams, account in active if number == source and team.ref in teams]
             for source, team in self._staging.items(Team)
@@ -332,7 +359,11 @@ class Roster:
         if is_direct and not wanted.startswith("dm-"):
             wanted = direct.new_key(lambda size: xxhash.xxh3_128_digest(self._log.digest.digest())[:size]).decode()
         keys = (name.encode() for name in _variants(wanted))
-        key = next(key for key in keys if not (key in state.access.rooms if is_public else state.is_listed(key)))
+        if is_public:  # Two channels of one export stay apart, or a guest of one would read the other.
+            key = next(key for key in keys if key not in state.access.rooms and (source, key) not in self._public)
+            self._public.add((source, key))
+        else:
+            key = next(key for key in keys if not state.is_listed(key))
         if is_direct:
             return key, self._log.commit(direct.open_direct(key, members))
         if key.decode() != room.name:
@@ -380,7 +411,7 @@ class Roster:
             self._visitors.append((key, account))
 
     def finish(self, *, retention: bool, closed: bool) -> None:
-        """Call it after the messages. All of them count as read."""
+        """Call it after the messages."""
         log = self._log
         for key, id in self._visitors:
             log.append(access_commands.remove_member(key, id, _IMPORT))
@@ -388,6 +419,7 @@ class Roster:
         for (id, key), member in marks:
             chosen = member.joined, member.starred, member.notify, log.last_index
             log.append(my_rooms.set_marks([my_rooms.Mark(id, self._sessions[id], key.decode(), *chosen)]))
+        self.attention.add_unread(self._sessions)
         for key, room in self._settings.items():
             if room != settings.DEFAULT:
                 log.append(settings.ChangeSettings(*room).command(key))

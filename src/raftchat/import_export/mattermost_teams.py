@@ -1,0 +1,91 @@
+"""The teams, channels and permissions of a Mattermost export. People and posts cannot be understood without them."""
+
+from __future__ import annotations
+
+import re
+from collections import defaultdict
+from collections.abc import Iterator
+from typing import Any
+
+from raftchat.import_export.archive import Archive
+from raftchat.import_export.mattermost_fields import unused_fields
+from raftchat.import_export.model import Item, Loss, Room, Team, text, topic_of
+
+_OF_TEAMS = re.compile(r'"type"\s*:\s*"(?:team|channel|scheme|role)"')
+_TO_READ_PUBLIC = ("join_public_channels", "read_public_channel")
+_RANDOM_NAME = re.compile("[a-z0-9]{26}|[a-f0-9]{32}")
+"""A channel gets one if its display name has no Latin letters."""
+
+
+class Teams:
+    def __init__(self) -> None:
+        self._lines: dict[str, dict[str, dict[str, Any]]] = defaultdict(dict)
+        """By type, and by name."""
+        self.channels: dict[str, set[str]] = {}
+        """The names of each team's channels. A deleted team is not here."""
+        self.public: set[str] = set()
+        """The `ref` of each public channel."""
+        self._teams_of_title: dict[str, set[str]] = defaultdict(set)
+
+    def read(self, archive: Archive, name: str) -> None:
+        """Collect these lines from the whole file. Malformed ones are reported later, when all lines are read."""
+        for part in archive.line_parts(name, self._note, only=_OF_TEAMS):
+            list(part.read())
+
+    def _note(self, line: dict[str, Any], number: int) -> tuple[()]:
+        kind, given = line["type"], line[line["type"]]
+        name = text(given["name"])
+        if kind == "channel":
+            self.channels.setdefault(team := text(given["team"]), set()).add(name)
+            self._teams_of_title[text(given.get("display_name"))].add(team)
+            self.public.update([f"{team}/{name}"] if given["type"] == "O" else [])
+        else:
+            self._lines[kind][name] = given
+        if kind == "team":
+            self.channels.setdefault(name, set())
+        return ()
+
+    def team(self, given: dict[str, Any], where: str) -> Iterator[Item]:
+        ref = text(given["name"])
+        is_open = given.get("allow_open_invite") is True and given.get("type") != "I"
+        is_open = is_open and self._allows("system_user", "join_public_teams")
+        yield Team(text(given.get("display_name")) or ref, ref=ref, is_open=is_open)
+        if given.get("description"):
+            yield Loss("description of a team", f"{ref}: {text(given['description'])}")
+        yield from self._missing_scheme(given, ref)
+        yield from unused_fields("team", given, where)
+
+    def channel(self, given: dict[str, Any], where: str) -> Iterator[Item]:
+        team, name, title = text(given["team"]), text(given["name"]), text(given.get("display_name"))
+        ref, its_team = f"{team}/{name}", self._lines["team"].get(team, {})
+        if not its_team:  # Without a line, nothing says that others could join it.
+            yield Team(ref=team)
+        room = Room(ref, title if title and _RANDOM_NAME.fullmatch(name) else name, team=team, title=title)
+        if title and len(self._teams_of_title[title]) > 1:
+            room.title = f"{title} ({text(its_team.get('display_name')) or team})"
+        room.topic = topic_of(text(given.get("header")), text(given.get("purpose")))
+        room.archived = bool(given.get("deleted_at"))
+        if given["type"] != "O":
+            room.kind = "private"
+        elif not any(self._allows("team_user", each, its_team) for each in _TO_READ_PUBLIC):
+            room.kind = "private"
+            yield Loss("public channel that people could not join: now private", ref)
+        room.announcements = not self._allows("channel_user", "create_post", given, its_team)
+        if room.announcements:
+            yield Loss("read-only channel: now for announcements, to which all may reply", ref)
+        yield room
+        yield from self._missing_scheme(given, ref)
+        yield from unused_fields("channel", given, where)
+
+    def _allows(self, role: str, permission: str, *places: dict[str, Any]) -> bool:
+        """Whether a role has a permission, by the scheme of the first place that has one, or else by the server's role.
+
+        True if the export does not say: these are Mattermost's defaults.
+        """
+        schemes = (self._lines["scheme"].get(text(place.get("scheme")), {}) for place in places)
+        roles = (*(scheme.get(f"default_{role}_role") for scheme in schemes), self._lines["role"].get(role))
+        return next((permission in (each.get("permissions") or ()) for each in roles if type(each) is dict), True)
+
+    def _missing_scheme(self, given: dict[str, Any], ref: str) -> Iterator[Loss]:
+        if given.get("scheme") and text(given["scheme"]) not in self._lines["scheme"]:
+            yield Loss("permission scheme that the export lacks: check who may post", ref)
