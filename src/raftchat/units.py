@@ -15,6 +15,8 @@ _SIZES |= {"kb": 10**3, "mb": 10**6, "gb": 10**9, "tb": 10**12}
 _DURATIONS_MS = {"ms": 1, "s": 1000, "m": 60_000, "h": 3_600_000, "d": 86_400_000}
 _HOST_NAME = re.compile(r"(?=.{1,253}\Z)[a-z0-9_-]{1,63}(?:\.[a-z0-9_-]{1,63})*", re.ASCII)
 """Labels have 1 to 63 characters (RFC 1035, section 2.3.4)."""
+TIME_MAX_MS = 253_402_300_799_999
+"""The last millisecond of the year 9999. RFC 3339 has no later time."""
 _QUANTITY = re.compile(r"\s*([0-9]{1,18}(?:\.[0-9]{1,18})?)\s*([a-z]*)\s*", re.IGNORECASE | re.ASCII)
 
 
@@ -91,4 +93,7 @@ def _second(seconds: int) -> bytes:
 
 
 def rfc3339(time_ms: int) -> bytes:
+    """Format any number as a time in UTC. One before 1970 or after `TIME_MAX_MS` is shown as that limit."""
+    if not 0 <= time_ms <= TIME_MAX_MS:
+        time_ms = min(max(0, time_ms), TIME_MAX_MS)
     return b"%b.%03dZ" % (_second(time_ms // 1000), time_ms % 1000)

@@ -28,6 +28,7 @@ from raftchat.server.http.shape import Rule, Shape, given
 from raftchat.server.routes.request import own_session, settle_read
 from raftchat.server.services.services import Services
 from raftchat.server.views.accounts import settings_json
+from raftchat.units import TIME_MAX_MS
 
 _TIME_OF_DAY = f"^({TIME_OF_DAY})?$"
 
@@ -44,9 +45,14 @@ def _checked_days(days: list[str], config: Config) -> None:
 
 def _checked_time(text: str, config: Config) -> str:
     with suppress(ValueError, OverflowError):
-        if (time := datetime.fromisoformat(text.upper())).tzinfo is not None:
+        time = datetime.fromisoformat(text.upper())
+        # As a float, the last microseconds of the year 9999 are the year 10000. That would end an older node's workers.
+        if time.tzinfo is not None and int(time.timestamp()) * 1000 <= TIME_MAX_MS:
             return time.astimezone(UTC).isoformat()
-    raise Refused("paused_until_invalid", "PausedUntil must be a time such as 2026-12-01T09:00:00Z, or null.")
+    raise Refused(
+        "paused_until_invalid",
+        "PausedUntil must be null, or a time such as 2026-12-01T09:00:00Z, at the latest 9999-12-31T23:59:59Z.",
+    )
 
 
 _TimeOfDay = Annotated[str | UnsetType, Rule(check=_checked_time_of_day, schema={"pattern": _TIME_OF_DAY})]

@@ -1,0 +1,47 @@
+"""The end of the year 9999: what would pass it is refused, and what version 0.4.0 has stored is served."""
+
+import json
+
+import pytest
+
+from raftchat.chat.attention.quiet import SetQuiet
+from raftchat.chat.feature_level import raise_level
+from raftchat.units import TIME_MAX_MS, rfc3339
+from tests.support.server.fixtures import worker
+from tests.support.server.team import Office
+
+__all__ = ["worker"]
+
+LAST = "9999-12-31T23:59:59.999Z"
+
+
+@pytest.fixture
+def team(worker):
+    team = Office(worker)
+    team.commit(raise_level(4))
+    return team
+
+
+def test_any_number_is_formatted_as_a_time():
+    assert {rfc3339(time_ms).decode() for time_ms in (TIME_MAX_MS, TIME_MAX_MS + 1, 2**64)} == {LAST}
+    assert {rfc3339(time_ms).decode() for time_ms in (0, -1, -(2**64))} == {"1970-01-01T00:00:00.000Z"}
+
+
+def test_pause_that_would_round_to_the_year_10000_is_refused_and_not_committed(team):
+    before = team.state.applied_index
+    for time in ("9999-12-31T23:59:59.999999Z", "9999-12-31T22:59:59.999999-01:00", "9999-12-31T23:59:59-01:00"):
+        answer = team.ask("PUT", "/me/settings", team.bob, {"PausedUntil": time, "TimeZone": "Europe/Berlin"})
+        assert (answer.status_code, answer.json()["code"]) == (422, "paused_until_invalid")
+    assert team.state.applied_index == before
+    answer = team.ask("PUT", "/me/settings", team.bob, {"PausedUntil": LAST})
+    assert answer.json()["PausedUntil"] == "9999-12-31T23:59:59.000Z"
+
+
+def test_pause_beyond_the_year_9999_that_an_older_node_has_accepted_is_stored_unchanged_and_served(team):
+    bob = team.account("bob")
+    with team.socket(team.bob, "?settings=true") as stream:
+        team.wait_subscribed(1)
+        team.commit(SetQuiet(bob, paused_until_ms=TIME_MAX_MS + 1).command())
+        assert json.loads(stream.recv(10))["Settings"]["PausedUntil"] == LAST
+    assert team.ask("GET", "/me/settings", team.bob).json()["PausedUntil"] == LAST
+    assert team.state.quiet.of(bob).paused_until_ms == TIME_MAX_MS + 1
