@@ -15,6 +15,7 @@ from raftchat.server.services.applying.replica import Replica
 from raftchat.server.services.fanout.hub import Hub
 from raftchat.server.services.link.pending import PendingPosts
 from tests.support.chat.memory_log import MemoryLog
+from tests.support.server.faults import strict_faults
 
 BEGIN_MS = 1_700_000_000_000
 
@@ -39,6 +40,7 @@ class Following:
             cast("Any", None),
             PendingPosts(),
             Hub(),
+            strict_faults(),
             on_fatal=pytest.fail,
             on_replayed=nothing,
         )

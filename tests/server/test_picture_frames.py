@@ -13,6 +13,7 @@ from raftchat.config import Config
 from raftchat.server.feeds import pictures
 from raftchat.server.feeds.feed import Subscription
 from tests.support.chat.conversation import Chat
+from tests.support.server.faults import strict_faults
 
 
 class Socket:
@@ -34,15 +35,16 @@ def test_a_compact_socket_gets_parts_and_then_only_changes(monkeypatch: pytest.M
     monkeypatch.setattr(pictures, "FRAME_AVATARS_MAX", 4)
     monkeypatch.setattr(pictures, "_PART", 3)
     chat, compact, late, released = Chat(), Socket(), Socket(), Socket()
+    faults = strict_faults()
     replica, guest = SimpleNamespace(state=chat.state, subscribe=lambda *_: None), SimpleNamespace(session=None)
-    service = pictures.PictureFeed(SimpleNamespace(config=Config(), replica=replica))
+    service = pictures.PictureFeed(SimpleNamespace(config=Config(), replica=replica, faults=faults))
     for account in chat.people:
         chat.do(set_picture(account, "a" * 64, 1))
-    service.opened(Subscription(compact, guest, None, 0, is_compact=True, history=None))
-    service.opened(Subscription(released, guest, None, 0, is_compact=False, history=None))
+    service.opened(Subscription(compact, guest, None, 0, is_compact=True, history=None, faults=faults))
+    service.opened(Subscription(released, guest, None, 0, is_compact=False, history=None, faults=faults))
     chat.do(remove_picture(chat.people[-1]))
     chat.do(set_picture(chat.people[0], "b" * 64, 1))
-    service.opened(Subscription(late, guest, None, 0, is_compact=True, history=None))
+    service.opened(Subscription(late, guest, None, 0, is_compact=True, history=None, faults=faults))
     chat.do(set_picture(chat.people[0], "a" * 64, 1))
     for _ in range(4):
         service.tick()

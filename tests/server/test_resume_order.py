@@ -28,6 +28,7 @@ from raftchat.server.services.visibility import Visibility
 from raftchat.server.websocket.answers import SocketAnswers
 from raftchat.server.websocket.resume import Resume
 from tests.support.server.fake_raft import TIME_MS, record
+from tests.support.server.faults import strict_faults
 from tests.support.server.sockets import unframed
 
 GUEST = cast("Any", SimpleNamespace(session=None))
@@ -73,7 +74,7 @@ class Node:
         self.reader = _log.LogReader(str(directory))
         self._known: set[int] = set()
         self.state = ChatState()
-        self._hub = Hub()
+        self._hub, self.faults = Hub(), strict_faults()
         # Pieces of some messages: a write for every few.
         config = Config(socket_chunk_bytes=300)
         replica = cast("Any", self)

@@ -10,6 +10,7 @@ from raftchat.config import Config
 from raftchat.server.services.applying import replica
 from raftchat.server.services.fanout.hub import Hub
 from raftchat.server.services.link.pending import PendingPosts
+from tests.support.server.faults import strict_faults
 
 SEGMENTS = 8
 
@@ -43,7 +44,7 @@ def test_replaced_segments_are_unmapped_one_a_turn() -> None:
 
         copy = replica.Replica(
             Config(), loop, time.monotonic, lambda _: cast("Any", Reader()), no, cast("PendingPosts", None),
-            cast("Hub", None), no, lambda: None,
+            cast("Hub", None), strict_faults(), no, lambda: None,
         )  # fmt: skip
         copy.open("log", 1, "c", None)
         went.clear()

@@ -14,6 +14,7 @@ from raftchat.server import server
 from raftchat.server.outgoing import sender
 from raftchat.server.outgoing.kind import Attempt, Kind, Report, Verdict
 from raftchat.server.outgoing.request import Answer, Headers
+from tests.support.server.faults import plant
 from tests.support.server.hooks import Office
 from tests.support.server.people import FAST, member
 from tests.support.server.worker import running
@@ -136,3 +137,23 @@ def test_a_server_that_hangs_gets_few_connections_and_delays_no_other_server_or_
         assert (numbers(slow), len(slow.got)) == ([2], 2)
         slow.answers.set()
         wait_for("all bells", lambda: sorted(numbers(slow)) == [2, 2, 2, 4, 4, 4, 6, 6, 6])
+
+
+def test_message_whose_request_cannot_be_built_is_skipped_and_reported(tower: Tower, monkeypatch) -> None:
+    plant(monkeypatch, tower.bells, "request", lambda bell, message, time_ms: message == 2)
+    bell, tower.bells.origins = tower.bells.add(tower.receiver), [tower.receiver.url]
+    tower.bells.due = 4
+    wait_for("the report", lambda: bell.cursor == 4)
+    assert numbers(tower.receiver) == [4]
+    assert [each.error for each in tower.bells.reported] == ["It was skipped after an internal error.", ""]
+    assert len(tower.worker.raft.faults) == 1
+
+
+def test_receiver_that_raises_holds_up_no_other(tower: Tower, monkeypatch) -> None:
+    bells = tower.bells
+    bells.origins = [tower.receiver.url]
+    broken, other = bells.add(tower.receiver), bells.add(tower.receiver)
+    plant(monkeypatch, bells, "last_due", lambda bell: bell is broken)
+    bells.due = 2
+    wait_for("the other's report", lambda: other.cursor == 2)
+    assert (broken.cursor, len(tower.worker.raft.faults)) == (0, 1)

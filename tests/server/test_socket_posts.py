@@ -19,6 +19,7 @@ from raftchat.server.monitoring.counters import Counters
 from raftchat.server.services.services import Services
 from raftchat.server.websocket.posts import SocketPosts, WaitingBytes
 from raftchat.server.websocket.socket_login import SocketLogin
+from tests.support.server.faults import strict_faults
 from tests.support.server.sockets import unframed
 
 
@@ -41,6 +42,7 @@ class Worker:
             visibility=SimpleNamespace(is_hidden=lambda session, room: room in self.hidden),
             post_limit=SimpleNamespace(check=lambda client, session: None),
             counters=Counters(),
+            faults=strict_faults(),
             clock_s=lambda: 0.0,
             pack=lambda kind, key, value: key,
             link=SimpleNamespace(propose=self._propose),

@@ -15,6 +15,7 @@ stream, and the functions encode and decode bodies.
 | COUNTERS  | worker | JSON object of numbers since start, for /metrics |
 | BAD_INDEX | worker | u64 sequence: the index of this segment is corrupt and must be rebuilt |
 | SUSPECT   | worker | the path of a file in which it met damage, in the file system's encoding |
+| FAULT     | worker | UTF-8: the summary of an internal error that it has survived (server/services/faults.py) |
 | CHANGE    | worker | u64 context, JSON (membership_requests.py): a membership change |
 | BEGIN     | worker | nothing: the worker has started and asks for its initial state |
 | SERVING   | worker | nothing: it has applied what was committed and accepts connections |
@@ -88,6 +89,7 @@ class FrameType(IntEnum):
     PROPOSE_KEYED = 12
     SUSPECT = 13
     JOIN_PORT = 14
+    FAULT = 15
     HELLO = 16
     SEGMENT = 17
     COMMIT = 18
@@ -292,6 +294,10 @@ def encode_indexed(sequence: int) -> bytes:
 
 def encode_bad_index(sequence: int) -> bytes:
     return encode_numbered(FrameType.BAD_INDEX, sequence)
+
+
+def encode_fault(summary: str) -> bytes:
+    return _frame(FrameType.FAULT, summary.encode())
 
 
 def encode_suspect(path: str) -> bytes:

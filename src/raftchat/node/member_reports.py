@@ -27,7 +27,7 @@ PROGRESS = frozenset(
 OWN = frozenset(
     (
         *("Files", "Options", "Recovering", "Waiting", "Version", "TimeMs", "Disk", "Damage", "Stuck"),
-        *("Certificates", "Backup"),
+        *("Certificates", "Backup", "InternalError"),
     )
 )
 """The fields that a member reports about itself."""

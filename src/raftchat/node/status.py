@@ -50,7 +50,7 @@ def status_of(
     status = raft.status()
     disk_full = driver.disk_state[0]
     itself = {"DiskFull": disk_full, **_held_back(status, store), **recovery.as_member()}
-    itself |= {"Files": files, **vitals}
+    itself |= {"Files": files, **vitals, **workers.internal_error()}
     return {
         "ID": status.node_id,
         "Leader": status.leader,

@@ -91,6 +91,7 @@ class Workers:
         self._leader = Leader(0, 0, False)
         self._ended: Counter[str] = Counter()
         """Counters of workers that have ended, so that sums never decrease."""
+        self._last_fault: tuple[str, float] | None = None
 
     async def connect(self, number: int, sock: socket.socket) -> None:
         """Serve a worker over its connected Unix socket."""
@@ -140,6 +141,13 @@ class Workers:
                 sums[name] = sums.get(name, 0) + value
         return sums
 
+    def internal_error(self) -> dict[str, Any]:
+        """The field `InternalError` of this node's member in `GET /raft`. Empty if no worker has had one."""
+        if self._last_fault is None:
+            return {}
+        summary, at_ms = self._last_fault
+        return {"InternalError": {"Summary": summary, "AgoMs": max(0, round(self.now_ms() - at_ms))}}
+
     def __len__(self) -> int:
         return len(self._workers)
 
@@ -164,6 +172,9 @@ class Workers:
         worker.leader(self._leader)
         self._workers.append(worker)
         worker.flush()
+
+    def note_fault(self, summary: str) -> None:
+        self._last_fault = summary, self.now_ms()
 
     def closed(self, worker: Worker) -> None:
         if worker in self._workers:
@@ -273,6 +284,8 @@ class Worker(asyncio.Protocol):
                 workers.on_bad_index(frames.decode_u64(body))
             case FrameType.SUSPECT:
                 suspects.add(os.fsdecode(bytes(body)))
+            case FrameType.FAULT:
+                workers.note_fault(bytes(body).decode(errors="replace"))
             case FrameType.BEGIN:
                 workers.begin(self)
             case FrameType.SERVING:

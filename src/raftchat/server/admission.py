@@ -43,8 +43,8 @@ class Admissions(Feature):
             # A stranger could fill the log with guesses.
             if not answer.is_temporary and problem.code != "join_token_unknown":
                 log.warning("A server cannot join: %s", problem.detail, extra={"from": request.address})
-        except Exception:
-            log.exception("A join has failed")
+        except Exception as error:
+            self._services.faults.note("admitting a new server", error)
             answer = JoinAnswer("That node has failed: see its log.", is_temporary=True)
         self._services.link.answer_join(context, msgspec.json.encode(answer))
 

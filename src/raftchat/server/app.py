@@ -6,7 +6,6 @@ bypasses Starlette, which serves all other paths. Does not know what the routes 
 
 from __future__ import annotations
 
-import logging
 from functools import cached_property
 from importlib.resources.abc import Traversable
 
@@ -16,7 +15,6 @@ from starlette.requests import Request
 from starlette.responses import Response
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
-from raftchat._log import CorruptLog
 from raftchat.server import openapi  # noqa: F401  It declares a route.
 from raftchat.server.access.administration import administers_as_guest
 from raftchat.server.access.identity import (
@@ -36,7 +34,7 @@ from raftchat.server.access.rights import login_required, require_writable, sett
 from raftchat.server.http.api import Access
 from raftchat.server.http.body import ClientGone
 from raftchat.server.http.paths import ROOM_PREFIX, is_room, with_adjusted_links, without_extra_slashes
-from raftchat.server.http.problems import Problem, internal_error, unreadable
+from raftchat.server.http.problems import Problem
 from raftchat.server.http.query import Query
 from raftchat.server.http.security import Headers
 from raftchat.server.routes.health import Probes
@@ -46,8 +44,8 @@ from raftchat.server.services.bot_refusals import BotRefusals
 from raftchat.server.services.services import Services
 from raftchat.server.websocket.stream import Stream
 
-log = logging.getLogger(__name__)
-
+_FAULT = "raftchat.fault"
+"""Key in the scope: the unexpected error that the request was answered for."""
 _STRICT = frozenset(("DELETE", "PUT"))
 """Methods that refuse unknown query parameters."""
 
@@ -95,8 +93,8 @@ class App:
             if access is not Access.STATELESS:
                 await self._services.wait_started(to_change=to_change)
                 credential = await self._authenticate(scope, access, to_change=to_change)
-        except Problem as problem:
-            await self._answer(send, problem)
+        except Exception as error:
+            await self._answer(send, self._problem_of(scope, error))
             return
         if credential is not None:
             if to_change:
@@ -223,9 +221,10 @@ class App:
             await self._starlette(scope, receive, send)
         except Problem as problem:
             await self._answer(send, problem)
-        except Exception:
-            # `_on_fault` has answered. Starlette raises the exception again so that it can be logged.
-            log.exception("A request failed", extra={"method": scope["method"], "path": scope["path"]})
+        except Exception as error:
+            # Starlette raises it again after `_on_fault`.
+            if scope.get(_FAULT) is not error:
+                await self._answer(send, self._problem_of(scope, error))
 
     async def _room(self, scope: Scope, receive: Receive, send: Send, segment: bytes) -> None:
         method, room = scope["method"], self._router.room
@@ -241,13 +240,17 @@ class App:
         except ClientGone:
             pass
         except Exception as error:
-            log.exception("A request failed", extra={"method": method, "path": scope["path"]})
-            await self._answer(send, _problem_of(error))
+            await self._answer(send, self._problem_of(scope, error))
+
+    def _problem_of(self, scope: Scope, error: Exception) -> Problem:
+        faults = self._services.faults
+        return faults.problem_of("answering a request", error, method=scope["method"], path=scope["path"])
 
     def _refuse(self, problem: Problem) -> Headers:
         """Count a refused request, and return the headers of its response."""
         if problem.status < 500:
             self._services.counters.requests_refused += 1
+        self._services.faults.note_if_unexpected("answering a request", problem)
         return [*problem.headers(), *api_headers(self._services)]
 
     def _tell_author(self, scope: Scope, problem: Problem) -> None:
@@ -278,18 +281,14 @@ class App:
         return await self._on_problem(request, problem)
 
     async def _on_fault(self, request: Request, error: Exception) -> Response:
-        return await self._on_problem(request, _problem_of(error))
+        request.scope[_FAULT] = error
+        return await self._on_problem(request, self._problem_of(request.scope, error))
 
     def _takes(self, method: str, path: bytes) -> bool:
         return is_room(path) or ((resource := self._router.find(path)) is not None and method in resource.handlers)
 
     def _tolerates_slashes(self, path: bytes) -> bool:
         return (resource := self._router.find(path)) is not None and resource.extra_slashes
-
-
-def _problem_of(error: Exception) -> Problem:
-    """Any read of the state may meet a damaged page of the table. Another node can then answer."""
-    return unreadable() if isinstance(error, CorruptLog) else internal_error()
 
 
 def _not_allowed(subject: str, resource: Resource) -> Problem:

@@ -16,6 +16,7 @@ from raftchat.ipc.outcome import Failure, Outcome
 from raftchat.search import query
 from raftchat.search.find import Found, Search
 from raftchat.server.http.problems import Problem, failed_change, no_leader
+from raftchat.server.services.faults import Postponed
 from raftchat.server.services.search import reading
 from raftchat.server.services.services import Services
 from raftchat.server.services.time_slices import TimeSlices
@@ -35,19 +36,24 @@ class Purging:
     def __init__(self, services: Services) -> None:
         self._services = services
         self._deleted = 0
+        self._postponed = Postponed(services.faults, services.clock_s, "deleting an account's messages")
 
     async def run(self) -> None:
         """For one worker of each node."""
-        services = self._services
         while True:
             await asyncio.sleep(_POLL_S)
-            while self._leads and (purge := next(iter(services.replica.state.purges.by_id.values()), None)):
+            while self._leads and (purge := self._next()):
                 try:
-                    await self._finish(purge)
+                    with self._postponed.on_error(purge.id):
+                        await self._finish(purge)
                 except Problem as problem:
                     if self._leads:
                         log.warning("The deletion of an account's messages waits: %s", problem.code)
                         await asyncio.sleep(_RETRY_S)
+
+    def _next(self) -> Purge | None:
+        purges = self._services.replica.state.purges.by_id.values()
+        return next((purge for purge in purges if purge.id not in self._postponed), None)
 
     @property
     def _leads(self) -> bool:

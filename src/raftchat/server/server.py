@@ -9,10 +9,11 @@ import logging
 import os
 import socket
 import time
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from datetime import UTC, datetime
+from functools import partial
 from importlib.resources.abc import Traversable
-from typing import Any
+from typing import Any, Protocol
 
 import msgspec
 
@@ -52,6 +53,7 @@ from raftchat.server.services.applying.replica import Reader, Replica
 from raftchat.server.services.audit_log import log_actions
 from raftchat.server.services.fanout.focus import Focuses
 from raftchat.server.services.fanout.hub import Hub
+from raftchat.server.services.faults import Faults
 from raftchat.server.services.feature import start_features
 from raftchat.server.services.link.pending import PendingPosts
 from raftchat.server.services.link.raft_link import Listener, RaftLink
@@ -72,7 +74,24 @@ _SWEEPS_PER_INDEX_CHECK = 600
 """A check reads the entries of all rooms in a segment, which a page of messages cannot afford each time."""
 _SWEEPS_PER_TRIM = 10
 """What a crowd of clients has used while it connected is returned to the system."""
-_OF_ONE_WORKER = (Purging, Refreshing, HealthWatch, TrashExpiry, Timer, AccountDuties, AnswerDuties, Ordering, HttpPort)
+
+
+class _Job(Protocol):
+    async def run(self) -> None: ...
+
+
+_OF_ONE_WORKER: dict[Callable[[Services], _Job], str] = {
+    Purging: "deleting an account's messages",
+    Refreshing: "renewing sign-ons",
+    HealthWatch: "checking the cluster's health",
+    TrashExpiry: "emptying the trash",
+    Timer: "posting what is scheduled",
+    AccountDuties: "ending access and posting alerts",
+    AnswerDuties: "ending abandoned answers",
+    Ordering: "ordering certificates",
+    HttpPort: "serving port 80",
+}
+"""The background tasks of a node's primary worker, and what each is doing, for `Faults`."""
 
 
 class WorkerServer:
@@ -105,14 +124,16 @@ class WorkerServer:
         self._loop = asyncio.get_running_loop()
         pending = PendingPosts()
         self._hub = Hub()
+        counters = Counters()
+        self._faults = faults = Faults(counters, clock_s, self._send_fault)
         self._replica = replica = Replica(
-            config, self._loop, clock_s, open_reader, load_state, pending, self._hub, self._fail, self._announce
+            config, self._loop, clock_s, open_reader, load_state, pending, self._hub, faults, self._fail, self._announce
         )
         self._link = RaftLink(config, self._loop, pending, self._listener())
         self._signals: Signals = Signals(self._link, replica)
         self._sent: dict[str, int | float] = {}
         self._reported_indexes: set[int] = set()
-        counters, focuses = Counters(), Focuses(replica)
+        focuses = Focuses(replica)
         self._hub.readers = focuses.readers
         self._sums = sums or Sums()
         self._services = services = Services(
@@ -126,6 +147,7 @@ class WorkerServer:
             searches=ReadQueue(config, counters, clock_s, config.searches_max, "search_busy"),
             lists=ReadQueue(config, counters, clock_s, config.lists_max, "lists_busy"),
             counters=counters,
+            faults=faults,
             passwords=Passwords(config),
             post_limit=PostLimit(config, clock_s),
             slow_clients=SlowClients(config),
@@ -167,16 +189,19 @@ class WorkerServer:
 
         `url`: the node's address, given to the one worker that logs the setup link.
         """
+        self._loop.set_exception_handler(self._faults.on_loop_error)
         await serve_socket(lambda: self._link, ipc)
-        https = HttpsPort(self._services, self._server)
-        tasks = [self._loop.create_task(each) for each in (self._sweep(), self._send_heartbeats(), https.run())]
+        jobs: dict[str, Callable[[], Awaitable[None]]] = {
+            "doing periodic work": self._sweep,
+            "sending heartbeats": self._send_heartbeats,
+            "serving port 443": HttpsPort(self._services, self._server).run,
+        }
         if self._is_primary:
-            jobs = (self._sender, *(job(self._services) for job in _OF_ONE_WORKER))
-            tasks += [self._loop.create_task(job.run()) for job in jobs]
+            jobs["sending hooks and pushes"] = self._sender.run
+            jobs |= {doing: job(self._services).run for job, doing in _OF_ONE_WORKER.items()}
         if url:
-            tasks.append(self._loop.create_task(announce_setup(self._services, url)))
-        for task in tasks:
-            task.add_done_callback(self._end_on_damage)
+            jobs["logging the setup link"] = partial(announce_setup, self._services, url)
+        tasks = [self._loop.create_task(self._keep_running(doing, job)) for doing, job in jobs.items()]
         try:
             await self._server.serve(sockets=http)
         finally:
@@ -236,20 +261,28 @@ class WorkerServer:
             log.error("This worker must end: %s", table_files.explained(error), extra={"error": type(error).__name__})
         self._server.stop()
 
-    def _end_on_damage(self, task: asyncio.Task[None]) -> None:
-        """Otherwise the worker would go on without that task, in silence."""
-        if task.cancelled() or (error := task.exception()) is None:
-            return
-        if table_files.is_damage(error):
-            self._fail(error)
-        else:
-            log.error("A task of this worker has ended", exc_info=error)
+    def _send_fault(self, summary: str) -> None:
+        self._link.send_fault(summary)
 
     # Periodic tasks
 
+    async def _keep_running(self, doing: str, job: Callable[[], Awaitable[None]]) -> None:
+        """Run a background task, and start it again if it raises. A damaged file of the table ends the worker."""
+        try:
+            await self._faults.keep_running(doing, job, is_fatal=table_files.is_damage)
+        except CorruptLog as damage:
+            self._fail(damage)
+
     def tick(self) -> None:
+        """Raises CorruptLog if a file of the table is damaged."""
         for feature in self._features:
-            feature.tick()
+            try:
+                feature.tick()
+            except Exception as error:
+                if table_files.is_damage(error):
+                    raise
+                self._faults.note(f"doing the periodic work of {type(feature).__name__}", error)
+                feature.recover()
 
     async def _sweep(self) -> None:
         for sweeps in itertools.count(1):

@@ -68,6 +68,8 @@ class FakeRaft(asyncio.Protocol):
         self.disk_full = False
         self.serving = 0
         self.suspects: list[str] = []
+        self.faults: list[str] = []
+        """The summaries of the internal errors that the worker has reported."""
         self.proposals: list[int] = []
         """Records in each PROPOSE."""
         self.reads = 0
@@ -161,6 +163,9 @@ class FakeRaft(asyncio.Protocol):
                 self.send(frames.encode_signal(frames.decode_signal(body)[1]))
             elif kind == FrameType.SUSPECT:
                 self.suspects.append(os.fsdecode(bytes(body)))
+            elif kind == FrameType.FAULT:
+                self.faults.append(bytes(body).decode())
+                self.member["InternalError"] = {"Summary": self.faults[-1], "AgoMs": 0}
             elif kind == FrameType.SERVING:
                 self.serving += 1
 

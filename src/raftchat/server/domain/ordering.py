@@ -71,7 +71,7 @@ class Ordering:
 
     async def run(self) -> None:
         """For one worker of each node."""
-        services, failure = self._services, ""
+        services = self._services
         try:
             while self._domain:
                 await asyncio.sleep(_TICK_S)
@@ -83,10 +83,7 @@ class Ordering:
                 except (Problem, TimeoutError, ConnectionError):
                     continue  # The cluster has no leader for now, or a full disk. Health tells of both.
                 except Exception as error:
-                    # Without this task, the certificates would expire.
-                    if repr(error) != failure:
-                        log.exception("Checking the certificates has failed")
-                    failure = repr(error)
+                    services.faults.note("checking the certificates", error)  # The orders under way go on.
         finally:
             self._stop()
 
@@ -121,7 +118,7 @@ class Ordering:
     def _ended(self, name: str, task: asyncio.Task[None]) -> None:
         del self._attempts[name]
         if not task.cancelled() and (error := task.exception()) is not None:
-            log.error("The order of a certificate has failed", exc_info=error, extra={"for": name})
+            self._services.faults.note("ordering a certificate", error, domain=name)
             self._login_s = self._services.clock_s() + _SURVEY_MAX_S
 
     async def _forget_others(self, names: list[str]) -> None:

@@ -7,7 +7,6 @@ pipelining, keep-alive, deadlines and shutdown work unchanged. `selection.py` de
 from __future__ import annotations
 
 import asyncio
-import logging
 from collections.abc import Callable
 from http import HTTPStatus
 from typing import Any, Protocol
@@ -15,12 +14,10 @@ from typing import Any, Protocol
 from raftchat.chat.accounts.accounts import Session
 from raftchat.server.access.identity import Credential, live_session, session_or_guest
 from raftchat.server.access.rights import require_login, settle_guest
-from raftchat.server.http.problems import Problem, internal_error
+from raftchat.server.http.problems import Problem
 from raftchat.server.http.security import API_HEADERS, Headers
 from raftchat.server.services.bot_refusals import BotRefusals
 from raftchat.server.services.services import Services
-
-log = logging.getLogger(__name__)
 
 
 def status_line(code: int) -> bytes:
@@ -122,10 +119,7 @@ class FastCycle:
             self._fail(error)
 
     def _fail(self, error: Exception) -> None:
-        if not isinstance(error, Problem):
-            log.error("A request failed", exc_info=error)
-            error = internal_error()
-        self._refuse(error)
+        self._refuse(self._services.faults.problem_of("answering a request", error))
 
     def _run(self, session: Session | None) -> None:
         """`session`: None for a guest. Raises Problem."""

@@ -83,6 +83,7 @@ class PageCycle(FastCycle):
         try:
             body, link = self._pages.render(self._request, self._session)
         except Exception as error:
+            self._services.faults.note_if_unexpected("answering a request", error)
             self._refuse(self._pages.unreadable(error))
             return
         self._answer(_STATUS, _lines(link), body)

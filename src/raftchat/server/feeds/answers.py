@@ -74,7 +74,9 @@ class AnswersFeed(ShownRoomFeed):
         self._hints: deque[tuple[int, Hint]] = deque(maxlen=_WAITING_MAX)
         """With the sender's applied index. Before that, this worker may not know that somebody has lost the room."""
         AnswerTails.of(services).on_change = self._note_growth
-        services.replica.subscribe(lambda _: self._send_hints() if self._hints else None, posts_too=True)
+        services.replica.subscribe(
+            lambda _: self._send_hints() if self._hints else None, posts_too=True, recover=self.recover
+        )
         services.signals.on("hint", self._on_hint, int, dict)
 
     def hint(self, hint: Hint) -> None:
@@ -104,7 +106,14 @@ class AnswersFeed(ShownRoomFeed):
 
     def _send_growth(self, id: int) -> int:
         """Returns the number of its readers."""
-        key, text = self._services.replica.state.answers.open[id].key, AnswerTails.of(self._services).text(id)
+        key = self._services.replica.state.answers.open[id].key
+        # The readers stay connected: they get the whole text with the next piece, or with the edit that ends it.
+        with self.serving([]):
+            return self._send_text(key, id, AnswerTails.of(self._services).text(id))
+        self._told.pop(id, None)
+        return 0
+
+    def _send_text(self, key: bytes, id: int, text: str) -> int:
         (before, told), readers = self._told.get(id, ("", set())), set(self._readers(key))
         if not text:
             return 0
@@ -126,4 +135,5 @@ class AnswersFeed(ShownRoomFeed):
             # An assistant greets before the page has said that it shows the new thread's room.
             is_direct = key in self._services.replica.state.directs.people
             sockets = [*self._subscriptions, *self._focused.values()] if is_direct else self._showing(key)
-            self.send(key, HintFrame(hint), sockets)
+            with self.serving_room(key):
+                self.send(key, HintFrame(hint), sockets)

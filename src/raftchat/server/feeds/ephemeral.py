@@ -48,7 +48,9 @@ class EphemeralFeed(AccountFeed):
         self._replica = replica = services.replica
         self._signals = signals = services.signals
         self._waiting: deque[_Message] = deque(maxlen=_WAITING_MAX)
-        replica.subscribe(lambda _: self._send_waiting() if self._waiting else None, posts_too=True)
+        replica.subscribe(
+            lambda _: self._send_waiting() if self._waiting else None, posts_too=True, recover=self.recover
+        )
         signals.on("ephemeral", self._on_plain, int, int, str, str, str, int)
         signals.on("ephemeral message", self._on_signal, int, int, dict)
 
@@ -70,4 +72,5 @@ class EphemeralFeed(AccountFeed):
     def _send_waiting(self) -> None:
         while self._waiting and self._waiting[0].applied_index <= self._replica.applied_index:
             _, account, message = self._waiting.popleft()
-            self.send(account, EphemeralFrame(message), room=message.room_name.encode())
+            with self.serving_account(account):
+                self.send(account, EphemeralFrame(message), room=message.room_name.encode())

@@ -21,8 +21,13 @@
 | `ShownRoomFeed` | the same, but a socket with `focus` only while it shows the room |
 | `RoomValueFeed` | as `RoomFeed`, for one value of a room. A resumed socket gets those that changed meanwhile |
 | `AccountFeed` | the sockets of one account |
+| `AccountEventFeed` | the same, for events that name their account |
 | `DirectoryFeed` | all sockets, but external people only what is about those in their rooms |
 | `Feed` | whoever the feed chooses, such as all sockets |
+
+If a feed raises, the sockets that may have missed a frame are closed, and their clients connect again. That means all
+sockets with its flag, unless the work for one socket, account or room stands inside `serving`. The base classes do that
+wherever they call the feed for one of these.
 """
 
 from __future__ import annotations
@@ -30,6 +35,7 @@ from __future__ import annotations
 import asyncio
 import pkgutil
 from collections.abc import Coroutine, Iterable, Sequence
+from contextlib import AbstractContextManager
 from dataclasses import dataclass, field
 from importlib import import_module
 from typing import Any, ClassVar, Protocol
@@ -40,6 +46,7 @@ from raftchat.server.feeds.frame import Frame
 from raftchat.server.http import api
 from raftchat.server.services.applying.applied import Slice, Stage
 from raftchat.server.services.fanout.hub import Rooms, Sink
+from raftchat.server.services.faults import Faults
 from raftchat.server.services.feature import FEATURES, Feature
 from raftchat.server.services.services import Services
 from raftchat.server.services.visibility import Login, is_external
@@ -73,6 +80,7 @@ class Subscription:
     is_compact: bool
     history: asyncio.Task[None] | None
     """Sends the messages after `since`."""
+    faults: Faults
     _tasks: list[asyncio.Task[None]] = field(default_factory=list)
 
     @property
@@ -92,8 +100,9 @@ class Subscription:
             await asyncio.wait([self.history])
 
     def start(self, work: Coroutine[Any, Any, None]) -> asyncio.Task[None]:
-        """Run `work` until the socket closes."""
+        """Run `work` until the socket closes. If it raises, the socket is closed."""
         self._tasks = [*(task for task in self._tasks if not task.done()), asyncio.create_task(work)]
+        self.faults.watch(self._tasks[-1], "sending a socket its frames", self.socket.fail)
         return self._tasks[-1]
 
     def close(self) -> None:
@@ -114,8 +123,13 @@ def declare(frames: Sequence[type[Frame]], *flags: str) -> None:
         api.ref(frame)
 
 
+def _fail(subscriptions: Iterable[Subscription]) -> None:
+    for each in list(subscriptions):
+        each.socket.fail()
+
+
 class Feed(Feature, abstract=True):
-    """Only `Subscription.start` may wait. What a method raises ends the socket, or in `applied` the worker."""
+    """Only `Subscription.start` may wait."""
 
     flag: ClassVar[str]
     frames: ClassVar[tuple[type[Frame], ...]]
@@ -134,8 +148,34 @@ class Feed(Feature, abstract=True):
     def __init__(self, services: Services) -> None:
         super().__init__(services)
         self._subscriptions: dict[Subscription, None] = {}
+        self._attached: dict[Subscription, None] = {}
+        """All sockets with the flag. A subclass may keep fewer in `_subscriptions`."""
         if type(self).applied is not Feed.applied:
-            services.replica.subscribe(self.applied, self.stage)
+            services.replica.subscribe(self._pass_on, self.stage)
+
+    @property
+    def doing(self) -> str:
+        """For `Faults`."""
+        return f"sending the frames of {self.flag}=true"
+
+    def attach(self, subscription: Subscription) -> None:
+        self._attached[subscription] = None
+        self.opened(subscription)
+
+    def detach(self, subscription: Subscription) -> None:
+        del self._attached[subscription]
+        self.closed(subscription)
+
+    def serving(self, concerned: Iterable[Subscription]) -> AbstractContextManager[None]:
+        """A context in which an error closes only these sockets. They are listed only then, so pass a lazy iterable."""
+        return self._services.faults.contained(self.doing, lambda: _fail(concerned))
+
+    def recover(self) -> None:
+        _fail(self._attached)
+
+    def _pass_on(self, applied: Slice) -> None:
+        with self._services.faults.contained(self.doing, self.recover):
+            self.applied(applied)
 
     def applied(self, applied: Slice) -> None:
         """Called with each slice that has a command or an event, before its messages go to the sockets."""
@@ -197,11 +237,13 @@ class DirectoryFeed(Feed, abstract=True):
         if applied.events(ExternalChanged):
             for each in [*self._shared, *self._views]:
                 if is_external(each.login.session) != (each in self._views):
-                    self._follow_role(each)
+                    with self.serving([each]):
+                        self._follow_role(each)
 
     def tick(self) -> None:
         for each in list(self._views):
-            self._tell(each)
+            with self.serving([each]):
+                self._tell(each)
 
     def _follow_role(self, subscription: Subscription) -> None:
         if is_external(subscription.login.session):
@@ -220,6 +262,11 @@ class DirectoryFeed(Feed, abstract=True):
 
 
 class RoomFeed(Feed, abstract=True):
+    def serving_room(self, key: bytes) -> AbstractContextManager[None]:
+        """`serving` the sockets that watch the room and may see it."""
+        sees = self._services.visibility.would_see
+        return self.serving(each for each in self._attached if each.watches(key) and sees(each.login.session, key))
+
     def send(self, key: bytes, frame: Frame, only: Sequence[Subscription] | None = None) -> None:
         """Send to the sockets that watch the room and may see it now."""
         data, sees = frame.encoded(), self._services.visibility.sees
@@ -262,7 +309,8 @@ class RoomValueFeed(RoomFeed, abstract=True):
 
     def applied(self, applied: Slice) -> None:
         for key in dict.fromkeys(event.key for event in applied.events(self.event)):
-            self.send(key, self.frame_of(key))
+            with self.serving_room(key):
+                self.send(key, self.frame_of(key))
 
     def opened(self, subscription: Subscription) -> None:
         super().opened(subscription)
@@ -273,7 +321,8 @@ class RoomValueFeed(RoomFeed, abstract=True):
         for key in keys:
             await subscription.socket.drained()
             # Read after the wait, or an old value could follow a newer one.
-            self.send(key, self.frame_of(key), [subscription])
+            if subscription.watches(key) and self._services.visibility.sees(subscription.login.session, key):
+                self.send(key, self.frame_of(key), [subscription])
 
 
 class AccountFeed(Feed, abstract=True):
@@ -298,6 +347,9 @@ class AccountFeed(Feed, abstract=True):
             if not self._by_account[account]:
                 del self._by_account[account]
 
+    def serving_account(self, account: int) -> AbstractContextManager[None]:
+        return self.serving(self._by_account.get(account, ()))
+
     def send(self, account: int, frame: Frame, *, room: bytes | None) -> None:
         """`room`: the key of the room that the frame is about. Only sockets that watch it and may see it get the frame.
 
@@ -307,6 +359,25 @@ class AccountFeed(Feed, abstract=True):
         for each, session in list(self._by_account.get(account, {}).items()):
             if session.rooms is None if room is None else each.watches(room) and sees(session, room):
                 each.send(frame)
+
+
+class AccountEventFeed(AccountFeed, abstract=True):
+    events: ClassVar[tuple[type[Any], ...]]
+    """The journal's events that cause frames. Each has an `account`."""
+
+    def tell(self, account: int, events: list[Any]) -> None:
+        """Send the frames for an account's events of one slice. It is called only if the account has a socket here."""
+        raise NotImplementedError
+
+    def applied(self, applied: Slice) -> None:
+        by_account: dict[int, list[Any]] = {}
+        for kind in self.events if self._by_account else ():
+            for event in applied.events(kind):
+                if event.account in self._by_account:
+                    by_account.setdefault(event.account, []).append(event)
+        for account, events in by_account.items():
+            with self.serving_account(account):
+                self.tell(account, events)
 
 
 def declared_feeds() -> list[type[Feed]]:

@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 from raftchat.chat.attention.read_before import AllRead
-from raftchat.server.feeds.feed import AccountFeed
+from raftchat.server.feeds.feed import AccountEventFeed
 from raftchat.server.feeds.frame import Frame
 from raftchat.server.http.shape import Shape
-from raftchat.server.services.applying.applied import Slice
 
 
 class AllReadMark(Shape):
@@ -18,9 +17,9 @@ class AllReadFrame(Frame):
     all_read: AllReadMark
 
 
-class InboxFeed(AccountFeed):
-    flag, frames = "inbox", (AllReadFrame,)
+class InboxFeed(AccountEventFeed):
+    flag, frames, events = "inbox", (AllReadFrame,), (AllRead,)
 
-    def applied(self, applied: Slice) -> None:
-        for account, up_to in applied.events(AllRead):
+    def tell(self, account: int, events: list[AllRead]) -> None:
+        for _, up_to in events:
             self.send(account, AllReadFrame(AllReadMark(up_to)), room=None)

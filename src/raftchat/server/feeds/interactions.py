@@ -104,9 +104,7 @@ class InteractionsFeed(AccountFeed):
         self._calls = BotCalls.of(services)
         self._tasks: set[asyncio.Task[None]] = set()
         services.signals.on("view", self._on_view, int, dict)
-        services.signals.on(
-            "withdrawn", lambda account, id: self.send(account, WithdrawnFrame(id), room=None), int, str
-        )
+        services.signals.on("withdrawn", self._on_withdrawn, int, str)
 
     def show(self, account: int, view: View) -> None:
         # In order, or an update could overtake its form.
@@ -132,7 +130,8 @@ class InteractionsFeed(AccountFeed):
         if applied.events(BotChanged):
             for sockets in list(self._by_account.values()):
                 for each, session in list(sockets.items()):
-                    each.send(self._bots(session))
+                    with self.serving([each]):
+                        each.send(self._bots(session))
 
     def _bots(self, session: Session) -> BotsFrame:
         services, plain = self._services, Options()
@@ -146,11 +145,17 @@ class InteractionsFeed(AccountFeed):
         return BotsFrame(bots)
 
     def _on_view(self, account: int, view: object) -> None:
-        self.send(account, ViewFrame(convert(view, View)), room=None)
+        with self.serving_account(account):
+            self.send(account, ViewFrame(convert(view, View)), room=None)
+
+    def _on_withdrawn(self, account: int, id: str) -> None:
+        with self.serving_account(account):
+            self.send(account, WithdrawnFrame(id), room=None)
 
     def _take(self, bot: int, call: Call) -> None:
         self._tasks.add(task := asyncio.create_task(self._hand_over(bot, convert(call, Interaction))))
         task.add_done_callback(self._tasks.discard)
+        self._services.faults.watch(task, self.doing)  # The person is told that the bot did not answer.
 
     async def _hand_over(self, bot: int, given: Interaction) -> None:
         sockets = [each for each in self._by_account.get(bot, ()) if each.watches(given.room.encode())]

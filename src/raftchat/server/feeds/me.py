@@ -85,10 +85,11 @@ class MeFeed(AccountFeed):
             self._follow_externals()
         for account, _ in applied.events(AllRead):
             for each in self._by_account.get(account, ()):
-                state.my_rooms.read_ahead(account)
-                for key in (key for key in state.rooms if state.may_read(account, key)):
-                    if state.rooms[key].last_id > state.my_rooms.record(account, key).read_id:
-                        self.send_record(each, key)
+                with self.serving([each]):
+                    state.my_rooms.read_ahead(account)
+                    for key in (key for key in state.rooms if state.may_read(account, key)):
+                        if state.rooms[key].last_id > state.my_rooms.record(account, key).read_id:
+                            self.send_record(each, key)
         # A role may have changed.
         if state.accounts.revision != self._revision:
             self._revision = state.accounts.revision
@@ -113,7 +114,8 @@ class MeFeed(AccountFeed):
                     subscription.send(AccountFrame(me_of(self._services.replica.state, session)))
                 await self._send_records(subscription, session, due.rooms)
                 await due.woken.wait()
-        except Problem:
+        except Problem as problem:
+            self._services.faults.note_if_unexpected(self.doing, problem)
             subscription.socket.end(CloseCode.INTERNAL_ERROR, "this node cannot read its log")
 
     async def _send_records(self, subscription: Subscription, session: Session, keys: set[bytes]) -> None:

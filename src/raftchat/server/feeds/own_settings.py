@@ -6,11 +6,10 @@ from typing import Annotated, Any
 
 from raftchat.chat.accounts.profiles import ProfileChanged
 from raftchat.chat.attention.quiet import QuietChanged
-from raftchat.server.feeds.feed import AccountFeed
+from raftchat.server.feeds.feed import AccountEventFeed
 from raftchat.server.feeds.frame import Frame
 from raftchat.server.http import api
 from raftchat.server.http.shape import Rule
-from raftchat.server.services.applying.applied import Slice
 from raftchat.server.views.accounts import settings_json
 
 
@@ -19,10 +18,9 @@ class OwnSettingsFrame(Frame):
     settings: Annotated[Any, Rule(schema=api.ref("OwnSettings"))]
 
 
-class OwnSettingsFeed(AccountFeed):
-    flag, frames = "settings", (OwnSettingsFrame,)
+class OwnSettingsFeed(AccountEventFeed):
+    flag, frames, events = "settings", (OwnSettingsFrame,), (ProfileChanged, QuietChanged)
     note = "Those of the account need a login."
 
-    def applied(self, applied: Slice) -> None:
-        for (account,) in {*applied.events(ProfileChanged), *applied.events(QuietChanged)}:
-            self.send(account, OwnSettingsFrame(settings_json(self._services, account)), room=None)
+    def tell(self, account: int, events: list[Any]) -> None:
+        self.send(account, OwnSettingsFrame(settings_json(self._services, account)), room=None)

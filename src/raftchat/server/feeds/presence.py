@@ -184,7 +184,8 @@ class PresenceFeed(DirectoryFeed):
             self._send_at_s = -inf  # That worker may have just started.
         accounts = {id for id in given if type(id) is int}
         self._lists[worker] = (self._clock_s(), accounts)
-        self._arrive(accounts)
+        with self.serving(self._attached):
+            self._arrive(accounts)
 
     def _arrive(self, accounts: set[int]) -> None:
         known = self._replica.state.accounts.by_id

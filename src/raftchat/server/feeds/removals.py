@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from raftchat.chat.rooms.rooms import PublicRoomRemoved
-from raftchat.server.feeds.feed import Feed
+from raftchat.server.feeds.feed import RoomFeed
 from raftchat.server.feeds.frame import Frame
 from raftchat.server.services.applying.applied import Slice
 
@@ -17,12 +17,13 @@ class RemovedFrame(Frame):
     removed: bool
 
 
-class RemovalFeed(Feed):
+class RemovalFeed(RoomFeed):
     flag, frames = "removals", (RemovedFrame,)
 
     def applied(self, applied: Slice) -> None:
         for (key,) in applied.events(PublicRoomRemoved):
-            data, would_see = RemovedFrame(key.decode(), True).encoded(), self._services.visibility.would_see
-            for each in list(self._subscriptions):
-                if each.watches(key) and would_see(each.login.session, key):
-                    each.socket.write(data)
+            with self.serving_room(key):
+                data, would_see = RemovedFrame(key.decode(), True).encoded(), self._services.visibility.would_see
+                for each in list(self._subscriptions):
+                    if each.watches(key) and would_see(each.login.session, key):
+                        each.socket.write(data)

@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 from raftchat.chat.messages.saved import SavedChanged
-from raftchat.server.feeds.feed import AccountFeed
+from raftchat.server.feeds.feed import AccountEventFeed
 from raftchat.server.feeds.frame import Frame
 from raftchat.server.http.shape import Shape
-from raftchat.server.services.applying.applied import Slice
 
 
 class SavedChange(Shape):
@@ -20,9 +19,9 @@ class SavedFrame(Frame):
     saved: SavedChange
 
 
-class SavedFeed(AccountFeed):
-    flag, frames = "saved", (SavedFrame,)
+class SavedFeed(AccountEventFeed):
+    flag, frames, events = "saved", (SavedFrame,), (SavedChanged,)
 
-    def applied(self, applied: Slice) -> None:
-        for each in applied.events(SavedChanged):
-            self.send(each.account, SavedFrame(SavedChange(each.key.decode(), each.id, each.on)), room=each.key)
+    def tell(self, account: int, events: list[SavedChanged]) -> None:
+        for each in events:
+            self.send(account, SavedFrame(SavedChange(each.key.decode(), each.id, each.on)), room=each.key)

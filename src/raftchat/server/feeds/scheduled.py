@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 from raftchat.chat.schedule.schedule import ScheduleChanged
-from raftchat.server.feeds.feed import AccountFeed
+from raftchat.server.feeds.feed import AccountEventFeed
 from raftchat.server.feeds.frame import Frame
 from raftchat.server.http.shape import Shape
-from raftchat.server.services.applying.applied import Slice
 
 
 class ScheduleChange(Shape):
@@ -18,9 +17,8 @@ class ScheduleFrame(Frame):
     schedule: ScheduleChange
 
 
-class ScheduleFeed(AccountFeed):
-    flag, frames = "scheduled", (ScheduleFrame,)
+class ScheduleFeed(AccountEventFeed):
+    flag, frames, events = "scheduled", (ScheduleFrame,), (ScheduleChanged,)
 
-    def applied(self, applied: Slice) -> None:
-        for account, id in dict(applied.events(ScheduleChanged)).items():
-            self.send(account, ScheduleFrame(ScheduleChange(id)), room=None)
+    def tell(self, account: int, events: list[ScheduleChanged]) -> None:
+        self.send(account, ScheduleFrame(ScheduleChange(events[-1].id)), room=None)

@@ -56,6 +56,10 @@ class _ListFeed(Feed, abstract=True):
         if applied.events(self.event):
             self._body = None
 
+    def recover(self) -> None:
+        self._body = None
+        super().recover()
+
     def opened(self, subscription: Subscription) -> None:
         self._send_change()
         super().opened(subscription)

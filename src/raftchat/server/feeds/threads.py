@@ -38,6 +38,7 @@ class ThreadFeed(AccountFeed):
             places = state.threads.places(key, root) if by is None else {by: state.threads.place(by, key, root)}
             for account, place in places.items():
                 if account in self._by_account:
-                    read_id = state.read_before.in_thread(account, key, root, place.read_id)
-                    cursor = ThreadCursor(key.decode(), root, place.following, read_id, is_back or UNSET)
-                    self.send(account, MyThreadFrame(cursor), room=key)
+                    with self.serving_account(account):
+                        read_id = state.read_before.in_thread(account, key, root, place.read_id)
+                        cursor = ThreadCursor(key.decode(), root, place.following, read_id, is_back or UNSET)
+                        self.send(account, MyThreadFrame(cursor), room=key)

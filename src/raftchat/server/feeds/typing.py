@@ -10,6 +10,7 @@ from raftchat.server.feeds.feed import ShownRoomFeed, Subscription
 from raftchat.server.feeds.frame import Frame
 from raftchat.server.feeds.presence import INTERVAL_S
 from raftchat.server.http.shape import Shape
+from raftchat.server.services.faults import carry_on
 from raftchat.server.services.services import Services
 
 
@@ -65,7 +66,7 @@ class TypingFeed(ShownRoomFeed):
         # The second one is for an account that types on several workers.
         self._sent, self._delivered = _Throttle(), _Throttle()
         self._waiting: dict[int, _Typed] = {}
-        replica.subscribe(lambda _: self._send_waiting() if self._waiting else None, posts_too=True)
+        replica.subscribe(lambda _: self._send_waiting() if self._waiting else None, posts_too=True, recover=carry_on)
         signals.on("typing", self._on_signal, int, str, int)
 
     def received(self, subscription: Subscription, frame: TypingRequest) -> None:
@@ -93,7 +94,8 @@ class TypingFeed(ShownRoomFeed):
                 del self._waiting[account]
             elif typed.applied_index <= self._replica.applied_index:
                 del self._waiting[account]
-                self._send(account, typed.room, now_s)
+                with self.serving([]):  # No socket is out of date without it.
+                    self._send(account, typed.room, now_s)
 
     def _send(self, account_id: int, room: str, now_s: float) -> None:
         account = self._replica.state.accounts.by_id.get(account_id)

@@ -8,7 +8,6 @@ from __future__ import annotations
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from datetime import UTC, datetime
 from heapq import nlargest
 from statistics import median_low
 from typing import NamedTuple
@@ -24,7 +23,8 @@ from raftchat.config import AUTH_MODES, FEATURE_LEVEL, Config
 from raftchat.server.domain.schedule import is_valid, renewal_ms
 from raftchat.server.domain.survey import DnsFault
 from raftchat.server.health.members import ClusterStatus, Member
-from raftchat.units import format_size
+from raftchat.server.services.faults import Faults
+from raftchat.units import format_size, rfc3339
 
 CODES = {
     "no_leader": "This node knows no leader.",
@@ -34,6 +34,7 @@ CODES = {
     "two_voters": "The cluster has two voters, so neither may fail.",
     "damage": "A member has damaged files, or data that contradicts the others'.",
     "maintenance_stuck": "A member cannot write its snapshots or indexes, or cannot remove what is obsolete.",
+    "internal_error": "A member has had an unexpected error within the last hour.",
     "files_gone": "No member has an intact copy of some uploaded files.",
     "disk_low": "A disk is nearly full, or will be full soon.",
     "disk_full": "A member has no space for posts.",
@@ -66,6 +67,7 @@ _PUSH_AGE_MAX_MS = 2 * _DAY_MS
 _DELIVERY_AGE_MAX_MS = 600_000
 """A hook repeats a delivery at least twice as often. So the message of an older one was deleted."""
 _OVERDUE_MS = 60_000
+_ERROR_AGE_MAX_MS = 3_600_000
 _LISTED_MAX = 3
 _READ_LOG = "read its log (`journalctl -u raft-chat`)"
 
@@ -125,15 +127,19 @@ class Facts:
         return self.state.health.backups | {node: GoodBackup(b.time_ms, b.index) for node, b in reported.items()}
 
 
-def findings(facts: Facts) -> list[Finding]:
-    """The critical ones come first."""
-    found = [finding for check in _OF_CLUSTER for finding in check(facts)]
-    found += [finding for check in _OF_MEMBER for member in facts.status.members for finding in check(facts, member)]
+def findings(facts: Facts, faults: Faults) -> list[Finding]:
+    """Run all checks. The critical findings come first. A check that raises does not hide the others."""
+    checks = [check(facts) for check in _OF_CLUSTER]
+    checks += [check(facts, member) for check in _OF_MEMBER for member in facts.status.members]
+    found: list[Finding] = []
+    for check in checks:
+        with faults.contained("running a check of the cluster's health"):
+            found += check
     return sorted(found, key=lambda finding: (not finding.is_critical, list(CODES).index(finding.code), finding.node))
 
 
 def format_time(time_ms: int) -> str:
-    return f"{datetime.fromtimestamp(time_ms / 1000, UTC):%Y-%m-%d %H:%M} UTC"
+    return f"{rfc3339(time_ms)[:16].decode().replace('T', ' ')} UTC"
 
 
 def _count(number: int, noun: str) -> str:
@@ -190,6 +196,17 @@ def _maintenance(facts: Facts, member: Member) -> Iterator[Finding]:
             member.id,
             f"On node {member.id}, {member.stuck}.",
             f"Check its disk and the owner of its data directory, and {_READ_LOG}. The node tries again by itself.",
+        )
+
+
+def _internal_error(facts: Facts, member: Member) -> Iterator[Finding]:
+    if (error := member.internal_error) is not None and error.ago_ms < _ERROR_AGE_MAX_MS:
+        yield Finding(
+            "internal_error",
+            member.id,
+            f"Node {member.id} had an internal error: {error.summary}.",
+            f"The node goes on, but somebody's request, connection or message has failed. To learn more, {_READ_LOG}, "
+            "look for “Internal error”, and report it as a bug. This ends after an hour without errors.",
         )
 
 
@@ -442,7 +459,7 @@ def _dissenters(values: Mapping[int, str]) -> Iterator[tuple[int, int]]:
         yield node, next(other for other in values if values[other] == usual)
 
 
-_OF_MEMBER = (_availability, _damage, _maintenance, _disk, _certificates, _last_backup)
+_OF_MEMBER = (_availability, _damage, _maintenance, _internal_error, _disk, _certificates, _last_backup)
 _OF_CLUSTER = (
     _quorum,
     _files,

@@ -29,6 +29,11 @@ class MemberBackup(Shape):
     incomplete: Annotated[bool, Rule("That attempt made a backup that lacks uploaded files.")] = False
 
 
+class LastError(Shape):
+    summary: str
+    ago_ms: int
+
+
 class Options(Shape):
     auth: str
     sign_on: str = ""
@@ -63,6 +68,7 @@ class Member(Shape):
     disk: MemberDisk | None = None
     damage: MemberDamage = field(default_factory=MemberDamage)
     stuck: str = ""
+    internal_error: LastError | None = None
     files: Files = field(default_factory=Files)
     backup: MemberBackup = field(default_factory=MemberBackup)
     certificates: dict[str, int] = field(default_factory=dict)

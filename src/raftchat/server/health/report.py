@@ -68,7 +68,7 @@ def assess(services: Services, report: dict[str, Any]) -> Assessment:
     hooks = [hook for hook in state.hooks.outgoing.values() if hook_status(services, hook) in ("active", "stopped")]
     lag_ms = {each.id: _lag_ms(services, each) for each in status.members}
     facts = Facts(services.config, status, state, services.time_ms(), lag_ms, hooks, DnsFaults.of(services).found)
-    found = findings(facts)
+    found = findings(facts, services.faults)
     return Assessment(facts, found, Onsets.of(services).note(finding.id for finding in found))
 
 

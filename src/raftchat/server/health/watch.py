@@ -21,8 +21,8 @@ from raftchat.server.services.services import Services
 
 log = logging.getLogger(__name__)
 
-_PLANNED_WORK = ("two_voters", "versions_differ")
-_PLANNED_WORK_FACTOR = 6
+_DELAY_FACTORS = {"two_voters": 6, "versions_differ": 6, "internal_error": 0}
+"""Of `health_delay_ms`. The first two are planned work. An error has done its harm, and a restart forgets it."""
 _COMPARISONS = ("clocks_apart", "versions_differ", "auth_differs", "sign_on_differs", "domain_differs")
 """These depend on the reports of all members."""
 
@@ -48,10 +48,8 @@ class HealthWatch:
                     log.warning("Administrators cannot be told of the cluster's health yet: %s", problem.code)
                 failure = problem.code
             except Exception as error:
-                # Without this task, nobody would be told of anything.
-                if repr(error) != failure:
-                    log.exception("Checking the cluster's health has failed")
-                failure = repr(error)
+                # Also damage to the table, which must not end the worker that would tell of it.
+                self._services.faults.note("checking the cluster's health", error)
 
     async def check(self) -> None:
         """Raises Problem, TimeoutError, ConnectionError."""
@@ -76,7 +74,7 @@ class HealthWatch:
     def _lasting(self, assessment: Assessment) -> list[Finding]:
         def has_lasted(finding: Finding) -> bool:
             lasted_ms = self._services.replica.log_time_ms - assessment.onsets[finding.id]
-            factor = _PLANNED_WORK_FACTOR if finding.code in _PLANNED_WORK else 1
+            factor = _DELAY_FACTORS.get(finding.code, 1)
             return lasted_ms >= factor * self._services.config.health_delay_ms
 
         return list(filter(has_lasted, assessment.findings))

@@ -86,11 +86,12 @@ class OutgoingHooks(Kind[Hook]):
         cursor, last_id = max(cursor, room.floor - 1), self.last_due(hook)
         ids = replica.reader.above(key, cursor, _SEARCHED_MAX, last_id)
         for message in ids:
-            fields = replica.stored_fields(key, message)
-            # An open answer that is not awaited lacks the word, even if its stored first piece has it.
-            is_whole = message not in replica.state.answers.open
-            if fields is not None and is_whole and begins_with(fields["Message"], hook.word):
-                return cursor, message
+            with self._services.faults.contained("choosing a hook's messages"):
+                fields = replica.stored_fields(key, message)
+                # An open answer that is not awaited lacks the word, even if its stored first piece has it.
+                is_whole = message not in replica.state.answers.open
+                if fields is not None and is_whole and begins_with(fields["Message"], hook.word):
+                    return cursor, message
             cursor = message
         return cursor if ids else max(cursor, last_id), None
 

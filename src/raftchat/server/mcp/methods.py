@@ -72,6 +72,7 @@ async def _call_tool(context: Context, params: Json) -> Json:
     except Problem as problem:
         if problem.status == 401:
             raise  # That is for the client's program. A model cannot mend it.
+        context.services.faults.note_if_unexpected("answering a request", problem)
         if problem.status < 500:
             context.services.counters.requests_refused += 1
         advice = " You can repeat this call in a few seconds." if problem.retryable else ""

@@ -31,6 +31,7 @@ COUNTERS = {
     "sockets_opened": "WebSockets accepted.",
     "sockets_lagged": "WebSockets closed with 1013 because they read too slowly.",
     "messages_delivered": "Messages handed to WebSockets.",
+    "internal_errors": "Unexpected errors in a worker. Each cost a request, a socket or an item of background work.",
     "pushes_sent": "Pushes that their service took.",
     "pushes_failed": "Attempts to push that a service refused or did not answer. A device that is gone does not count.",
 }
@@ -59,6 +60,7 @@ class Counters:
         self.download_bytes = 0
         self.sockets_opened = 0
         self.sockets_lagged = 0
+        self.internal_errors = 0
         self.pushes_sent = 0
         self.pushes_failed = 0
         self._post_buckets = [0] * len(_BUCKETS)

@@ -16,6 +16,7 @@ from raftchat.server.oidc.failures import Failed, invalid, unavailable
 from raftchat.server.oidc.people import Person
 from raftchat.server.oidc.provider import Claims, Provider, refresh_token_in
 from raftchat.server.oidc.vault import Secret, Vault
+from raftchat.server.services.faults import Postponed
 from raftchat.server.services.services import Services
 
 log = logging.getLogger(__name__)
@@ -35,6 +36,7 @@ class Refreshing:
         self._warnings = RateLimit(_WARNINGS_PER_S, _WARNINGS_BURST)
         self._retry_s: dict[int, float] = {}
         """By account: when an attempt that failed may be repeated."""
+        self._postponed = Postponed(services.faults, services.clock_s, "renewing a sign-on")
 
     async def run(self) -> None:
         """For one worker of each node."""
@@ -49,10 +51,12 @@ class Refreshing:
         self._retry_s = {account: at_s for account, at_s in self._retry_s.items() if at_s > now_s}
         grants, now_ms = replica.state.renewals.grants, replica.log_time_ms
         due = [id for id, grant in grants.items() if grant.token.due_ms <= now_ms and id not in self._retry_s]
+        due = [id for id in due if id not in self._postponed]
 
         async def work() -> None:
             while due and self._leads:
-                await self._try(due.pop())
+                with self._postponed.on_error(account := due.pop()):
+                    await self._try(account)
 
         await asyncio.gather(*(work() for _ in due[:_AT_ONCE]))
 

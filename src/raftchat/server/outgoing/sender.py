@@ -8,12 +8,14 @@ from __future__ import annotations
 
 import asyncio
 import logging
-from collections.abc import Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from contextlib import AsyncExitStack, suppress
 from dataclasses import dataclass, field
+from functools import partial
 from typing import Any, Generic
 from weakref import WeakValueDictionary
 
+from raftchat._log import LogError
 from raftchat.chat.addresses import Target, target_of
 from raftchat.server.access.commits import commit_change
 from raftchat.server.http.problems import Problem
@@ -45,15 +47,17 @@ def pause_s(attempts: int, retry_after_s: float) -> float:
 
 class Sender:
     def __init__(self, services: Services, kinds: Sequence[Kind[Any]]) -> None:
+        self._services = services
         self._lanes = [_Lane(services, kind) for kind in kinds]
 
     async def run(self) -> None:
         """Until it is cancelled."""
+        keep_running = self._services.faults.keep_running
         async with AsyncExitStack() as pools, asyncio.TaskGroup() as tasks:
             for lane in self._lanes:
                 pools.callback(lane.pool.close)
-                tasks.create_task(lane.send(tasks))
-                tasks.create_task(lane.report())
+                for job in lane.start(tasks):
+                    tasks.create_task(keep_running(lane.doing, job))
 
 
 @dataclass(slots=True)
@@ -75,6 +79,7 @@ class _Lane(Generic[R]):
     def __init__(self, services: Services, kind: Kind[R]) -> None:
         self._services = services
         self._kind = kind
+        self.doing = f"sending an outgoing {kind.name}"
         self._runs: dict[int, _Run[R]] = {}
         self._changed = asyncio.Event()
         self._step = asyncio.Lock()
@@ -83,11 +88,15 @@ class _Lane(Generic[R]):
         self._connections: WeakValueDictionary[str, asyncio.Semaphore] = WeakValueDictionary()
         """By origin, so that a slow server delays no other."""
 
-    async def send(self, tasks: asyncio.TaskGroup) -> None:
-        tasks.create_task(self._kind.run(self._changed.set))
+    def start(self, tasks: asyncio.TaskGroup) -> list[Callable[[], Awaitable[None]]]:
+        """Follow the log from now on. Returns the jobs to keep running."""
+        wake = self._changed.set
         self._services.replica.subscribe(
-            lambda _: self._changed.set() if self._kind.receivers() else None, posts_too=True
+            lambda _: wake() if self._kind.receivers() else None, posts_too=True, recover=wake
         )
+        return [partial(self._send, tasks), self._report, partial(self._kind.run, wake)]
+
+    async def _send(self, tasks: asyncio.TaskGroup) -> None:
         while True:
             await self._changed.wait()
             self._changed.clear()
@@ -106,16 +115,24 @@ class _Lane(Generic[R]):
         return not run.stopped and self._kind.last_due(run.receiver) > run.cursor
 
     def _start_and_end(self, tasks: asyncio.TaskGroup) -> None:
-        for run in [run for run in self._runs.values() if not self._is_current(run)]:
-            del self._runs[run.receiver.id]
-            if run.task is not None:
-                run.task.cancel()
-        for each in self._kind.receivers().values():
-            if each.id not in self._runs and self._may_send(each):
-                self._runs[each.id] = _Run(each, each.started_at, each.cursor, self._kind.last_attempt(each))
-        for run in self._runs.values():
-            if (run.task is None or run.task.done()) and self._has_backlog(run):
-                run.task = tasks.create_task(self._send_backlog(run))
+        receivers = self._kind.receivers()
+        for id in dict.fromkeys((*self._runs, *receivers)):
+            try:
+                self._start_or_end(id, receivers.get(id), tasks)
+            except Exception as error:
+                self._services.faults.note(self.doing, error, **{self._kind.name: id})
+
+    def _start_or_end(self, id: int, receiver: R | None, tasks: asyncio.TaskGroup) -> None:
+        if (run := self._runs.get(id)) is not None and not self._is_current(run):
+            if (task := self._runs.pop(id).task) is not None:
+                task.cancel()
+            run = None
+        if run is None and receiver is not None and self._may_send(receiver):
+            run = self._runs[id] = _Run(
+                receiver, receiver.started_at, receiver.cursor, self._kind.last_attempt(receiver)
+            )
+        if run is not None and (run.task is None or run.task.done()) and self._has_backlog(run):
+            run.task = tasks.create_task(self._send_backlog(run))
 
     async def _send_backlog(self, run: _Run[R]) -> None:
         try:
@@ -133,8 +150,8 @@ class _Lane(Generic[R]):
                     message = self._next_message(run)
                     wait_s = 0 if message is None else await self._attempt(run, target, message)
                 await asyncio.sleep(wait_s)
-        except Exception:
-            log.exception("An outgoing %s failed", self._kind.name, extra={self._kind.name: run.receiver.id})
+        except Exception as error:
+            self._services.faults.note(self.doing, error, **{self._kind.name: run.receiver.id})
             await asyncio.sleep(PAUSE_MAX_S)
 
     async def _keep_pace(self) -> None:
@@ -153,15 +170,22 @@ class _Lane(Generic[R]):
     async def _attempt(self, run: _Run[R], target: Target, message: int) -> float:
         """Returns the pause before the next attempt."""
         kind, time_ms = self._kind, self._services.time_ms()
-        headers, body = kind.request(run.receiver, message, time_ms)
+        try:
+            headers, body = kind.request(run.receiver, message, time_ms)
+        except (LogError, OSError):
+            raise  # It can be sent once the file is repaired.
+        except Exception as error:
+            # A repeat would fail in the same way, and hold up the messages behind it.
+            self._services.faults.note(self.doing, error, **{kind.name: run.receiver.id})
+            self._record(run, Attempt(message, time_ms, 1, 0, "It was skipped after an internal error."))
+            run.cursor = message
+            return 0
         pool = self.pool if kind.keeps_connections else None
         answer = await request.post(
             self._services.config, target, kind.allowed(), headers, body, reads_reason=kind.reads_reasons, pool=pool
         )
         attempts = run.last.attempts + 1 if run.last is not None and run.last.message == message else 1
-        run.last = Attempt(message, time_ms, attempts, answer.status, answer.error)
-        earlier = [each for each in run.unreported if each.message != message]
-        run.unreported = [*earlier, run.last][-_REPORTED_ATTEMPTS_MAX:]
+        self._record(run, Attempt(message, time_ms, attempts, answer.status, answer.error))
         verdict = kind.verdict(answer)
         if verdict is Verdict.NEXT:
             run.cursor = message
@@ -171,7 +195,12 @@ class _Lane(Generic[R]):
             log.warning("An outgoing %s is stopped: %s", kind.name, answer.error, extra={kind.name: run.receiver.id})
         return pause_s(attempts, answer.retry_after_s)
 
-    async def report(self) -> None:
+    @staticmethod
+    def _record(run: _Run[R], attempt: Attempt) -> None:
+        earlier = [each for each in run.unreported if each.message != attempt.message]
+        run.last, run.unreported = attempt, [*earlier, attempt][-_REPORTED_ATTEMPTS_MAX:]
+
+    async def _report(self) -> None:
         while True:
             await asyncio.sleep(_REPORT_INTERVAL_S)
             self._changed.set()  # Leadership can change, and a message become due, without an entry.

@@ -26,6 +26,7 @@ from raftchat.server.services.services import Services
 
 log = logging.getLogger(__name__)
 
+DOING = "finding what to push"
 UNREAD_FOR_S = 60
 """While somebody uses a page, a message is pushed only if it stays unread for this long."""
 QUEUE_MAX = 100
@@ -86,7 +87,8 @@ class Backlog:
         for post in posts:
             # Mentions and the thread stand before `User`, unless compaction has blanked the post.
             if post.key in loud or post.index in edited or not post.value.startswith(b'"User"'):
-                yield from self._consider(Waiting(post.index, post.key, post.time_ms))
+                with self._services.faults.contained(DOING):
+                    yield from self._consider(Waiting(post.index, post.key, post.time_ms))
                 yield
         self._queue_warnings(first_index, last_index)
         self.read_index = last_index
@@ -112,10 +114,11 @@ class Backlog:
         self.last_considered = message_id
         for number in accounts:
             account = state.accounts.by_id.get(number)
-            if account is not None and rule.should_ring(state, account, key, message_id, fields, waiting.time_ms):
-                for device in state.push.of.get(number, ()):
-                    if device.cursor < message_id:
-                        (self.queues.get(device.id) or self._new_queue(device)).messages.append(waiting)
+            with self._services.faults.contained(DOING):
+                if account is not None and rule.should_ring(state, account, key, message_id, fields, waiting.time_ms):
+                    for device in state.push.of.get(number, ()):
+                        if device.cursor < message_id:
+                            (self.queues.get(device.id) or self._new_queue(device)).messages.append(waiting)
             yield
 
     def _new_queue(self, device: Device) -> Queue:
@@ -138,6 +141,7 @@ class Backlog:
         try:
             return self._replica.stored_fields(key, message_id)
         except Exception as error:
+            self._services.faults.note_if_unexpected(DOING, error)
             log.error("Message %d cannot be read, and is not pushed: %s", message_id, error)
             return None
 

@@ -9,6 +9,7 @@ import asyncio
 import logging
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
+from functools import partial
 from http import HTTPStatus
 
 from raftchat.chat.addresses import is_allowed, target_of
@@ -19,7 +20,7 @@ from raftchat.server.http.problems import Problem
 from raftchat.server.outgoing.kind import Attempt, Kind, Report, Verdict
 from raftchat.server.outgoing.request import Answer, Headers
 from raftchat.server.push import logins, notification
-from raftchat.server.push.backlog import Backlog, Waiting
+from raftchat.server.push.backlog import DOING, Backlog, Waiting
 from raftchat.server.push.protocol import TTL_S
 from raftchat.server.services.services import Services
 from raftchat.server.services.time_slices import TimeSlices
@@ -60,7 +61,10 @@ class Devices(Kind[Device]):
     # Finding what is due
 
     async def run(self, wake: Callable[[], None]) -> None:
-        await asyncio.gather(self._find_due(wake), logins.watch(self._services))
+        watch = self._services.faults.keep_running(
+            "watching the logins of devices", partial(logins.watch, self._services)
+        )
+        await asyncio.gather(self._find_due(wake), watch)
 
     async def _find_due(self, wake: Callable[[], None]) -> None:
         while True:
@@ -68,8 +72,8 @@ class Devices(Kind[Device]):
             try:
                 if self._is_pushing():
                     await self._follow_log(Backlog(self._services), wake)
-            except Exception:
-                log.exception("Pushes cannot be sent; trying again in %d s", _FAILED_S)
+            except Exception as error:
+                self._services.faults.note(DOING, error)
                 await asyncio.sleep(_FAILED_S)
 
     def _is_pushing(self) -> bool:
@@ -135,9 +139,10 @@ class Devices(Kind[Device]):
         # An administrator may have taken its service off the list.
         may_connect = is_allowed(self.allowed(), target_of(device.url))
         for waiting in [each for each in queue.messages if cursor < each.id <= queue.due_id]:
-            if may_connect and (chosen := self._push_of(backlog, device, waiting)) is not None:
-                self._chosen[device.id] = chosen
-                return cursor, waiting.id
+            with self._services.faults.contained(DOING):
+                if may_connect and (chosen := self._push_of(backlog, device, waiting)) is not None:
+                    self._chosen[device.id] = chosen
+                    return cursor, waiting.id
             queue.messages.remove(waiting)
         return max(cursor, queue.due_id), None
 
@@ -164,7 +169,8 @@ class Devices(Kind[Device]):
         account = self._replica.state.accounts.by_id.get(device.account)
         self._badges.pop(device.id, None)
         if account is not None and (session := account.sessions.get(device.session)) is not None:
-            with suppress(Problem):  # A push without a number is better than none.
+            # A push without a number is better than none.
+            with self._services.faults.contained("counting a device's unread messages"), suppress(Problem):
                 self._badges[device.id] = await unread_count(self._services, session, self._slices)
 
     def request(self, device: Device, message: int, time_ms: int) -> tuple[Headers, bytes]:

@@ -332,6 +332,11 @@ def _member_shape() -> Json:
                 "description": "When `tls-cert`, `peer-cert` and `peer-ca` expire, in milliseconds since 1970.",
                 "additionalProperties": number,
             },
+            "InternalError": {
+                "type": "object",
+                "description": "The last one that a worker of it has survived. Missing: none since the node's start.",
+                "properties": {"Summary": text, "AgoMs": number},
+            },
             "DiskFull": yes_no | {"description": "It has no space for posts; known to the leader."},
             "Waiting": {"type": "string", "description": "Why it cannot vote yet, or what it still has to fetch."},
             "Contradicts": {

@@ -7,6 +7,7 @@ from itertools import takewhile
 
 from raftchat.server.services.applying.applied import Slice
 from raftchat.server.services.applying.replica import Replica
+from raftchat.server.services.faults import carry_on
 
 log = logging.getLogger(__name__)
 
@@ -25,4 +26,4 @@ def log_actions(replica: Replica) -> None:
                 for record in reversed(new):
                     log.info("%s acts: %s", who, f"{record.what} {record.of}".strip(), extra=record.log_fields())
 
-    replica.subscribe(log_new)
+    replica.subscribe(log_new, recover=carry_on)

@@ -38,6 +38,9 @@ class Feature:
     def tick(self) -> None:
         """Called once a second, for the features in the order of their creation."""
 
+    def recover(self) -> None:
+        """Called after `tick` has raised. Close the sockets that may have missed something."""
+
 
 def start_features(services: Services) -> list[Feature]:
     """Create those that are missing, before the first entry is applied. Returns all, in the order of their creation."""

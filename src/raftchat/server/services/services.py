@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable
+from contextlib import suppress
 from dataclasses import dataclass, field
 
 from raftchat.chat.messages.message import GUEST_LEVEL
@@ -16,6 +17,7 @@ from raftchat.server.monitoring.counters import Counters
 from raftchat.server.services.applying.replica import NotApplied, Replica
 from raftchat.server.services.fanout.focus import Focuses
 from raftchat.server.services.fanout.hub import Hub
+from raftchat.server.services.faults import Faults
 from raftchat.server.services.link.raft_link import RaftLink
 from raftchat.server.services.read_queue import ReadQueue
 from raftchat.server.services.signals import Signals
@@ -39,6 +41,7 @@ class Services:
     lists: ReadQueue
     """Of rooms and accounts. A page needs them to start, so they do not wait behind searches."""
     counters: Counters
+    faults: Faults
     passwords: Passwords
     post_limit: PostLimit
     slow_clients: SlowClients
@@ -95,17 +98,16 @@ class Services:
         replica = self.replica
         if replica.failed:
             raise unreadable()
-        try:
-            await replica.wait_applied(index)
-        except NotApplied:
-            if replica.failed:
-                raise unreadable() from None
-            if not replica.replayed:
-                raise Problem("not_ready", "This node is still reading its log.") from None
-            why = f"{BEHIND} Ask another one." if replica.behind else ""
-            raise Problem(
-                "not_applied", f"This node has applied entry {replica.applied_index}, not {index} yet. {why}".rstrip()
-            ) from None
+        with suppress(NotApplied):
+            return await replica.wait_applied(index)
+        if replica.failed:
+            raise unreadable()
+        if not replica.replayed:
+            raise Problem("not_ready", "This node is still reading its log.")
+        why = f"{BEHIND} Ask another one." if replica.behind else ""
+        raise Problem(
+            "not_applied", f"This node has applied entry {replica.applied_index}, not {index} yet. {why}".rstrip()
+        )
 
     async def wait_readable(self, local: bool, min_index: int) -> None:
         """Wait until this worker may answer a read of the consistency that was asked for.

@@ -40,4 +40,5 @@ class Signals:
             log.debug("Ignoring an unknown signal")  # A newer version may have more of them.
             return
         if tuple(map(type, values)) == types:
-            handler(*values)
+            with self._replica.faults.contained(f"handling the signal {name}"):
+                handler(*values)

@@ -63,7 +63,7 @@ class Visibility:
         self._in_public: dict[bytes, set[int]] = {}
         self._people: dict[int, frozenset[int] | None] = {}
         self._with_externals: frozenset[bytes] | None = None
-        replica.subscribe(self._outdate, Stage.FIRST)
+        replica.subscribe(self._outdate, Stage.FIRST, recover=self._fail_closed)
 
     @property
     def _is_open(self) -> bool:
@@ -164,6 +164,12 @@ class Visibility:
         if self._follow_joins(applied) or changes or has_other_people:
             self._people.clear()
             self._with_externals = None
+
+    def _fail_closed(self) -> None:
+        self._in_public.clear()
+        self._people.clear()
+        self._with_externals = None
+        self._replica.faults.close_all_sockets()
 
     def _follow_joins(self, applied: Slice) -> bool:
         """Returns whether somebody joined or left a cached room. Most changes of a record are read marks."""

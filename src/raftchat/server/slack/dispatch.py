@@ -71,6 +71,7 @@ async def answer(services: Services, request: Request, name: str, unknown: set[s
     except SlackError as error:
         return json_response(services, refusal(error.name, error.detail))
     except Problem as problem:
+        services.faults.note_if_unexpected("answering a request", problem)
         if problem.status < 500:
             services.counters.requests_refused += 1
         status = 429 if problem.status == 429 else 503 if problem.retryable and problem.status > 500 else 200
@@ -79,8 +80,8 @@ async def answer(services: Services, request: Request, name: str, unknown: set[s
         return json_response(services, refusal(error_name, problem.detail), status, headers)
     except ClientGone:
         raise
-    except Exception:
-        log.exception("A request failed", extra={"method": request.method, "path": request.scope["path"]})
+    except Exception as error:
+        services.faults.note("answering a request", error, method=request.method, path=request.scope["path"])
         return json_response(services, refusal("fatal_error", "The server's log has the details."))
 
 

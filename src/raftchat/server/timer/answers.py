@@ -9,6 +9,7 @@ from raftchat.chat.bots.answers import Answer
 from raftchat.server.actions.answering import abandon_answer
 from raftchat.server.http.problems import Problem
 from raftchat.server.services.answer_tails import AnswerTails
+from raftchat.server.services.faults import Postponed
 from raftchat.server.services.services import Services
 
 log = logging.getLogger(__name__)
@@ -26,6 +27,7 @@ class AnswerDuties:
         self._services = services
         self._tails = AnswerTails.of(services)
         self._tails.is_acceptor = True
+        self._postponed = Postponed(services.faults, services.clock_s, "ending an abandoned answer")
 
     async def run(self) -> None:
         """For one worker of each node."""
@@ -35,9 +37,12 @@ class AnswerDuties:
             if not (services.replica.replayed and services.is_ready and services.link.leads):
                 continue
             told, failures = failures, set()
-            for id in [id for id, answer in services.replica.state.answers.open.items() if self._is_over(id, answer)]:
+            for id, answer in list(services.replica.state.answers.open.items()):
                 try:
-                    await abandon_answer(services, id)
+                    with self._postponed.on_error(id):
+                        is_open = id in services.replica.state.answers.open
+                        if is_open and id not in self._postponed and self._is_over(id, answer):
+                            await abandon_answer(services, id)
                 except Problem as problem:
                     if problem.code not in {*told, *failures, "answer_ended"}:
                         log.warning("An answer that its bot has abandoned cannot be ended yet: %s", problem.code)

@@ -11,18 +11,19 @@ import logging
 from functools import partial
 from itertools import islice
 
+from raftchat._log import LogError
 from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.messages.message import encode_post
 from raftchat.chat.schedule.clock import Tick
 from raftchat.chat.schedule.commands import Fail
 from raftchat.chat.schedule.rows import Item
-from raftchat.datadir.table_files import is_damage
 from raftchat.ipc.outcome import Failure
 from raftchat.server.access.commits import commit_change, outcome_of
 from raftchat.server.actions.scheduling import post_value_of
 from raftchat.server.actions.telling import direct_room, sender_account
 from raftchat.server.actions.writing import propose
 from raftchat.server.http.problems import Problem, failed_post
+from raftchat.server.services.faults import Postponed
 from raftchat.server.services.services import Services
 from raftchat.server.timer.notices import notice_of
 from raftchat.server.views.scheduled import LATE_MAX_HOURS
@@ -36,6 +37,7 @@ _BATCH = 100
 class Timer:
     def __init__(self, services: Services) -> None:
         self._services = services
+        self._postponed = Postponed(services.faults, services.clock_s, "posting a scheduled message or reminder")
 
     async def run(self) -> None:
         """For one worker of each node. It outlasts damage to the table, as the cluster may need this node."""
@@ -46,12 +48,10 @@ class Timer:
             try:
                 await self.serve()
                 failure, wait_s = "", self._wait_s()
-            except Exception as error:
-                if repr(error) != failure and (isinstance(error, Problem) or is_damage(error)):
+            except (Problem, LogError) as error:
+                if repr(error) != failure:
                     why = error.code if isinstance(error, Problem) else error
                     log.warning("Scheduled messages and reminders wait: %s", why)
-                elif repr(error) != failure:
-                    log.exception("Scheduled messages and reminders wait")
                 failure, wait_s = repr(error), _LOOK_S
 
     def _now_ms(self) -> float:
@@ -74,22 +74,27 @@ class Timer:
             if (
                 state.schedule.is_just_restored
                 or state.status_ends.next_ms <= self._now_ms()
-                or state.schedule.rows.next_ms > state.applied_time_ms
+                or any(item.due_ms > state.applied_time_ms for item in self._due(int(self._now_ms())))
             ):
                 await commit_change(services, Tick().command())
-            due = list(islice(state.schedule.rows.due(state.applied_time_ms), _BATCH))
+            due = self._due(state.applied_time_ms)
             for failure in filter(None, await asyncio.gather(*map(self._serve, due), return_exceptions=True)):
                 raise failure
             if not any(state.schedule.rows.get(item.id) != item for item in due):
                 return
 
+    def _due(self, time_ms: int) -> list[Item]:
+        due = self._services.replica.state.schedule.rows.due(time_ms)
+        return list(islice((item for item in due if item.id not in self._postponed), _BATCH))
+
     async def _serve(self, item: Item) -> None:
         if not self._waits(item):
             return
-        if item.is_reminder or item.failure:
-            await self._tell(item)
-        elif code := await self._post_message(item):
-            await commit_change(self._services, Fail(item.id, item.changed_at, code).command())
+        with self._postponed.on_error(item.id):
+            if item.is_reminder or item.failure:
+                await self._tell(item)
+            elif code := await self._post_message(item):
+                await commit_change(self._services, Fail(item.id, item.changed_at, code).command())
 
     def _waits(self, item: Item) -> bool:
         return self._services.replica.state.schedule.rows.get(item.id) == item

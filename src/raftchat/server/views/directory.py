@@ -32,10 +32,12 @@ def row_of(state: ChatState, account: Account, *, ambiguous: bool) -> Row:
         "Status": profile.status,
         "StatusUntil": state.status_ends.text_of(account.id),
         "TimeZone": profile.time_zone,
-        "Disabled": account.disabled,
-        "Bot": account.is_bot,
-        "Ambiguous": ambiguous,
     }
+    return _row_with(account, optional, ambiguous=ambiguous)
+
+
+def _row_with(account: Account, of_profile: Row, *, ambiguous: bool = False) -> Row:
+    optional = of_profile | {"Disabled": account.disabled, "Bot": account.is_bot, "Ambiguous": ambiguous}
     return {"ID": account.id, "User": account.name, "Role": account.role} | {k: v for k, v in optional.items() if v}
 
 
@@ -59,7 +61,10 @@ class Directory(Feature):
         """By whether it is compressed."""
         self._is_stale = True
         self._others: set[str] = set()
-        services.replica.subscribe(self._note_changes, Stage.FIRST)
+        services.replica.subscribe(self._note_changes, Stage.FIRST, recover=self._outdate)
+
+    def _outdate(self) -> None:
+        self._is_stale = True
 
     def _note_changes(self, applied: Slice) -> None:
         changed, accounts = applied.events(ProfileChanged), self._replica.state.accounts.by_id
@@ -71,7 +76,15 @@ class Directory(Feature):
         """Do not change them."""
         self.refresh()
         state = self._replica.state
-        return [self.by_name.get(each.name) or row_of(state, each, ambiguous=bool(state.profiles)) for each in accounts]
+        return [self.by_name.get(each.name) or self._row(each, ambiguous=bool(state.profiles)) for each in accounts]
+
+    def _row(self, account: Account, *, ambiguous: bool) -> Row:
+        """`row_of`, but without a profile that cannot be rendered: one person must not cost everybody the list."""
+        try:
+            return row_of(self._replica.state, account, ambiguous=ambiguous)
+        except Exception as error:
+            self._services.faults.note("listing a person", error, user=account.name)
+            return _row_with(account, {})
 
     def part(self, people: frozenset[int]) -> dict[str, Row]:
         """`by_name` for somebody who sees only these accounts."""
@@ -96,7 +109,6 @@ class Directory(Feature):
         others = self._other_names()
         if not self._is_stale and others == self._others:
             return
-        self._is_stale, self._others = False, others
         state = self._replica.state
         listed = list(islice(state.accounts.by_id.values(), LISTED_MAX))
         shown = {account.name: state.profiles.of(account.id).display_name for account in listed}
@@ -105,10 +117,11 @@ class Directory(Feature):
         marked = mistakable(shown, others) if is_whole and state.profiles else {user for user in shown if shown[user]}
         # Otherwise an external person could try names, and learn from the mark who else has them.
         marked |= {each.name for each in listed if each.is_external and shown[each.name]}
-        rows = {each.name: row_of(state, each, ambiguous=each.name in marked) for each in listed}
+        rows = {each.name: self._row(each, ambiguous=each.name in marked) for each in listed}
         before = self.by_name
         self.changed.update(user for user in rows.keys() | before.keys() if rows.get(user) != before.get(user))
         self.by_name, self.encoded = rows, orjson.dumps(list(rows.values()))
+        self._is_stale, self._others = False, others  # Only now, so that an error leaves it stale.
         if (version := xxhash.xxh3_64_hexdigest(self.encoded)) != self.version:
             self.version = version
             self._body.clear()

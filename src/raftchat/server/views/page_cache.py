@@ -59,10 +59,13 @@ class PageCache:
             for each in applied.events(Changed):
                 self.changed(each.key, each.id)
             if any(True for _ in applied.events(ReactionsHidden)):
-                self._pages, self.size_bytes = {}, 0
+                self._clear()
 
-        replica.subscribe(outdate, Stage.FIRST)
+        replica.subscribe(outdate, Stage.FIRST, recover=self._clear)
         return self
+
+    def _clear(self) -> None:
+        self._pages, self.size_bytes = {}, 0
 
     def changed(self, key: bytes, message_id: int | None) -> None:
         """Note that a message of the room looks different. None: one was deleted, which can change any page's links."""

@@ -102,7 +102,7 @@ class Tails:
         self._numbers: dict[bytes, int] = {}
         """By the name of an account. A message under another name concerns no account, not even a later one."""
         self._last_account = 0
-        replica.subscribe(self._note_changes, Stage.FIRST)
+        replica.subscribe(self._note_changes, Stage.FIRST, recover=self._drop_all)
 
     def number_of(self, account: Account) -> int:
         """Its name as rows have it."""
@@ -193,6 +193,10 @@ class Tails:
                 self._drop(key)
             while self.rows > ROWS_MAX:
                 self._drop(next(islice(self._by_key, randrange(len(self._by_key)), None)))
+
+    def _drop_all(self) -> None:
+        for key in list(self._by_key):
+            self._drop(key)
 
     def _drop(self, key: bytes) -> None:
         if (tail := self._by_key.pop(key, None)) is not None:

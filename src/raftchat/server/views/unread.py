@@ -73,6 +73,7 @@ class UnreadCounts(Feature):
                         break
                     tails.deepen(key, tail, floor, UNREAD_MAX - unread.messages)
             except Exception as error:
+                self._services.faults.note_if_unexpected("counting unread messages", error)
                 log.error("Unread messages cannot be counted: %s", error, extra={"error": type(error).__name__})
                 return unread._replace(messages=max(1, unread.messages)), tail
             await slices.pause_if_due()

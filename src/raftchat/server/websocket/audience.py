@@ -137,12 +137,13 @@ class Audience:
         self._by_account.add(listener.account, sink)
 
     def _regroup(self, sink: Sink, listener: _Listener) -> None:
-        if (
-            self._allowed_rooms(sink, listener) != listener.subscription
-            or self._is_narrow(sink, listener) != listener.is_narrow
-        ):
-            self._hub.unsubscribe(sink, *listener.subscription, listener.conversation)
-            self._join_hub(sink, listener)
+        with self._replica.faults.contained("updating the rights of a socket", sink.fail):
+            if (
+                self._allowed_rooms(sink, listener) != listener.subscription
+                or self._is_narrow(sink, listener) != listener.is_narrow
+            ):
+                self._hub.unsubscribe(sink, *listener.subscription, listener.conversation)
+                self._join_hub(sink, listener)
 
     def _allowed_rooms(self, sink: Sink, listener: _Listener) -> tuple[Rooms, frozenset[bytes]]:
         session = listener.login.session

@@ -20,7 +20,6 @@ from raftchat.server.actions.claiming import fields_of, is_due
 from raftchat.server.feeds.feed import Feed, Subscription
 from raftchat.server.feeds.frame import Frame
 from raftchat.server.http import api
-from raftchat.server.http.problems import Problem
 from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.services.claims import Claims
 from raftchat.server.services.fanout.hub import Sink
@@ -85,7 +84,8 @@ class ClaimFeed(Feed):
                 self._counts.clear()
                 try:
                     answers = await self._decide(waiting)
-                except (Problem, TimeoutError):
+                except Exception as error:
+                    self._services.faults.note_if_unexpected(self.doing, error)
                     answers = [None] * len(waiting)
                 encoded = cache(lambda number, answer: ClaimedFrame(Decision(number, answer)).encoded())
                 for (subscription, _, claim), answer in zip(waiting, answers, strict=True):
@@ -106,7 +106,8 @@ class ClaimFeed(Feed):
                 require_current(services, session)
                 fields = message(key, claim.id) if services.visibility.sees(session, key) else None
                 answers.append(is_due(services, session, key, claim.id, fields, now_ms if claim.if_meant else None))
-            except Problem:
+            except Exception as error:
+                services.faults.note_if_unexpected(self.doing, error)
                 answers.append(None)
             await slices.pause_if_due()
         due = [(session.account.id, claim.id) for (_, session, claim), on in zip(waiting, answers, strict=True) if on]

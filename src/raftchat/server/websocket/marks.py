@@ -132,8 +132,8 @@ class MarkBatches:
                 wish = Mark(session.account.id, session.id, key.decode(), read_id=read_id)
                 try:
                     mark = await prepare_mark(services, session, key, wish)
-                except Problem as problem:
-                    socket.refuse((key, read_id), problem)
+                except Exception as error:
+                    socket.refuse((key, read_id), services.faults.problem_of("checking a read mark", error))
                     continue
                 if mark is None:
                     socket.send_record(key)

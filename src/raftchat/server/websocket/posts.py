@@ -148,8 +148,8 @@ class SocketPosts:
         try:
             value = await prepare_caught_up(self._services, post.writer, post.room, parsed(post.frame))
             self._propose(post.writer, post.key, post.room, value)
-        except Problem as problem:
-            self._end(post.key, problem)
+        except Exception as error:
+            self._end(post.key, self._services.faults.problem_of("checking a post", error))
 
     def _check_and_propose(self, writer: Writer, key: str | None, room: bytes, body: dict[str, Any]) -> None:
         if self._login.revoked:
@@ -157,8 +157,8 @@ class SocketPosts:
             return
         try:
             self._propose(writer, key, room, check(self._services, writer, room, body))
-        except Problem as problem:
-            self._end(key, problem)
+        except Exception as error:
+            self._end(key, self._services.faults.problem_of("checking a post", error))
 
     def _next(self) -> _Post:
         post = self._waiting.popleft()
@@ -230,8 +230,8 @@ class SocketPosts:
         services = self._services
         try:
             outcome = await final_outcome(services, session, command.key, command.value, idempotency, outcome)
-        except Problem as problem:
-            self._end(idempotency.decode(), problem)
+        except Exception as error:
+            self._end(idempotency.decode(), services.faults.problem_of("answering a post", error))
             return
         if isinstance(outcome, Posted) and outcome.id > services.replica.applied_index:
             # This node is behind, so lower IDs would follow the `Ack`. The client learns the ID when it retries.

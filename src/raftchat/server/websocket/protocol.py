@@ -254,5 +254,8 @@ class SocketProtocol(WebSocketsSansIOProtocol):
         # With this timer set, uvicorn does not close the transport when the application's task ends.
         self.close_timer = self._abort_later()
 
+    def fail(self) -> None:
+        self.end(INTERNAL_ERROR, "internal_error")
+
     def _abort_later(self) -> Any:
         return self.loop.call_later(self.limits.socket_close_timeout_ms / 1000, self.transport.abort)

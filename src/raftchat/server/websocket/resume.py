@@ -8,9 +8,12 @@ from __future__ import annotations
 
 import asyncio
 from collections import deque
+from collections.abc import Iterator
+from contextlib import contextmanager
 
 import orjson
 
+from raftchat._log import LogError
 from raftchat.chat.conversation.store import Changed
 from raftchat.server.services.applying.replica import Replica
 from raftchat.server.services.fanout.conversation_frames import ConversationFrames, MissedChanges
@@ -98,9 +101,23 @@ class Resume:
 
     def _source(self, changed: list[Changed]) -> FrameSource:
         replica, state = self._replica, self._replica.state
-        source = EditedFrames(state.changes, replica.reader, replica.messages) if state.changes else replica.reader
+        source: FrameSource = replica.reader
+        if state.changes:
+            source = EditedFrames(state.changes, replica.reader, replica.messages, self._rendering)
         latest = list(filter(state.conversation.is_latest, changed))
-        return ConversationFrames(source, latest, replica.message) if latest else source
+        return ConversationFrames(source, latest, replica.message, self._rendering) if latest else source
+
+    @contextmanager
+    def _rendering(self, key: bytes) -> Iterator[None]:
+        """Leave out a frame that cannot be rendered, and tell the client of the gap. If the socket were closed, each
+        new one would stop at the same frame."""
+        try:
+            yield
+        except (LogError, OSError, IndexError):
+            raise  # `run` handles read errors.
+        except Exception as error:
+            self._services.faults.note("rendering a message", error)
+            self._socket.write(reset_frame("trimmed", self._position, self._replica.epoch))
 
     def _floor_of(self, key: bytes) -> int | None:
         room = self._replica.state.room(key)

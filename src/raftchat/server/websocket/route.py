@@ -136,7 +136,7 @@ def _close_codes(config: Config) -> dict[str, str]:
         "1007": "Text that is not UTF-8.",
         "1008": "A token is missing, invalid, or for other rooms; the reason is the problem's `code`.",
         "1009": f"A frame or message above {config.socket_frame_max_bytes // KIB} KiB.",
-        "1011": "No answer to a ping, or the node cannot read its log.",
+        "1011": "No answer to a ping, an internal error, or the node cannot read its log.",
         "1012": "The node is shutting down: connect again.",
         "1013": (
             f"More than {config.socket_queue_max_bytes // MIB} MiB was waiting for the client: resume after the"

@@ -16,6 +16,7 @@ class Closing(Protocol):
     """A socket. `end` neither waits nor raises; with 1008, the reason is the code that a request is refused with."""
 
     def end(self, code: int, reason: str) -> None: ...
+    def fail(self) -> None: ...
 
 
 class SocketLogin:
@@ -36,6 +37,11 @@ class SocketLogin:
     def listen_as_guest(self) -> None:
         """The socket gets rooms that no token of its own covers. It is closed when the team is."""
         self._logins.add_guest(self)
+
+    def fail(self) -> None:
+        """Close the socket, because an internal error has left its rights unknown."""
+        self.revoked = True
+        self.socket.fail()
 
     def forget(self) -> None:
         """Call when the socket has closed."""
@@ -79,7 +85,15 @@ class SocketLogins:
     def sweep(self) -> None:
         """Check all sessions. Also called periodically, because tokens expire."""
         for login in list(self._open):
-            self._check(login)
+            try:
+                self._check(login)
+            except Exception as error:  # Not `contained`, which would cost each socket an object every second.
+                self._replica.faults.note("checking the login of a socket", error)
+                login.fail()
+
+    def fail_all(self) -> None:
+        for login in (*self._open, *self._guests):
+            login.fail()
 
     def _check(self, login: SocketLogin) -> None:
         session = login.session

@@ -17,6 +17,7 @@ class OpenSockets(Feature):
     def __init__(self, services: Services) -> None:
         super().__init__(services)
         self.logins = SocketLogins(services.replica)
+        services.replica.faults.close_all_sockets = self.logins.fail_all
         self.audience = Audience(services.hub, services.replica, services.visibility, services.focuses)
         self.reactions = ReactionFrames(
             services.replica, services.visibility, self.audience.sockets_of, services.focuses.gets
@@ -26,3 +27,6 @@ class OpenSockets(Feature):
 
     def tick(self) -> None:
         self.logins.sweep()
+
+    def recover(self) -> None:
+        self.logins.fail_all()

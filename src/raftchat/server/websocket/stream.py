@@ -18,6 +18,7 @@ import orjson
 from msgspec import UNSET
 from starlette.types import Receive, Scope, Send
 
+from raftchat._log import LogError
 from raftchat.chat.errors import Refused
 from raftchat.chat.text import room_key
 from raftchat.server.access.identity import Credential, credential_in, digest_of, identify, session_or_guest
@@ -112,6 +113,9 @@ class Stream:
             await self._serve(scope, receive, login, options, reset)
         except Problem as problem:
             socket.end(TRY_AGAIN_LATER, problem.code)
+        except Exception as error:
+            services.faults.note("serving a socket", error)
+            socket.fail()
         finally:
             self._open -= 1
             login.forget()
@@ -134,11 +138,11 @@ class Stream:
             history = self._start_messages(socket, login, options, since, reset, posts.answers)
             if history is not None:
                 cleanup.callback(history.cancel)
-            subscription = Subscription(socket, login, options.rooms, since, options.compact, history)
+            subscription = Subscription(socket, login, options.rooms, since, options.compact, history, services.faults)
             cleanup.callback(subscription.close)
             for feed in options.feeds:
-                cleanup.callback(feed.closed, subscription)
-                feed.opened(subscription)
+                cleanup.callback(feed.detach, subscription)
+                feed.attach(subscription)
                 _tell_login(subscription, [feed])
             if options.heartbeat_s is not None:
                 subscription.start(self._send_heartbeats(subscription, options.heartbeat_s))
@@ -147,7 +151,9 @@ class Stream:
             takers = {feed.takes.name(): feed for feed in options.feeds if feed.takes}
 
             def take_at_once(payload: str | bytes) -> bool:
-                return bool(take_mark and take_mark(payload)) or _feed_takes(subscription, takers, payload)
+                with services.faults.contained("handling a client's frame", socket.fail):
+                    return bool(take_mark and take_mark(payload)) or _feed_takes(subscription, takers, payload)
+                return True
 
             socket.shortcut = take_at_once
             cleanup.callback(setattr, socket, "shortcut", None)
@@ -255,9 +261,12 @@ class Stream:
     async def _resume(self, socket: SocketProtocol, resume: Resume) -> None:
         try:
             await resume.run()
-        except Exception as error:
+        except (LogError, OSError) as error:
             log.error("History cannot be read: %s", error, extra={"error": type(error).__name__})
             socket.end(INTERNAL_ERROR, "this node cannot read its log")
+        except Exception as error:
+            self._services.faults.note("sending history to a socket", error)
+            socket.fail()
 
     async def _reset(self, options: _StreamOptions) -> str | None:
         """The `Reset` reason if `since` is unusable. Otherwise None, once `since` is applied. Raises Problem."""

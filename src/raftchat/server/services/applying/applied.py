@@ -42,4 +42,4 @@ class Slice:
 
 
 Subscriber = Callable[[Slice], None]
-"""It must not wait. If it raises, the worker ends."""
+"""It must not wait. `Replica.subscribe` says what happens if it raises."""

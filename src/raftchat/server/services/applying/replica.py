@@ -12,13 +12,14 @@ import logging
 from array import array
 from bisect import insort
 from collections.abc import Callable, Sequence
+from contextlib import AbstractContextManager
 from functools import lru_cache
 from operator import itemgetter
 from typing import Any, Protocol
 
 import orjson
 
-from raftchat._log import Entry, Mapped, suspects
+from raftchat._log import Entry, LogError, Mapped, suspects
 from raftchat.chat import apply
 from raftchat.chat.commands import KIND_POST
 from raftchat.chat.conversation.store import Changed
@@ -33,6 +34,7 @@ from raftchat.server.services.applying.applied import Slice, Stage, Subscriber
 from raftchat.server.services.fanout.conversation_frames import ConversationFrames, differences
 from raftchat.server.services.fanout.edited_frames import EditedFrames
 from raftchat.server.services.fanout.hub import Detail, FrameSource, Hub
+from raftchat.server.services.faults import Faults, Recovery
 from raftchat.server.services.link.pending import PendingPosts
 
 log = logging.getLogger(__name__)
@@ -94,6 +96,7 @@ class Replica:
         load_state: Callable[[str], ChatState],
         pending: PendingPosts,
         hub: Hub,
+        faults: Faults,
         on_fatal: Callable[[Exception], None],
         on_replayed: Callable[[], None],
     ) -> None:
@@ -114,6 +117,7 @@ class Replica:
         self.failed = False
         self.behind = False
         """Entries after `committed_index` will not arrive for a while."""
+        self.faults = faults
         self._config = config
         self._loop = loop
         self._clock_s = clock_s
@@ -134,8 +138,8 @@ class Replica:
         """The clock's value when the state's log time last changed."""
         self._time_floor_ms = 0.0
         """The log time estimated at that moment from earlier entries. It is the larger one if the entry was delayed."""
-        self._subscribers: list[tuple[Stage, Subscriber]] = []
-        self._post_subscribers: list[tuple[Stage, Subscriber]] = []
+        self._subscribers: list[tuple[Stage, Subscriber, AbstractContextManager[None]]] = []
+        self._post_subscribers: list[tuple[Stage, Subscriber, AbstractContextManager[None]]] = []
         self.subscribe(lambda _: self._decide(), Stage.ANSWERS, posts_too=True)
         # Names never change, and IDs are not used again.
         self._name_of = lru_cache(maxsize=8192)(lambda account: name_json(self.state, account))
@@ -156,11 +160,26 @@ class Replica:
         assert self._reader is not None
         return self._reader
 
-    def subscribe(self, subscriber: Subscriber, stage: Stage = Stage.FEATURES, *, posts_too: bool = False) -> None:
+    def subscribe(
+        self,
+        subscriber: Subscriber,
+        stage: Stage = Stage.FEATURES,
+        *,
+        posts_too: bool = False,
+        recover: Recovery | None = None,
+    ) -> None:
         """Call `subscriber` with each applied slice that has a command or an event. `posts_too`: also with the others,
-        which slows every batch of posts. The slices of the replay at start come without events."""
+        which slows every batch of posts. The slices of the replay at start come without events.
+
+        If it raises, `recover` must make up for the slice that it has missed, as by emptying a cache. Without
+        `recover`, all sockets are closed. Only a damaged file ends the worker.
+        """
+        guard = self.faults.contained("following new entries", recover or self._close_all_sockets)
         for subscribers in (self._subscribers, self._post_subscribers)[: 1 + posts_too]:
-            insort(subscribers, (stage, subscriber), key=itemgetter(0))
+            insort(subscribers, (stage, subscriber, guard), key=itemgetter(0))
+
+    def _close_all_sockets(self) -> None:
+        self.faults.close_all_sockets()
 
     # From the Raft process
 
@@ -279,26 +298,35 @@ class Replica:
             self._time_floor_ms = max(self._time_floor_ms, counted_ms)
         events = state.journal.take()
         applied = Slice(first, last, state.changes.between(first, last) if has_commands or events else (), events)
-        for _, subscriber in self._subscribers if has_commands or events else self._post_subscribers:
-            subscriber(applied)
-        source = EditedFrames(state.changes, self.reader, self.messages) if applied.edits else self.reader
-        conversation = self._conversation_frames(source, applied) if events else None
-        self._hub.publish(source, first, last, state.access.rooms, conversation)
+        for _, subscriber, guard in self._subscribers if has_commands or events else self._post_subscribers:
+            with guard:
+                subscriber(applied)
+        with self.faults.contained("sending messages to sockets", self._close_all_sockets):
+            source: FrameSource = self.reader
+            if applied.edits:
+                source = EditedFrames(state.changes, self.reader, self.messages, self._rendering)
+            conversation = self._conversation_frames(source, applied) if events else None
+            self._hub.publish(source, first, last, state.access.rooms, conversation)
+
+    def _rendering(self, key: bytes) -> AbstractContextManager[None]:
+        """A frame that cannot be rendered closes only the sockets that get its room."""
+        is_private = key in self.state.access.rooms
+        return self.faults.contained("rendering a message", lambda: self._hub.fail_readers(key, is_private=is_private))
 
     def _conversation_frames(self, source: FrameSource, applied: Slice) -> dict[Detail, FrameSource] | None:
         if not (changed := set(applied.events(Changed))):
             return None
         others = changed.difference(reaction.changed for reaction in differences(applied))
         return {
-            Detail.WHOLE: ConversationFrames(source, sorted(changed), self._message_if_readable),
-            Detail.COMPACT: ConversationFrames(source, sorted(others), self._message_if_readable),
+            Detail.WHOLE: ConversationFrames(source, sorted(changed), self._message_if_readable, self._rendering),
+            Detail.COMPACT: ConversationFrames(source, sorted(others), self._message_if_readable, self._rendering),
         }
 
     def _message_if_readable(self, key: bytes, message_id: int) -> bytes | None:
         """A reaction to an old message that is damaged on this node must not end the worker."""
         try:
             return self.message(key, message_id)
-        except Exception as error:
+        except (LogError, OSError) as error:
             log.error("A changed message cannot be read: %s", error, extra={"error": type(error).__name__})
             return None
 

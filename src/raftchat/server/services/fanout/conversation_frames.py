@@ -10,7 +10,7 @@ import orjson
 
 from raftchat.chat.conversation.store import Changed, Conversation, Reacted
 from raftchat.server.services.applying.applied import Slice
-from raftchat.server.services.fanout.hub import FloorOf, FrameSource
+from raftchat.server.services.fanout.hub import FloorOf, FrameSource, Guard
 
 _LOOK_AHEAD = 4096
 """Changes that one walk over the rows finds."""
@@ -26,12 +26,17 @@ class ConversationFrames:
     """A FrameSource. A change goes before the other frame of its entry, after which a client would resume."""
 
     def __init__(
-        self, source: FrameSource, changes: Sequence[Changed], render: Callable[[bytes, int], bytes | None]
+        self,
+        source: FrameSource,
+        changes: Sequence[Changed],
+        render: Callable[[bytes, int], bytes | None],
+        guard: Guard,
     ) -> None:
         """`changes`: in order. `render(key, ID)`: the message as it is served, None if it is gone."""
         self._source = source
         self._changes = changes
         self._render = render
+        self._guard = guard
 
     def frames(
         self, first_index: int, last_index: int, names: Mapping[bytes, bytes] | None, floor_of: FloorOf | None = None
@@ -44,7 +49,10 @@ class ConversationFrames:
             if first_index < changed.entry:
                 found += self._source.frames(first_index, changed.entry - 1, names, floor_of)
                 first_index = changed.entry
-            if (message := self._render(key, changed.id)) is not None:
+            message = None
+            with self._guard(key):
+                message = self._render(key, changed.id)
+            if message is not None:
                 name = orjson.dumps(key.decode())
                 found.append((key, b'{"RoomName":%b,"Changed":%b,"Index":%d}' % (name, message, changed.position)))
         if first_index <= last_index:

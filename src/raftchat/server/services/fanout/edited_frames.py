@@ -10,7 +10,7 @@ import orjson
 from raftchat.chat.messages import rendering
 from raftchat.chat.messages.message_edits import Changes
 from raftchat.chat.messages.rendering import render_edited
-from raftchat.server.services.fanout.hub import FloorOf, FrameSource
+from raftchat.server.services.fanout.hub import FloorOf, FrameSource, Guard
 
 
 class Reader(FrameSource, rendering.Reader, Protocol):
@@ -20,9 +20,12 @@ class Reader(FrameSource, rendering.Reader, Protocol):
 class EditedFrames:
     """A FrameSource that shows messages in their current form, and adds a frame for each message's last change."""
 
-    def __init__(self, changes: Changes, reader: Reader, messages: Callable[[bytes, Sequence[int]], bytes]) -> None:
+    def __init__(
+        self, changes: Changes, reader: Reader, messages: Callable[[bytes, Sequence[int]], bytes], guard: Guard
+    ) -> None:
         """`messages`: `Replica.messages`."""
         self._messages = messages
+        self._guard = guard
         self._changes = changes
         self._reader = reader
 
@@ -57,11 +60,14 @@ class EditedFrames:
             name = names[change.key]
         else:
             return []
-        if number == place:
-            if change.deleted:
-                return []
-            return [(change.key, b'{"RoomName":%b,"Post":%b}' % (name, render_edited(self._reader, number, change)))]
         if change.deleted:
+            if number == place:
+                return []
             return [(change.key, b'{"RoomName":%b,"Deleted":{"ID":%d},"Index":%d}' % (name, number, place))]
-        message = self._messages(change.key, [number])[1:-1]
-        return [(change.key, b'{"RoomName":%b,"Edited":%b,"Index":%d}' % (name, message, place))]
+        with self._guard(change.key):
+            if number == place:
+                post = render_edited(self._reader, number, change)
+                return [(change.key, b'{"RoomName":%b,"Post":%b}' % (name, post))]
+            message = self._messages(change.key, [number])[1:-1]
+            return [(change.key, b'{"RoomName":%b,"Edited":%b,"Index":%d}' % (name, message, place))]
+        return []

@@ -139,17 +139,20 @@ class Focuses:
         return named + (state.threads.followers(key, root) if root else [])
 
     def _follow(self, applied: Slice) -> None:
-        records = self._replica.state.my_rooms
         for key, account in applied.events(RecordChanged) if self._by_account else ():
             for sink in self._by_account.get(account or 0, ()):
-                focus = self.of[sink]
-                if focus.first_record != records.first_record.get(focus.account, inf):
-                    self._by_first_record.remove(focus)
-                    self._sort_in(focus)
-                if (record := records.record(focus.account, key)).left_at >= applied.first_index:
-                    focus.own.discard(key)
-                    self._owning.discard(key, sink)
-                self._note(focus, key, record)
+                with self._replica.faults.contained("following the rooms of a socket", sink.fail):
+                    self._follow_record(self.of[sink], key, applied.first_index)
+
+    def _follow_record(self, focus: Focus, key: bytes, first_index: int) -> None:
+        records = self._replica.state.my_rooms
+        if focus.first_record != records.first_record.get(focus.account, inf):
+            self._by_first_record.remove(focus)
+            self._sort_in(focus)
+        if (record := records.record(focus.account, key)).left_at >= first_index:
+            focus.own.discard(key)
+            self._owning.discard(key, focus.sink)
+        self._note(focus, key, record)
 
     def _has_chosen(self, focus: Focus, key: bytes) -> bool:
         record = self._replica.state.my_rooms.record(focus.account, key)

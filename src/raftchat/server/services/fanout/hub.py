@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Container, Iterable, Mapping
+from contextlib import AbstractContextManager
 from enum import IntEnum
 from struct import Struct
 from typing import Protocol, TypeVar
@@ -24,6 +25,8 @@ _SHORT_HEADS = [bytes((_TEXT_FINAL, size)) for size in range(126)]
 
 FloorOf = Callable[[bytes], int | None]
 """The lowest ID that a message of a room (key) can have; None: there is no such room."""
+Guard = Callable[[bytes], AbstractContextManager[None]]
+"""Given a room's key, a context that contains an error in rendering one frame of that room (`faults.py`)."""
 
 
 class FrameSource(Protocol):
@@ -39,6 +42,9 @@ class Sink(Protocol):
 
     def write(self, data: bytes) -> None:
         """Send whole frames, or close the socket if its backlog is too large. Never blocks or raises."""
+
+    def fail(self) -> None:
+        """Close the socket, because an internal error has left it out of date. Its client then connects again."""
 
 
 class SinksBy(dict[K, dict[Sink, None]]):
@@ -256,6 +262,13 @@ class Hub:
     def _flush(self, sinks: Mapping[Sink, None], parts: list[bytes]) -> None:
         self.delivered += len(parts) // 2 * len(sinks)
         self._write(sinks, b"".join(parts))
+
+    def fail_readers(self, key: bytes, *, is_private: bool) -> None:
+        """Close the sockets that may get a room's messages."""
+        unnamed = self._by_private.get(key, ()) if is_private else (*self._everything, *self._narrow.values())
+        for group in (*self._by_room.get(key, ()), *unnamed):
+            for sink in list(group.sinks):
+                sink.fail()
 
     def broadcast(self, payload: bytes) -> None:
         """One text frame to every socket."""

@@ -51,7 +51,7 @@ class ReactionFrames:
         self._rendered: dict[tuple[int, int], dict[bytes, bytes]] = {}
         """Frames by room, for the stretches of `_held` that sockets lack."""
         self._rendered_at = 0
-        replica.subscribe(self._hold)
+        replica.subscribe(self._hold, recover=self._fail_all)
 
     def add(self, socket: Holding, rooms: Rooms, login: Login) -> None:
         """Call when the socket has all that was applied."""
@@ -62,6 +62,10 @@ class ReactionFrames:
         self._sockets.pop(socket, None)
         self._up_to_date.discard(socket)
         socket.held = None
+
+    def _fail_all(self) -> None:
+        for socket in list(self._sockets):
+            socket.fail()
 
     def _hold(self, applied: Slice) -> None:
         if not self._sockets or not (reactions := differences(applied)):
@@ -89,6 +93,11 @@ class ReactionFrames:
     def _take(self, socket: Holding, start: int) -> bytes:
         """The frames of the held reactions from `start` on, as far as the socket may see them now."""
         self._up_to_date.add(socket)
+        with self._replica.faults.contained("sending reactions", socket.fail):
+            return self._frames(socket, start)
+        return b""
+
+    def _frames(self, socket: Holding, start: int) -> bytes:
         if self._rendered_at != self._replica.applied_index:
             self._rendered_at = self._replica.applied_index
             self._rendered.clear()

@@ -285,6 +285,9 @@ class RaftLink(asyncio.Protocol):
     def send_suspect(self, path: str) -> None:
         self._send(frames.encode_suspect(path))
 
+    def send_fault(self, summary: str) -> None:
+        self._send(frames.encode_fault(summary))
+
     def send_serving(self) -> None:
         self._send(frames.encode_serving())
 

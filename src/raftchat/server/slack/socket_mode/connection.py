@@ -15,6 +15,7 @@ from contextlib import suppress
 import orjson
 from msgspec.structs import replace
 
+from raftchat._log import LogError
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.bots.bot_places import Place, Progress, TakeOver, end_of
 from raftchat.server.access.commits import commit_change
@@ -80,6 +81,7 @@ class Connection:
         except* Exception as errors:
             if not self._socket.is_closing:
                 error = errors.exceptions[0]
+                self._services.faults.note_if_unexpected("serving a bot's socket", error)
                 log.error("A bot's events cannot be read: %s", error, extra={"error": type(error).__name__})
                 self._socket.end(INTERNAL_ERROR, "this node cannot read its log")
 
@@ -172,7 +174,15 @@ class Connection:
         return True
 
     def _send(self, window: Window, number: int) -> None:
-        payload = self._events.payload(number) if self._place.is_due(number) else None
+        payload = None
+        if self._place.is_due(number):
+            try:
+                payload = self._events.payload(number)
+            except (LogError, OSError, Problem):
+                raise  # Another node may be able to read it.
+            except Exception as error:
+                # It is left out, or each new socket would stop at it, and the bot would get no later event.
+                self._services.faults.note("rendering a bot's event", error, bot=self.bot, event=number)
         if payload is None:
             window.withdraw(number)
             return

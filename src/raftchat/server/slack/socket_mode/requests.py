@@ -136,8 +136,8 @@ class Requests:
         except (Problem, SlackError) as error:
             self._note(to, what, error)
             reaction = Reaction("refused", f"{name_of(error)} {error.detail}".rstrip())
-        except Exception:
-            log.exception("An interaction could not be handed to its bot")
+        except Exception as error:
+            self._services.faults.note("handing an interaction to its bot", error)
             reaction = Reaction("refused", "fatal_error The server's log has the details.")
         await calls.call(given.asker, to_builtins(reaction))
 

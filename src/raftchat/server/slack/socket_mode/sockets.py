@@ -65,7 +65,8 @@ class Sockets:
             await reject_socket(send, problem)
         else:
             await send({"type": "websocket.accept"})
-            await self._serve(scope, receive, session, holder, has_predecessor=has_predecessor)
+            with services.faults.contained("serving a bot's socket", scope["extensions"][EXTENSION].fail):
+                await self._serve(scope, receive, session, holder, has_predecessor=has_predecessor)
         finally:
             self._open -= Counter([bot])
 
