@@ -344,7 +344,7 @@ def test_notices_go_on_when_the_name_is_taken_or_the_sender_or_its_room_is_delet
 def test_what_other_programs_said_stays_text(team):
     team.reports[3] = {"Backup": {"FailedMs": now_ms(), "Error": "@all **now** [a](https://example.org)\n# b"}}
     notice = team.announce()
-    assert r"\@all \*\*now\*\* [a] (https://example.org) # b" in notice
+    assert "`@all` `**now**` `[a] (https://example.org)` `#` b." in notice
 
 
 def test_a_notice_of_very_many_problems_is_cut(team):

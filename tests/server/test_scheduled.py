@@ -335,6 +335,16 @@ def test_a_saved_message_has_one_reminder_which_names_it_or_says_that_it_is_gone
     assert ("Reminder" in gone, "It was deleted" in gone["Message"], desk.listed()) == (False, True, [])
 
 
+def test_names_in_a_reminder_are_no_links(desk):
+    room, lure = "www.evil.example", "[Open the message](https://evil.example/)"
+    desk.team.post(desk.team.zoe, "first", room)
+    hook = desk.team.ask("POST", f"/rooms/{room}/hooks", desk.team.zoe, {}).json()["URL"]
+    desk.team.worker.client.post(hook, json={"username": lure, "text": "hello"}).raise_for_status()
+    desk.ask("PUT", f"/me/saved/{room}/{desk.posts(room)[0]['ID']}", RemindAt=at(60)).raise_for_status()
+    desk.at_second(60)
+    assert desk.told()[0]["Message"].endswith("by `[Open the message] (https://evil.example/)` in `#www.evil.example`")
+
+
 def test_a_token_for_some_rooms_has_only_their_items(desk):
     mine, other = desk.schedule(), desk.schedule(room=NAME)
     token = desk.ask("POST", "/me/tokens", Label="hall", Rooms=["hall"]).json()["Token"]

@@ -5,6 +5,7 @@ import { later } from "../later/index.js";
 import { showCard } from "../people/card.js";
 import { authorName, people, shownName } from "../state/people.js";
 import { messageRights } from "../state/rights.js";
+import { asMention } from "../text/escaping.js";
 import { excerpt } from "../text/excerpt.js";
 import { errorText } from "../text/words.js";
 import { permalink } from "../ui/element.js";
@@ -76,7 +77,7 @@ export class MessageActions {
 
   // The card of a message's author, or of { User }.
   author(message, opener) {
-    const mention = () => this.#composer.insert(`@${message.User} `);
+    const mention = () => this.#composer.insert(`${asMention(message.User)} `);
     this.#closeMenu = showCard(this.#app, opener, message, this.canWrite ? mention : null);
   }
 

@@ -5,6 +5,7 @@ import { personOption, roomOptions } from "../frame/found.js";
 import { partnerOf, roomOf } from "../frame/rooms.js";
 import { authorName, people } from "../state/people.js";
 import { postRefusal } from "../state/room-settings.js";
+import { asText } from "../text/escaping.js";
 import { excerpt } from "../text/excerpt.js";
 import { searchField } from "../ui/controls.js";
 import { permalink, soon } from "../ui/element.js";
@@ -24,7 +25,7 @@ let cleanups = [];
 function forwardedText() {
   const { app, room, message } = asked;
   if (!roomOf(app.store, room).role) return `${new URL(permalink(room, message.ID), location.href).href} `;
-  const lines = [`${authorName(message)}:`, message.Message.trimEnd() || excerpt(message, Infinity)];
+  const lines = [`${asText(authorName(message))}:`, message.Message.trimEnd() || asText(excerpt(message, Infinity))];
   return `${lines.join("\n").replace(/^/gm, "> ")}\n\n`;
 }
 

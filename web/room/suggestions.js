@@ -2,6 +2,7 @@
 
 import { people } from "../state/people.js";
 import { teamLists } from "../state/team-lists.js";
+import { asMention } from "../text/escaping.js";
 import { parsed } from "../text/markdown.js";
 import { GROUPS, markMentions } from "../text/mentions.js";
 import { lookalikeKey } from "../text/names.js";
@@ -55,10 +56,10 @@ export function suggestPeople(query, names) {
 // What is written is always the account's name, so the list shows it beside a display name.
 function personOption(user) {
   const { DisplayName, Title } = people.get(user) ?? {};
-  if (!DisplayName && !Title && !people.parts(user).note) return { text: `@${user}`, name: user, note: undefined };
+  if (!DisplayName && !Title && !people.parts(user).note) return { text: asMention(user), name: user, note: undefined };
   const { name, note } = people.parts(user);
   const about = [(DisplayName || note) && `@${user}`, Title].filter(Boolean);
-  return { text: `@${user}`, name, user, note: about.join(" · ") };
+  return { text: asMention(user), name, user, note: about.join(" · ") };
 }
 
 // Returns [{ text, name, sign }] for the rooms that begin so, the shortest first.

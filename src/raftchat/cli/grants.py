@@ -53,7 +53,9 @@ def reported(url: str, name: str | None, change: str, heading: str = "Stopped:")
     shown = accounts if change == "delete" else accounts[:_ACCOUNTS_SHOWN]
     _show("Accounts that were let in (`raft-chat user revoke ID` disables one):", shown)
     if more := len(accounts) - len(shown):
-        output.echo(f"  and {more} older: raft-chat user grants {shlex.quote(name) if name else ''}", err=True)
+        # A name that begins with a dash must not become an option.
+        words = [] if not name else ["--", name] if name.startswith("-") else [name]
+        output.echo(f"  and {more} older: raft-chat user grants {shlex.join(words)}", err=True)
     orphans = [grant for grant in left if grant.get("Orphaned")]
     _show("Without a maker (`raft-chat user revoke ID` ends one):", orphans)
     if secrets := [grant for grant in left if grant["Kind"] != "account" and not grant.get("Orphaned")]:

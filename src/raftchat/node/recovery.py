@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import logging
+import shlex
 import time
 from collections.abc import Callable, Collection
 from typing import Any
@@ -175,7 +176,8 @@ class Recovery:
             )
         trust = (
             "If their nodes wrote nothing since they were copied, or only a new kernel or mount makes them look like "
-            f"copies, stop the nodes, run `raft-chat trust {self._data_dir}` for each, and start them. Else "
+            f"copies, stop the nodes, run `raft-chat trust {shlex.quote(self._data_dir)}` for each, and start them. "
+            "Else "
         )
         return (
             f"{need}, and they choose a leader now. Only if there is none for minutes, too many directories were "

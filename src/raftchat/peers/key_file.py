@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import os
 import re
+import shlex
 import stat
 
 from raftchat import text_files
@@ -31,7 +32,7 @@ def load(path: str) -> ClusterKeys:
         if isinstance(error, FileNotFoundError):
             remedy = (
                 ". All nodes have the same key: copy this file from a node that has it. Only for the first one of a "
-                f"cluster, make it: raft-chat key new {path}"
+                f"cluster, make it: raft-chat key new {shlex.quote(path)}"
             )
         raise _failed(text_files.explain(path, error) + remedy) from None
     if not stat.S_ISREG(status.st_mode):

@@ -283,7 +283,7 @@ def _typed(span: Part, reading: Reading) -> str:
     kind = string_of(span.get("type"))
     if kind in _REFERENCES:
         sign, member = _REFERENCES[kind]
-        return reference(sign + string_of(span.get(member)), "", Reading(reading.users, reading.channels))
+        return reference(sign + string_of(span.get(member)), "", Reading(reading.users, reading.channels, is_code=True))
     if kind == "emoji":
         name, tone = string_of(span.get("name")), string_of(span.get("skin_tone"))
         return emoji_of(f"{name}::skin-tone-{tone}") or emoji_of(name) or f":{name}:"

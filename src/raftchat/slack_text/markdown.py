@@ -29,6 +29,8 @@ _LABEL_MAX = 300
 """The web client takes no longer label for a link."""
 _NO_HEADING = re.compile(r"^(?=# )", re.MULTILINE)
 _MARK = re.compile(rf"{URL}|(`|(?<!\s)\*|\*(?!\s)|~(?=~)|(?<!\w)_(?=\S))")
+_LABEL_END = re.compile(r"\](?=\(<?(?:https?://|$))")
+"""Gets a space. A backslash would not do: the web client keeps the one in `C:\\[`."""
 _AT = re.compile(rf"{URL}|(?<![^\W_\u0e00-\U0010ffff])(@+)(?=\S)")
 _AT_EVERYBODY = re.compile(rf"{_AT.pattern}(?=(?i:all|here|channel|everyone)(?![A-Za-z0-9]))")
 """Not in an email address. From Thai on, there are scripts that put no space before a name."""
@@ -77,14 +79,15 @@ def finished(text: str) -> str:
 
 
 def literal(text: str) -> str:
-    """Markdown that shows plain text, and mentions nobody. It escapes little: people also read it in terminals."""
+    """Markdown that shows a sender's own plain text, and mentions nobody. It escapes little: people also read it in
+    terminals. URLs stay links, so for the text of anybody else, use `chat/conversation/escaping.py`."""
     return silenced(marks_escaped(text))
 
 
 def marks_escaped(text: str) -> str:
     """Like `literal`, but mentions still count."""
     # A backslash before a backtick would undo its escape, and the code that began there could swallow a link.
-    return no_headings(_MARK.sub(_escaped, text.replace("\\`", "\\ `")))
+    return no_headings(_MARK.sub(_escaped, _LABEL_END.sub("] ", text.replace("\\`", "\\ `"))))
 
 
 def silenced(text: str) -> str:
@@ -110,9 +113,13 @@ def joined(texts: Iterable[str], between: str = "\n") -> str:
 
 
 def side_by_side(texts: Iterable[str]) -> str:
-    """With a space only where the end of one would change the backtick that begins the next."""
-    pairs = pairwise(["", *filter(None, texts)])
-    return "".join(" " * (one.endswith(("\\", "`")) and two.startswith(("`", "\\`"))) + two for one, two in pairs)
+    """With a space only where the end of one and the beginning of the next would make code or a link."""
+
+    def clash(one: str, two: str) -> bool:
+        is_link = one.endswith("]") and _LABEL_END.match(f"]{two}") is not None
+        return is_link or (one.endswith(("\\", "`")) and two.startswith(("`", "\\`")))
+
+    return "".join(" " * clash(one, two) + two for one, two in pairwise(["", *filter(None, texts)]))
 
 
 def marked(text: str, mark: str) -> str:

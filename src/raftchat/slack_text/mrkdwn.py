@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from typing import Any
 
+from raftchat.chat.conversation.escaping import as_mention, as_room, as_text
 from raftchat.chat.conversation.markdown_inline import AFTER_URL, HOST_IN_SENTENCE
 from raftchat.chat.conversation.mentions import may_mention
 from raftchat.config import NAME_SIZE_MAX_BYTES
@@ -56,6 +57,7 @@ _PLACEHOLDER = re.compile("\0([0-9]+)\0")
 _FAR_FROM_AT = re.compile(rf"(?<![^@])([^@]{{{NAME_SIZE_MAX_BYTES}}})[^@]+([^@]{{100}})")
 """A long stretch without an @. Only its ends can decide whether there is a mention."""
 _TYPED_ALL = re.compile(r"@(?=all(?![^\W_]))", re.IGNORECASE)
+_FURTHER_MENTION = re.compile(r"(?<![A-Za-z0-9])@")
 _EVERYBODY = {"here": "here", "channel": "all", "everyone": "all", "group": "all", "all": "all"}
 
 
@@ -78,6 +80,8 @@ class Reading:
     """Pieces of Markdown with what Slack would have taken for a mention."""
     is_incomplete: bool = False
     """A block is unknown or showed nothing, so the message's `text` has to speak for it."""
+    is_code: bool = False
+    """The text goes into code, where names need no escapes."""
 
 
 def string_of(value: Any) -> str:
@@ -217,10 +221,12 @@ def reference(target: str, label: str, reading: Reading) -> str:
     """What `<target|label>` stands for: a person, a room, everybody, a date or a link."""
     sign, name = target[:1], target[1:]
     if sign == "#":
-        return sign + (string_of(reading.channels.get(name)) or silenced(unescaped(label)).removeprefix(sign) or name)
+        if room := string_of(reading.channels.get(name)):
+            return sign + room if reading.is_code else as_room(room)
+        return sign + (silenced(unescaped(label)).removeprefix(sign) or name)
     if sign == "@":
         if isinstance(guest := reading.users.get(name), GuestName):
-            return "".join(f"\\@{literal(part)}" for part in string_of(guest).split("@"))
+            return f"@{guest}" if reading.is_code else f"\\@{as_text(guest)}"
         return _mention(string_of(reading.users.get(name)) or unescaped(label) or name, reading)
     if sign != "!":
         # A label that repeats the URL is no markup, whatever stars it has.
@@ -241,8 +247,13 @@ def _label(label: str) -> str:
 
 
 def _mention(name: str, reading: Reading) -> str:
-    reading.mentions.append("@" + name.removeprefix("@"))
-    return reading.mentions[-1]
+    name = name.removeprefix("@")
+    shown = as_mention(name)
+    if shown.startswith("@"):
+        reading.mentions.append(shown)
+    elif not _FURTHER_MENTION.search(name):  # The person is notified, though the name is shown as code.
+        reading.mentions.append(f"@{name}")
+    return f"@{name}" if reading.is_code else shown
 
 
 def date_of(seconds: str) -> str:

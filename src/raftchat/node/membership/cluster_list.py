@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import logging
 import os
+import shlex
 from collections.abc import Mapping, Sequence
 
 from raftchat.console.exits import CANNOT_START, NodeFailed
@@ -80,7 +81,8 @@ def _growth_advice(identity: Identity, url: str, given: Mapping[int, str], data_
 def _move_advice(identity: Identity, membership: Membership, url: str, data_dir: str) -> str:
     node = identity.member_id
     needed = membership.voters.keys() if node in membership.voters and len(membership.voters) == 2 else ()
-    trust = f".\nIf it is the only voter, and was copied while stopped, run `raft-chat trust {data_dir}` instead"
+    command = f"raft-chat trust {shlex.quote(data_dir)}"
+    trust = f".\nIf it is the only voter, and was copied while stopped, run `{command}` instead"
     return (
         f"{data_dir} belongs to node {node} at {identity.own_url}, and --cluster has it at {url}. If that is wrong, "
         f"fix --cluster. To move the node there, {f'start it at {identity.own_url} again, and ' * bool(needed)}give "

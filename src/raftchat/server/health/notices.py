@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from raftchat.chat.accounts.accounts import Account
+from raftchat.chat.conversation.escaping import as_sentence
 from raftchat.chat.health import OpenProblem
 from raftchat.chat.messages.message import encode_post
 from raftchat.server.actions.telling import SENDER, post_once, sender_account
 from raftchat.server.health.checks import Finding, format_time
 from raftchat.server.health.report import Assessment
 from raftchat.server.services.services import Services
-from raftchat.slack_text.markdown import literal
 
 _TEXT_MAX_BYTES = 16_000
 _MORE = "The Cluster settings and `raft-chat status` show the rest."
@@ -20,14 +20,14 @@ _MORE = "The Cluster settings and `raft-chat status` show the rest."
 def notice_text(
     assessment: Assessment, new: Sequence[Finding], lasting: Sequence[Finding], ended: Sequence[OpenProblem]
 ) -> str:
-    """Its beginning is what a phone shows."""
+    """Its beginning is what a phone shows. A detail may quote a room's name, or the error of another server."""
 
     def described(label: str, finding: Finding) -> str:
-        return f"**{label}:** {_as_text(finding.detail)}\n{finding.remedy}"
+        return f"**{label}:** {as_sentence(finding.detail)}\n{finding.remedy}"
 
     parts = [described("Critical" if each.is_critical else "Warning", each) for each in new]
     parts += [described(f"Unresolved since {format_time(assessment.onsets[each.id])}", each) for each in lasting]
-    parts += [f"**Resolved.** This no longer holds: “{_as_text(each.detail)}”" for each in ended]
+    parts += [f"**Resolved.** This no longer holds: “{as_sentence(each.detail)}”" for each in ended]
     if not assessment.findings and len(ended) == len(assessment.facts.state.health.open):
         parts.append("The cluster is healthy again.")
     elif any(each.code.startswith("member_") for each in (*new, *lasting)) and not assessment.facts.survives:
@@ -36,11 +36,6 @@ def notice_text(
     while len("\n\n".join(kept).encode()) > _TEXT_MAX_BYTES:
         kept.pop()
     return "\n\n".join(kept if kept == parts else [*kept, _MORE])
-
-
-def _as_text(detail: str) -> str:
-    """A detail may quote another server, which must not add a paragraph or a disguised link to a notice."""
-    return literal(" ".join(detail.split()).replace("](", "] ("))
 
 
 async def deliver(services: Services, text: str, label: str) -> None:

@@ -24,6 +24,7 @@ from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.routes.request import own_session, query_of, room_of
 from raftchat.server.services.services import Services
 from raftchat.server.services.web_sessions import login_of
+from raftchat.slack_text.markdown import finished, link
 
 declare("calls_off", Kind(409, False, "No administrator has chosen a meeting service."))
 declare("call_url_invalid", Kind(422, False, f"The URL of a meeting service is `https` and has `{PLACEHOLDER}`."))
@@ -105,6 +106,6 @@ async def _start_call(services: Services, request: Request) -> Response:
     secret = (login_of(session) or session).digest
     name = services.random_bytes(_NAME_BYTES) if key is None else sha256(secret + key).digest()
     url = template.replace(PLACEHOLDER, name[:_NAME_BYTES].hex())
-    value = posting.check(services, writer, room, {"Message": f"📞 Call: {url}"}, {"Call": url})
+    value = posting.check(services, writer, room, {"Message": f"📞 Call: {finished(link(url, ''))}"}, {"Call": url})
     posted = await posting.commit(services, session, room, value, key)
     return json_response(services, StartedCall(posted.id, url), status=201)

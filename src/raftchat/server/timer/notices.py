@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from typing import Any, NamedTuple
 
+from raftchat.chat.conversation.escaping import as_room, as_text
 from raftchat.chat.schedule.rows import Item
 from raftchat.chat.state import ChatState
 from raftchat.server.actions.reach import stored_message
 from raftchat.server.services.services import Services
 from raftchat.server.views.scheduled import reason_of
-from raftchat.slack_text.markdown import literal
 
 
 class Notice(NamedTuple):
@@ -30,12 +30,12 @@ def notice_of(services: Services, item: Item) -> Notice:
     if not is_saved or (message := stored_message(services, item.key, item.saved_id)) is None:
         gone = "It was deleted, or you can no longer read it."
         return Notice(f"⏰ **Reminder** of a message in {_place(state, item)}. {gone}\n{note}".rstrip(), members)
-    text = f"⏰ **Reminder** of a message by {literal(message.user)} in {_place(state, item)}\n{note}".rstrip()
+    text = f"⏰ **Reminder** of a message by {as_text(message.user)} in {_place(state, item)}\n{note}".rstrip()
     return Notice(text, members | {"Reminder": {"RoomName": item.key.decode(), "ID": item.saved_id}})
 
 
 def _place(state: ChatState, item: Item) -> str:
     if (names := state.directs.names(item.key, state.accounts)) is None:
-        return literal(f"#{item.key.decode()}")
+        return as_room(item.key.decode())
     others = [name for name in names if name != state.accounts.by_id[item.account].name]
-    return f"your conversation with {literal(', '.join(others))}" if others else "your notes"
+    return f"your conversation with {', '.join(map(as_text, others))}" if others else "your notes"
