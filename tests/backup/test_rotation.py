@@ -19,7 +19,7 @@ from raftchat.datadir import incarnation, removed
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.file_store import FileStore
 from tests.support.nodes.cluster import raft_chat
-from tests.support.storage.data_dir import DataDir
+from tests.support.storage.data_dir import DataDir, contents, flip, restored
 
 
 @pytest.fixture
@@ -118,3 +118,22 @@ def test_only_the_newest_stale_backup_stays(node: DataDir, folder: Path) -> None
             backup(str(node.path), str(new))
             rotation.set_aside(new, datetime(2020, 1, day, tzinfo=UTC))
     assert sorted(path.name for path in folder.glob("2020*")) == ["2020-01-01T000000Z", "2020-01-03T000000Z-stale"]
+
+
+@pytest.mark.parametrize("torn", ["empty index", "postings", "hard state"])
+def test_what_a_power_cut_tears_does_not_fail_the_backup(node: DataDir, folder: Path, torn: str) -> None:
+    node.post("a", 90)
+    node.seal()
+    node.post("a")
+    node.close()
+    index = next((node.path / "log").glob("*.idx"))
+    if torn == "hard state":
+        flip(node.path / "hard-state", 20)
+    else:
+        index.write_bytes(b"" if torn == "empty index" else index.read_bytes()[:-8] + bytes(8))
+    done = subprocess.run([*raft_chat(), "backup", folder, "--keep", "1", "--data-dir", node.path], capture_output=True)
+    assert (done.returncode, index.name.encode() in done.stdout) == (0, torn != "hard state")
+    report = verify(str(folder / "latest"))
+    assert (report.corrupt, report.last_index) == ([], 91)
+    restored(folder / "latest", folder.with_name("restored"))
+    assert len(contents(folder.with_name("restored"))["a"]) == 91

@@ -14,7 +14,7 @@ import errno
 import filecmp
 import os
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import BinaryIO
 
 from raftchat._log import CorruptLog
@@ -25,6 +25,7 @@ from raftchat.datadir import (
     identity,
     incarnation,
     incoming,
+    index_file,
     lock,
     segment_files,
     segment_records,
@@ -62,6 +63,8 @@ class Backup:
     copied_bytes: int = 0
     last_index: int = 0
     """The backup has all entries up to here that retention has not removed."""
+    damaged_indexes: list[str] = field(default_factory=list)
+    """The source's segment indexes that were left out. Nothing is lost: a node makes them again."""
 
 
 def backup(
@@ -141,7 +144,8 @@ class _Copy:
                 self._link(name)
                 self._finished[name] = stamp
                 self.files_done += 1
-        made = Backup(len(self._linked), copied=1, last_index=live[-1].last_index if live else 0)
+        damaged = self._drop_damaged_indexes(live)
+        made = Backup(len(self._linked), 1, last_index=live[-1].last_index if live else 0, damaged_indexes=damaged)
         for name in self._finished.keys() - self._linked:
             made.copied += 1
             copied_bytes += self._finished[name][1]
@@ -158,6 +162,21 @@ class _Copy:
         write_durably(os.path.join(self._destination, identity.FILE_NAME), identity_bytes)
         self._on_progress(self._total, self._total)
         return made
+
+    def _drop_damaged_indexes(self, live: list[SegmentFile]) -> list[str]:
+        """Remove them from the copy, and return their paths in the source. Indexes are not flushed, so a power cut
+        may have torn one."""
+        damaged = []
+        for segment in live:
+            if (name := f"log/{segment.name.removesuffix('.log')}.idx") in self._finished:
+                path = os.path.join(self._destination, name)
+                try:
+                    with open(path, "rb") as file:
+                        index_file.check(file.read(), path, segment.segment_id)
+                except StorageError:
+                    damaged.append(name)
+        self._keep_only({name: stamp for name, stamp in self._finished.items() if name not in damaged})
+        return [os.path.join(self._source, name) for name in damaged]
 
     def _uploads(self, made: Backup) -> None:
         """After the log, so that the backup has the files of its last post, too."""
@@ -250,6 +269,9 @@ class _Copy:
                 break
         if slots == [None, None]:
             raise CorruptFile(path, "neither copy of term and vote can be read")
+        if None in slots:  # A power cut has torn one slot. A node's start would rewrite it from the other, too.
+            start = (1 - slots.index(None)) * hard_state.SLOT_STRIDE_BYTES
+            data = data[start : start + hard_state.SLOT_STRIDE_BYTES].ljust(hard_state.SLOT_STRIDE_BYTES, b"\0") * 2
         write_durably(os.path.join(self._destination, hard_state.FILE_NAME), data)
         return max(slot for slot in slots if slot is not None).commit, len(data)
 

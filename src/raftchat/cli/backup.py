@@ -129,7 +129,11 @@ class BackupRun:
 
     def _copy(self, destination: str, previous: str = "") -> Backup:
         with self.progress(f"Backup of {self.source}") as on_progress:
-            return make_backup(self.source, destination, on_progress, previous)
+            made = make_backup(self.source, destination, on_progress, previous)
+        found_damage.report(self.source, made.damaged_indexes)
+        for path in made.damaged_indexes:
+            self.say(f"{path}: this index is damaged, and left out. No message is lost: a node makes it again")
+        return made
 
     def _verify(self, copy: str) -> list[Finding]:
         """Returns the faults of uploaded files. A file that is lost for good must not stop all further backups."""
