@@ -14,6 +14,7 @@ from raftchat.chat.schedule.clock import Tick
 from raftchat.chat.team.groups import set_group
 from tests.slack.workspace import Workspace, error_of, running_workspace
 from tests.support.blocks import actions, button, field, options, plain, section
+from tests.support.bots import make_bot
 from tests.support.waiting import wait_for
 
 CARD = {"color": "danger", "text": "down"}
@@ -372,3 +373,28 @@ def test_until_all_nodes_are_upgraded_blocks_are_text_and_the_bot_is_warned(tmp_
         assert space.latest().keys() == {"ID", "PostedAt", "User", "Message"}
         refused = space.ask("POST", "/rooms/hall/answers", space.made.token, {})
         assert json.loads(refused.content)["code"] == "upgrade_pending"
+
+
+def test_bots_from_before_level_4_read_a_message_of_only_attachments_as_text(tmp_path: Path) -> None:
+    with running_workspace(tmp_path, level=3) as space:
+        space.bot.chat_postMessage(channel=space.hall, attachments=[CARD])
+        released = newest(space)["text"]
+        assert "down" in released
+        space.worker.raft.time_ms += 100
+        space.worker.call(
+            lambda: space.worker.raft.append(
+                space.worker.server._services.pack(*raise_level(4)), space.worker.raft.time_ms
+            )
+        )
+        space.commit(raise_level(4))
+        newer = space.client(space.as_operator(lambda: make_bot(space.worker.client, "newer")).token)
+        posted = space.bot.chat_postMessage(channel=space.hall, attachments=[CARD])
+        assert posted["message"]["text"] == newest(space)["text"] == released
+        assert newer.conversations_history(channel=space.hall)["messages"][0]["text"] == ""
+
+        stored = space.latest()["Message"]
+        for echo in ({"text": released}, {"text": released, "attachments": newest(space)["attachments"]}):
+            space.bot.chat_update(channel=space.hall, ts=posted["ts"], **echo)
+            assert (space.latest()["Message"], newest(space)["text"]) == (stored, released)
+        space.bot.chat_postMessage(channel=space.hall, text="given", attachments=[CARD])
+        assert newest(space)["text"] == "given"

@@ -156,6 +156,13 @@ class Bots(Part):
         """The defaults for a person."""
         return bot.options if (bot := self.by_id.get(account)) else _DEFAULTS
 
+    def reads_attachments_as_text(self, state: ChatState, account: Account, since_ms: int) -> bool:
+        """Whether Slack's API gives this reader a message's attachments as its `text`, if it has no other.
+
+        Programs from before feature level 4 rely on that. `since_ms`: when the bot, or a person's token, was made.
+        """
+        return since_ms < (state.feature_level.fourth_ms or 0) or self.options_of(account.id).attachments_as_text
+
     def by_command(self, name: str) -> Bot | None:
         """The enabled bot that serves a command such as `/deploy`."""
         bot = self._by_command.get(name)
@@ -286,6 +293,8 @@ class Bots(Part):
     def _export(self, state: ChatState, exported: AccountExported) -> None:
         if (bot := self.by_id.get(exported.account)) is not None:
             exported.line["Bot"] = {"Commands": list(bot.commands), **to_builtins(bot.options)}
+            if self.reads_attachments_as_text(state, bot.account, bot.account.created_ms):
+                exported.line["Bot"]["AttachmentsAsText"] = True
 
     def members(self) -> dict[str, Any]:
         """The options stand apart, so that older versions can read the rest."""

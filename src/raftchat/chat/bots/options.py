@@ -25,6 +25,8 @@ class Options(Value):
     assistant: bool = False
     reads_emails: bool = False
     shortcuts: Annotated[tuple[Shortcut, ...], Meta(max_length=SHORTCUTS_MAX)] = ()
+    attachments_as_text: bool = False
+    """Set only by an import, from level 5 on: see `Bots.reads_attachments_as_text`."""
 
 
 class OptionsSet(NamedTuple):

@@ -106,11 +106,17 @@ class Shapes:
         if source.get("text"):
             parts["text"] = text = source["text"]
         elif (own := own_text(source)) is not None:
-            parts["text"] = text = self.text(own)
+            parts["text"] = self.text(own) or (text if self._reads_attachments_as_text() else "")
+            text = parts["text"] if own else ""
         if "blocks" in parts:
             given = objects_in(parts["blocks"])
             parts["blocks"] = [text_block(self.text(each["text"])) if is_verbatim(each) else each for each in given]
         return ({"blocks": [text_block(text)]} if text else {}) | parts
+
+    def _reads_attachments_as_text(self) -> bool:
+        state, account = self.services.replica.state, self.session.account
+        since_ms = account.created_ms if account.is_bot else self.session.created_ms
+        return state.bots.reads_attachments_as_text(state, account, since_ms)
 
     def author(self, served: Json) -> Json:
         """`user`, and the members that tell a program's message from a person's."""

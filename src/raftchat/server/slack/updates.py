@@ -31,7 +31,13 @@ async def updated_draft(call: Call, room: bytes, found: Message, *, is_whole: bo
         payload["text"] = ""  # It was made from these blocks, and would be shown beside them.
     if not is_whole:
         payload |= _kept(call, payload, old)
+    if _has_only_attachments(old) and payload["attachments"] and payload["text"] == call.shapes.text(found.text):
+        payload["text"] = ""  # An older bot read it as the text. It would be shown beside the attachments.
     return await draft_of(call, room, payload, exempt=verbatim_block(own or ""))
+
+
+def _has_only_attachments(payload: Json) -> bool:
+    return bool(payload.get("attachments")) and not any(payload.get(name) for name in _CONTENT)
 
 
 def _stored_payload(found: Message) -> Json:
