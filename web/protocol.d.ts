@@ -320,6 +320,7 @@ export type Message = {
   ReplyTo?: number;
   Thread?: number;
   ThreadOnly?: boolean;
+  KeepUnread?: boolean;
   Mentions?: string[];
   Hook?: {
     ID: number;

@@ -750,6 +750,7 @@ export class RaftChat extends Calls {
 
   // Queues a post and retries it until a node accepts or refuses it; see the event "outbox". Returns the entry.
   // message: { room, text, user: optional when logged in, replyTo: an ID, threadOnly, files }.
+  // keepUnreadAfter: a reply that is posted this many ms later, or more, does not mark its thread as read.
   // The entry keeps other members too.
   send(message) {
     return this.#posts.send(message);
@@ -776,9 +777,10 @@ export class RaftChat extends Calls {
   }
 
   // { ID, PostedAt }
-  async #post({ key, room, user, text, replyTo, threadOnly, files }) {
+  async #post({ key, room, user, text, replyTo, threadOnly, files, keepUnreadAfter, at = this.#io.now() }) {
     const ThreadOnly = threadOnly || undefined;
-    const body = JSON.stringify({ Message: text, User: user, ReplyTo: replyTo, ThreadOnly, Files: files });
+    const KeepUnread = (replyTo && this.#io.now() - at >= keepUnreadAfter) || undefined;
+    const body = JSON.stringify({ Message: text, User: user, ReplyTo: replyTo, ThreadOnly, KeepUnread, Files: files });
     const options = { method: "POST", body, headers: { "Idempotency-Key": key } };
     return (await this.#open(`rooms/${encodeURIComponent(room)}`, {}, options)).json();
   }

@@ -377,3 +377,41 @@ def test_a_status_ends_at_its_time_unless_another_has_replaced_it(desk):
     assert statuses() == {"yan": "lunch", "zoe": "here", "bob": "lunch"}
     desk.at_second(60)
     assert statuses() == {"yan": None, "zoe": "here", "bob": "lunch"}
+
+
+def mentioned_in_thread(desk):
+    """zoe mentions yan in the thread of her first message. Returns a function that tells whether that is unread."""
+    desk.team.commit(raise_level(5))
+    body = {"Message": "@yan look", "ReplyTo": desk.first, "ThreadOnly": True}
+    mention = desk.team.ask("POST", "/rooms/hall", desk.team.zoe, body).json()["ID"]
+    return lambda: [item["Post"]["ID"] for item in desk.ask("GET", "/me/inbox?unread=true").json()] == [mention]
+
+
+def test_a_scheduled_reply_leaves_a_mention_that_came_meanwhile_unread(desk):
+    desk.schedule(ReplyTo=desk.first, ThreadOnly=True)
+    is_unread = mentioned_in_thread(desk)
+    desk.at_second(61)
+    assert (desk.posts()[-1]["Message"], is_unread()) == ("later", True)
+
+
+@pytest.mark.parametrize("keeps", [True, False])
+def test_a_reply_marks_its_thread_as_read_unless_it_has_keep_unread(desk, keeps):
+    is_unread = mentioned_in_thread(desk)
+    answer = desk.ask("POST", "/rooms/hall", Message="hi", ReplyTo=desk.first, ThreadOnly=True, KeepUnread=keeps)
+    assert (answer.status_code, is_unread()) == (201, keeps)
+
+
+def test_a_repeated_reply_may_gain_keep_unread(desk):
+    mentioned_in_thread(desk)
+    reply, key = {"Message": "hi", "ReplyTo": desk.first, "ThreadOnly": True}, {"Idempotency-Key": "once"}
+    answers = [desk.ask("POST", "/rooms/hall", key, **reply, **more).json() for more in ({}, {"KeepUnread": True})]
+    assert answers[0] == answers[1]
+
+
+def test_the_reply_of_a_persons_assistant_leaves_their_mention_unread(desk):
+    is_unread = mentioned_in_thread(desk)
+    token = desk.ask("POST", "/me/tokens", Label="assistant").json()["Token"]
+    arguments = {"RoomName": "hall", "Message": "She is away.", "ReplyTo": desk.first}
+    call = {"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": {"name": "post", "arguments": arguments}}
+    desk.team.ask("POST", "/mcp", token, call)
+    assert (desk.posts()[-1]["Message"], is_unread()) == ("She is away.", True)

@@ -17,6 +17,8 @@ const CALLS = [
   ["unsave", [message], "DELETE /me/saved/a%20b/7"],
   ["saved", [{ limit: 5, before: 9 }], "GET /me/saved?limit=5&before=9"],
   ["post", [{ room: "r", text: "t", replyTo: 3, threadOnly: true }], 'POST /rooms/r {"Message":"t","ReplyTo":3,"ThreadOnly":true}'],
+  ["post", [{ room: "r", text: "t", replyTo: 3, keepUnreadAfter: 5000 }], 'POST /rooms/r {"Message":"t","ReplyTo":3}'],
+  ["post", [{ room: "r", text: "t", replyTo: 3, keepUnreadAfter: 5000, at: -5000 }], 'POST /rooms/r {"Message":"t","ReplyTo":3,"KeepUnread":true}'],
   ["inbox", [{ unread: true, before: 9 }], "GET /me/inbox?unread=true&before=9"],
   ["inboxCount", [], "GET /me/inbox/count"],
   ["markAllRead", [{ upTo: 9 }], "POST /me/read?up_to=9"],

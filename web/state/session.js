@@ -14,6 +14,7 @@ import { Timeline } from "./timeline.js";
 import { Unread } from "./unread.js";
 import { errorText } from "../text/words.js";
 
+const LATE_REPLY_MS = 5000;
 const NEWS_MS = 15 * 60_000; // older messages cause no notification
 
 export class Session {
@@ -355,7 +356,7 @@ export class Session {
 
   // more: any of replyTo, thread, threadOnly, files. `timeline` scrolls to the new message.
   send(text, room = this.#store.room, more = {}, timeline = this.#store.timeline) {
-    this.#chat.send({ room, user: this.#store.name, text, ...more });
+    this.#chat.send({ room, user: this.#store.name, text, ...(more.replyTo && { keepUnreadAfter: LATE_REPLY_MS }), ...more });
     if (room === timeline.room) timeline.toEnd();
   }
 

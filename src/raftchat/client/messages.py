@@ -48,6 +48,7 @@ class MessageCalls(Connection):
         thread_only: bool = False,
         files: Sequence[File] = (),
         layout: Layout = (),
+        keep_unread: bool = False,
     ) -> Posted: ...
 
     @overload
@@ -62,6 +63,7 @@ class MessageCalls(Connection):
         thread_only: bool = False,
         files: Sequence[File] = (),
         layout: Layout = (),
+        keep_unread: bool = False,
     ) -> Posted: ...
 
     @_user_may_come_first  # type: ignore[misc]  # The decorator adds the second overload.
@@ -76,10 +78,12 @@ class MessageCalls(Connection):
         thread_only: bool = False,
         files: Sequence[File] = (),
         layout: Layout = (),
+        keep_unread: bool = False,
     ) -> Posted:
         """Post once, however many attempts it takes. A guest gives a name as `user`.
 
         With `thread_only`, a reply stays in its thread and does not make the room unread. `layout`: a bot's buttons.
+        With `keep_unread`, a reply does not mark its thread as read for your account.
         After Unknown, post again with its `key`. Raises ValueError unless a key has 1 to 255 visible ASCII characters.
         """
         key = self._key(key)
@@ -88,6 +92,7 @@ class MessageCalls(Connection):
             "User": user,
             "ReplyTo": reply_to,
             "ThreadOnly": thread_only or None,
+            "KeepUnread": keep_unread or None,
             "Files": [file.to_json() for file in files] or None,
             "Layout": list(layout) or None,
         }

@@ -88,6 +88,8 @@ class Message:
     """Of a streamed answer: `open`, `ended` or `interrupted`. While it is open, `text` is only its beginning."""
     assistant: Mapping[str, Any] | None = field(default=None, hash=False)
     """It begins a conversation with an assistant."""
+    keep_unread: bool = False
+    """This reply did not mark its thread as read for its author."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Message:
@@ -105,6 +107,7 @@ class Message:
             hook=value.get("Hook"),
             guest=value.get("Guest", False),
             thread_only=value.get("ThreadOnly", False),
+            keep_unread=value.get("KeepUnread", False),
             scheduled=value.get("Scheduled"),
             reminder=value.get("Reminder"),
             call=value.get("Call"),
@@ -126,6 +129,7 @@ class Message:
             "ReplyTo": self.reply_to,
             "Thread": self.thread,
             "ThreadOnly": self.thread_only,
+            "KeepUnread": self.keep_unread,
             "Mentions": list(self.mentions),
             "Files": [file.to_json() for file in self.files],
             "Hook": self.hook,

@@ -44,6 +44,8 @@ KIND_THREAD = 44
 LEVEL = 3
 UNREAD_LEVEL = 4
 """From here on, a read mark can move back, and whoever leaves a room leaves its threads."""
+KEEP_UNREAD_LEVEL = 5
+"""From here on, a reply with `Scheduled` or `KeepUnread` does not move its author's read mark."""
 
 
 class ThreadAct(Requested, tag_field="Act"):
@@ -136,13 +138,16 @@ class Threads(TablePart, ThreadRows):
             thread = thread._replace(last_reply=reply, last_quiet=reply)
         else:
             thread = thread._replace(last_reply=reply, last_shared=reply)
+        # Who writes in a thread has seen it. A reply to the room proves nothing of the kind, nor does one that
+        # nobody sent at this moment.
+        is_unattended = "Scheduled" in post.members or "KeepUnread" in post.members
+        reader = author if is_quiet and not (is_unattended and state.level >= KEEP_UNREAD_LEVEL) else None
         places = {}
         for account in (author, *mentioned, *state.directs.people.get(key, ())):
             if account is not None and _may_follow(state, account, key):
                 place = self.place(account, key, root)
                 since = place.since if place.following else reply - 1
-                # Who writes in a thread has seen it. A reply to the room proves nothing of the kind.
-                places[account] = Place(True, since, reply if account == author and is_quiet else place.read_id)
+                places[account] = Place(True, since, reply if account == reader else place.read_id)
         self._store(key, root, thread, places)
         self._journal.note(PlacesChanged(key, root, None))
 

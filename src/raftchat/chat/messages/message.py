@@ -20,6 +20,7 @@ MEMBERS: dict[str, type] = {
     "ReplyTo": int,
     "Thread": int,
     "ThreadOnly": bool,
+    "KeepUnread": bool,
     "Mentions": list,
     "Files": list,
     "Hook": dict,
@@ -38,7 +39,7 @@ MEMBERS: dict[str, type] = {
 that it does not know, so a new one needs a feature level. Only imported posts store `EditedAt`."""
 MEMBERS_LEVEL = 2
 GUEST_LEVEL = 3
-_FROM_STATE = ("ReplyTo", "Thread", "ThreadOnly", "Mentions", "Guest", "NewBots")
+_FROM_STATE = ("ReplyTo", "Thread", "ThreadOnly", "KeepUnread", "Mentions", "Guest", "NewBots")
 """These may resolve differently when a client repeats its request."""
 
 _RECORD_EXTRA_BYTES = 48 + 24 + 8

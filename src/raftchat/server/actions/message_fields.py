@@ -11,6 +11,7 @@ from types import MappingProxyType
 from typing import Any, NamedTuple
 
 from raftchat.chat.accounts.accounts import Session
+from raftchat.chat.attention.threads import KEEP_UNREAD_LEVEL
 from raftchat.chat.attention.threads import LEVEL as THREADS_LEVEL
 from raftchat.chat.bots import layout
 from raftchat.chat.conversation.mentions import EVERYBODY, fitting, may_mention, mentions_in
@@ -92,7 +93,7 @@ async def prepare_members(
 def conversation_members(
     services: Services, session: Session | None, room: bytes, body: dict[str, Any], mentioning: str | None = None
 ) -> dict[str, Any]:
-    """`ReplyTo`, `Thread`, `ThreadOnly` and `Mentions` of a post. Raises Problem `unreadable`, `upgrade_pending`.
+    """The members of a reply, and `Mentions`. Raises Problem `unreadable`, `upgrade_pending`.
 
     `mentioning`: of a Slack payload, its `Converted.mentions`. They count in place of the text.
     """
@@ -111,6 +112,9 @@ def conversation_members(
             if state.level < THREADS_LEVEL:
                 raise upgrade_pending()
             members["ThreadOnly"] = True
+        # During an upgrade the reply matters more than its author's read mark.
+        if body.get("KeepUnread") is True and state.level >= KEEP_UNREAD_LEVEL:
+            members["KeepUnread"] = True
         with reading():
             Following.of(services).begin_to_reply(room, root)
     text = body.get("Message") if mentioning is None else mentioning

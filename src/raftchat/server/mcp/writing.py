@@ -52,7 +52,9 @@ async def _post(context: Context, wish: _Post, writer: Writer) -> Json:
     await reach_room(services, writer, wish.room)
     if wish.reply_to is not UNSET:
         await reach_message(services, writer, wish.room, wish.reply_to)
-        body |= {"ReplyTo": wish.reply_to, "ThreadOnly": wish.thread_only}
+        # A person has not seen what their assistant has read.
+        is_for_person = not context.session.account.is_bot
+        body |= {"ReplyTo": wish.reply_to, "ThreadOnly": wish.thread_only, "KeepUnread": is_for_person}
     key = None if wish.key is UNSET else _own_key(context.session.account.id, wish.key)
     posted = await post(services, writer, wish.room, body, key)
     return {"ID": posted.id, "PostedAt": posted.posted_at.decode(), "Repeated": bool(posted.before)}

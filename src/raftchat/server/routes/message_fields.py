@@ -18,6 +18,10 @@ def posted_schemas() -> dict[str, Json]:
     return {
         "ReplyTo": {"description": "The ID of the message that this answers. Left out unless it is in this room."},
         "ThreadOnly": {"description": "`true`, with `ReplyTo`: the reply stays in its thread. Otherwise left out."},
+        "KeepUnread": {
+            "description": "`true`, with `ReplyTo`: the reply does not mark its thread as read for its author. For"
+            " replies that nobody sends at this moment. Left out until all nodes run 0.5.0."
+        },
         "Files": GIVEN_FILES,
         **layout_schemas(),
     }
@@ -46,6 +50,7 @@ def served_schemas() -> dict[str, Json]:
             "type": "boolean",
             "description": "The web client shows this reply only in its thread, and it does not make its room unread.",
         },
+        "KeepUnread": {"type": "boolean", "description": "This reply did not mark its thread as read for its author."},
         "Mentions": {"type": "array", "items": {"type": "string"}, "description": mentions},
         "Hook": api.shape({"ID": api.ID | {"minimum": 0}}, Icon={"type": "string"}, IconURL={"type": "string"})
         | {"description": "An incoming hook posted the message. `Icon` is an emoji. `ID` is 0 after an import."},
