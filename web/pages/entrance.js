@@ -144,7 +144,7 @@ class LinkPage {
         <button type="button" @click=${() => this.#showForm()}>Create another account</button>`;
     }
     const { signOn } = this.app;
-    const viaProvider = this.#kind === "invite" && !this.#facts.External && signOn.button(this.#signOn);
+    const viaProvider = this.#kind === "invite" && !this.#facts.External && signOn.button(this.#signOn, { invite: this.#code });
     if (viaProvider && signOn.isOnly) return viaProvider;
     return html`
       ${viaProvider && [viaProvider, OR]}

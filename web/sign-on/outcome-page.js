@@ -13,6 +13,7 @@ const TEXTS = new Map(Object.entries({
   sign_on_refused: "Your login provider did not let you in, or you cancelled there.",
   sign_on_invalid: `The answer of your login provider was not accepted. ${SEE_LOG}`,
   sign_on_not_admitted: "Your login provider knows you, but you are not admitted to this chat. Ask an administrator.",
+  sign_on_external: "You seem to be an external person in this chat, so log in with your password. If you have none, or you belong to the team, ask an administrator for an invite.",
   sign_on_return_invalid: "The link that you followed leads away from this chat.",
   reset_link_invalid: "Your link was used or revoked meanwhile. Ask an administrator for a new one.",
   reset_link_expired: "Your link has expired. Ask an administrator for a new one.",

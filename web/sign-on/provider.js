@@ -8,7 +8,7 @@ import { html } from "../ui/render.js";
 import { keepAlive } from "./keep-alive.js";
 
 /** @typedef {import("../app.js").App} App */
-/** @typedef {{ purpose?: "login" | "link", code?: string, password?: string, factor?: () => Promise<Factor> }} Wish `code`: of a reset link. */
+/** @typedef {{ purpose?: "login" | "link", code?: string, invite?: string, password?: string, factor?: () => Promise<Factor> }} Wish `code`: of a reset link. */
 /** @typedef {{ code?: string, passkey?: object }} Factor */
 
 const TIMEOUT_MS = 20_000;
@@ -51,12 +51,12 @@ export class SignOn {
   }
 
   /** Leaves the page. Throws Problem, and stays, if the provider is down. @param {Wish} [wish] */
-  async begin({ purpose = "login", code, password, factor } = {}) {
+  async begin({ purpose = "login", code, invite, password, factor } = {}) {
     const stays = this.#app.store.page === "room" || (purpose !== "login" && !code);
     const hash = stays ? location.hash : permalink(read("room", "general"));
     const given = await factor?.();
     const proof = { Password: password, FactorCode: given?.code, Passkey: given?.passkey };
-    const body = JSON.stringify({ Return: this.#base.href + hash, Purpose: purpose, Code: code, ...proof });
+    const body = JSON.stringify({ Return: this.#base.href + hash, Purpose: purpose, Code: code, Invite: invite, ...proof });
     location.assign((await this.#ask("login/oidc", { method: "POST", body })).URL);
   }
 

@@ -36,6 +36,8 @@ class Alert(StrEnum):
     ALL_REMOVED = "remove second factors"
     WRONG_CODES = "guess codes"
     SIGN_ON_LINKED = "link sign-on"
+    SIGNED_UP = "sign up"
+    """For the administrators instead of the account. From feature level 5 on."""
 
 
 class Alerting(NamedTuple):

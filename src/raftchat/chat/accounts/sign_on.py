@@ -7,6 +7,7 @@ at most one such identity. Does not know the protocol: `server/oidc/` has checke
 from __future__ import annotations
 
 from collections.abc import Iterable
+from hashlib import sha256
 from itertools import takewhile
 from typing import TYPE_CHECKING, Annotated, Any, NamedTuple
 
@@ -36,6 +37,7 @@ from raftchat.chat.events import (
     ReadersChanged,
     Restored,
     RoomRemoved,
+    TeamExported,
 )
 from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import in_order
@@ -47,6 +49,8 @@ if TYPE_CHECKING:
 
 KIND_SIGN_ON = 38
 LEVEL = 3
+EXTERNALS_LEVEL = 5
+"""From here on, identities are barred, and administrators can be told of a new account."""
 SUBJECT_MAX_CHARACTERS = 255
 ATTEMPT_MEMORY_MS = 3_600_000
 """A finished attempt is refused for this long, which is well beyond the life of its cookie."""
@@ -85,6 +89,10 @@ class Arriving(SignOnAct):
 class LogIn(Arriving, tag="login"):
     new: Omittable[NewAccount] = None
     """The account to create if the person has none."""
+    tells_admins: bool = False
+    """Of that new account, because it may be an external person's second one."""
+    lifts_bar: bool = False
+    """The person was invited as a member, so their identity may be barred."""
 
 
 class Continue(Arriving, tag="continue"):
@@ -111,6 +119,16 @@ class Import(SignOnAct, tag="import"):
     account: Positive
     issuer: Filled
     subject: Filled
+
+
+class Bar(SignOnAct, tag="bar"):
+    """An import brings `SignOn.barred` along."""
+
+    digests: list[Digest]
+
+
+def _digest(issuer: str, subject: str) -> str:
+    return sha256(f"{issuer}\n{subject}".encode()).hexdigest()
 
 
 def unlink(account: int, by: By) -> Command:
@@ -140,9 +158,15 @@ class SignOn(Part):
         """By issuer and subject."""
         self._attempts: dict[str, int] = {}
         """The finished ones, oldest first, with their log time."""
+        self.barred: set[str] = set()
+        """Digests of the identities that were taken from external accounts. They get no new account, which would be a
+        member's. Linking one to an account ends that."""
 
     def __bool__(self) -> bool:
-        return bool(self.identities or self._attempts)
+        return bool(self.identities or self._attempts or self.barred)
+
+    def is_barred(self, person: Arrival) -> bool:
+        return any(_digest(issuer, person.subject) in self.barred for issuer in (person.issuer, person.former_issuer))
 
     def account_of(self, person: Arrival) -> int | None:
         accounts = self._accounts
@@ -174,6 +198,9 @@ class SignOn(Part):
             return "token_invalid"
         if isinstance(given, Arriving):
             return self._arrive(state, entry, given)
+        if isinstance(given, Bar):
+            self.barred.update(given.digests)
+            return None
         assert isinstance(given, Unlink | Import)
         account = state.accounts.by_id.get(given.account)
         if account is None:
@@ -207,6 +234,9 @@ class SignOn(Part):
                 done.append("link sign-on" if known is None else f"move sign-on from {known.name}")
                 who = person.email or person.subject
                 state.tell(Alerting(account.id, Alert.SIGN_ON_LINKED, entry, person.address, who))
+            elif given.tells_admins:
+                state.tell(Alerting(account.id, Alert.SIGNED_UP, entry, person.address, person.email or person.subject))
+            self.barred -= {_digest(issuer, person.subject) for issuer in (person.issuer, person.former_issuer)}
         before = self._drop(account.id) or Identity(person.issuer, person.subject)
         login = _begin_or_extend(state, entry, given, account)
         logins = (*(id for id in before.logins if id in account.sessions and id != login), login)
@@ -227,6 +257,8 @@ class SignOn(Part):
         if isinstance(given, LogIn):
             if known is not None or given.new is None:
                 return known or "sign_on_other_person"
+            if self.is_barred(given.person) and not given.lifts_bar:
+                return "sign_on_external"
             registration = Register(given.new.user, given.new.guards, "", Role.MEMBER, **requester(None))
             return accounts.apply(entry, registration) or accounts.by_id[entry.index]
         if isinstance(given, LinkByCode):
@@ -267,11 +299,19 @@ class SignOn(Part):
         return identity
 
     def _unlink(self, state: ChatState, entry: Entry, account: int) -> None:
+        self._bar_if_external(state, account)
         if (identity := self._drop(account)) is not None:
             state.accounts.apply(entry, Revoke(account, list(identity.logins), **requester(None)))
 
+    def _bar_if_external(self, state: ChatState, account: int) -> None:
+        # `Externals` is a later part, so it still knows an account that is being deleted.
+        is_external = account in state.externals.rooms
+        if is_external and state.level >= EXTERNALS_LEVEL and (identity := self.identities.get(account)):
+            self.barred.add(_digest(identity.issuer, identity.subject))
+
     @on(AccountDeleted)
     def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:
+        self._bar_if_external(state, deleted.account)
         self._drop(deleted.account)
 
     @on(AccountExported)
@@ -279,10 +319,16 @@ class SignOn(Part):
         if exported.is_whole and (identity := self.identities.get(exported.account)):
             exported.line["SignOn"] = {"Issuer": identity.issuer, "Subject": identity.subject}
 
+    @on(TeamExported)
+    def _export_barred(self, state: ChatState, exported: TeamExported) -> None:
+        if self.barred:
+            exported.line["BarredSignOns"] = sorted(self.barred)
+
     def to_json(self) -> dict[str, Iterable[Any]]:
         return {
             "Identities": ((account, *self.identities[account]) for account in in_order(self.identities)),
             "Attempts": list(self._attempts.items()),
+            **({"Barred": sorted(self.barred)} if self.barred else {}),
         }
 
     def load(self, value: Any, state: ChatState) -> None:
@@ -292,6 +338,7 @@ class SignOn(Part):
                 raise ValueError("not a chat state: an identity has no account, or is there twice")
             self._add(account, identity)
         self._attempts = dict(convert(value["Attempts"], list[tuple[str, int]]))
+        self.barred = set(convert(value.get("Barred", []), list[Digest]))
 
 
 def _begin_or_extend(state: ChatState, entry: Entry, given: Arriving, account: Account) -> int:

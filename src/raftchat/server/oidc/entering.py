@@ -13,6 +13,7 @@ from raftchat.server.access.commits import commit_account_change
 from raftchat.server.actions.login import new_login
 from raftchat.server.http.problems import Problem
 from raftchat.server.oidc.attempt import Attempt, Purpose
+from raftchat.server.oidc.externals import may_be_external, require_not_external
 from raftchat.server.oidc.failures import Failed
 from raftchat.server.oidc.people import Person
 from raftchat.server.services.services import Services
@@ -56,7 +57,7 @@ async def enter(
         elif attempt.purpose is Purpose.RENEW or services.replica.state.sign_on.account_of(arrival):
             await commit_account_change(services, None, sign_on.LogIn(arrival).command())
         else:
-            is_name_taken = await _register(services, arrival, person)
+            is_name_taken = await _register(services, arrival, person, invited=attempt.invited)
     except Problem as problem:
         if problem.code == "sign_on_expired":
             raise Failed(problem.code, "the attempt has logged somebody in already") from None
@@ -86,13 +87,21 @@ async def _continue(services: Services, attempt: Attempt, arrival: sign_on.Arriv
     await commit_account_change(services, session, command)
 
 
-async def _register(services: Services, arrival: sign_on.Arrival, person: Person) -> bool:
+async def _register(services: Services, arrival: sign_on.Arrival, person: Person, *, invited: bool) -> bool:
     """Returns whether the name got a suffix."""
+    state = services.replica.state
+    if not invited:
+        require_not_external(state, person)
+    # Both are false below their feature level.
+    tells_admins = not invited and may_be_external(state, person)
+    lifts_bar = invited and state.sign_on.is_barred(arrival)
     for tried, name in enumerate(person.account_names()):
-        if services.replica.state.accounts.is_taken(name):
+        if state.accounts.is_taken(name):
             continue
         try:
-            command = sign_on.LogIn(arrival, sign_on.NewAccount(name, names.guards(name))).command()
+            command = sign_on.LogIn(
+                arrival, sign_on.NewAccount(name, names.guards(name)), tells_admins, lifts_bar
+            ).command()
             await commit_account_change(services, None, command)
         except Problem as problem:
             if problem.code != "name_taken":  # Somebody else was quicker.

@@ -49,11 +49,15 @@ class Person:
         overflows = "_claim_names" in self._claims.id_token
         return f"there is no claim {claim}{', because the provider has too many groups to send' if overflows else ''}"
 
+    @property
+    def is_in_allowed_group(self) -> bool:
+        return any(group in self._groups for group in self._config.oidc_allowed_groups)
+
     def require_admitted(self) -> None:
         """One group or one domain is enough. Raises Failed `sign_on_not_admitted`."""
         config, reasons = self._config, []
         if config.oidc_allowed_groups:
-            if any(group in self._groups for group in config.oidc_allowed_groups):
+            if self.is_in_allowed_group:
                 return
             reasons.append(self.about_groups)
         if config.oidc_allowed_domains:
@@ -80,11 +84,15 @@ class Person:
             return "it is a private Google account, without the claim hd"
         return ""
 
-    def account_names(self) -> Iterator[str]:
-        """Valid names for a new account, the best first."""
+    def wanted_names(self) -> Iterator[str]:
+        """The valid account names that the claims suggest, the best first."""
         wishes = (self._text(self._config.oidc_username_claim), self.email, self.name)
         cut = (fitted_name(wish.partition("@")[0])[:_NAME_MAX_CHARACTERS] for wish in wishes)
-        name = next(filter(self._is_valid, map(fitted_name, cut)), "person")
+        return filter(self._is_valid, map(fitted_name, cut))
+
+    def account_names(self) -> Iterator[str]:
+        """Names to try for a new account: the best one, then that with a number."""
+        name = next(self.wanted_names(), "person")
         yield name
         yield from (f"{name}-{number}" for number in count(2))
 

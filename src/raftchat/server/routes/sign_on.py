@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import logging
 import re
+from contextlib import suppress
 from functools import cached_property
 from typing import Annotated, Any
 
@@ -36,6 +37,7 @@ from raftchat.server.http.security import Headers
 from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.oidc.attempt import AGE_S, Attempt, Jar, Purpose, new_secret
 from raftchat.server.oidc.entering import Entered, cookie_age_ms, enter
+from raftchat.server.oidc.externals import is_invited_as_member
 from raftchat.server.oidc.failures import Failed, quoted
 from raftchat.server.oidc.people import Person
 from raftchat.server.oidc.provider import Claims, Provider, refresh_token_in
@@ -72,6 +74,9 @@ class NewSignOn(Shape):
         ),
     ] = Purpose.LOGIN
     code: Annotated[str, Rule("For `link`: the end of a reset link.")] = ""
+    invite: Annotated[
+        str, Rule("For `login`: the end of an invite link for members. It overrules `sign_on_external`.")
+    ] = ""
     factor_code: FactorCode = None
     passkey: OptionalPasskey = None
     password: Annotated[
@@ -163,10 +168,13 @@ class SignOnRoutes:
             login = session.digest.hex() if session else ""
             if session and wish.purpose is Purpose.LINK:
                 await _require_fresh_proof(services, request, session, wish.password)
+        elif (session := await _external_login(services, request)) is not None:
+            login = session.digest.hex()  # So this attempt can create no account.
         is_wanted = _keeps_token(services, wish.purpose) and not services.config.oidc_no_offline_access
         offline = is_wanted and await provider.offers_offline_access()
         attempt = Attempt("", "", "", 0, wish.purpose, address, fragment, login, reset_link, offline, proved)
-        return await self._start(request, attempt)
+        invited = bool(wish.invite) and await is_invited_as_member(services, wish.invite)
+        return await self._start(request, replace(attempt, invited=invited))
 
     async def _start(self, request: Request, attempt: Attempt) -> tuple[str, Headers]:
         """Give the attempt new secrets. Returns the provider's URL, and the attempt's cookie."""
@@ -298,6 +306,14 @@ async def _own_login(services: Services, request: Request, purpose: Purpose) -> 
     return session
 
 
+async def _external_login(services: Services, request: Request) -> Session | None:
+    """The browser's login, if it is an external person's."""
+    with suppress(Problem):
+        if (session := await _own_login(services, request, Purpose.LOGIN)) and session.account.is_external:
+            return session
+    return None
+
+
 async def _require_fresh_proof(services: Services, request: Request, login: Session, password: str | None) -> None:
     """Otherwise a stolen cookie would become a way in that outlasts it. Raises Problem."""
     if password:
@@ -348,7 +364,7 @@ def _not_renewed(services: Services) -> int:
     errors=(400, 401, 403, 404, 409, 503, 507),
     description=(
         f"{api.ADMINISTRATORS} An API token may not do this. Its logins through the provider end. If that person signs"
-        " on again, they get a new account."
+        " on again, they get a new account, unless this one is external."
     ),
 )
 async def _unlink(services: Services, request: Request) -> Response:

@@ -29,10 +29,16 @@ _TEXTS = {
     Alert.SIGN_ON_LINKED: "Single sign-on as {} was connected to your account.",
 }
 _ADVICE = "If you did not expect this, change your password, check Settings › Two-step login and tell an administrator."
+_SIGNED_UP = (
+    "🔐 Single sign-on created the member's account {} for {}. If that is one of your external people, delete it, and"
+    " ask them to choose Connect in their external account. With `--oidc-allowed-groups`, these messages end."
+)
 
 
 def alert_text(pending: Pending) -> str:
     origin = f" The request came from {literal(pending.address)}." if pending.address else ""
+    if pending.alert is Alert.TOTP_ADDED and pending.detail:
+        origin = f" Your earlier recovery codes no longer work.{origin}"
     return f"🔐 {_TEXTS[pending.alert].format(literal(pending.detail))}{origin} {_ADVICE}"
 
 
@@ -67,7 +73,16 @@ class AccountDuties:
         services, alerts = self._services, self._services.replica.state.alerts
         while alerts.pending:
             id, pending = next(iter(alerts.pending.items()))
+            readers, text = self._message(pending)
             sender = await sender_account(services)
-            value = encode_post(sender.name, alert_text(pending))
-            await post_once(services, {sender.id, pending.account}, value, f"alert {id}")
+            for reader in readers:
+                await post_once(services, {sender.id, reader}, encode_post(sender.name, text), f"alert {id}")
             await commit_change(services, AlertPosted(id).command())
+
+    def _message(self, pending: Pending) -> tuple[list[int], str]:
+        """The accounts to tell of an alert, and its text."""
+        accounts = self._services.replica.state.accounts.by_id
+        if pending.alert is not Alert.SIGNED_UP:
+            return [pending.account], alert_text(pending)
+        admins = [id for id, account in accounts.items() if account.is_admin and not account.disabled]
+        return admins, _SIGNED_UP.format(literal(accounts[pending.account].name), literal(pending.detail))

@@ -1,0 +1,77 @@
+"""An external person gets no second account, as a member, by single sign-on."""
+
+import pytest
+
+from tests.support.server.people import PASSWORD
+from tests.support.server.sign_on import code_of, who
+
+
+@pytest.fixture
+def company(new_company):
+    company = new_company(level=5)
+    company.eve = company.account("eve", company.ada, Role="external")
+    return company
+
+
+def browser_of_eve(company):
+    (browser := company.office.browser()).post("/login", json={"User": "eve", "Password": PASSWORD})
+    return browser
+
+
+def refusal(company, sub, browser=None, **claims):
+    before = len(company.state.accounts.by_id)
+    code = code_of(company.office.sign_on(browser or company.office.browser(), sub, **claims))
+    assert len(company.state.accounts.by_id) == before
+    return code
+
+
+@pytest.mark.parametrize("is_disabled", [False, True])
+def test_the_name_or_address_of_an_external_account_gets_no_new_account(company, is_disabled):
+    company.must("PUT", "/users/eve/profile", company.ada, {"Email": "e.adams@example.org"})
+    if is_disabled:
+        company.must("POST", "/users/eve/disable", company.ada)
+    for claims in ({"preferred_username": "Eve"}, {"email": "eve@example.org"}, {"email": "E.Adams@example.org"}):
+        assert refusal(company, "1234", **claims) == "sign_on_external"
+
+
+def test_a_browser_that_is_logged_in_as_an_external_person_gets_no_new_account(company):
+    assert refusal(company, "1234", browser_of_eve(company)) == "sign_on_other_person"
+
+
+@pytest.mark.parametrize("path", ["/users/eve/sign-on", "/users/eve"], ids=["unlinked", "deleted"])
+def test_an_identity_that_was_taken_from_an_external_account_gets_no_new_account(company, path):
+    company.office.sign_on(browser_of_eve(company), "1234", {"Purpose": "link"})
+    company.alerts(company.eve)
+    company.must("DELETE", path, company.ada)
+    assert refusal(company, "1234") == "sign_on_external"
+    assert who(company.office.person("1234", {"Purpose": "link", "Code": company.reset_code("bob")})) == "bob"
+    assert not company.state.sign_on.barred
+
+
+def test_a_colleague_with_the_name_of_a_connected_external_person_gets_an_account(company):
+    company.office.sign_on(browser_of_eve(company), "1234", {"Purpose": "link"})
+    assert who(company.office.person("5678", preferred_username="eve")) == "eve-2"
+    assert company.alerts(company.ada) == []
+
+
+@pytest.mark.parametrize("is_barred", [False, True])
+def test_only_an_invite_for_members_overrules_the_refusal(company, is_barred):
+    if is_barred:
+        company.office.sign_on(browser_of_eve(company), "1234", {"Purpose": "link"})
+        company.alerts(company.eve)
+        company.must("DELETE", "/users/eve/sign-on", company.ada)
+    external, member = (
+        company.must("POST", "/invites", company.ada, {"Role": role})["URL"][-32:] for role in ("external", "member")
+    )
+    for code in (external, "0" * 32):
+        assert refusal(company, "1234", body={"Invite": code}, preferred_username="eve") == "sign_on_external"
+    assert who(company.office.person("1234", {"Invite": member}, preferred_username="eve")) == "eve-2"
+
+
+def test_administrators_are_told_of_a_new_account_that_no_group_vouches_for(company):
+    company.office.person("1234", preferred_username="stranger")
+    (told,) = company.alerts(company.ada)
+    assert "member's account stranger" in told
+    object.__setattr__(company.worker.config, "oidc_allowed_groups", ("staff",))
+    company.office.person("5678", groups=["staff"])
+    assert company.alerts(company.ada) == [told]
