@@ -727,9 +727,12 @@ export class Calls {
     return this.#call("POST", "me/totp", { Password: password }, { qr });
   }
 
-  /** { RecoveryCodes } @param {string} code */
-  confirmTotp(code) {
-    return this.#call("PUT", "me/totp", { Code: code });
+  /**
+   * { RecoveryCodes }, which replace the earlier ones. With `keepRecoveryCodes`, unused ones stay, and the list is empty.
+   * @param {string} code @param {{ keepRecoveryCodes?: boolean }} [options]
+   */
+  confirmTotp(code, { keepRecoveryCodes } = {}) {
+    return this.#call("PUT", "me/totp", { Code: code, KeepRecoveryCodes: keepRecoveryCodes });
   }
 
   /** @param {string} password */

@@ -176,3 +176,38 @@ def test_during_an_upgrade_nothing_is_done_in_part(new_company):
     } == {"upgrade_pending"}
     assert company.state.applied_index == before
     assert company.refusal("bob", Code="123456") is None
+
+
+@pytest.mark.parametrize("keeps", [True, False])
+def test_adding_an_app_keeps_the_saved_recovery_codes_or_says_that_they_ended(new_company, keeps):
+    company = new_company(level=5)
+    saved = company.add_passkey(company.bob).added["RecoveryCodes"]
+    secret = company.must("POST", "/me/totp", company.bob, PROOF)["Secret"]
+    answer = company.must("PUT", "/me/totp", company.bob, {"Code": app_code(secret), "KeepRecoveryCodes": keeps})
+    assert (len(answer["RecoveryCodes"]), answer["EndedRecoveryCodes"]) == ((0, 0) if keeps else (10, 10))
+    assert ("recovery codes no longer work" in company.alerts(company.bob)[-1]) is not keeps
+    assert company.refusal("bob", Code=saved[0]) == (None if keeps else "code_wrong")
+
+
+def test_a_first_factor_gets_recovery_codes_also_if_it_asks_to_keep_them(company):
+    secret = company.must("POST", "/me/totp", company.bob, PROOF)["Secret"]
+    answer = company.must("PUT", "/me/totp", company.bob, {"Code": app_code(secret), "KeepRecoveryCodes": True})
+    assert company.refusal("bob", Code=answer["RecoveryCodes"][0]) is None
+
+
+def test_the_command_line_warns_before_it_ends_saved_recovery_codes(new_company, tmp_path, monkeypatch):
+    company = new_company(level=5)
+    saved, bob = company.add_passkey(company.bob).added["RecoveryCodes"], company.state.accounts.named("bob").id
+    (tmp_path / "password").write_text(PASSWORD)
+    monkeypatch.setenv("RAFTCHAT_TOKEN", company.bob)
+    monkeypatch.setattr("click.prompt", lambda *_, **__: app_code(company.state.factors.of(bob).unconfirmed.secret))
+    command = "factor", "add-app", "--url", company.origin, "--password-file", str(tmp_path / "password")
+    assert "still work" in invoke(*command, "--keep-recovery-codes").output
+    assert company.refusal("bob", Code=saved[0]) is None
+    assert "This ends the recovery codes" in invoke(*command).output.partition("Key:")[0]
+
+
+def test_the_uri_percent_encodes_the_names_of_team_and_person():
+    uri = urlsplit(codes.totp_uri("ABCD", "a b", "Acme Corp/C++"))
+    assert uri.path == "/Acme%20Corp%2FC%2B%2B:a%20b"
+    assert "&issuer=Acme%20Corp%2FC%2B%2B&" in uri.query

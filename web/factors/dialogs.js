@@ -121,8 +121,10 @@ export class FactorDialogs {
           <p class="help">On this device, <a href=${URI}>open the app</a> or enter this key:</p>
           ${copyField("totp-secret", "Key", Secret)}
           ${form.field({ ...CODE, label: "The app’s code", hint: "" })}`,
-        send: ({ code }) => this.#app.chat.confirmTotp(code),
-        done: ({ RecoveryCodes }) => this.#finish("The app is set up.", RecoveryCodes),
+        send: ({ code }) => this.#app.chat.confirmTotp(code, { keepRecoveryCodes: true }),
+        done: ({ RecoveryCodes }) => (RecoveryCodes.length
+          ? this.#finish("The app is set up.", RecoveryCodes)
+          : this.#finish("The app is set up. Your recovery codes still work.")),
       }),
     });
   }

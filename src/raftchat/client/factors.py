@@ -63,9 +63,13 @@ class FactorCalls(Connection):
         value = (await self._request("POST", "/me/totp", json={"Password": password})).json()
         return TotpSecret(value["Secret"], value["URI"])
 
-    async def confirm_totp(self, code: str) -> tuple[str, ...]:
-        """Turn the app on with its first code. Returns new recovery codes, which no node shows again."""
-        answer = await self._request("PUT", "/me/totp", json={"Code": code}, idempotent=False)
+    async def confirm_totp(self, code: str, *, keep_recovery_codes: bool = False) -> tuple[str, ...]:
+        """Turn the app on with its first code. Returns new recovery codes, which no node shows again.
+
+        They replace the earlier ones. With `keep_recovery_codes`, unused ones stay instead, and the result is empty.
+        """
+        body = {"Code": code} | ({"KeepRecoveryCodes": True} if keep_recovery_codes else {})
+        answer = await self._request("PUT", "/me/totp", json=body, idempotent=False)
         return tuple(answer.json()["RecoveryCodes"])
 
     async def remove_totp(self, password: str) -> None:

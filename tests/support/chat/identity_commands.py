@@ -27,6 +27,7 @@ def about_factors(random, state, account, by):
     begun, totp = (each.id if each else 1 for each in (own.unconfirmed, own.totp))
     found = [
         *[factor.BeginTotp(*who, "SECRET"), factor.ConfirmTotp(*who, begun, 1, recovery)] * 3,
+        factor.ConfirmTotp(*who, begun, 1, []),
         *[factor.AddPasskey(*who, credential, challenge, recovery)] * 2,
         factor.RemoveTotp(*who),
         factor.RemovePasskey(*who, passkey, pick((None, by.account))),

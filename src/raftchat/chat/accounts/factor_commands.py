@@ -15,6 +15,7 @@ from raftchat.chat.values import Digest, Filled, Natural, Omittable, Positive, R
 
 KIND_FACTOR = 68
 LEVEL = 4
+KEEPING_LEVEL = 5
 
 
 class Required(StrEnum):
@@ -57,7 +58,7 @@ class BeginTotp(OfAccount, tag="begin totp"):
 
 
 class ConfirmTotp(OfAccount, tag="totp"):
-    """Replaces the account's TOTP and its recovery codes."""
+    """Replaces the account's TOTP and its recovery codes. From `KEEPING_LEVEL` on, no codes keep the present ones."""
 
     begun: Positive
     """Index of its `BeginTotp`."""

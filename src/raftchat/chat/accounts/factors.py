@@ -244,8 +244,12 @@ class _Change:
         if not own.is_on:
             self._end_other_logins()
         totp.last_step = given.step
-        own.totp, own.unconfirmed, own.recovery, own.guesses = totp, None, given.recovery, (0, 0, 0)
-        self._tell(Alert.TOTP_ADDED)
+        own.totp, own.unconfirmed, own.guesses = totp, None, (0, 0, 0)
+        can_keep = self.state.level >= acts.KEEPING_LEVEL
+        ended = len(own.recovery) if can_keep and given.recovery else 0
+        if given.recovery or not can_keep:
+            own.recovery = given.recovery
+        self._tell(Alert.TOTP_ADDED, str(ended or ""))
         return None
 
     def remove_totp(self, given: acts.RemoveTotp) -> str | None:

@@ -8,6 +8,7 @@ import unicodedata
 from collections.abc import Callable
 from hashlib import sha256
 from typing import TYPE_CHECKING
+from urllib.parse import quote, urlencode
 
 if TYPE_CHECKING:
     from cryptography.hazmat.primitives.twofactor.totp import TOTP
@@ -36,8 +37,11 @@ def new_secret(random_bytes: Random) -> str:
 
 
 def totp_uri(secret: str, user: str, team: str) -> str:
+    """The `otpauth` URI for an app. Apps read a `+` as itself, so spaces are `%20` everywhere."""
     # A colon would end the issuer in the label.
-    return _totp(secret).get_provisioning_uri(user.replace(":", " "), team.replace(":", " ") or "raft-chat")
+    issuer, user = team.replace(":", " ") or "raft-chat", user.replace(":", " ")
+    query = {"digits": DIGITS, "secret": secret, "algorithm": "SHA1", "issuer": issuer, "period": STEP_S}
+    return f"otpauth://totp/{quote(issuer, safe='')}:{quote(user, safe='')}?{urlencode(query, quote_via=quote)}"
 
 
 def step_of(secret: str, typed: str, time_ms: int) -> int:

@@ -49,6 +49,9 @@ class TotpSecret(Shape, kw_only=True):
 
 class TotpCode(Shape):
     code: TypedCode
+    keep_recovery_codes: Annotated[
+        bool, Rule("If the account has unused recovery codes, they stay valid, and the answer has no new ones.")
+    ] = False
 
 
 RecoveryList = Annotated[list[str], Rule("Each works once as `Code` of `POST /login`. They are shown only once.")]
@@ -56,6 +59,10 @@ RecoveryList = Annotated[list[str], Rule("Each works once as `Code` of `POST /lo
 
 class RecoveryCodes(Shape):
     recovery_codes: RecoveryList
+
+
+class ConfirmedTotp(RecoveryCodes):
+    ended_recovery_codes: Annotated[int, Rule("How many unused recovery codes of the account no longer work.")]
 
 
 class LoginCode(Shape):
@@ -148,10 +155,11 @@ async def _begin_totp(services: Services, request: Request) -> Response:
     "PUT /me/totp",
     "confirmTotp",
     "Turn the authenticator app on, with its first code",
-    answers=api.answer(RecoveryCodes),
+    answers=api.answer(ConfirmedTotp),
     errors=CHANGE_ERRORS,
     description=(
-        f"It replaces an earlier app and earlier recovery codes. {FIRST_FACTOR} {TELLS_OWNER} From then on"
+        "It replaces an earlier app and, without `KeepRecoveryCodes`, earlier recovery codes."
+        f" {FIRST_FACTOR} {TELLS_OWNER} From then on"
         f" `POST /login` needs `Code`. Each code works once. After {FREE_GUESSES_MAX} wrong ones in a row, each further"
         " one waits longer, from a minute to an hour (429 `too_many_codes`)."
     ),
@@ -159,16 +167,20 @@ async def _begin_totp(services: Services, request: Request) -> Response:
     before_factor=True,
 )
 async def _confirm_totp(services: Services, request: Request) -> Response:
-    session, code = own_session(request, login=True), (await read_shape(request, services.config, TotpCode)).code
+    session, given = own_session(request, login=True), await read_shape(request, services.config, TotpCode)
     await services.wait_current()
-    if (totp := services.replica.state.factors.of(session.account.id).unconfirmed) is None:
+    own = services.replica.state.factors.of(session.account.id)
+    if keeps := given.keep_recovery_codes and bool(own.recovery):
+        await services.require_level(acts.KEEPING_LEVEL)
+    if (totp := own.unconfirmed) is None:
         raise Problem("totp_not_begun")
-    if not (step := codes.step_of(totp.secret, code, services.time_ms())):
+    if not (step := codes.step_of(totp.secret, given.code, services.time_ms())):
         raise Problem("code_wrong", "This code is wrong. If that repeats, check the clock of your phone.")
-    recovery, digests = codes.new_recovery_codes(services.random_bytes)
+    recovery, digests = ([], []) if keeps else codes.new_recovery_codes(services.random_bytes)
+    ended = 0 if keeps else len(own.recovery)
     confirmation = acts.ConfirmTotp(*subject(request, session), totp.id, step, digests)
     await commit_account_change(services, session, confirmation.command())
-    return json_response(services, RecoveryCodes(recovery))
+    return json_response(services, ConfirmedTotp(recovery, ended))
 
 
 @api.Route(
