@@ -6,7 +6,9 @@ import subprocess
 
 import pytest
 
+from raftchat.chat.accounts.alerts import Alert, Pending
 from raftchat.chat.conversation.escaping import as_mention, as_room, as_sentence, as_text
+from raftchat.server.timer.accounts import alert_text
 from raftchat.slack_text.message import converted
 from tests.support.nodejs import NODEJS
 from tests.support.repository import ROOT
@@ -91,6 +93,11 @@ def test_web_client_escapes_as_the_server_does_and_its_composer_converts_no_emoj
 @pytest.mark.parametrize("name", ["Ann O'Neil-Lee", "deploy_bot", "CI (main)", "2001:db8::1", "田中", "v1.2 [beta]"])
 def test_ordinary_names_stay_as_they_are(name):
     assert as_text(name) == name
+
+
+@pytest.mark.parametrize("label", [LURE, "see www.evil.example"])
+def test_label_of_a_passkey_is_no_link_in_its_alert(label):
+    assert markup_of(alert_text(Pending(1, Alert.PASSKEY_ADDED, "::1", label))) == []
 
 
 @pytest.mark.parametrize("payload", [{"text": "[<@U1>] in <#C1>"}, {"markdown_text": "[<@U1>] in <#C1>"}])

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import logging
 import os
+import shlex
 from collections.abc import Callable
 from contextlib import AbstractContextManager
 from dataclasses import dataclass
@@ -124,7 +125,7 @@ class BackupRun:
             raise _FilesMissing(
                 CORRUPT,
                 f"The new backup is kept, but uploaded files are missing or damaged in it: {len(lacking)}. "
-                f"Run `raft-chat verify {self.source}`",
+                f"Run `raft-chat verify {shlex.quote(self.source)}`",
             )
 
     def _copy(self, destination: str, previous: str = "") -> Backup:
@@ -145,7 +146,7 @@ class BackupRun:
             raise NodeFailed(
                 CORRUPT if report.corrupt else CANNOT_START,
                 f"The new backup is discarded, and the older ones stay: {faults[0]}. "
-                f"Run `raft-chat verify {self.source}`",
+                f"Run `raft-chat verify {shlex.quote(self.source)}`",
             )
         return found
 

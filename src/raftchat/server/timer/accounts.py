@@ -7,12 +7,12 @@ import logging
 
 from raftchat.chat.accounts.alerts import Alert, AlertPosted, Pending
 from raftchat.chat.accounts.externals import EndAccess
+from raftchat.chat.conversation.escaping import as_text
 from raftchat.chat.messages.message import encode_post
 from raftchat.server.access.commits import commit_change
 from raftchat.server.actions.telling import post_once, sender_account
 from raftchat.server.http.problems import Problem
 from raftchat.server.services.services import Services
-from raftchat.slack_text.markdown import literal
 
 log = logging.getLogger(__name__)
 
@@ -36,10 +36,10 @@ _SIGNED_UP = (
 
 
 def alert_text(pending: Pending) -> str:
-    origin = f" The request came from {literal(pending.address)}." if pending.address else ""
+    origin = f" The request came from {as_text(pending.address)}." if pending.address else ""
     if pending.alert is Alert.TOTP_ADDED and pending.detail:
         origin = f" Your earlier recovery codes no longer work.{origin}"
-    return f"🔐 {_TEXTS[pending.alert].format(literal(pending.detail))}{origin} {_ADVICE}"
+    return f"🔐 {_TEXTS[pending.alert].format(as_text(pending.detail))}{origin} {_ADVICE}"
 
 
 class AccountDuties:
@@ -85,4 +85,4 @@ class AccountDuties:
         if pending.alert is not Alert.SIGNED_UP:
             return [pending.account], alert_text(pending)
         admins = [id for id, account in accounts.items() if account.is_admin and not account.disabled]
-        return admins, _SIGNED_UP.format(literal(accounts[pending.account].name), literal(pending.detail))
+        return admins, _SIGNED_UP.format(as_text(accounts[pending.account].name), as_text(pending.detail))
