@@ -4,7 +4,9 @@
 public room: the number of messages, the first one and the last three as ID, user, beginning of the text, and whether
 edited. From format 2 on, `N/answers.json` has its answers to the administrator bob, by path, and the secrets of a hook
 and an invite. Sample 2 has replies, reactions, pins and files both in its snapshot and after it. Sample 3 also has
-a compacted segment, a file of the table, bots, a device, reset links, and tokens that bob made for ann.
+a compacted segment, a file of the table, bots, a device, reset links, and tokens that bob made for ann. Sample 4 has
+buttons, streamed answers, threads whose first message is deleted, a scheduled message, a group, an external account, ann's
+second factor, a room in the trash, and cy's pause that ends after the year 9999.
 """
 
 from __future__ import annotations
@@ -19,7 +21,8 @@ import httpx2
 import pytest
 
 from raftchat.datadir import snapshot
-from tests.support.nodes.cluster import Cluster, Node, with_limits
+from tests.support.nodes.cluster import Cluster, Node, command, with_limits
+from tests.support.rest import bearer
 from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.process
@@ -52,6 +55,17 @@ def check_answers(node: Node, token: str, kept: dict[str, Any]) -> None:
         assert checked.get("InvitedBy") == "bob" or checked["code"] == "invite_expired"
 
 
+def check_level_4(node: Node, kept: dict[str, Any]) -> None:
+    def login(user: str, **more: str) -> httpx2.Response:
+        return httpx2.post(f"{node.url}/login", json={"User": user, "Password": "battery staple", **more}, timeout=15)
+
+    assert (login("ann").json()["code"], login("ann", Code=kept["RecoveryCode"]).status_code) == ("code_required", 200)
+    settings = httpx2.get(f"{node.url}/me/settings", headers=bearer(login("cy").json()["Token"]), timeout=15)
+    assert settings.json()["PausedUntil"].startswith("9999-12-31T23:59:59")
+    assert not node.post("old", "its name is closed").is_success
+    command("export", node.data_dir.with_name("export.jsonl"), "--data-dir", node.data_dir)
+
+
 @pytest.mark.parametrize("made", FORMATS, ids=lambda path: path.name)
 def test_a_directory_of_an_earlier_version_opens_whole(new_cluster: Callable[..., Cluster], made: Path) -> None:
     cluster = new_cluster(1, "--segment-size", "1MiB")
@@ -65,6 +79,8 @@ def test_a_directory_of_an_earlier_version_opens_whole(new_cluster: Callable[...
     assert [message["Message"] for message in board] == ["secret"]
     if made.name != "1":
         check_answers(node, token, json.loads((made / "answers.json").read_bytes()))
+    if made.name == "4":
+        check_level_4(node, json.loads((made / "answers.json").read_bytes()))
     # It goes on from there, and a restart finds both.
     new = node.must_post("new", "hello")
     assert node.stop() == 0
