@@ -86,10 +86,13 @@ def test_replies_to_an_expired_message_are_found_among_many_rows_of_several_room
     for key, root in roots:
         chat.state.tell(MessagesRemoved(key, root + 1, root))
     for key, root in roots:
-        assert conversation.replies_to_expired(key, root, 2**63) == replies[root]
+        wanted = frozenset([root])
+        assert conversation.replies_among(key, wanted, 1, 2**63) == {root: replies[root]}
         for last_id in replies[root][:2]:
-            assert conversation.replies_to_expired(key, root, last_id) == [n for n in replies[root] if n <= last_id]
-        assert not conversation.replies_to_expired(b"a" if key == b"b" else b"b", root, 2**63)
+            assert conversation.replies_among(key, wanted, 1, last_id) == {
+                root: [n for n in replies[root] if n <= last_id]
+            }
+        assert not conversation.replies_among(b"a" if key == b"b" else b"b", wanted, 1, 2**63)
 
 
 def test_limits(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -51,7 +51,7 @@ def shown(story, state):
         found[key] += state.changes.in_room(key), state.changes.deleted_in(key), state.changes.deleted_ids(key)
         for number in ids:
             found[number] = [state.changes.of(number), state.changes.is_deleted(number), talk.root_of(key, number)]
-            found[number] += list(talk.replies(key, number)), list(talk.replies_to_expired(key, number, END))
+            found[number] += list(talk.replies(key, number)), talk.replies_among(key, frozenset([number]), number, END)
         found[key] += [(threads.places(key, number), threads.followers(key, number)) for number in live]
         for account in state.accounts.by_id:
             found[account, key] = [state.saved.in_room(account, key), list(threads.replied_after(account, key, -1))]

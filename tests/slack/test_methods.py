@@ -275,6 +275,19 @@ def test_a_thread_goes_on_under_one_ts_after_retention_removed_its_first_message
     assert error_of(bot.chat_update, channel=hall, ts=root, text="x") == "message_not_found"
 
 
+def test_history_lists_the_tombstone_of_a_thread_only_on_request(space: Workspace) -> None:
+    bot, hall = space.bot, space.hall
+    before = bot.conversations_history(channel=hall)["messages"]
+    root = bot.chat_postMessage(channel=hall, text="root")["ts"]
+    reply = bot.chat_postMessage(channel=hall, text="one", thread_ts=root)["ts"]
+    bot.chat_delete(channel=hall, ts=root)
+    assert bot.conversations_history(channel=hall)["messages"] == before
+    first, *others = bot.conversations_history(channel=hall, include_tombstones=True)["messages"]
+    assert first.items() >= {"subtype": "tombstone", "ts": root, "reply_count": 1, "latest_reply": reply}.items()
+    assert others == before
+    assert bot.conversations_replies(channel=hall, ts=root)["messages"][0] == first
+
+
 def test_guests_hooks_and_former_holders_of_a_name_never_get_an_accounts_id(space: Workspace) -> None:
     space.say("hall", "before", user="later")
     space.commit(register("later", "hash"))

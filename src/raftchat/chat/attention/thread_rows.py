@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import heapq
 import sys
-from collections.abc import Container, Iterator, Mapping
+from collections.abc import Container, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from raftchat.chat.dead_rows import DeadRows
@@ -87,6 +87,19 @@ class ThreadRows:
     def get(self, key: bytes, root: int) -> Thread | None:
         row = self._threads.get(key, root)
         return None if row is None else Thread(*row)
+
+    def roots_among(self, key: bytes, ids: Sequence[int]) -> list[int]:
+        """Those of these ascending IDs that have a thread's row. All its replies may be gone."""
+        return list(self._threads.get_many((key,), ids))
+
+    def last_replies(self, key: bytes, start: int, stop: int) -> Iterator[tuple[int, int]]:
+        """Each root with start ≤ ID < stop, and its last reply, which may be gone."""
+        return ((row[0], row[1]) for row in self._threads.scan(key, start=(start,), stop=(stop,)))
+
+    def outliving(self, key: bytes, floor: int, start: int, stop: int, *, reverse: bool = False) -> Iterator[int]:
+        """The roots below a room's floor, with start ≤ ID < stop, whose last reply is not below it."""
+        rows = self._threads.scan(key, start=(start,), stop=(min(stop, floor),), reverse=reverse)
+        return (row[0] for row in rows if row[1] >= floor)
 
     def place(self, account: int, key: bytes, root: int) -> Place:
         row = self._places.get(key, root, account)

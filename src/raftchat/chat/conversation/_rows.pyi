@@ -57,8 +57,8 @@ class Rows:
         Also what it cost, with their removal, and the next `start`. None: all rows were read.
         """
 
-    def replies_to(self, room: int, root: int, first_id: int, last_id: int) -> list[int]:
-        """The messages of a range that name this thread, ascending. Reads all rows of the room in between."""
+    def replies_to(self, room: int, roots: frozenset[int], first_id: int, last_id: int) -> dict[int, list[int]]:
+        """By thread: the messages of a range that name it, ascending. Reads all rows of the room in between."""
 
     def changed(
         self, after_stamp: int, after_message: int, limit: int, wanted: Callable[[int], bool], look_max: int = ...

@@ -219,16 +219,17 @@ cdef class Rows:
                 reader.step()
         return found, spent, None
 
-    def replies_to(self, room, uint64_t root, first_id, last_id):
+    def replies_to(self, room, frozenset roots not None, first_id, last_id):
         cdef Reader reader
+        cdef uint64_t highest = max(roots)
         cdef int _
-        found = []
+        cdef dict found = {}
         for reader in _steps(self, (room,), (first_id,), (last_id + 1,)):
             for _ in range(STEP_ROWS):
                 if not reader.has_row:
                     break
-                if reader.row.other == root and reader.row.tag == THREAD:
-                    found.append(reader.row.message)
+                if reader.row.tag == THREAD and reader.row.other <= highest and reader.row.other in roots:
+                    found.setdefault(reader.row.other, []).append(reader.row.message)
                 reader.step()
         return found
 

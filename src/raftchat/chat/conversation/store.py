@@ -145,10 +145,9 @@ class Conversation(TablePart):
         """IDs, ascending."""
         return self.rows.others(self._room_of(key, root), root, REPLY)
 
-    def replies_to_expired(self, key: bytes, root: int, last_id: int) -> Sequence[int]:
-        """Like `replies`, for a first message that retention has removed with its rows. Searches up to `last_id`."""
-        room = self.rooms.get(key)
-        return () if room is None else self.rows.replies_to(room, root, max(root, self._dead.below(key)), last_id)
+    def replies_among(self, key: bytes, roots: frozenset[int], first_id: int, last_id: int) -> dict[int, list[int]]:
+        """Search a range of IDs for the replies of first messages that retention has removed with their rows."""
+        return self.rows.replies_to(self.rooms.get(key, 0), roots, max(first_id, self._dead.below(key)), last_id)
 
     def root_of(self, key: bytes, message_id: int) -> int:
         """The first message of the thread that a reply is in. Any other message is its own."""

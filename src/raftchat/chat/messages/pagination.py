@@ -6,7 +6,7 @@ it stays correct while messages are posted and removed.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
 from raftchat.chat.messages.message_edits import Changes
@@ -20,19 +20,35 @@ _STEP_MIN, _STEP_MAX = 100, 10_000
 class Undeleted:
     """A source without the messages that were deleted."""
 
-    def __init__(self, source: Source, changes: Changes, thinned: Thinned | None = None) -> None:
-        """`thinned`: what earlier pages have found in the one room that is asked for."""
+    def __init__(
+        self,
+        source: Source,
+        changes: Changes,
+        thinned: Thinned | None = None,
+        kept_among: Callable[[Sequence[int]], list[int]] | None = None,
+    ) -> None:
+        """`thinned`: what earlier pages have found in the one room that is asked for.
+
+        `kept_among(ids)`: those of these deleted messages that stay.
+        """
+        self._kept_among = kept_among
         self._source = source
         self._changes = changes
         self._thinned = thinned or Thinned()
         self.is_deleted = changes.is_deleted
+
+    def _shown_among(self, key: bytes, ids: Sequence[int]) -> list[int]:
+        live = self._changes.undeleted_among(key, ids)
+        if self._kept_among is None or len(live) == len(ids):
+            return live
+        return sorted(live + self._kept_among(sorted(set(ids).difference(live))))
 
     def below(self, key: bytes, index: int, limit: int, floor: int) -> Sequence[int]:
         found: list[int] = []
         step = max(limit, _STEP_MIN)
         while len(found) < limit and index > floor:
             ids, reached = self._thinned.below(self._source, key, index, step, floor)
-            found[:0] = live = self._changes.undeleted_among(key, ids)
+            found[:0] = live = self._shown_among(key, ids)
             is_thin = self._thinned.note(reached, index - 1, live, len(ids) - len(live))
             index, step = reached, min(2 * step, _STEP_MAX) if is_thin else max(limit, _STEP_MIN)
         return found[-limit:]
@@ -42,7 +58,7 @@ class Undeleted:
         step = max(limit, _STEP_MIN)
         while len(found) < limit and index < last_index:
             ids, reached = self._thinned.above(self._source, key, index, step, last_index)
-            found += (live := self._changes.undeleted_among(key, ids))
+            found += (live := self._shown_among(key, ids))
             is_thin = self._thinned.note(index + 1, reached, live, len(ids) - len(live))
             index, step = reached, min(2 * step, _STEP_MAX) if is_thin else max(limit, _STEP_MIN)
         return found[:limit]
@@ -57,11 +73,22 @@ class Page(NamedTuple):
     """Cursor: `after` this ID there is more. None: nothing newer."""
 
 
-def select(source: Source, room: Room, key: bytes, last_index: int, how: str, cursor: int, limit: int) -> Page:
+def select(
+    source: Source,
+    room: Room,
+    key: bytes,
+    last_index: int,
+    how: str,
+    cursor: int,
+    limit: int,
+    *,
+    may_lack_ends: bool = False,
+) -> Page:
     """One page of a room, as of entry `last_index`. Raises the log's read errors.
 
     `how` is `newest`, `before`, `after` or `around`. The ID `cursor` need not exist. `around` centres the page on it,
-    and returns fewer than `limit` only if the room has no more.
+    and returns fewer than `limit` only if the room has no more. `may_lack_ends`: the room's first and last ID are only
+    bounds of what the source has.
     """
     assert room.last_id <= last_index
     end = last_index + 1
@@ -73,7 +100,7 @@ def select(source: Source, room: Room, key: bytes, last_index: int, how: str, cu
         return source.above(key, max(min(index, last_index), room.floor - 1), limit, last_index)
 
     def is_deleted(number: int) -> bool:
-        return isinstance(source, Undeleted) and source.is_deleted(number)
+        return may_lack_ends or (isinstance(source, Undeleted) and source.is_deleted(number))
 
     if not room.count:
         return Page((), None, None)

@@ -102,9 +102,10 @@ def stored_message(services: Services, room: bytes, message_id: int) -> Message 
 
 
 def thread_of(services: Services, room: bytes, message_id: int) -> int:
-    """The first message of that message's thread. 0 if there is no such message."""
-    found = stored_message(services, room, message_id) if message_id else None
-    return 0 if found is None else int(found.members.get("Thread", message_id))
+    """The first message of that message's thread. 0 if there is neither such a message nor its placeholder."""
+    if (found := stored_message(services, room, message_id) if message_id else None) is not None:
+        return int(found.members.get("Thread", message_id))
+    return message_id if services.replica.has_placeholder(room, message_id) else 0
 
 
 def message_not_found(room: bytes, message_id: int) -> Problem:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from starlette.types import Receive, Scope, Send
 
+from raftchat.chat.conversation.placeholders import DELETED, EXPIRED
 from raftchat.chat.conversation.store import ROWS_MAX
 from raftchat.config import MIB, Config
 from raftchat.server.access.identity import session_of
@@ -48,6 +49,11 @@ class History:
                 api.INDEX,
                 "Only the thread of this message: its first message, unless deleted or expired, and all replies.",
             ),
+            api.flag(
+                "placeholders",
+                "`true`: a thread whose first message is gone has a placeholder with `Gone` in its place, as long as it"
+                " has replies.",
+            ),
             *api.CONSISTENCY,
         ],
         extra_slashes=True,
@@ -70,9 +76,15 @@ class History:
 
 @api.schemas
 def _schemas(config: Config) -> Json:
-    text = {"type": "string", "maxLength": config.message_size_max_bytes, "description": "Empty only with `Files`."}
+    text = {
+        "type": "string",
+        "maxLength": config.message_size_max_bytes,
+        "description": "Empty only with `Files` or `Gone`.",
+    }
+    user = api.name_shape(config)
+    user |= {"pattern": f"^$|{user['pattern']}", "description": f"{user['description']} Empty only with `Gone`."}
     message = api.shape(
-        {"ID": api.ID, "PostedAt": api.TIME, "User": api.name_shape(config), "Message": text},
+        {"ID": api.ID, "PostedAt": api.TIME, "User": user, "Message": text},
         **served_schemas(),
         **_conversation_shapes(),
     )
@@ -91,5 +103,11 @@ def _conversation_shapes() -> dict[str, Json]:
         "Pinned": {"type": "boolean", "description": "Only of a pinned message, and then true."},
         "Replies": count | {"description": replies},
         "LastReplyID": api.ID | {"description": "Only with `Replies`."},
+        "Gone": {
+            "type": "string",
+            "enum": [DELETED, EXPIRED],
+            "description": "Only with `placeholders=true`: why this first message of a thread is gone. If retention"
+            " removed it, `PostedAt` is that of the room's oldest message.",
+        },
         "Reactions": {"type": "array", "items": reaction, "description": "In order of each emoji's oldest reaction."},
     }

@@ -14,6 +14,8 @@ from typing import NamedTuple
 from urllib.parse import quote
 
 from raftchat.chat.accounts.accounts import Session
+from raftchat.chat.conversation.placeholders import render_with_placeholders, select_with_placeholders
+from raftchat.chat.conversation.store import Changed
 from raftchat.chat.conversation.threads import page_of_thread
 from raftchat.chat.messages import pagination
 from raftchat.chat.messages.pagination import Page
@@ -22,6 +24,7 @@ from raftchat.chat.rooms.room import Room
 from raftchat.server.http.problems import Problem, unreadable
 from raftchat.server.http.query import INDEX_MAX, Query
 from raftchat.server.http.security import API_HEADERS, Headers
+from raftchat.server.services.applying.applied import Slice, Stage
 from raftchat.server.services.feature import Feature
 from raftchat.server.services.services import Services
 from raftchat.server.views.page_cache import PageCache
@@ -45,6 +48,7 @@ class PageRequest(NamedTuple):
     local: bool
     min_index: int
     thread: int | None
+    placeholders: bool = False
 
 
 class Pages(Feature):
@@ -53,6 +57,18 @@ class Pages(Feature):
         self._cache = PageCache(services.config.known_pages_max_bytes).follow(services.replica)
         self._parse_cached = lru_cache(maxsize=4096)(self._parse)
         self._thinned_in = lru_cache(maxsize=64)(lambda key: Thinned())
+        self._thinned_with_placeholders_in = lru_cache(maxsize=64)(lambda key: Thinned())
+        forget = self._thinned_with_placeholders_in.cache_clear
+        services.replica.subscribe(self._notice_new_placeholders, Stage.FIRST, recover=forget)
+
+    def _notice_new_placeholders(self, applied: Slice) -> None:
+        """A first reply can be applied after its message's deletion. Pages may have learnt to skip that message."""
+        state = self._services.replica.state
+        for changed in applied.events(Changed):
+            if state.changes.deleted_in(changed.key) and state.changes.is_deleted(changed.id):
+                replies = state.conversation.replies(changed.key, changed.id)
+                if replies and replies[0] >= applied.first_index:
+                    self._thinned_with_placeholders_in.cache_clear()
 
     def request(self, segment: bytes, query_string: bytes) -> PageRequest:
         """Parse a request. `segment`: the raw path segment that names the room. Raises Problem."""
@@ -78,6 +94,7 @@ class Pages(Feature):
             query.local(),
             query.min_index(),
             query.position("thread"),
+            query.flag("placeholders"),
         )
 
     def render(self, request: PageRequest, session: Session | None) -> tuple[bytes, bytes]:
@@ -113,8 +130,14 @@ class Pages(Feature):
     def _select(self, request: PageRequest, room: Room) -> Page:
         replica = self._services.replica
         if request.thread is not None:
-            ids = self._thread(request.key, room, request.thread)
+            root, ids = self._thread(request.key, room, request.thread)
+            is_live = replica.stored_fields(request.key, root) is not None
+            if is_live or (request.placeholders and replica.has_placeholder(request.key, root)):
+                ids = [root, *ids]
             return page_of_thread(ids, request.how, request.cursor, request.limit)
+        if request.placeholders:
+            sources = replica.reader, replica.expired_threads, self._thinned_with_placeholders_in(request.key)
+            return select_with_placeholders(replica.state, *sources, room, request.how, request.cursor, request.limit)
         source: Source = replica.reader
         if replica.state.changes.deleted_in(request.key):
             source = pagination.Undeleted(source, replica.state.changes, self._thinned_in(request.key))
@@ -122,32 +145,34 @@ class Pages(Feature):
             source, room, request.key, replica.applied_index, request.how, request.cursor, request.limit
         )
 
-    def _thread(self, key: bytes, room: Room, message_id: int) -> Sequence[int]:
-        """The live messages of the thread that this message begins or is in."""
+    def _thread(self, key: bytes, room: Room, message_id: int) -> tuple[int, Sequence[int]]:
+        """The first message, which may be gone, and the live replies of the thread that this one begins or is in."""
         if message_id > room.last_id:
-            return ()
+            return message_id, ()
         replica = self._services.replica
         conversation = replica.state.conversation
         root = conversation.root_of(key, message_id) if message_id >= room.floor else message_id
-        if root < room.floor:
-            if message_id < room.floor or not conversation.replies(key, message_id):
-                return replica.replies(key, root)
+        if root < room.floor <= message_id and conversation.replies(key, message_id):
             root = message_id  # It began a thread of its own, before `LATE_REPLIES_LEVEL`.
-        replies = conversation.replies(key, root)
-        return replies if replica.stored_fields(key, root) is None else [root, *replies]
+        return root, replica.replies(key, root)
 
     def _render(self, request: PageRequest, page: Page) -> tuple[bytes, bytes]:
         body = b"[]"
         if len(page.ids) > _BLOCK:
             body, page = self._render_blocks(request, page)
         elif page.ids:
-            body = self._page(request.key, page.ids)
+            body = self.messages(request, page.ids)
         if page.older is None and page.newer is None:
             return body, b""
         return body, _link(request, page)
 
-    def _page(self, key: bytes, ids: Sequence[int]) -> bytes:
-        return self._services.replica.messages(key, ids)
+    def messages(self, request: PageRequest, ids: Sequence[int]) -> bytes:
+        """A JSON array of some IDs that `select` has just returned for this request. Raises as `render`."""
+        replica = self._services.replica
+        if not request.placeholders:
+            return replica.messages(request.key, ids)
+        sources = replica.state, replica.reader, replica.expired_threads
+        return render_with_placeholders(*sources, request.key, ids, replica.messages)
 
     def unreadable(self, error: Exception) -> Problem:
         """Log a read error and return the client's answer, which reveals neither file nor position."""
@@ -166,12 +191,12 @@ class Pages(Feature):
             if stop < len(ids) and (newer or start == 0):
                 block = ids[stop : stop + _BLOCK]
                 stop += len(block)
-                blocks.append(self._page(request.key, block)[1:-1])
+                blocks.append(self.messages(request, block)[1:-1])
                 size_bytes += len(blocks[-1])
             else:
                 block = ids[max(0, start - _BLOCK) : start]
                 start -= len(block)
-                blocks.appendleft(self._page(request.key, block)[1:-1])
+                blocks.appendleft(self.messages(request, block)[1:-1])
                 size_bytes += len(blocks[0])
             newer = not newer
         return b"[" + b",".join(blocks) + b"]", pagination.part(page, start, stop)
@@ -188,6 +213,8 @@ def _link(request: PageRequest, page: Page) -> bytes:
     tail = f"&limit={request.limit}" + ("&consistency=local" if request.local else "")
     if request.thread is not None:
         tail += f"&thread={request.thread}"
+    if request.placeholders:
+        tail += "&placeholders=true"
     links = []
     if page.older is not None:
         # A cursor above INDEX_MAX would be refused.

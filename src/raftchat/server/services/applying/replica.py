@@ -22,6 +22,7 @@ import orjson
 from raftchat._log import Entry, LogError, Mapped, suspects
 from raftchat.chat import apply
 from raftchat.chat.commands import KIND_POST
+from raftchat.chat.conversation.expired_threads import ExpiredThreads
 from raftchat.chat.conversation.store import Changed
 from raftchat.chat.messages.message import fields_of
 from raftchat.chat.messages.rendering import name_json, render_messages
@@ -118,6 +119,7 @@ class Replica:
         self.behind = False
         """Entries after `committed_index` will not arrive for a while."""
         self.faults = faults
+        self.expired_threads = ExpiredThreads()
         self._config = config
         self._loop = loop
         self._clock_s = clock_s
@@ -389,9 +391,14 @@ class Replica:
             return ()
         if root >= room.floor:
             return conversation.replies(key, root)
-        # Only a thread without a reply since feature level 3 does not know its end.
-        thread = self.state.threads.get(key, root)
-        return conversation.replies_to_expired(key, root, (thread and thread.last_reply) or room.last_id)
+        return self.expired_threads.replies(self.state, key, [root])[root]
+
+    def has_placeholder(self, key: bytes, root: int) -> bool:
+        """Whether this message is gone, and its thread still has a reply (`chat/conversation/placeholders.py`)."""
+        state, room = self.state, self.state.room(key)
+        if room is None or not 0 < root <= room.last_id or state.threads.get(key, root) is None:
+            return False
+        return (root < room.floor or state.changes.is_deleted(root)) and bool(self.replies(key, root))
 
     def stored_fields(self, key: bytes, message_id: int) -> dict[str, Any] | None:
         """A message's stored members after its last edit; None if the room has no such live message.

@@ -46,20 +46,26 @@ async def _replies(call: Call) -> Json:
     ts, room, replica = call.text("ts", required=True), await call.room(), call.services.replica
     call.require_invited(room)
     root = message_of(replica, room, ts) or 0
-    served, has_replies = served_message(call, room, root), bool(root and replica.replies(room, root))
-    if served is None and not has_replies:
+    served, ids = served_message(call, room, root), replica.replies(room, root) if root else ()
+    if served is not None:
+        first = call.shapes.message(room, served)
+    elif ids:
+        first = _tombstone(call, room, {"ID": root, "Replies": len(ids), "LastReplyID": ids[-1]})
+    else:
         raise SlackError("thread_not_found")
-    first = _tombstone(message_ts(replica, room, root)) if served is None else call.shapes.message(room, served)
     span = _span(call, room, forward=True)
     replies, last = list[Json](), None
-    if has_replies:
+    if ids:
         replies, last = await _page(call, room, span._replace(after=max(span.after, root)), root, forward=True)
     return {"messages": [first, *replies], "has_more": last is not None, **next_cursor(last)}
 
 
-def _tombstone(ts: str) -> Json:
-    text = "This message was deleted."
-    return {"type": "message", "subtype": "tombstone", "user": "USLACKBOT", "text": text, "ts": ts, "thread_ts": ts}
+def _tombstone(call: Call, room: bytes, placeholder: Json) -> Json:
+    """What stands for the first message of a thread when that is gone."""
+    replica, text = call.services.replica, "This message was deleted."
+    ts, latest = (message_ts(replica, room, placeholder[name]) for name in ("ID", "LastReplyID"))
+    thread = {"thread_ts": ts, "reply_count": placeholder["Replies"], "latest_reply": latest}
+    return {"type": "message", "subtype": "tombstone", "user": "USLACKBOT", "text": text, "ts": ts, **thread}
 
 
 def _span(call: Call, room: bytes, *, forward: bool) -> _Span:
@@ -88,19 +94,25 @@ async def _page(
     """The messages in the order of the walk, and the last ID that it passed, if more follow."""
     services, limit, pages = call.services, limit_of(call), Pages.of(call.services)
     how, messages = "after" if forward else "before", list[Json]()
+    # A program has to ask for them, because released versions listed none.
+    has_tombstones = thread is None and call.flag("include_tombstones")
+
+    def shaped(served: Json) -> Json:
+        return _tombstone(call, room, served) if "Gone" in served else call.shapes.message(room, served)
 
     async def walk(slices: TimeSlices) -> int | None:
         last, size_bytes, examined = span.after if forward else span.before, 0, 0
         while True:
-            found = pages.select(PageRequest(room, _STEP, how, last, False, 0, thread), call.session).ids
+            request = PageRequest(room, _STEP, how, last, False, 0, thread, has_tombstones)
+            found = pages.select(request, call.session).ids
             if not (inside := [id for id in found if span.after < id < span.before]):
                 return None
-            rendered = services.replica.messages(room, inside)
+            rendered = pages.messages(request, inside)
             for served in orjson.loads(rendered)[:: 1 if forward else -1]:
                 if thread is not None or "ThreadOnly" not in served:
                     if len(messages) == limit:
                         return last
-                    messages.append(call.shapes.message(room, served))
+                    messages.append(shaped(served))
                 last = served["ID"]
                 await slices.pause_if_due()
             size_bytes, examined = size_bytes + len(rendered), examined + len(inside)
