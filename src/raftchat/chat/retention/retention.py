@@ -56,6 +56,8 @@ class RoomLoss(NamedTuple):
     bytes: int
     removed: bool
     """The room itself is removed too."""
+    below: int
+    """The messages with a lower ID go."""
 
 
 @dataclass(slots=True)
@@ -380,10 +382,10 @@ class _Planner:
         commands = self._plan.commands
         for key, room in self._removed.items():
             commands.append(remove_room(key, room.last_id))
-            self._plan.rooms.append(RoomLoss(key, room.count, room.bytes, removed=True))
+            self._plan.rooms.append(RoomLoss(key, room.count, room.bytes, removed=True, below=room.last_id + 1))
         commands += _split(map(trim_json, self._trims()), self._record_size_max_bytes)
         for key, cut in self._cuts.items():
-            self._plan.rooms.append(RoomLoss(key, cut.messages, cut.bytes, removed=False))
+            self._plan.rooms.append(RoomLoss(key, cut.messages, cut.bytes, removed=False, below=cut.floor))
 
     def _trims(self) -> Iterator[RoomTrim]:
         for key, cut in list(self._cuts.items()):

@@ -34,14 +34,13 @@ from raftchat.server.http.problems import Problem, refused_body, unreadable
 from raftchat.server.routes.cluster import raft_status
 from raftchat.server.routes.request import query_of, room_of
 from raftchat.server.services.services import Services
+from raftchat.server.views.retention import LISTED_MAX, NOTABLE, dry_run_json
 from raftchat.units import format_duration
 
 log = logging.getLogger(__name__)
 
 _EXAMINED_MAX = 2_000
 """Rooms that a dry run examines in detail. Each takes about 50 µs, during which other requests wait."""
-_LISTED_MAX = 1000
-"""Rooms that a dry run lists by name."""
 _CLUSTER = b""
 """Key of the cluster's policy; no room has it."""
 _EFFECTIVE = "Effective"
@@ -160,7 +159,7 @@ async def _dry_run(services: Services, request: Request, key: bytes, policy: Pol
     except (_log.LogError, OSError) as error:
         log.error("A retention dry run cannot read the log: %s", error)
         raise unreadable() from None
-    shown = plan_json(plan)
+    shown = await dry_run_json(services, manager.session, plan)
     if policy is not None and policy.max_file_bytes is not None:
         references = services.replica.state.files.references
         size_bytes = references.bytes_in(key) if key else references.size_bytes
@@ -273,15 +272,6 @@ def _policy(body: bytes, key: bytes) -> Policy:
         raise refused_body(refused) from None
 
 
-def plan_json(plan: Plan) -> dict[str, Any]:
-    """The answer of a dry run: at most `_LISTED_MAX` rooms, the greatest losses first."""
-    shown = plan.to_json()
-    shown["Rooms"].sort(key=lambda room: (-room["Messages"], room["Name"]))
-    shown["Truncated"] = plan.more or len(shown["Rooms"]) > _LISTED_MAX
-    del shown["Rooms"][_LISTED_MAX:]
-    return shown
-
-
 _NUMBER_PATTERN = r"\s*[0-9]{1,18}(\.[0-9]{1,18})?\s*"
 _AGE_PATTERN = rf"^{_NUMBER_PATTERN}([mM][sS]|[sSmhHdD])\s*$"
 _AGE: Json = {
@@ -343,6 +333,7 @@ def _schemas(config: Config) -> Json:
         "RoomRetention": api.shape(
             {**room, "Effective": effective}, MaxFileBytes=_FILES_SERVED, RemovalHeldBack=held_back
         ),
+        "RoomLimits": _room_limits_shape(),
         "DryRun": _dry_run_shape(config),
         "RemovalHeldBack": {
             "type": "object",
@@ -363,8 +354,21 @@ def _schemas(config: Config) -> Json:
     }
 
 
+def _room_limits_shape() -> Json:
+    number = {"type": "integer"}
+    shared = {
+        "type": "array",
+        "items": {"type": "string", "enum": ["messages", "files", "rooms"]},
+        "description": "What the cluster limits for all rooms together. Only administrators get those values.",
+    }
+    age = {"type": "number", "description": "In seconds: the room's own, or the cluster's."}
+    limits = api.shape({}, MaxAge=age, MaxMessages=number, MaxBytes=number, MaxFileBytes=number, Shared=shared)
+    return limits | {"description": "The retention limits in force. Only if there are any, and you may read the room."}
+
+
 def _dry_run_shape(config: Config) -> Json:
     number = {"type": "integer"}
+    notable = {name: number | {"description": f"Only if any are removed: {text}"} for name, text in NOTABLE.items()}
     loss = {
         "Name": api.room_shape(config),
         "Messages": number,
@@ -373,8 +377,8 @@ def _dry_run_shape(config: Config) -> Json:
     }
     rooms = {
         "type": "array",
-        "items": api.shape(loss),
-        "description": f"At most {_LISTED_MAX} rooms, the greatest losses first.",
+        "items": api.shape(loss, **notable),
+        "description": f"At most {LISTED_MAX} rooms, the greatest losses first.",
     }
     truncated = {
         "type": "boolean",
@@ -382,6 +386,7 @@ def _dry_run_shape(config: Config) -> Json:
     }
     return api.shape(
         {"Messages": number, "Bytes": number, "Rooms": rooms, "Truncated": truncated},
+        **notable,
         FileBytes=number | {"description": "With `MaxFileBytes`: at least this much of files is removed."},
         RemovalHeldBack=api.ref("RemovalHeldBack"),
     )

@@ -27,9 +27,10 @@ from raftchat.server.http.problems import Problem
 from raftchat.server.http.query import Query
 from raftchat.server.http.security import Headers
 from raftchat.server.routes.request import client_of, query_of
-from raftchat.server.routes.retention import DRY_RUN, DRY_RUN_ANSWER, plan_json
+from raftchat.server.routes.retention import DRY_RUN, DRY_RUN_ANSWER
 from raftchat.server.services.services import Services
 from raftchat.server.services.time_slices import TimeSlices
+from raftchat.server.views.retention import dry_run_json
 from raftchat.server.views.rooms import NEW_DAYS, page_of_rooms, room_json
 
 _REDIRECT = {
@@ -54,6 +55,7 @@ def details_shape(config: Config, more: Json) -> Json:
         Archived={"type": "boolean", "description": "`true` for an archived room."},
         Announcements={"type": "boolean", "description": "`true`: only owners and administrators post; others reply."},
         External={"type": "boolean", "description": "`true` if an external person may read the room."},
+        Retention=api.ref("RoomLimits"),
         Notes={"type": "boolean", "description": "`true` for the direct room of one person."},
         New={
             "type": "boolean",
@@ -230,7 +232,8 @@ async def _remove_room(services: Services, scope: Scope, receive: Receive, send:
         await services.wait_current()
         await room_manager(services, caller_of(scope), key)  # The right may have ended meanwhile.
         require_current(services, manager.session)
-        await json_response(services, plan_json(_losses(services, key)))(scope, receive, send)
+        shown = await dry_run_json(services, manager.session, _losses(services, key))
+        await json_response(services, shown)(scope, receive, send)
         return
     if not _exists(services, key):
         # This worker may be behind. A linearizable read confirms that there is no such room, without a log entry.
@@ -243,7 +246,9 @@ async def _remove_room(services: Services, scope: Scope, receive: Receive, send:
 
 def _losses(services: Services, key: bytes) -> Plan:
     room = services.replica.state.room(key)
-    return Plan(rooms=[] if room is None else [RoomLoss(key, room.count, room.bytes, removed=True)])
+    if room is None:
+        return Plan()
+    return Plan(rooms=[RoomLoss(key, room.count, room.bytes, removed=True, below=room.last_id + 1)])
 
 
 def _exists(services: Services, key: bytes) -> bool:

@@ -16,6 +16,7 @@ from raftchat.server.services.link.pending import rfc3339
 from raftchat.server.services.read_queue import Requester
 from raftchat.server.services.services import Services
 from raftchat.server.services.time_slices import TimeSlices
+from raftchat.server.views.retention import limits_json
 from raftchat.server.views.unread import UnreadCounts
 
 
@@ -51,6 +52,8 @@ def room_json(services: Services, session: Session | None, room: Room) -> dict[s
     # Administrators also list rooms that they may not read.
     if (topic := state.topics.text(key)) and services.visibility.sees(session, key):
         shown["Topic"] = topic
+    if (limits := limits_json(state, key)) and services.visibility.sees(session, key):
+        shown["Retention"] = limits
     if (settings := state.room_settings.of.get(key)) is not None:
         if not services.visibility.sees(session, key):
             settings = settings._replace(title="")
