@@ -55,13 +55,15 @@ export function sendLater(app, post, draft) {
 
 /** @param {App} app @param {string} typed What follows /remind. @param {() => void} [done] */
 export function remindOfNote(app, typed, done) {
-  const [state, { note, at: understood }] = [{ key: randomKey() }, parseReminder(typed)];
+  const [state, { note, at: understood, isUnclear }] = [{ key: randomKey() }, parseReminder(typed)];
   const save = async (/** @type {Date} */ at, /** @type {string} */ text) => {
     await once(state, (key) => app.chat.remind({ text, at, key }));
     done?.();
     confirm(app, `You will be reminded ${whenText(at)}.`);
   };
-  const [about, focus] = ["Only you get it, once.", note && (understood ? "button.yes" : ".choices button")];
+  const about = `${isUnclear ? "Your words do not give one clear time ahead, so please choose it. " : ""}Only you get it, once.`;
+  // After a time that was not understood, a second Enter must not choose another.
+  const focus = note && (understood ? "button.yes" : isUnclear ? "input" : ".choices button");
   askWhen({ title: "Remind me", yes: "Remind me", about, text: { label: "Note", value: note }, at: understood, focus, save, failed: app.notice });
 }
 

@@ -7,7 +7,7 @@ import { inDays, inMinutes, nextMonday } from "../text/times.js";
 import { Form } from "../ui/form.js";
 import { html } from "../ui/render.js";
 import { withEmoji } from "../writing/emoji-codes.js";
-import { timeField } from "./when.js";
+import { skippedTime, timeField } from "./when.js";
 
 /** @type {[string, () => Date][]} */
 const CHOICES = [
@@ -39,7 +39,8 @@ function choiceView([text, end]) {
 }
 
 function view() {
-  const submit = (/** @type {Record<string, string>} */ { text, at }) => save(cleanName(text), at && cleanName(text) ? new Date(at) : undefined);
+  const submit = (/** @type {Record<string, string>} */ { text, at }) =>
+    skippedTime(at) ? form.reject({ at: skippedTime(at) }) : save(cleanName(text), at && cleanName(text) ? new Date(at) : undefined);
   const field = { name: "text", label: "Status", hint: "An emoji at its start shows beside your name.", codes: /^profile_/ };
   return html`
     ${dialog.heading("Your status")}

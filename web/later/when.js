@@ -34,6 +34,10 @@ export function timeField(owner, { label, value, hint = "" }) {
       aria-describedby=${control.noteID} />`);
 }
 
+/** Why the value of a `timeField` is no time, or "". The browser would take the hour after it. @param {string} value */
+export const skippedTime = (value) =>
+  new Date(value).getTime() && !fieldValue(new Date(value)).endsWith(value.slice(-5)) ? "The clocks skip this time on that day. Choose another." : "";
+
 /** @param {Date} at @param {Record<string, string>} values */
 async function save(at, { text = "", room = "" }) {
   const question = asked;
@@ -59,7 +63,8 @@ const roomField = ({ chosen, titles }) => form.labelled({ name: "room", label: "
 
 function view() {
   const { title, about, text, rooms, at, yes, choices } = asked;
-  const submit = (/** @type {Record<string, string>} */ values) => save(at && values.at === fieldValue(at) ? at : new Date(values.at), values);
+  const submit = (/** @type {Record<string, string>} */ values) =>
+    skippedTime(values.at) ? form.reject({ at: skippedTime(values.at) }) : save(at && values.at === fieldValue(at) ? at : new Date(values.at), values);
   const choice = (/** @type {[string, Date]} */ [label, time]) => html`
     <button type="button" aria-disabled=${form.busy} @click=${(/** @type {any} */ { currentTarget }) => save(time, /** @type {any} */ (Object.fromEntries(new FormData(currentTarget.form))))}>
       <span>${label}</span> <small>${time !== NOW && whenText(time)}</small></button>`;

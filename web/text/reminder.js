@@ -1,43 +1,45 @@
 // Reads what follows /remind as Slack's users type it: "me to water the plants tomorrow at 9am".
-// Only English, and only a time at the start or the end. The dialog shows the result before anything is saved.
+// It understands the whole time or offers none. The dialog shows the result before anything is saved.
 
-import { inDays, inMinutes, MORNING_HOUR } from "./times.js";
+import { namesDay, phrasesIn, timeOf } from "./time-phrases.js";
+import { mayNameDay, mayQualify, speaksOfTime } from "./time-words.js";
 
-const WEEKDAYS = ["sunday", "monday", "tuesday", "wednesday", "thursday", "friday", "saturday"];
-const UNIT_MINUTES = { m: 1, h: 60 };
-const UNIT_DAYS = { d: 1, w: 7 };
-const DELAY = String.raw`in (\d{1,4}|an?) ?(mins?|minutes?|hours?|days?|weeks?)`;
-const DAY = `(?:on |next )?(today|tomorrow|${WEEKDAYS.join("|")})`;
-const CLOCK = String.raw`at (\d\d?)(?::([0-5]\d))? ?(am|pm)?`;
-const WHEN = `(?:${DELAY}|${DAY}(?: ${CLOCK})?|${CLOCK}(?: ${DAY})?)`;
-const AT_START = new RegExp(String.raw`^${WHEN}(?:\s+(?:to|that|about)\s+|$)`, "i");
-const AT_END = new RegExp(String.raw`\s${WHEN}$`, "i");
+const LINK = /^(?:,?\s+(?:to|that|about)|:|\s+[-–—])\s+/i; // between a time and the note after it
+const QUOTED = /"[^"]*"|“[^“”]*”|`[^`]*`/g;
 
-/** @param {string} phrase In lower case. @param {Date} now */
-function timeOf(phrase, now) {
-  const [, amount, unit] = new RegExp(DELAY).exec(phrase) ?? [];
-  if (amount) {
-    const [count, letter] = [amount.startsWith("a") ? 1 : Number(amount), unit[0]];
-    if (letter === "m" || letter === "h") return inMinutes(count * UNIT_MINUTES[letter], now);
-    return inDays(count * UNIT_DAYS[/** @type {"d" | "w"} */ (letter)], MORNING_HOUR, now);
+/**
+ * The note around a phrase, or null if some of its words may belong to the time.
+ * @param {string} text @param {import("./time-phrases.js").Phrase} phrase
+ */
+function noteAround(text, phrase) {
+  const [before, after] = [text.slice(0, phrase.start).trimEnd(), text.slice(phrase.end).replace(/^[.!]*\s*$/, "")];
+  const link = LINK.exec(after)?.[0] ?? "";
+  const rest = after.slice(link.length).replace(/^,?\s*/, "");
+  const [previous = "", next = ""] = [before.split(/\s/).at(-1), rest.split(/\s/, 1)[0]];
+  if (mayQualify(previous) || speaksOfTime(`${before} … ${rest}`) || (!namesDay(phrase) && mayNameDay(`${before} ${rest}`))) return null;
+  if (link) {
+    if (/^\d/.test(next) || (/to|[-–—]/i.test(link) && mayQualify(next))) return null; // "at 10 to 5", "at 9 - ten"
+  } else if (rest) {
+    // Unknown words may follow only a time that comes first, and only if they look like no place and no counted things.
+    const isOpen = /(?:^|\s)(?:at|the) +\S+$/i.test(text.slice(0, phrase.end)) && !/\d ?[ap]\.?m\.?$|:\d\d$|noon$/i.test(text.slice(0, phrase.end));
+    if (before || isOpen || mayQualify(next) || !/^(?!(?:in|on|at)\s|\S+\s+time\b)[\p{Ll}\p{Lo}"“`]/u.test(rest)) return null;
   }
-  const [, day] = new RegExp(DAY).exec(phrase) ?? [];
-  const [, hours, minutes, half] = new RegExp(CLOCK).exec(phrase) ?? [];
-  if (Number(hours) > (half ? 12 : 23)) return null;
-  // Nobody means "at 3" in the night.
-  const isAfternoon = half ? half === "pm" : !minutes && Number(hours) < 7;
-  const hour = hours ? (half ? Number(hours) % 12 : Number(hours)) + (isAfternoon ? 12 : 0) : MORNING_HOUR;
-  const on = (/** @type {number} */ days) => new Date(inDays(days, hour, now).setMinutes(Number(minutes ?? 0)));
-  if (!day) return on(on(0) > now ? 0 : 1);
-  return on(WEEKDAYS.includes(day) ? ((WEEKDAYS.indexOf(day) - now.getDay() + 6) % 7) + 1 : Number(day === "tomorrow"));
+  return before && rest ? before + link + rest : before.replace(/[,\s]*[,–—-]$/, "") || rest;
 }
 
-/** A time that is not understood, has passed or repeats stays in the note. @param {string} typed */
+/**
+ * `at` is given only if all that the text says about a time was understood. Otherwise those words stay in the note, and
+ * `isUnclear` is true.
+ * @param {string} typed
+ * @returns {{ note: string, at?: Date, isUnclear: boolean }}
+ */
 export function parseReminder(typed, now = new Date()) {
   const text = typed.trim().replace(/^me(\s+|$)/i, "");
-  const found = /\bevery\b/i.test(text) ? null : (AT_START.exec(text) ?? AT_END.exec(text));
-  const at = found && timeOf(found[0].toLowerCase(), now);
-  const isAhead = found && at && at > now;
-  const note = isAhead ? text.slice(0, found.index) + text.slice(found.index + found[0].length) : text;
-  return { note: note.replace(/^to\s+/i, "").trim(), at: isAhead ? at : undefined };
+  const found = phrasesIn(text.replace(QUOTED, (quote) => "…".repeat(quote.length)), now);
+  // Alone, these are ordinary words: "watch the sun", "book a night".
+  const phrases = found.filter(({ start, end }) => !/^(?:sun|sat|wed|morning|afternoon|evening|night)\.?$/i.test(text.slice(start, end)));
+  const at = phrases.length === 1 ? timeOf(phrases[0], now) : undefined;
+  const note = at ? noteAround(text, phrases[0]) : null;
+  const bare = (/** @type {string} */ words) => words.replace(/^to\s+/i, "").trim();
+  return note === null ? { note: bare(text), isUnclear: phrases.length > 0 || speaksOfTime(text) } : { note: bare(note), at, isUnclear: false };
 }

@@ -2,19 +2,25 @@
 
 from __future__ import annotations
 
+import contextlib
+import re
 from datetime import datetime, timedelta
 
 import click
+
+_DAY = r"\d{4}-?(?:\d\d-?\d\d|W\d\d-?\d)"
+_DAY_OR_TIME = re.compile(rf"{_DAY}(?P<time>[^\d+-]\d.*)?")
+"""Python would also read a week as its Monday, and the offset in 2030-03-31+02:00 as two o'clock."""
 
 
 def _as_time(ctx: click.Context, param: click.Parameter, text: str | None) -> str | None:
     """A day is included, and both forms are in this machine's time zone unless they name one."""
     if text is None:
         return None
-    try:
-        return (datetime.fromisoformat(text) + timedelta(days=":" not in text)).astimezone().isoformat()
-    except (ValueError, OverflowError):
-        raise click.BadParameter("give a day such as 2030-03-31, or a time such as 2030-03-31T18:00") from None
+    if found := _DAY_OR_TIME.fullmatch(text):
+        with contextlib.suppress(ValueError, OverflowError):
+            return (datetime.fromisoformat(text) + timedelta(days=not found["time"])).astimezone().isoformat()
+    raise click.BadParameter("give a day such as 2030-03-31, or a time such as 2030-03-31T18:00")
 
 
 def end_text(until: str | None) -> str:

@@ -1,0 +1,121 @@
+// What follows /remind: the whole time is understood, or none is offered.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+process.env.TZ = "Europe/Berlin";
+const { fieldValue } = await import("../../web/text/times.js");
+const { parseReminder } = await import("../../web/text/reminder.js");
+
+// The clocks go forward in the coming night.
+const SATURDAY = new Date("2027-03-27T18:00+01:00");
+const rows = (table) => table.trim().split(/\s*\n\s*/).map((row) => row.split(/ *\| */));
+const offered = (typed, now) => fieldValue(parseReminder(typed, now).at);
+
+test("the usual English forms are understood, and leave the note", () => {
+  for (const [typed, note, time] of rows(`
+    me to pay on 1 April at 9am | pay | 2027-04-01T09:00
+    me to pay on April 1st, 2028 at 9:15 p.m. | pay | 2028-04-01T21:15
+    me to pay at 17:30 on the 3rd of May. | pay | 2027-05-03T17:30
+    me on Thursday, 1 Apr at noon to pay | pay | 2027-04-01T12:00
+    me to pay Thursday the 1st | pay | 2027-04-01T09:00
+    me to pay on the 30th | pay | 2027-03-30T09:00
+    renew Jan 15 | renew | 2028-01-15T09:00
+    leap on 29 February | leap | 2028-02-29T09:00
+    pay 2027-04-01 | pay | 2027-04-01T09:00
+    pay on 2027-04-01 14:00 | pay | 2027-04-01T14:00
+    pay 2027-04-01T05:30 | pay | 2027-04-01T05:30
+    pay on 1.4.2027 at 9.30 | pay | 2027-04-01T09:30
+    pay on 13/4 | pay | 2027-04-13T09:00
+    pay 4/13/2027 3pm | pay | 2027-04-13T15:00
+    me to water plants tomorrow at 9am | water plants | 2027-03-28T09:00
+    me to  water plants  tomorrow  at 9 AM! | water plants | 2027-03-28T09:00
+    me tomorrow 10am call Bob | call Bob | 2027-03-28T10:00
+    me tomorrow: Call Bob | Call Bob | 2027-03-28T09:00
+    me to call Bob tomorrow at 3 about the invoice | call Bob about the invoice | 2027-03-28T15:00
+    me to call the day after tomorrow | call | 2027-03-29T09:00
+    call tomorrow afternoon | call | 2027-03-28T15:00
+    call tomorrow at 8 in the evening | call | 2027-03-28T20:00
+    call Monday morning at 6 | call | 2027-03-29T06:00
+    bins tonight | bins | 2027-03-27T20:00
+    bins tonight at 11 | bins | 2027-03-27T23:00
+    bins at midnight | bins | 2027-03-28T00:00
+    plan next week | plan | 2027-03-29T09:00
+    plan next week on Wed at ten o'clock | plan | 2027-03-31T10:00
+    plan next Friday | plan | 2027-04-02T09:00
+    plan this Saturday at 7pm | plan | 2027-03-27T19:00
+    shop Saturday | shop | 2027-04-03T09:00
+    me in 1 minute to call Bob | call Bob | 2027-03-27T18:01
+    tea in an hour | tea | 2027-03-27T19:00
+    tea in half an hour | tea | 2027-03-27T18:30
+    tea in an hour and a half | tea | 2027-03-27T19:30
+    tea in 1.5 hours | tea | 2027-03-27T19:30
+    tea in 2h15m | tea | 2027-03-27T20:15
+    tea in two hours and ten minutes | tea | 2027-03-27T20:10
+    tea 20 mins from now | tea | 2027-03-27T18:20
+    tea in 24 hours | tea | 2027-03-28T19:00
+    tea in 3 days at 4pm | tea | 2027-03-30T16:00
+    ME TO PAY IN 2 WEEKS | PAY | 2027-04-10T09:00
+    pay in a month | pay | 2027-04-27T09:00
+    me at 12:30am on Monday about the keys | the keys | 2027-03-29T00:30
+    lunch at 12pm | lunch | 2027-03-28T12:00
+    leave at 18:30 | leave | 2027-03-27T18:30
+    leave at 05:30 | leave | 2027-03-28T05:30
+    call at 3 | call | 2027-03-28T15:00
+    call at 3:30 | call | 2027-03-28T15:30
+    me tomorrow | | 2027-03-28T09:00
+    me to send Monday's weekly report tomorrow | send Monday's weekly report | 2027-03-28T09:00
+    me to say "see you on Friday at 5" tomorrow | say "see you on Friday at 5" | 2027-03-28T09:00
+    me to review PR 4711 in 2 hours | review PR 4711 | 2027-03-27T20:00
+    me to turn the heating on at 7pm | turn the heating on | 2027-03-27T19:00
+    me to buy sun cream tomorrow | buy sun cream | 2027-03-28T09:00
+    me to thank every customer on Monday | thank every customer | 2027-03-29T09:00`)) {
+    const read = parseReminder(typed, SATURDAY);
+    assert.deepEqual([read.note, fieldValue(read.at), read.isUnclear], [note, time, false], typed);
+  }
+});
+
+const UNCLEAR = {
+  "a zone": `call at 9am PST | call tomorrow at 9am Berlin time | tomorrow at 9am utc call | tomorrow at 9am London | call at 9am in Tokyo
+    call 2027-04-01T09:00Z | call at 14:00 +02:00 | tomorrow at 9am my time | call, EST, at 9am | at 9am new york time call`,
+  "a repetition": `standup every Monday at 9 | standup daily at 9am | standup on Mondays at 9 | standup weekdays at 9 | each morning at 8 to run
+    standup every other week on Monday | standup Monday and Thursday at 9 | standup Mon-Fri at 9`,
+  "an ambiguous date or hour": "wake at 6:30 | pay on 1/4 at 9am | pay 1/4/2027 | pay on 1.4. at 9am | pay 04-01 at 9am | pay on Friday at midnight | pay on 13/4/27",
+  "an impossible time": `pay on 31 April at 9am | pay on 29 February 2029 | pay 2027-13-01 | meet at 25 | meet at 13pm | meet at 9:75
+    pay on Friday 1 April | meet tomorrow morning at 3pm | meet tomorrow at 2:30am | meet tomorrow on Friday | meet at 9am at 10am`,
+  "a time that has passed": "run today at 9am | run yesterday at 9pm | run last Friday | pay on 20 March | pay on 1 April 2026 | run this morning",
+  "words that are left over": `pay in April at 9am | pay next month at 9am | pay on the 1st of next month | pay a week from Monday | pay 2 days before 1 April
+    pay on the first Monday of May | pay on Monday in 2 weeks | pay by Friday | pay not tomorrow | pay on payday at 9am | pay at Easter at 9am
+    meet at half past 9 tomorrow | meet tomorrow at 10 to 5 | meet tomorrow at 9 30 | meet tomorrow 9-10am | meet tomorrow after lunch
+    tomorrow to call Bob at 5pm | pay on 1 April next year | pay this weekend at 10 | at 3 bugs, look | meet tomorrow at 0930 | meet Monday week
+    pay tomorow at 9am | pay on Firday at 9am | pay end of day tomorrow | meet tomorrow at 9ish`,
+  "another language": `zahlen morgen at 9am | zahlen am 1. März at 9am | zahlen am Freitag at 9 | payer le 1er avril at 9am | pagar manana at 9am
+    оплатить завтра at 9am | 明日支払う at 9am | 4月1日 at 9am | zahlen tomorrow um 14 Uhr`,
+};
+
+for (const [kind, table] of Object.entries(UNCLEAR)) {
+  test(`no time is offered for ${kind}, and the note keeps every word`, () => {
+    for (const typed of rows(table).flat()) assert.deepEqual(parseReminder(`me to ${typed}`, SATURDAY), { note: typed, isUnclear: true }, typed);
+  });
+}
+
+test("a note without a time is not called unclear", () => {
+  for (const note of ["melons", "watch the sun", "upgrade to 3.11.2", ""]) assert.deepEqual(parseReminder(note, SATURDAY), { note, isUnclear: false });
+});
+
+test("next Friday has no time while this week still has a Friday", () => {
+  const monday = new Date("2027-03-29T10:00+02:00");
+  const times = ["next Friday", "Friday", "Friday next week", "next Monday"].map((typed) => offered(typed, monday));
+  assert.deepEqual(times, ["", "2027-04-02T09:00", "2027-04-09T09:00", "2027-04-05T09:00"]);
+});
+
+test("days count on the calendar and hours on the clock when daylight saving ends", () => {
+  const times = ["tomorrow at 9", "in 1 day", "in 24 hours"].map((typed) => parseReminder(typed, new Date("2027-10-30T09:00+02:00")).at.toISOString());
+  assert.deepEqual(times, ["2027-10-31T08:00:00.000Z", "2027-10-31T08:00:00.000Z", "2027-10-31T07:00:00.000Z"]);
+});
+
+test("dates count across the end of a year, and a month that lacks the day has no time", () => {
+  const times = ["on 2 January", "on the 5th", "in 1 month", "in 2 months"].map((typed) => offered(typed, new Date("2027-12-31T10:00+01:00")));
+  assert.deepEqual(times, ["2028-01-02T09:00", "2028-01-05T09:00", "2028-01-31T09:00", ""]);
+  assert.equal(offered("on 30 December", new Date("2028-01-02T10:00+01:00")), "");
+});

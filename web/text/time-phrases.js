@@ -1,0 +1,184 @@
+// Finds English phrases for a time in a text, such as "on 1 April at 9am", and works out the time in this browser's zone.
+// A phrase is a row of parts. One that is impossible, has passed or can be read in two ways has no time.
+
+import { inMinutes, MORNING_HOUR } from "./times.js";
+
+/**
+ * What the parts of a phrase say. Each field may be given once.
+ * @typedef {object} Said
+ * @property {number} [minutes] From now.
+ * @property {Date} [day] Its noon, which every day has.
+ * @property {number} [weekday] From 0 for Sunday.
+ * @property {string} [which] The word before the weekday: "this", "next", "coming" or "".
+ * @property {number} [week] 0 for this week, 1 for the next.
+ * @property {{ hour: number, minute: number, isExact: boolean }} [clock] Unless it is exact, it may be 12 hours later.
+ * @property {string} [period] A key of PERIODS.
+ */
+/** @typedef {{ start: number, end: number, parts: Said[] }} Phrase */
+
+export const WEEKDAY = "(?:(?:sun|mon|tues|wednes|thurs|fri|satur)day|sun|mon|tues?|wed|thu(?:rs?)?|fri|sat)";
+export const MONTH = "(?:january|february|march|april|may|june|july|august|september|october|november|december|jan|feb|mar|apr|jun|jul|aug|sept?|oct|nov|dec)";
+export const COUNTS = "one two three four five six seven eight nine ten eleven twelve".split(" ");
+const WEEKDAYS = "sun mon tue wed thu fri sat".split(" ");
+const MONTHS = "jan feb mar apr may jun jul aug sep oct nov dec".split(" ");
+const NUMBERS = new Map([...COUNTS.map((word, n) => /** @type {const} */ ([word, n + 1])), ...Object.entries({ a: 1, an: 1, fifteen: 15, twenty: 20, thirty: 30 })]);
+/** @type {Record<string, [number, number, number]>} The usual, the first and the last hour. */
+const PERIODS = { morning: [MORNING_HOUR, 1, 11], afternoon: [15, 12, 18], evening: [18, 16, 23], night: [20, 18, 24] };
+/** A day without a year that passed so recently is more likely a mistake than meant for next year. */
+const JUST_PASSED_DAYS = 31;
+
+const AMOUNT = String.raw`(?:\d{1,4}(?:\.\d\d?)? ?|(?:${[...NUMBERS.keys()].join("|")}) )`;
+const SHORT_SPAN = `(?:half an hour|${AMOUNT}(?:hours?|hrs?|h)(?: and a half|(?:,? and |,? ?)${AMOUNT}(?:minutes?|mins?|m))?|${AMOUNT}(?:minutes?|mins?|m))`;
+const LONG_SPAN = `${AMOUNT}(?:days?|d|weeks?|wks?|w|months?|years?)`;
+const ORDINAL = String.raw`(\d\d?)(?:st|nd|rd|th)?`;
+const YEAR = String.raw`(?:,? (\d{4}))?`;
+const AT = "(?:at |@ ?)";
+const HOUR = String.raw`(\d\d?|${COUNTS.join("|")})`;
+const NOWHEN = new Date(NaN);
+
+/** @param {string} text */
+const numberOf = (text) => NUMBERS.get(text.trim()) ?? Number(text);
+
+/** @param {Date} from @param {number} days */
+const daysAfter = (from, days) => new Date(from.getFullYear(), from.getMonth(), from.getDate() + days, 12);
+
+/** An invalid date if the month has no such day. @param {number} year @param {number} month From 0. @param {number} day */
+function dayOf(year, month, day) {
+  const date = new Date(year, month, day, 12);
+  return date.getDate() === day && year >= 1000 ? date : NOWHEN;
+}
+
+/** Without a year, the next such day. @param {string | undefined} year @param {number} month From 0. @param {string} day @param {Date} now */
+function dateOf(year, month, day, now) {
+  if (month < 0 || month > 11) return NOWHEN;
+  if (year) return dayOf(Number(year), month, Number(day));
+  const dates = [-1, 0, 1].map((years) => dayOf(now.getFullYear() + years, month, Number(day)));
+  return dates.find((date) => date >= daysAfter(now, -JUST_PASSED_DAYS)) ?? NOWHEN;
+}
+
+/** @param {string} span @returns {Said} */
+function minutesOf(span) {
+  const amounts = [...span.matchAll(new RegExp(`(${AMOUNT})(h(?!alf)|m)`, "g"))];
+  const minutes = amounts.reduce((sum, [, amount, unit]) => sum + numberOf(amount) * (unit === "h" ? 60 : 1), 0);
+  return { minutes: span.startsWith("half") ? 30 : minutes + (span.endsWith("half") ? 30 : 0) };
+}
+
+/** @param {string} span @param {Date} now @returns {Said} */
+function daysOf(span, now) {
+  const [, amount, unit] = new RegExp(`(${AMOUNT})([dwmy])`).exec(span) ?? [];
+  const count = numberOf(amount);
+  if (!Number.isInteger(count)) return { day: NOWHEN };
+  if (unit === "d" || unit === "w") return { day: daysAfter(now, count * (unit === "w" ? 7 : 1)) };
+  return { day: dayOf(now.getFullYear(), now.getMonth() + count * (unit === "y" ? 12 : 1), now.getDate()) };
+}
+
+/** @param {string} hours @param {string} [minutes] @param {string} [half] "a" or "p". @returns {Said} */
+function clockOf(hours, minutes = "0", half = "") {
+  const [typed, minute] = [numberOf(hours), Number(minutes)];
+  const isPossible = minute < 60 && (half ? typed >= 1 && typed <= 12 : typed < 24);
+  const hour = !isPossible ? NaN : half ? (typed % 12) + (half === "p" ? 12 : 0) : typed;
+  return { clock: { hour, minute, isExact: Boolean(half) || typed > 12 || hours[0] === "0" } };
+}
+
+/** 13/4 and 4/13 are the same day, but nobody knows which 1/4 is. @param {string[]} found @param {Date} now @returns {Said} */
+function slashedDate([, one, two, year], now) {
+  const [month, day] = Number(one) > 12 ? [two, one] : [one, two];
+  return { day: Number(day) > 12 || Number(day) === Number(month) ? dateOf(year, Number(month) - 1, day, now) : NOWHEN };
+}
+
+/** @type {[string, (found: string[], now: Date) => Said][]} Where several match, the first counts. */
+const FORMS = [
+  [`in (${SHORT_SPAN})(?: from now)?|(${SHORT_SPAN}) from now`, ([, one, two]) => minutesOf(one ?? two)],
+  [`in (${LONG_SPAN})(?: from (?:now|today))?|(${LONG_SPAN}) from (?:now|today)`, ([, one, two], now) => daysOf(one ?? two, now)],
+  ["(?:the )?day after tomorrow", (_, now) => ({ day: daysAfter(now, 2) })],
+  ["(today)|tomorrow|tmrw", ([, today], now) => ({ day: daysAfter(now, today ? 0 : 1) })],
+  ["tonight|this (morning|afternoon|evening)", ([, period = "night"], now) => ({ day: daysAfter(now, 0), period })],
+  ["(?:in the |at )?(morning|afternoon|evening|night)", ([, period]) => ({ period })],
+  ["(?:(next)|this) week", ([, next]) => ({ week: next ? 1 : 0 })],
+  [
+    String.raw`(?:on |at )?(\d{4})-(\d\d)-(\d\d)(?:t(\d\d):(\d\d)(?::00)?)?`,
+    ([, year, month, day, hours, minutes], now) => ({ day: dateOf(year, Number(month) - 1, day, now), ...(hours && clockOf(`0${hours}`, minutes)) }),
+  ],
+  [String.raw`(?:on )?(?:the )?${ORDINAL}\.? ?(?:of )?(${MONTH})\.?${YEAR}`, ([, day, month, year], now) => ({ day: dateOf(year, MONTHS.indexOf(month.slice(0, 3)), day, now) })],
+  [String.raw`(?:on )?(${MONTH})\.? (?:the )?${ORDINAL}${YEAR}`, ([, month, day, year], now) => ({ day: dateOf(year, MONTHS.indexOf(month.slice(0, 3)), day, now) })],
+  // Where dates have dots, the day comes first.
+  [String.raw`(?:on )?(\d\d?)\.(\d\d?)\.(\d{4})`, ([, day, month, year], now) => ({ day: dateOf(year, Number(month) - 1, day, now) })],
+  [String.raw`(?:on )?(\d\d?)/(\d\d?)/(\d{4})`, slashedDate],
+  [String.raw`on (\d\d?)/(\d\d?)`, slashedDate],
+  [
+    String.raw`(?:on |(?<=day ))the (\d\d?)(?:st|nd|rd|th)`,
+    ([, day], now) => ({ day: dayOf(now.getFullYear(), now.getMonth() + Number(Number(day) < now.getDate()), Number(day)) }),
+  ],
+  [String.raw`(?:on )?(?:(?:this )?(this|next|coming) )?(${WEEKDAY})\.?`, ([, which = "", name]) => ({ which, weekday: WEEKDAYS.indexOf(name.slice(0, 3)) })],
+  [`${AT}?(?:12 )?(?:noon|midday|(midnight))`, ([, midnight]) => ({ clock: { hour: midnight ? 24 : 12, minute: 0, isExact: true } })],
+  [String.raw`${AT}?${HOUR}(?:[:.](\d\d))? ?([ap])(?:m|\.m\.?)`, ([, hours, minutes, half]) => clockOf(hours, minutes, half)],
+  [String.raw`${AT}?(\d\d?):(\d\d)`, ([, hours, minutes]) => clockOf(hours, minutes)],
+  [`${AT}?${HOUR} o['’]?clock`, ([, hours]) => clockOf(hours)],
+  [String.raw`at ${HOUR}(?:\.(\d\d))?`, ([, hours, minutes]) => clockOf(hours, minutes)],
+];
+// A part is whole words: not the start of "9:30:15", "Monday's" or "9am-ish".
+const PARTS = FORMS.map(([form, read]) => ({ pattern: new RegExp(String.raw`(?:${form.replaceAll(/ (?!\?)/g, " +")})(?=[,.!?:;]*(?:\s|$))`, "y"), read }));
+
+/** In the order of the text. @param {string} text @param {Date} now @returns {Phrase[]} */
+export function phrasesIn(text, now) {
+  // Both keep the length.
+  const lower = text.replace(/[A-Z]/g, (letter) => letter.toLowerCase()).replace(/\s/g, " ");
+  /** @type {Phrase[]} */
+  const phrases = [];
+  for (const { index: start } of lower.matchAll(/\S+/g)) {
+    const last = phrases.at(-1);
+    if (last && start < last.end) continue;
+    for (const { pattern, read } of PARTS) {
+      pattern.lastIndex = start;
+      const found = pattern.exec(lower);
+      if (!found) continue;
+      const [end, said] = [pattern.lastIndex, read(found, now)];
+      if (last && /^,? +$/.test(lower.slice(last.end, start))) {
+        last.end = end;
+        last.parts.push(said);
+      } else phrases.push({ start, end, parts: [said] });
+      break;
+    }
+  }
+  return phrases;
+}
+
+/** Undefined if no day is named. Weeks begin on Monday. @param {Said} said @param {Date} now */
+function dayIn({ day, weekday, which, week }, now) {
+  if (day) return week === undefined && (weekday ?? day.getDay()) === day.getDay() ? day : NOWHEN;
+  const sinceMonday = (/** @type {number} */ number) => (number + 6) % 7;
+  const inThisWeek = sinceMonday(weekday ?? 1) - sinceMonday(now.getDay());
+  if (week !== undefined) return week || weekday !== undefined ? daysAfter(now, inThisWeek + 7 * week) : NOWHEN;
+  if (weekday === undefined) return undefined;
+  // On a Monday, people disagree whether "next Friday" is in 4 days or in 11.
+  if (which === "next" && inThisWeek > 0) return NOWHEN;
+  return daysAfter(now, inThisWeek > 0 || (!inThisWeek && which === "this") ? inThisWeek : inThisWeek + 7);
+}
+
+/** From 0 to 24, or NaN. @param {Said} said */
+function hourIn({ clock, period }) {
+  const [usual, first, last] = period ? PERIODS[period] : [MORNING_HOUR, 0, 24];
+  if (!clock) return usual;
+  // Nobody means "at 3" in the night, but people both get up and dine at 6:30.
+  if (!clock.isExact && !period && clock.hour === 6 && clock.minute) return NaN;
+  const hours = clock.isExact ? [clock.hour] : !period && clock.hour < 7 ? [clock.hour + 12] : [clock.hour, clock.hour + 12];
+  return hours.find((hour) => hour >= first && hour <= last) ?? NaN;
+}
+
+/** The time, if the phrase names exactly one and it lies ahead. @param {Phrase} phrase @param {Date} now */
+export function timeOf({ parts }, now) {
+  /** @type {Said} */
+  const said = Object.assign({}, ...parts);
+  if (parts.flatMap(Object.keys).length > Object.keys(said).length) return undefined;
+  if (said.minutes !== undefined) return parts.length === 1 && said.minutes ? inMinutes(said.minutes, now) : undefined;
+  const [day, hour, minute] = [dayIn(said, now), hourIn(said), said.clock?.minute ?? 0];
+  // "Friday at midnight" may be its start or its end.
+  if (hour === 24 && day && !said.period && +day !== +daysAfter(now, 0)) return undefined;
+  const on = (/** @type {Date} */ date) => new Date(date.getFullYear(), date.getMonth(), date.getDate(), hour, minute);
+  const at = on(day ?? daysAfter(now, on(now) > now ? 0 : 1));
+  // The clocks skip an hour when daylight saving begins.
+  return at > now && at.getHours() === hour % 24 && at.getMinutes() === minute ? at : undefined;
+}
+
+/** @param {Phrase} phrase */
+export const namesDay = ({ parts }) => parts.some((said) => "day" in said || "weekday" in said || "week" in said || "minutes" in said);
