@@ -113,6 +113,13 @@ def test_remind_takes_slacks_words_also_by_the_clock(new_context, node):
     (item,) = scheduled(device(node, "Ada"))
     assert (item["Kind"], item["Message"], item["At"][11:16]) == ("reminder", "call Bob", "09:00")
 
+    page.fill("#message", "/remind me to pay on 1/4 at 9am")
+    page.click("#later")
+    expect(page.locator("#when-dialog")).to_contain_text("do not give one clear time")
+    expect(page.locator("#when-text")).to_have_value("pay on 1/4 at 9am")
+    expect(page.locator("#when-at")).to_have_value("")
+    expect(page.locator("#when-at")).to_be_focused()
+
 
 def test_a_reply_is_scheduled_once_although_its_answer_is_lost(page, node):
     root = Colleague(node, "Bob").say("Who is on call?")

@@ -47,7 +47,7 @@ def test_pasted_rich_text_becomes_markdown_that_can_be_undone_and_fetches_nothin
     field = page.locator("#message")
     paste(page, PLAIN, RICH)
     expect(field).to_have_value(MARKDOWN)
-    assert {"pasted", "emoji-names"} <= set(asked)
+    assert {"pasting", "emoji-names"} <= set(asked)
     assert "fetched" not in asked
     field.press("Control+z")
     expect(field).to_have_value(PLAIN)
@@ -63,6 +63,38 @@ def test_pasted_rich_text_becomes_markdown_that_can_be_undone_and_fetches_nothin
     field.press("Control+a")
     paste(page, "https://a.example/")
     expect(field).to_have_value("[the plan](https://a.example/)")
+
+
+def test_readers_see_the_characters_that_were_pasted_or_typed(page: Page) -> None:
+    field = page.locator("#message")
+    page.fill("#user", "ada")
+    held = []
+    page.route("**/pasting.*", lambda route: held.append(route))
+    with page.expect_request("**/pasting.*"):
+        paste(
+            page, "106 rows. Write to us.", '10<sup>6</sup> rows. Write to <a href="mailto:it@harbour.example">us</a>.'
+        )
+    # Neither typing on nor sending gets ahead of the conversion.
+    page.keyboard.type(" Thanks\n")
+    held[0].continue_()
+    expect(last_text(page)).to_have_text("10⁶ rows. Write to us (it@harbour.example). Thanks")
+    expect(last_text(page).get_by_role("link")).to_have_attribute("href", "mailto:it@harbour.example")
+
+    line = "echo `date` \\* 2"
+    field.fill("run `` now")
+    field.evaluate("field => field.setSelectionRange(5, 5)")
+    paste(page, line)
+    expect(field).to_have_value(f"run `` {line} `` now")
+    field.fill("")
+    paste(page, "rm *tmp*")
+    page.get_by_role("button", name="Keep every character").click()
+    field.press("Enter")
+    expect(last_text(page)).to_have_text("rm *tmp*")
+
+    field.fill("1. März\n1. April\n01) Mai")
+    field.press("Enter")
+    expect(last_text(page).locator('li[value="1"]')).to_have_text(["März", "April", "Mai"])
+    expect(last_text(page).locator("li").last).to_have_css("list-style-type", '"01) "')
 
 
 @pytest.mark.deep

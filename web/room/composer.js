@@ -486,6 +486,7 @@ export class Composer {
   }
 
   #submit() {
+    if (this.#writing.defers(() => this.#submit())) return;
     const text = withNarrowMentions(withClosedFence(this.#text));
     if (!this.#room || this.#refusal || byteLength(text) > TEXT_MAX_BYTES) return;
     if (this.#edit) this.#save();

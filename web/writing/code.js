@@ -1,5 +1,7 @@
 // Where a draft has code. Unlike text/markdown.js, it also counts code that is begun and not yet closed.
 
+import { APOSTROPHE } from "../text/markdown-inline.js";
+
 /** @typedef {{ start: number, end: number, fence?: string, isOpen?: boolean }} Code `start` is after the opening marks. */
 
 const OPENING = /^(?:([^`]*)(`{3,8})([^`]*)| *(~~~)\w*)$/;
@@ -15,6 +17,7 @@ function openingOf(line) {
 function* spansOf(line, offset) {
   let [ticks, start] = ["", 0];
   for (const { 0: run, index } of line.matchAll(/\\`|`+/g)) {
+    if (!ticks && APOSTROPHE.test(line.slice(Math.max(0, index - 1), index + 4))) continue;
     if (!ticks && run[0] === "`") [ticks, start] = [run, offset + index + run.length];
     else if (run === ticks || (run === "\\`" && ticks === "`")) {
       yield { start, end: offset + index + run.length - ticks.length };

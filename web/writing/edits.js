@@ -7,11 +7,17 @@ import { codeAt } from "./code.js";
 
 const LINE_START = /^((?: {0,3}>(?: |(?=>)|$))*)(?:([ \t]*)(?:([-*+•])|(\d{1,3})([.)]))[ \t]+(\[[ xX]\] +)?)?/;
 
+/** @param {string} value @param {Edit} edit */
+export const edited = (value, { start, end, text }) => value.slice(0, start) + text + value.slice(end);
+
 /** @param {string} text */
 export const isURL = (text) => /^https?:\/\/[^\s<>]+$/.test(text);
 
 /** @param {string} url @param {string} label */
 export const linkTo = (url, label) => `[${label}](${/["'()]/.test(url) ? `<${url}>` : url})`;
+
+/** Whether a list, a quote or a heading could begin at this place. @param {string} value @param {number} at */
+export const beginsLine = (value, at) => !value.slice(value.slice(0, at).lastIndexOf("\n") + 1, at).replace(LINE_START, "").trim();
 
 /** A new line goes on with a list or a quote. After an empty item, it ends it. @param {Field} field @returns {Edit | null} */
 export function continued({ value, selectionStart: start, selectionEnd: end }) {

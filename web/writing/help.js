@@ -18,6 +18,7 @@ const MARKS = [
   ["Task", "- [ ] item"],
   ["Quote", "> text"],
   ["Heading", "# text"],
+  ["A mark as it is", "\\*text\\*"],
   ["Person, room, emoji", "@name #room :tada:"],
 ];
 

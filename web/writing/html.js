@@ -18,9 +18,16 @@ const LATIN_1 = `nbsp iexcl cent pound curren yen brvbar sect uml copy ordf laqu
   Egrave Eacute Ecirc Euml Igrave Iacute Icirc Iuml ETH Ntilde Ograve Oacute Ocirc Otilde Ouml times Oslash Ugrave Uacute
   Ucirc Uuml Yacute THORN szlig agrave aacute acirc atilde auml aring aelig ccedil egrave eacute ecirc euml igrave iacute
   icirc iuml eth ntilde ograve oacute ocirc otilde ouml divide oslash ugrave uacute ucirc uuml yacute thorn yuml`;
+// From U+03B1, and with a capital from U+0391.
+const GREEK = "alpha beta gamma delta epsilon zeta eta theta iota kappa lambda mu nu xi omicron pi rho sigmaf sigma tau upsilon phi chi psi omega";
 const ENTITIES = new Map([
   ...Object.entries({ amp: "&", lt: "<", gt: ">", quot: '"', apos: "'", ndash: "–", mdash: "—", hellip: "…", bull: "•" }),
   ...Object.entries({ lsquo: "‘", rsquo: "’", ldquo: "“", rdquo: "”", bdquo: "„", euro: "€", trade: "™", rarr: "→" }),
+  ...Object.entries({ minus: "−", le: "≤", ge: "≥", ne: "≠", asymp: "≈", infin: "∞", radic: "√", permil: "‰", larr: "←", thinsp: "\u2009" }),
+  ...GREEK.split(" ").flatMap((name, n) => /** @type {[string, string][]} */ ([
+    [name, String.fromCharCode(0x3b1 + n)],
+    [name[0].toUpperCase() + name.slice(1), String.fromCharCode(0x391 + n)],
+  ])),
   ...LATIN_1.split(/\s+/).map((name, n) => /** @type {[string, string]} */ ([name, String.fromCharCode(0xa0 + n)])),
 ]);
 
@@ -50,8 +57,26 @@ function readAttributes(html, from) {
   return { attributes, end: ATTRIBUTE.lastIndex };
 }
 
+/** Apple's programs raise, lower and strike text by classes. @param {string} sheet @param {Map<string, string>} classes Gets their styles. */
+function readSheet(sheet, classes) {
+  for (const [selector, rules = ""] of sheet.split("}").map((rule) => rule.split("{"))) {
+    const name = /^\s*(?:<!--\s*)?\w*\.([\w-]+)\s*$/.exec(selector.slice(-200))?.[1];
+    const kept = rules.match(/vertical-align: ?su(?:per|b)|text-decoration: ?line-through/g);
+    if (name && kept) classes.set(name, [...new Set(kept)].join(";"));
+  }
+}
+
+/** @param {Tag | string} node @returns {string} */
+export const textOf = (node) => (typeof node === "string" ? node : node.children.map(textOf).join(""));
+
+/** The outermost elements below this one that pass the test. @param {Tag} element @param {(tag: Tag) => boolean} test @returns {Tag[]} */
+export const below = (element, test) =>
+  element.children.flatMap((child) => (typeof child === "string" ? [] : test(child) ? [child] : below(child, test)));
+
 /** @param {string} html @returns {Tag} */
 export function parseHTML(html) {
+  /** @type {Map<string, string>} */
+  const classes = new Map();
   /** @type {Tag[]} */
   const open = [{ tag: "", attributes: new Map(), children: [] }];
   const inner = () => open[open.length - 1];
@@ -63,7 +88,9 @@ export function parseHTML(html) {
     if (!found) break;
     const [start, slash, name] = found;
     if (!name) {
-      at = after(html, start === "<!--" ? /-->/g : />/g, found.index + 2);
+      // Word puts an equation into a comment, beside a picture of it.
+      const isComment = start === "<!--" && !html.startsWith("<!--[if gte msEquation", found.index);
+      at = after(html, isComment ? /-->/g : />/g, found.index + 2);
       continue;
     }
     const tag = name.toLowerCase();
@@ -74,11 +101,15 @@ export function parseHTML(html) {
       if (depth > 0) open.length = depth;
     } else if (RAW.has(tag)) {
       at = after(html, />/g, after(html, new RegExp(`</${tag}`, "gi"), at));
+      if (tag === "style") readSheet(html.slice(end, at), classes);
     } else {
       while (ENDS.get(tag)?.test(inner().tag)) open.pop();
+      const rules = classes.get(attributes.get("class") ?? "");
+      if (rules) attributes.set("style", `${rules};${attributes.get("style") ?? ""}`);
       const element = { tag, attributes, children: [] };
       inner().children.push(element);
-      if (!VOID.has(tag) && open.length < DEPTH_MAX) open.push(element);
+      const isEmpty = VOID.has(tag) || (/^m(?::|space|row|i$|o$)/.test(tag) && html[end - 2] === "/"); // formulas are XML
+      if (!isEmpty && open.length < DEPTH_MAX) open.push(element);
     }
   }
   return open[0];

@@ -1,19 +1,24 @@
 // Finds the lines of pasted HTML, and what they look like. It knows how Google Docs, Word, Slack, GitHub, editors and
 // spreadsheets write lists, code and tables. pasted.js writes the lines as Markdown.
 
+import { formulaOf, inFont, scriptText } from "./formulas.js";
+import { below, textOf } from "./html.js";
+
 /** @typedef {import("./html.js").Tag} Tag */
-/** @typedef {{ bold?: boolean, italic?: boolean, struck?: boolean, code?: boolean, href?: string }} Marks */
+/** @typedef {{ bold?: boolean, italic?: boolean, struck?: boolean, code?: boolean, href?: string, address?: string }} Marks `address`: for mail or a phone. */
 /** @typedef {Marks & { text: string }} Run */
 /** @typedef {{ quotes: number, indent: number, heading: number, language?: string, keepsSpace?: boolean }} Place */
 /**
  * `marker` begins a list's item. `gap`: an empty line comes first. `language` is given in a block of code.
  * @typedef {Place & { runs: Run[], marker: string, gap: boolean, rows?: Run[][][] }} Line
  */
-/** @typedef {Marks & Place} Context */
+/** @typedef {Marks & Place & { font?: string, isInvisible?: boolean, isTiny?: boolean }} Context */
+/** @typedef {{ hidden: boolean, rewritten: boolean }} Changes Whether text was left out, and whether some got other characters. */
 
 const NESTING_MAX = 5;
 const ROMAN_DIGITS = ["", "i", "ii", "iii", "iv", "v", "vi", "vii", "viii", "ix"];
 const SPAN_MAX = 20;
+const TOP = { quotes: 0, indent: 0, heading: 0 };
 const HREF = /^https?:\/\/[^\s<>]{1,2000}$/i;
 const BLOCK = /^(p|div|li|ul|ol|dl|dt|dd|tr|table|h[1-6]|pre|blockquote|hr|section|article|header|footer|figure|summary|caption)$/;
 const UNSEEN = /^(head|template|svg|select|object|video|audio|canvas|rt|rp|clipboard-copy)$/;
@@ -23,15 +28,8 @@ const MONOSPACE = /^[^,]*(mono(?!type)|courier|consolas|menlo|monaco|\bcode\b)/;
 /** @param {Tag} element @returns {Map<string, string>} */
 function styleOf({ attributes }) {
   const rules = attributes.get("style")?.toLowerCase().split(";").map((rule) => rule.split(":"));
-  return new Map(rules?.map(([name, value = ""]) => [name.trim(), value.trim()]));
+  return new Map(rules?.map(([name, value = ""]) => [name.trim(), value.replace("!important", "").trim()]));
 }
-
-/** @param {Tag | string} node @returns {string} */
-const textOf = (node) => (typeof node === "string" ? node : node.children.map(textOf).join(""));
-
-/** The outermost elements below this one that pass the test. @param {Tag} element @param {(tag: Tag) => boolean} test @returns {Tag[]} */
-const below = (element, test) =>
-  element.children.flatMap((child) => (typeof child === "string" ? [] : test(child) ? [child] : below(child, test)));
 
 /** Word writes an item as a paragraph that begins with its own bullet or number. @param {Tag} element */
 const isWordMarker = (element) => styleOf(element).get("mso-list") === "ignore";
@@ -39,29 +37,65 @@ const isWordMarker = (element) => styleOf(element).get("mso-list") === "ignore";
 /** Text refers to "4.1" or "(a)", so such a label stays. Word's bullets are signs, or an "o". @param {Tag} item */
 function wordLabel(item) {
   const label = below(item, isWordMarker).map(textOf).join("").replace(/\s+/g, " ").trim();
-  const number = /^(\d{1,3})[.)]?$/.exec(label)?.[1];
-  return number ? `${number}. ` : /^[\p{L}\p{N}(§][\p{L}\p{N}()\][. -]{1,30}$/u.test(label) ? `${label} ` : "";
+  return /^\d{1,3}$/.test(label) ? `${label}. ` : /^[\p{L}\p{N}(§][\p{L}\p{N}()\][. -]{1,30}$/u.test(label) ? `${label} ` : "";
 }
+
+/** @param {number} number From 1 to 3999. */
+const roman = (number) =>
+  [...String(number)].reverse().map((digit, n) => ROMAN_DIGITS[Number(digit)].replace(/./g, (sign) => "ivxlcdm"[2 * n + "ivx".indexOf(sign)])).reverse().join("");
+
+/** a to z, then aa. @param {number} number @returns {string} */
+const lettered = (number) => (number ? lettered(Math.floor((number - 1) / 26)) + String.fromCharCode(97 + ((number - 1) % 26)) : "");
 
 /** @param {number} number @param {string} type Of `<ol>`, or of `list-style-type`. */
 function listLabel(number, type) {
-  let label = String(number);
-  if (/^i$|roman/i.test(type) && number > 0 && number < 40) label = "x".repeat(number / 10) + ROMAN_DIGITS[number % 10];
-  if (/^a$|alpha|latin/i.test(type) && number > 0 && number <= 26) label = String.fromCharCode(96 + number);
-  return `${/^[AI]$|upper/.test(type) ? label.toUpperCase() : label}. `;
+  const given = /^"(\d{1,3}[.)]) "$/.exec(type)?.[1]; // as in this chat's messages
+  let label = String(number).padStart(type.includes("leading-zero") ? 2 : 1, "0");
+  if (/^i$|roman/i.test(type) && number > 0 && number < 4000) label = roman(number);
+  if (/^a$|alpha|latin/i.test(type) && number > 0 && number < 4000) label = lettered(number);
+  return `${given ?? `${/^[AI]$|upper/.test(type) ? label.toUpperCase() : label}.`} `;
+}
+
+/** @param {Tag} element @param {string} name */
+function numberIn({ attributes }, name) {
+  const number = parseInt(attributes.get(name) ?? "");
+  return Number.isSafeInteger(number) ? number : undefined;
 }
 
 /** @param {Tag} element @param {Map<string, string>} style */
-function isHidden({ tag, attributes }, style) {
-  const isForReaders = /\b(sr-only|offscreen)\b/.test(attributes.get("class") ?? "");
-  const isWords = style.get("mso-list") === "ignore" || /^comment/.test(style.get("mso-element") ?? "");
-  return UNSEEN.test(tag) || attributes.has("hidden") || style.get("display") === "none" || isForReaders || isWords;
+const isNoText = ({ tag }, style) => UNSEEN.test(tag) || style.get("mso-list") === "ignore" || /^comment/.test(style.get("mso-element") ?? "");
+
+/** @param {Tag} element @param {Map<string, string>} style */
+function isHidden(element, style) {
+  const isForReaders = /\b(sr-only|offscreen|visually-?hidden|screen-reader-text)\b/.test(element.attributes.get("class") ?? "");
+  // In the fraction 1+3⁄4, the plus keeps two numbers apart.
+  if (isForReaders) return textOf(element) !== "+";
+  return element.attributes.has("hidden") || style.get("display") === "none" || style.get("opacity") === "0";
+}
+
+/** The tag counts more than its style: many pages set it on the baseline, and then move it. @param {Tag} element @param {Map<string, string>} style */
+function scriptOf({ tag }, style) {
+  const place = tag === "sup" ? "super" : tag === "sub" ? tag : (style.get("font-variant-position") ?? "").replace("normal", "") || style.get("vertical-align");
+  return (place === "super" || place === "sub") && !BLOCK.test(tag) ? place : null;
+}
+
+/** The address of a link that Markdown cannot hold, such as one for mail. @param {string} href */
+function otherAddress(href) {
+  const [, mail, phone, other] = /^(?:mailto:([^?]+)|(?:tel|sms|callto):([^?]+)|((?:s?ftps?|smb|ssh):\/\/\S+$))/i.exec(href) ?? [];
+  const address = (mail ?? phone ?? other ?? "").replace(/%[2-7][\da-f]/gi, (code) => (other ? code : decodeURIComponent(code))).trim();
+  const isValid = mail ? /^[^\s@,]+@[^\s@,]+(?:, ?[^\s@,]+@[^\s@,]+)*$/.test(address) : other || /^[+(\d][\w ().;=,#*/-]*$/.test(address);
+  return isValid && address.length <= 300 ? address : undefined;
 }
 
 /** @param {Tag} element @param {Map<string, string>} style @param {Context} outer @returns {Context} */
 function contextOf({ tag, attributes }, style, outer) {
   const context = { ...outer };
-  const [weight, slant, font, space] = ["font-weight", "font-style", "font-family", "white-space"].map((name) => style.get(name));
+  const names = ["font-weight", "font-style", "white-space", "font-size", "visibility"];
+  const [weight, slant, space, size, visibility] = names.map((name) => style.get(name));
+  const font = style.get("font-family") ?? attributes.get("face")?.toLowerCase();
+  if (font) context.font = font.split(",")[0].replace(/["']/g, "").trim();
+  if (size) context.isTiny = parseFloat(size) === 0;
+  if (visibility) context.isInvisible = /hidden|collapse/.test(visibility);
   // A style counts more than the tag: Google Docs puts everything in a <b> of normal weight.
   context.bold = weight && weight !== "inherit" ? /bold|[6-9]00/.test(weight) : outer.bold || /^(b|strong)$/.test(tag);
   context.italic = slant && slant !== "inherit" ? slant !== "normal" : outer.italic || /^(i|em)$/.test(tag);
@@ -75,6 +109,7 @@ function contextOf({ tag, attributes }, style, outer) {
   if (tag === "pre") context.keepsSpace = true;
   const href = tag === "a" && attributes.get("href")?.trim().replaceAll(" ", "%20");
   if (href && HREF.test(href)) context.href = href.replace(/^https?/i, (scheme) => scheme.toLowerCase());
+  else if (href) context.address = otherAddress(href);
   if (tag === "blockquote") context.quotes = Math.min(outer.quotes + 1, NESTING_MAX);
   if (/^h[1-6]$/.test(tag)) context.heading = Number(tag[1]);
   return context;
@@ -87,22 +122,32 @@ class Outline {
   #line = null;
   #marker = "";
   #gap = false;
-  /** @type {{ next: number | null, type: string }[]} The open lists. */
+  /** @type {{ next: number | null, step: number, type: string }[]} The open lists. */
   #lists = [];
+  #changes;
+
+  /** @param {Changes} changes */
+  constructor(changes) {
+    this.#changes = changes;
+  }
 
   /** @param {Tag | string} node @param {Context} outer */
   add(node, outer) {
     if (typeof node === "string") return this.#addText(node, outer);
     const { tag, attributes } = node;
     const style = styleOf(node);
-    if (isHidden(node, style)) return;
+    if (isNoText(node, style) || this.#hides(node, style)) return;
     const context = contextOf(node, style, outer);
+    const [formula, script] = [formulaOf(node), scriptOf(node, style)];
+    this.#changes.rewritten ||= Boolean(formula || tag === "q");
+    if (formula) return this.#addText(formula.text, { ...outer, code: formula.code, keepsSpace: false });
     if (tag === "br") return this.#break(context);
     if (tag === "img") return this.#addEmoji(node, context);
     if (tag === "input" && attributes.get("type") === "checkbox") return this.#addBox(attributes.has("checked"));
     if (attributes.get("data-stringify-type") === "paragraph-break") return this.#end(true);
+    if (script) return this.#addScript(node, script, context);
     if (!BLOCK.test(tag) && style.get("display") !== "block") {
-      for (const child of node.children) this.add(child, context);
+      for (const child of tag === "q" ? ["“", ...node.children, "”"] : node.children) this.add(child, context);
       if (tag === "td" || tag === "th") this.#addText(" ", { ...outer, keepsSpace: false });
       return;
     }
@@ -114,20 +159,53 @@ class Outline {
     this.#end(gap);
   }
 
+  /** @param {Tag} element @param {Map<string, string>} style */
+  #hides(element, style) {
+    const hides = isHidden(element, style);
+    this.#changes.hidden ||= hides;
+    return hides;
+  }
+
+  /** The lines of some nodes, as one line. @param {(Tag | string)[]} nodes @param {Context} context @returns {Run[]} */
+  #runsOf(nodes, context) {
+    const inner = new Outline(this.#changes);
+    for (const node of nodes) inner.add(node, context);
+    return inner.lines.flatMap(({ marker, runs }, n) => [{ text: (n ? " " : "") + marker }, ...runs]).filter(({ text }) => text);
+  }
+
+  /** @param {Tag} element @param {import("./formulas.js").Script} script @param {Context} context */
+  #addScript(element, script, context) {
+    const runs = this.#runsOf(element.children, context);
+    const text = runs.map((run) => run.text).join("");
+    const written = scriptText(text, script);
+    this.#changes.rewritten ||= written !== text;
+    if (/^[ \r\n]/.test(textOf(element)) && !context.keepsSpace) this.#addText(" ", context);
+    for (const run of written === text ? runs : [{ ...runs[0], text: written }]) this.#addText(run.text, { ...context, ...run, font: "" });
+  }
+
   /** @param {Tag} element @param {Map<string, string>} style @param {Context} context */
   #addBlock(element, style, context) {
     const { tag, attributes, children } = element;
     const isList = tag === "ul" || tag === "ol";
     const wordLevel = /level(\d)/.exec(style.get("mso-list") ?? "")?.[1];
     const type = style.get("list-style-type") ?? attributes.get("type");
-    if (isList) this.#lists.push({ next: tag === "ol" ? parseInt(attributes.get("start") ?? "") || 1 : null, type: type ?? "" });
+    if (isList) {
+      const step = attributes.has("reversed") ? -1 : 1;
+      const first = numberIn(element, "start") ?? (step > 0 ? 1 : below(element, (each) => each.tag === "li").length);
+      this.#lists.push({ next: tag === "ol" ? first : null, step, type: type ?? "" });
+    }
     if (tag === "li") {
       const list = this.#lists.at(-1);
       // Word for the web and Slack write nested lists one after the other, and name their levels.
       const level = attributes.get("data-aria-level") ?? attributes.get("aria-level");
       const named = Number(level ?? Number(attributes.get("data-stringify-indent")) + 1);
       context.indent = Math.min(Math.max(named || 1, this.#lists.length), NESTING_MAX);
-      this.#marker = list?.next ? listLabel(list.next++, type ?? list.type) : "- ";
+      this.#marker = "- ";
+      if (list && list.next !== null) {
+        const number = numberIn(element, "value") ?? list.next;
+        this.#marker = listLabel(number, type ?? list.type);
+        list.next = number + list.step;
+      }
       if (attributes.has("aria-checked")) this.#addBox(attributes.get("aria-checked") === "true");
     } else if (wordLevel && context.heading) {
       this.#addText(wordLabel(element), context);
@@ -143,11 +221,17 @@ class Outline {
   /** Returns false for a table that only lays out a mail or numbered code. @param {Tag} table @param {Context} context */
   #addTable(table, context) {
     if (below(table, ({ tag }) => tag === "table").length) return false;
-    const cells = below(table, ({ tag }) => tag === "tr").map((row) => below(row, ({ tag }) => /^t[dh]$/.test(tag)));
+    const shown = (/** @type {Tag} */ outer, /** @type {RegExp} */ names) => {
+      const hides = (/** @type {Tag} */ each) => this.#hides(each, styleOf(each));
+      return below(outer, (each) => names.test(each.tag) || hides(each)).filter((each) => !hides(each));
+    };
+    const shownRows = shown(table, /^tr$/);
+    const cells = shownRows.map((row) => shown(row, /^t[dh]$/));
     if (cells.length < 2 || cells.every((row) => row.filter((cell) => textOf(cell).trim()).length < 2)) return false;
     /** @type {Run[][][]} */
     const rows = cells.map(() => []);
     cells.forEach((row, top) => {
+      const { struck, isInvisible } = contextOf(shownRows[top], styleOf(shownRows[top]), context);
       let left = 0;
       for (const cell of row) {
         while (rows[top][left]) left += 1;
@@ -155,9 +239,10 @@ class Outline {
         for (const covered of rows.slice(top, top + span("rowspan"))) {
           for (let n = 0; n < span("colspan"); n++) covered[left + n] = [];
         }
-        rows[top][left] = linesOf(cell).flatMap(({ runs }, n) => (n ? [{ text: " " }, ...runs] : runs));
+        rows[top][left] = this.#runsOf([cell], { ...TOP, struck, isInvisible });
       }
     });
+    for (const caption of shown(table, /^caption$/)) this.add(caption, context);
     this.#end(true);
     this.#open(context).rows = rows;
     this.#end(true);
@@ -175,14 +260,19 @@ class Outline {
     if (this.#marker && !this.#marker.includes("[")) this.#marker += isChecked ? "[x] " : "[ ] ";
   }
 
-  /** @param {string} text @param {Context} context */
-  #addText(text, context) {
-    const { bold, italic, struck, code, href, keepsSpace } = context;
+  /** @param {string} typed @param {Context} context */
+  #addText(typed, context) {
+    const { bold, italic, struck, code, href, address, keepsSpace } = context;
+    // A link may show only a part of its address, and keep the rest for those who copy it.
+    const isUnseen = typed.trim() !== "" && (context.isInvisible || (context.isTiny && !href));
+    const text = isUnseen ? "" : inFont(typed, context.font ?? "").replace(/[\u2028\u2029]/g, "\n");
+    if (isUnseen) this.#changes.hidden = true;
+    else if (text !== typed) this.#changes.rewritten = true;
     (keepsSpace ? text.split(/\r\n?|\n/) : [text.replace(/[ \t\r\n]+/g, " ")]).forEach((part, n) => {
       if (n) this.#break(context);
       const last = this.#line?.runs.at(-1)?.text ?? " ";
       const kept = !keepsSpace && last.endsWith(" ") ? part.replace(/^ /, "") : part;
-      if (kept) this.#open(context).runs.push({ text: kept, bold, italic, struck, code, href });
+      if (kept) this.#open(context).runs.push({ text: kept, bold, italic, struck, code, href, address });
     });
   }
 
@@ -210,9 +300,10 @@ class Outline {
   }
 }
 
-/** @param {Tag} element @returns {Line[]} */
-export function linesOf(element) {
-  const outline = new Outline();
-  outline.add(element, { quotes: 0, indent: 0, heading: 0 });
-  return outline.lines;
+/** @param {Tag} element @returns {Changes & { lines: Line[] }} */
+export function outlineOf(element) {
+  const changes = { hidden: false, rewritten: false };
+  const outline = new Outline(changes);
+  outline.add(element, TOP);
+  return { ...changes, lines: outline.lines };
 }

@@ -8,7 +8,7 @@ import { iconButton } from "../ui/controls.js";
 import { isMac, letterOf } from "../ui/keys.js";
 import { html } from "../ui/render.js";
 import { codeAt, codeIn } from "./code.js";
-import { asBlock, asCode, continued, isURL, linked, toggled } from "./edits.js";
+import { asCode, continued, edited, isURL, linked, toggled } from "./edits.js";
 import { emojiEdit, emojiNames, mayHaveCodes } from "./emoji-codes.js";
 import { FieldHistory, stateOf } from "./history.js";
 import { missedMention } from "./mention-hint.js";
@@ -25,6 +25,7 @@ import { missedMention } from "./mention-hint.js";
  */
 
 export const TEXT_MAX_BYTES = 32 * 1024;
+const CONVERT_WITHIN_MS = 10_000; // sending waits for a paste's conversion
 
 /** @type {Map<string, (field: HTMLTextAreaElement) => Edit>} */
 const SHORTCUTS = new Map([
@@ -34,10 +35,7 @@ const SHORTCUTS = new Map([
 ]);
 
 // Without the network, a paste stays plain.
-const converter = () => import("./pasted.js").catch(() => null);
-
-/** @param {string} value @param {Edit} edit */
-const edited = (value, { start, end, text }) => value.slice(0, start) + text + value.slice(end);
+const converter = () => import("./pasting.js").catch(() => null);
 
 /** What VS Code says of the copied text. @param {DataTransfer} data */
 const languageOf = (data) => /"mode":"([^"]*)"/.exec(data.getData("vscode-editor-data"))?.[1];
@@ -50,8 +48,10 @@ export class Writing {
   #wantsPlain = false;
   /** @type {Paste | null} Between the events "paste" and "input". */
   #paste = null;
-  /** @type {{ value: string, start: number, end: number, plain?: string } | null} `plain`: before it was converted. */
+  /** @type {{ value: string, start: number, end: number, undo?: Edit, escape?: Edit } | null} With the edit that the hint offers. */
   #pasted = null;
+  /** @type {Promise<boolean> | null} */
+  #converting = null;
   /** @type {Set<string>} */
   #meant = new Set();
   /** @type {{ text: string, revision: number, hint: unknown } | null} */
@@ -64,7 +64,7 @@ export class Writing {
 
   // The field has another text.
   reset() {
-    this.#pasted = this.#hinted = null;
+    this.#pasted = this.#hinted = this.#converting = null;
     this.#meant.clear();
     this.#history = new FieldHistory();
   }
@@ -127,7 +127,7 @@ export class Writing {
     this.#paste = this.#pasted = null;
     this.#isComposing = Boolean(isComposing);
     if (isComposing) return;
-    if (paste && inputType === "insertFromPaste") this.#convert(paste);
+    if (paste && inputType === "insertFromPaste") this.#follow(paste);
     else if (data && (inputType === "insertText" || type === "compositionend")) this.#typed(data);
   }
 
@@ -145,34 +145,52 @@ export class Writing {
     if (field.value.startsWith(before)) convert();
   }
 
-  /** @param {Paste} paste */
+  /** Resolves to false if the converter did not come in time. @param {Paste} paste */
   async #convert({ before, html, language, isPlain }) {
-    const [field, start] = [this.#host.field(), before.selectionStart];
+    const [field, start, history] = [this.#host.field(), before.selectionStart, this.#history];
     const { value, selectionEnd: end } = field;
-    const plain = value.slice(start, end);
-    const pasted = (this.#pasted = { value, start, end });
-    if (isPlain || codeAt(value, start) || isURL(plain.trim()) || byteLength(value) > TEXT_MAX_BYTES) return;
-    const rich = html ? (await converter())?.pastedMarkdown({ html, plain, language }) : null;
-    let edit = { start, end, text: rich?.text ?? plain };
-    if (rich?.isBlock) edit = asBlock(value, edit);
-    if (mayHaveCodes(edit.text)) {
-      await emojiNames.load();
-      const [whole, rest] = [edited(value, edit), value.length - end];
-      const emoji = emojiEdit(whole, start, whole.length - rest, (name) => emojiNames.known?.get(name));
-      if (emoji && emoji.start >= start) edit.text = edited(whole, emoji).slice(start, -rest || undefined);
+    this.#pasted = { value, start, end };
+    if (isURL(value.slice(start, end).trim()) || byteLength(value) > TEXT_MAX_BYTES) return true;
+    const edits = converter().then((module) => module?.pasteEdits(value, { start, end, html, language, isPlain }));
+    /** @type {Awaited<typeof edits>} */
+    const found = await Promise.race([edits, new Promise((resolve) => setTimeout(resolve, CONVERT_WITHIN_MS))]);
+    // Meanwhile the user may have changed the text, or gone to another room. What is typed after it does no harm.
+    if (history !== this.#history || !field.value.startsWith(value.slice(0, found?.edit?.end ?? end))) return true;
+    const { edit, escape } = found ?? {};
+    if (!found && html && !isPlain) this.#host.showError("The pasted text has lost its formatting. Check it before you send it.");
+    if (!edit) {
+      this.#pasted = { value, start, end, escape };
+      this.#host.draw();
+      return Boolean(found);
     }
-    const result = edited(value, edit);
-    // Meanwhile the user may have typed on, or sent it.
-    if (this.#pasted !== pasted || result === value || byteLength(result) > TEXT_MAX_BYTES) return;
-    this.#pasted = { value: result, start, end: start + edit.text.length, plain };
-    this.#history.add(before, stateOf(field));
-    if (!this.#applyBehind(edit)) this.#pasted = pasted;
+    const undo = { start: edit.start, end: edit.start + edit.text.length, text: value.slice(edit.start, edit.end) };
+    this.#pasted = { value: edited(value, edit), start: undo.start, end: undo.end, undo };
+    history.add(before, stateOf(field));
+    // The edit may include the backticks after the caret.
+    if (field.selectionStart === end && edit.end > end) field.setSelectionRange(edit.end, edit.end);
+    if (!this.#applyBehind(edit)) this.#pasted = { value, start, end };
+    return true;
   }
 
-  #usePlain() {
-    const { start = 0, end = 0, plain } = this.#pasted ?? {};
+  /** Returns true if rich text is still being converted. Then it calls `send` afterwards, unless that fails. @param {() => void} send */
+  defers(send) {
+    const history = this.#history;
+    this.#converting?.then((isDone) => isDone && history === this.#history && send());
+    return Boolean(this.#converting);
+  }
+
+  /** @param {Paste} paste */
+  #follow(paste) {
+    const converting = this.#convert(paste).finally(() => {
+      if (this.#converting === converting) this.#converting = null;
+    });
+    if (paste.html && !paste.isPlain) this.#converting = converting;
+  }
+
+  /** @param {Edit} edit What the hint about a paste offers. */
+  #repaste(edit) {
     this.#pasted = null;
-    if (plain) this.#apply({ start, end, text: plain });
+    this.#apply(edit);
   }
 
   /** @param {Edit} edit */
@@ -238,9 +256,9 @@ export class Writing {
       const limit = `A message can have ${sizeText(TEXT_MAX_BYTES)} of text.`;
       return hint(limit, !isEdit && button("Send as a file", () => this.#sendFile()));
     }
-    if (this.#pasted?.plain && this.#pasted.value === text) {
-      return hint("Pasted with formatting.", button("Use plain text", () => this.#usePlain()));
-    }
+    const { undo, escape } = this.#pasted?.value === text ? this.#pasted : {};
+    if (undo) return hint("Pasted with formatting.", button("Use plain text", () => this.#repaste(undo)));
+    if (escape) return hint("The pasted text will be read as Markdown.", button("Keep every character", () => this.#repaste(escape)));
     if (!isTouch && text.length > 2 && codeIn(text).some(({ fence, isOpen }) => fence && isOpen)) {
       return hint(`In code, Enter begins a new line. End it with \`\`\`, or send with ${isMac() ? "⌘" : "Ctrl"}+Enter.`);
     }
