@@ -3,9 +3,20 @@
 import { messagesText } from "../text/units.js";
 import { momentText } from "../ui/element.js";
 import { Form } from "../ui/form.js";
-import { html } from "../ui/render.js";
+import { html, keyed } from "../ui/render.js";
 
-/** @typedef {{ Name: string, Private: boolean, Messages: number, DeletedBy: string | null, ExpiresAt: string }} Room */
+/** @typedef {{ User: string, Owner?: boolean, External?: boolean, Bot?: boolean }} Person */
+/**
+ * @typedef {object} Room
+ * @property {string} Name
+ * @property {boolean} Private
+ * @property {number} Messages
+ * @property {string | null} DeletedBy
+ * @property {string} ExpiresAt
+ * @property {Person[]} [People]
+ */
+
+const NO_END = "9999-";
 
 export class TrashSection {
   #app;
@@ -51,6 +62,29 @@ export class TrashSection {
     await this.load();
   }
 
+  /** @param {Room} room @param {Person} person */
+  async #takeAway({ Name: room, Private }, { User: user }) {
+    const { chat } = this.#app;
+    const remove = () => (Private ? chat.removeMember({ room, user }) : chat.removePerson({ room, user }));
+    await this.#form.run(remove, `${user} will not get ${room} back.`);
+    await this.load();
+  }
+
+  /** @param {Room} room */
+  #people(room) {
+    const { Name, Private, People = [] } = room;
+    // A private room would go with its last member, and "Delete now" asks first.
+    const isLast = Private && People.length === 1;
+    const row = (/** @type {Person} */ person) => html`<p>
+      <span><bdi>${person.User}</bdi> <small>${[person.Owner && "owner", person.External && "external", person.Bot && "bot"].filter(Boolean).join(", ")}</small></span>
+      <button type="button" ?hidden=${isLast} aria-label="Remove ${person.User} from ${Name}" @click=${() => this.#takeAway(room, person)}>Remove</button>
+    </p>`;
+    return People.length > 0 && html`<details>
+      <summary>${Private ? "Members" : "External people and bots"} (${People.length})</summary>
+      ${People.map(row)}
+    </details>`;
+  }
+
   /** @param {Room} room */
   #row(room) {
     const { Name, Private, Messages, DeletedBy, ExpiresAt } = room;
@@ -59,10 +93,11 @@ export class TrashSection {
       <div>
         <bdi>${Name}</bdi>
         <small>${facts.filter(Boolean).join(" · ")}</small>
-        <small>Kept until ${momentText(new Date(ExpiresAt))}</small>
+        <small>Kept until ${ExpiresAt.startsWith(NO_END) ? "you restore or delete it" : momentText(new Date(ExpiresAt))}</small>
       </div>
       <button type="button" aria-label="Restore ${Name}" @click=${() => this.#restore(room)}>Restore</button>
       <button type="button" aria-label="Delete now: ${Name}" @click=${() => this.#remove(room)}>Delete now</button>
+      ${this.#people(room)}
     </li>`;
   }
 
@@ -71,7 +106,7 @@ export class TrashSection {
       <h2>Deleted rooms</h2>
       <p class="help">A deleted room can be restored for seven days.${!this.#rooms.length && " There is none now."}</p>
       ${this.#form.status()}
-      <ul class="entries sessions" id="trash">${this.#rooms.map((room) => this.#row(room))}</ul>
+      <ul class="entries sessions" id="trash">${keyed(this.#rooms, (/** @type {Room} */ room) => room.Name, (/** @type {Room} */ room) => this.#row(room))}</ul>
     </section>`;
   }
 }

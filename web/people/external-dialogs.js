@@ -10,6 +10,7 @@ import { html, keyed } from "../ui/render.js";
 /** @typedef {Record<string, string>} Values */
 
 const ROOM = "room/"; // starts the name of a room's checkbox
+const DELETED = "deleted/"; // the same for a room in the trash
 const LAST_DAY = { name: "until", label: "Last day", hint: "The account is disabled afterwards. Empty: no end.", codes: /^time_/ };
 const ABOUT = "External people see only their rooms, with the whole history, and the people in these.";
 
@@ -39,6 +40,23 @@ const fieldsView = (form, legend, rooms, chosen, until) => html`
     ${keyed(sortedNames(rooms), String, (/** @type {string} */ name) => html`<label class="form-check">
       <input name=${ROOM + name} type="checkbox" ?checked=${chosen.includes(name)} /><bdi>${name}</bdi></label>`)}
   </fieldset>`;
+
+/** @param {string[]} rooms */
+const deletedView = (rooms) => rooms.length > 0 && html`<fieldset class="invite-rooms">
+  <legend>Deleted rooms that they get back if these are restored</legend>
+  ${keyed(sortedNames(rooms), String, (/** @type {string} */ name) => html`<label class="form-check">
+    <input name=${DELETED + name} type="checkbox" checked /><bdi>${name}</bdi></label>`)}
+</fieldset>`;
+
+/** @param {App} app @param {string} user @param {string[]} rooms in the trash */
+async function takeDeletedAway({ chat }, user, rooms) {
+  /** @type {{ Name: string, Private: boolean }[]} */
+  const trash = rooms.length ? await chat.trash() : [];
+  for (const room of rooms) {
+    const isPrivate = trash.some(({ Name, Private }) => Name === room && Private);
+    await (isPrivate ? chat.removeMember({ room, user }) : chat.removePerson({ room, user }));
+  }
+}
 
 /** @type {FormDialog | undefined} */
 let dialog;
@@ -83,9 +101,10 @@ export function inviteExternal(app, created) {
 
 /**
  * Makes an account external, or changes an external one.
- * @param {App} app @param {{ User: string, Role: string, Until?: string, Rooms?: string[] }} account @param {() => void} changed
+ * @param {App} app @param {{ User: string, Role: string, Until?: string, Rooms?: string[], RoomsInTrash?: string[] }} account
+ * @param {() => void} changed
  */
-export function editExternal(app, { User: user, Role, Until, Rooms = [] }, changed) {
+export function editExternal(app, { User: user, Role, Until, Rooms = [], RoomsInTrash = [] }, changed) {
   const { chat, store } = app;
   const open = ownRooms(app).filter((name) => !store.rooms.get(name).role);
   const others = Rooms.filter((name) => !open.includes(name));
@@ -95,7 +114,7 @@ export function editExternal(app, { User: user, Role, Until, Rooms = [] }, chang
     fields: (form) => html`
       <p class="help">${ABOUT} They create no rooms, and their webhooks are suspended. Private rooms and conversations
         stay as they are, also those that they own${others.length ? `: ${others.join(", ")}` : ""}.</p>
-      ${fieldsView(form, "Their public rooms", open, Rooms, Until)}`,
+      ${fieldsView(form, "Their public rooms", open, Rooms, Until)} ${deletedView(RoomsInTrash)}`,
     send: async (values) => {
       const wanted = roomsIn(values);
       // An unchanged day keeps its hour, and may have passed.
@@ -105,6 +124,7 @@ export function editExternal(app, { User: user, Role, Until, Rooms = [] }, chang
           if (wanted.includes(room) === Rooms.includes(room)) continue;
           await (wanted.includes(room) ? chat.addPerson({ room, user }) : chat.removePerson({ room, user }));
         }
+        await takeDeletedAway(app, user, RoomsInTrash.filter((room) => !(DELETED + room in values)));
       } finally {
         changed();
       }

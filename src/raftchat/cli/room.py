@@ -38,6 +38,7 @@ Exit codes: 0 done, 1 refused, or no node answered, 2 wrong usage.
         "raft-chat room add-member board bob --owner",
         "raft-chat room members board",
         "raft-chat room remove-member board bob",
+        "raft-chat room deleted",
     )
     + "\n\nAll commands except `list` need an owner's or administrator's token: RAFTCHAT_TOKEN_FILE names its file "
     "(`raft-chat token login`), or RAFTCHAT_TOKEN holds it.",
@@ -172,6 +173,37 @@ def remove_person(url: str, name: str, user: str) -> None:
     with api.exit_on_error(), lookalikes.hints(url, room=name, user=user):
         api.send(url, _member_path(name, user, "people"), "DELETE")
     output.echo(f"{user} is not in {name}.")
+
+
+@room.command(epilog=example("raft-chat room deleted"))
+@api.url_option
+@api.json_array_option
+def deleted(url: str, as_json: bool) -> None:
+    """List the rooms in the trash.
+
+    Behind each are those who get it back: the members of a private room, or the external people and bots of a public
+    one. `remove-member` and `remove-person` change that.
+    """
+    with api.exit_on_error():
+        found = api.require_objects(url, api.ask(url, "/team/trash"), "Name", "Private", "Messages", "ExpiresAt")
+    if as_json:
+        click.echo(terminal.as_json(found))
+        return
+    output.echo(f"{'MESSAGES':>10}  {'KIND':<7}  {'KEPT UNTIL':<24}  NAME")
+    for one in found:
+        kind, people = "private" if one["Private"] else "public", [each["User"] for each in one.get("People", ())]
+        name = lookalikes.as_shown(one["Name"]) + (f"  ({', '.join(people)})" if people else "")
+        output.echo(f"{one['Messages']:>10}  {kind:<7}  {one['ExpiresAt']:<24}  {name}")
+
+
+@room.command(epilog=example("raft-chat room restore board"))
+@api.url_option
+@click.argument("name")
+def restore(url: str, name: str) -> None:
+    """Bring the room NAME back from the trash."""
+    with api.exit_on_error():
+        api.send(url, f"{_path(name)}/restore", "POST")
+    output.echo(f"{name} is back.")
 
 
 @room.command("list", epilog=EPILOG)

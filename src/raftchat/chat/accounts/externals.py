@@ -110,7 +110,8 @@ class Externals(Part):
 
     def _change_room(self, state: ChatState, entry: Entry, given: RoomChange, account: Account) -> str | None:
         key, adds = entry.key, isinstance(given, AddToRoom)
-        if key in state.access.rooms or not state.is_listed(key):
+        is_public = key not in state.access.rooms and state.is_listed(key)
+        if not is_public and (adds or not state.trash.is_changeable_public(state, key)):
             return "room_not_found"
         if adds == (key in self.rooms[account.id]):
             return None

@@ -161,7 +161,8 @@ class Access(Part):
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         key = entry.key
         if key in state.trash.rooms:
-            return "room_in_trash"
+            members_after = state.trash.changeable_members(state, key)
+            return "room_in_trash" if members_after is None else _change_in_trash(state, entry, members_after)
         was_private, was_vacant = key in self.rooms, self.is_vacant(key)
         members_before = len(self.rooms[key].members) if was_private else 0
         refusal = self._change(entry, state.listed_room(key), state.accounts)
@@ -250,9 +251,12 @@ class Access(Part):
         self._journal.note(AccessChanged(key, members))
         return None
 
-    def admit(self, key: bytes, time_ms: int, account: Account, accounts: Accounts) -> None:
-        """Add an invited account to a private room, if the room has an owner and there is space."""
-        self._set_member(key, time_ms, account, RoomRole.MEMBER, accounts)
+    def admit(self, state: ChatState, key: bytes, time_ms: int, account: Account) -> None:
+        """Add an invited account to a private room, also in the trash, if the room has an owner and there is space."""
+        if (in_trash := state.trash.changeable_members(state, key)) is None:
+            self._set_member(key, time_ms, account, RoomRole.MEMBER, state.accounts)
+        elif _has_owner_without(in_trash, account, state.accounts):
+            in_trash[account.id] = Member(RoomRole.MEMBER, time_ms)
 
     def _set_member(
         self, key: bytes, time_ms: int, target: Account | None, role: RoomRole, accounts: Accounts
@@ -265,7 +269,7 @@ class Access(Part):
         before = members.get(target.id)
         if before is None and (refusal := self._why_no_space(key, 1)) is not None:
             return refusal
-        if role is not RoomRole.OWNER and not self._has_owner_without(key, target, accounts):
+        if role is not RoomRole.OWNER and not _has_owner_without(members, target, accounts):
             return "last_owner"
         if before is None:
             self._members += 1
@@ -281,20 +285,12 @@ class Access(Part):
         if target.id not in members:
             return None
         # Other members may always leave, even if the last owner's account was deleted.
-        if members[target.id].role is RoomRole.OWNER and not self._has_owner_without(key, target, accounts):
+        if members[target.id].role is RoomRole.OWNER and not _has_owner_without(members, target, accounts):
             return "last_owner"
         self.rooms[key].remove(target.id)
         self._leave(key, target.id)
         self._journal.note(AccessChanged(key, (target.id,)))
         return None
-
-    def _has_owner_without(self, key: bytes, target: Account, accounts: Accounts) -> bool:
-        """Whether the room has an owner besides `target`. If `target` is an enabled owner, the other must be too."""
-        members = self.rooms[key].members
-        owners = [id for id, member in members.items() if member.role is RoomRole.OWNER and id != target.id]
-        able = [id for id in owners if not accounts.by_id[id].disabled]
-        is_able_owner = self.role(key, target.id) is RoomRole.OWNER and not target.disabled
-        return bool(able) if is_able_owner else bool(owners)
 
     def add_ownerless(self, key: bytes, accounts: tuple[int, ...], time_ms: int) -> str | None:
         """Make an unused or vacant room private for these members, without an owner. Returns why not, or None."""
@@ -399,6 +395,44 @@ class Access(Part):
                 raise ValueError(f"not a chat state: private room {name!r} has unknown or duplicate members")
             self._add(key, PrivateRoom(maker, made_ms, given))
         self.acts.extend(AuditRecord(*record) for record in elements(document, self.member, "Acts"))
+
+
+def _has_owner_without(members: Mapping[int, Member], target: Account, accounts: Accounts) -> bool:
+    """Whether a room has an owner besides `target`. If `target` is an enabled owner, the other must be too."""
+    owners = [id for id, member in members.items() if member.role is RoomRole.OWNER]
+    others = [accounts.by_id[id] for id in owners if id != target.id]
+    is_able_owner = target.id in owners and not target.disabled
+    return any(not other.disabled for other in others) if is_able_owner else bool(others)
+
+
+def _change_in_trash(state: ChatState, entry: Entry, members: dict[int, Member]) -> str | None:
+    """Lets an administrator change the `members` that a private room in the trash will have when it is restored."""
+    key, given, accounts = entry.key, RoomAct.parse(entry), state.accounts
+    if not isinstance(given, SetMember | RemoveMember) or not accounts.may_administer(given.by):
+        return "room_in_trash"
+    if accounts.session_ended(given.session, entry.time_ms):
+        return "token_invalid"
+    if (target := accounts.by_id.get(given.account)) is None:
+        return "account_not_found"
+    before, has_other_owner = members.get(target.id), _has_owner_without(members, target, accounts)
+    if isinstance(given, SetMember):
+        if target.disabled:
+            return "account_disabled"
+        if given.role is not RoomRole.OWNER and not has_other_owner:
+            return "last_owner"
+        members[target.id] = Member(given.role, entry.time_ms if before is None else before.since_ms)
+    elif before is not None and before.role is RoomRole.OWNER and not has_other_owner:
+        return "last_owner"
+    else:
+        members.pop(target.id, None)
+    name = accounts.by_id[given.by].name if given.by in accounts.by_id else ""
+    accounts.audit.append(
+        AuditRecord(entry.index, entry.time_ms, name, given.address, *_audit_text(given, key, target))
+    )
+    if not members:
+        state.rooms.remove(state, key)
+    state.tell(ReadersChanged(key, members, was_private=True, entry_index=entry.index))
+    return None
 
 
 def _room_json(key: bytes, private: PrivateRoom) -> Any:

@@ -203,6 +203,8 @@ class MyRooms(TablePart, RecordRows):
         for mark in parse_marks(entry.key, entry.value):
             key = mark.room.encode()
             sees = state.may_read(mark.account, key) and (mark.posting or state.is_listed(key))
+            if mark.added_by and mark.joined is False:  # An administrator removes a bot.
+                sees |= state.trash.is_changeable_public(state, key)
             has_ended = state.accounts.session_ended((mark.added_by or mark.account, mark.session), entry.time_ms)
             if sees and not has_ended and mark.account in state.accounts.by_id:
                 room = state.room(key)

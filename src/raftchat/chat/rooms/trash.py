@@ -1,7 +1,8 @@
 """Rooms that were deleted, and that an administrator can restore for some days (kind 58).
 
 A room in the trash is a private room without members, so everything that hides a private room hides it. No part is told
-that its readers have changed. So stars, read marks, hooks and saved messages stay until the room is removed.
+that its readers have changed. So stars, read marks, hooks and saved messages stay until the room is removed. Who gets
+the room back can change meanwhile: by an administrator, or by an invite.
 
 The limit below is not a setting: nodes with different values would diverge.
 """
@@ -33,6 +34,8 @@ if TYPE_CHECKING:
 
 KIND_TRASH = 58
 LEVEL = 4
+CHANGES_LEVEL = 5
+"""From this feature level on, a room in the trash can gain and lose people."""
 KEPT_MS = 7 * 86_400_000
 """A room stays in the trash this long, by log time."""
 
@@ -89,8 +92,25 @@ class Trash(Part):
 
     def would_be_unlisted(self, state: ChatState, key: bytes) -> bool:
         """Whether it is a public room in the trash that only its entry there keeps listed."""
-        is_public = key in self.rooms and self.rooms[key].members is None
-        return is_public and key not in state.rooms and key not in state.my_rooms.created
+        return self.holds_public(key) and key not in state.rooms and key not in state.my_rooms.created
+
+    def holds_public(self, key: bytes) -> bool:
+        return key in self.rooms and self.rooms[key].members is None
+
+    def gives_back(self, state: ChatState, account: int, key: bytes) -> bool:
+        """Whether the room is in the trash, and the account could read it once it is restored."""
+        if (trashed := self.rooms.get(key)) is None:
+            return False
+        readers = trashed.members
+        return key in state.externals.rooms.get(account, (key,)) if readers is None else account in readers
+
+    def changeable_members(self, state: ChatState, key: bytes) -> dict[int, Member] | None:
+        """The members of a private room in the trash, to be changed in place. None: no such room, or not yet."""
+        return self.rooms[key].members if key in self.rooms and state.level >= CHANGES_LEVEL else None
+
+    def is_changeable_public(self, state: ChatState, key: bytes) -> bool:
+        """Whether it is a public room in the trash, and can gain and lose people there."""
+        return state.level >= CHANGES_LEVEL and self.holds_public(key)
 
     def only_of(self, account: int) -> list[bytes]:
         """The private rooms whose only member is this account."""

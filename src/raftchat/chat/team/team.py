@@ -245,13 +245,14 @@ def _join_rooms(state: ChatState, entry: Entry, invite: Invite, account: Account
     for room in invite.rooms:
         key = room.encode()
         private = state.access.rooms.get(key)
-        if private is None and state.is_listed(key) and account.is_external:
+        is_public = (private is None and state.is_listed(key)) or state.trash.is_changeable_public(state, key)
+        if is_public and account.is_external:
             state.externals.add_to_room(state, entry, account.id, key)
-        elif private is None and state.is_listed(key):
+        elif is_public:
             state.my_rooms.apply(entry.index, Mark(account.id, 0, room, joined=True), 0)
         # A room that became private after the invite is not the one that the administrator chose.
         elif private is not None and private.made_ms <= invite.created_ms:
-            state.access.admit(key, entry.time_ms, account, state.accounts)
+            state.access.admit(state, key, entry.time_ms, account)
         if state.is_listed(key) and state.may_read(account.id, key):
             state.tell(Joined(key, account.id, entry))
 

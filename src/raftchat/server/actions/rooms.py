@@ -84,7 +84,7 @@ async def add_colleague(services: Services, session: Session, room: bytes, accou
 async def remove_bot(services: Services, session: Session, room: bytes, bot: Account) -> None:
     """From a public room, for an administrator. Raises Problem."""
     await services.require_level(options.LEVEL)
-    if is_in_room(services.replica.state, bot.id, room):
+    if services.replica.state.my_rooms.record(bot.id, room).joined:
         await _set_joined(services, session, room, bot, joined=False)
 
 

@@ -9,6 +9,7 @@ from msgspec import UNSET, Meta, UnsetType
 from starlette.requests import Request
 from starlette.responses import Response
 
+from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.addresses import URL_SIZE_MAX, target_of
 from raftchat.chat.errors import Refused
 from raftchat.chat.hooks.commands import LEVEL, create_hook, remove_hook, retry_hook
@@ -92,14 +93,14 @@ class HookShape(Shape):
     "A room's hooks, with their last deliveries",
     answers=api.answer(api.array(HookShape), "Oldest first"),
     errors=(400, 401, 403, 422, 503),
-    description="For accounts that see the room.",
+    description="For accounts that see the room, and for administrators who would if it were not in the trash.",
     parameters=api.CONSISTENCY,
 )
 async def _get_hooks(services: Services, request: Request) -> Response:
     key = _key(services, request)
     await settle_read(services, request)
     by = _requester(services, request)
-    if services.visibility.is_hidden(session_of(request.scope), key):
+    if _hides_hooks(services, session_of(request.scope), key):
         return json_response(services, [])
     return json_response(services, [_shown(services, hook, by) for hook in services.replica.state.hooks.of_room(key)])
 
@@ -192,6 +193,13 @@ def _key(services: Services, request: Request) -> bytes:
     return key
 
 
+def _hides_hooks(services: Services, session: Session | None, key: bytes) -> bool:
+    state = services.replica.state
+    if session is not None and session.account.is_admin and state.trash.gives_back(state, session.account.id, key):
+        return False
+    return services.visibility.is_hidden(session, key)
+
+
 def _requester(services: Services, request: Request) -> int:
     """An account's ID, or `By.account` of a guest who administers. Raises Problem."""
     if (session := session_of(request.scope)) is not None:
@@ -212,7 +220,7 @@ async def _managed(services: Services, request: Request, what: str) -> Hook:
     services.post_limit.check(request.scope.get("client"), session)
     await services.wait_current()
     hook = services.replica.state.hooks.by_id.get(hook_id)
-    if hook is None or hook.key != key or services.visibility.is_hidden(session, key):
+    if hook is None or hook.key != key or _hides_hooks(services, session, key):
         raise Problem("hook_not_found")
     if hook.by != by:
         await (await room_manager(services, caller_of(request.scope), key)).audit(

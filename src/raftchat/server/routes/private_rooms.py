@@ -6,6 +6,7 @@ nor the checks made when a change is applied (`chat/rooms/access.py`).
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Annotated, ClassVar
 from urllib.parse import quote
 
@@ -20,6 +21,7 @@ from raftchat.chat.rooms import access_commands as commands
 from raftchat.chat.rooms import my_rooms
 from raftchat.chat.rooms.access import MADE_MAX, Member
 from raftchat.chat.rooms.access_commands import RoomRole
+from raftchat.chat.rooms.trash import CHANGES_LEVEL
 from raftchat.server.access.administration import administrator, owner_only
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import caller_of, session_of
@@ -46,6 +48,7 @@ from raftchat.server.services.link.pending import rfc3339
 from raftchat.server.services.services import Services
 
 _MANAGERS = "For owners of the room and for administrators; else 403 `owner_only`."
+_IN_TRASH = "Administrators can also do this while the room is in the trash."
 
 
 class Privacy(Shape):
@@ -172,14 +175,13 @@ async def _make_public(services: Services, scope: Scope, key: bytes, session: Se
     "The members of a private room",
     answers=api.answer(api.array(RoomMember), "In order of name"),
     errors=(400, 401, 403, 404, 422, 503),
-    description="For its members and for administrators. For others there is no such room.",
+    description=f"For its members and for administrators. For others there is no such room. {_IN_TRASH}",
     parameters=api.CONSISTENCY,
 )
 async def _get_room_members(services: Services, request: Request) -> Response:
     key = await _visible_room(services, request)
     state = services.replica.state
-    members = state.access.rooms[key].members
-    shown = [_shown(state.accounts.by_id[id], member) for id, member in members.items()]
+    shown = [_shown(state.accounts.by_id[id], member) for id, member in _members(services, key).items()]
     return json_response(services, sorted(shown, key=lambda member: member.user))
 
 
@@ -195,7 +197,7 @@ async def _get_room_members(services: Services, request: Request) -> Response:
 async def _get_room_member(services: Services, request: Request) -> Response:
     key = await _visible_room(services, request)
     account = _account(services, request)
-    member = services.replica.state.access.rooms[key].members.get(account.id)
+    member = _members(services, key).get(account.id)
     if member is None:
         raise Problem("not_a_member", "This account is not in the room.")
     return json_response(services, _shown(account, member))
@@ -209,7 +211,7 @@ async def _get_room_member(services: Services, request: Request) -> Response:
     errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
     description=(
         f"{_MANAGERS} The last owner stays one (409 `last_owner`). A disabled owner does not count as another owner."
-        " If all owners are disabled, an administrator can name a new one."
+        f" If all owners are disabled, an administrator can name a new one. {_IN_TRASH}"
     ),
     body=api.json_body(NewRoomMember),
 )
@@ -221,10 +223,9 @@ async def _put_room_member(services: Services, request: Request) -> Response:
     account = services.replica.state.accounts.resolve(user_of_segment(request.path_params["user"]))
     if account is None or not services.visibility.sees_person(session, account):
         raise Problem("account_not_found")
+    await _require_changeable(services, key)
     await commit_account_change(services, session, commands.set_member(key, account.id, role, by))
-    private = services.replica.state.access.rooms.get(key)
-    member = None if private is None else private.members.get(account.id)
-    if member is None:
+    if (member := _members(services, key).get(account.id)) is None:
         raise Problem("not_a_member", "This account was added, but somebody else removed it at once.")
     return json_response(services, _shown(account, member))
 
@@ -237,7 +238,7 @@ async def _put_room_member(services: Services, request: Request) -> Response:
     errors=(400, 401, 403, 404, 409, 422, 429, 503, 507),
     description=(
         f"{_MANAGERS} Everybody may leave, except the last owner. Within a second, all nodes stop showing the room to"
-        " the former member."
+        f" the former member. {_IN_TRASH}"
     ),
 )
 async def _remove_room_member(services: Services, request: Request) -> Response:
@@ -251,10 +252,26 @@ async def _remove_room_member(services: Services, request: Request) -> Response:
         await leave_private(services, writer, key)
         return no_content(services)
     by = _owner_or_admin(services, request.scope, key, session, refusal=Problem("room_not_found"))
-    private = services.replica.state.access.rooms.get(key)
-    if private is not None and account.id in private.members:
+    await _require_changeable(services, key)
+    if account.id in _members(services, key):
         await commit_account_change(services, session, commands.remove_member(key, account.id, by))
     return no_content(services)
+
+
+def _members(services: Services, key: bytes) -> Mapping[int, Member]:
+    """Those of a private room. For one in the trash, those who get it back."""
+    state = services.replica.state
+    room = state.trash.rooms.get(key) or state.access.rooms.get(key)
+    return (room and room.members) or {}
+
+
+async def _require_changeable(services: Services, key: bytes) -> None:
+    """Raises Problem if the room is in the trash, and has no members that can be changed there."""
+    trash = services.replica.state.trash
+    if trash.holds_public(key):
+        raise Problem("room_not_found", "This room in the trash is public, so it has no members.")
+    if key in trash.rooms:
+        await services.require_level(CHANGES_LEVEL)
 
 
 def _account(services: Services, request: Request) -> Account:

@@ -13,12 +13,13 @@ from raftchat.chat.accounts.accounts import Account, Session
 from raftchat.chat.accounts.externals import AddToRoom, RemoveFromRoom
 from raftchat.chat.rooms.my_rooms import ADDING_LEVEL
 from raftchat.chat.rooms.settings import LEVEL, TITLE_MAX_CHARACTERS, ChangeSettings, Settings, checked_title
+from raftchat.chat.rooms.trash import CHANGES_LEVEL
 from raftchat.server.access.administration import administrator, room_manager
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import caller_of, require_current
 from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.access.rights import refuse_external, require_room, require_unarchived
-from raftchat.server.actions.reach import reach_room
+from raftchat.server.actions.reach import find_room, reach_room
 from raftchat.server.actions.rooms import add_colleague, remove_bot
 from raftchat.server.actions.writing import admit
 from raftchat.server.http import api
@@ -181,11 +182,13 @@ async def _add_person(services: Services, request: Request) -> Response:
     "Take a public room away from an external person or a bot",
     answers=api.COMMITTED,
     errors=(400, 401, 403, 404, 409, 422, 429, 503, 507),
-    description=f"{api.ADMINISTRATORS} Other people leave by themselves (409 `not_external`).",
+    description=(
+        f"{api.ADMINISTRATORS} Also for a room in the trash. Other people leave by themselves (409 `not_external`)."
+    ),
 )
 async def _remove_person(services: Services, request: Request) -> Response:
     by = administrator(services, caller_of(request.scope))
-    session, key, account = await _person_and_public_room(services, request)
+    session, key, account = await _person_and_public_room(services, request, in_trash_too=True)
     if account.id in services.replica.state.bots.by_id:
         await remove_bot(services, session, key, account)
     else:
@@ -193,13 +196,19 @@ async def _remove_person(services: Services, request: Request) -> Response:
     return no_content(services)
 
 
-async def _person_and_public_room(services: Services, request: Request) -> tuple[Session, bytes, Account]:
-    """Raises Problem."""
+async def _person_and_public_room(
+    services: Services, request: Request, *, in_trash_too: bool = False
+) -> tuple[Session, bytes, Account]:
+    """`in_trash_too`: only for administrators. Raises Problem."""
     session, caller, key = own_session(request), caller_of(request.scope), room_of(services, request)
     admit(services, caller)
-    await reach_room(services, caller, key, level=ADDING_LEVEL)
+    state = services.replica.state
+    if await find_room(services, caller, key, level=ADDING_LEVEL) is None:
+        if not (in_trash_too and key in state.trash.rooms):
+            raise Problem("room_not_found")
+        await services.require_level(CHANGES_LEVEL)
     refuse_external(session)
-    if key in services.replica.state.access.rooms:
+    if key in state.access.rooms and not state.trash.holds_public(key):
         raise Problem("room_private", "This room is private. Its owners add members.")
     if (account := services.replica.state.accounts.resolve(user_of_segment(request.path_params["user"]))) is None:
         raise Problem("account_not_found")

@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import Annotated
 
-from msgspec import to_builtins
+from msgspec import UNSET, UnsetType, to_builtins
 from starlette.requests import Request
 from starlette.responses import Response
 
+from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.rooms.trash import KEPT_MS, LEVEL, RestoreRoom, Trashed, TrashRoom
+from raftchat.chat.state import ChatState
 from raftchat.server.access.administration import cluster_manager, room_manager, settled_administrator
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import caller_of
@@ -23,6 +26,13 @@ from raftchat.units import rfc3339
 _ERRORS = (401, 403, 404, 409, 422, 503, 507)
 
 
+class TrashedRoomPerson(Shape):
+    user: str
+    owner: bool | UnsetType = UNSET
+    external: bool | UnsetType = UNSET
+    bot: bool | UnsetType = UNSET
+
+
 class TrashedRoom(Shape):
     name: str
     private: bool
@@ -30,6 +40,10 @@ class TrashedRoom(Shape):
     deleted_at: str
     deleted_by: Annotated[str | None, Rule("null: a client without an account, or a deleted account.")]
     expires_at: Annotated[str, Rule("When it is removed with all its messages.")]
+    people: Annotated[
+        list[TrashedRoomPerson],
+        Rule("Who gets it back: the members of a private room, or the external people and bots of a public one."),
+    ]
 
 
 @api.Route(
@@ -108,4 +122,14 @@ def _shown(services: Services, key: bytes, trashed: Trashed) -> TrashedRoom:
         deleted_at=rfc3339(trashed.time_ms).decode(),
         deleted_by=None if by is None else by.name,
         expires_at=rfc3339(trashed.expires_ms).decode(),
+        people=sorted(_people(state, key, trashed), key=lambda person: person.user),
     )
+
+
+def _people(state: ChatState, key: bytes, trashed: Trashed) -> Iterator[TrashedRoomPerson]:
+    members = trashed.members or {}
+    externals = (id for id, keys in state.externals.rooms.items() if key in keys)
+    bots = (id for id in state.bots.by_id if state.my_rooms.record(id, key).joined)
+    for id in members or (*externals, *bots):
+        account, is_owner = state.accounts.by_id[id], id in members and members[id].role is RoomRole.OWNER
+        yield TrashedRoomPerson(account.name, is_owner or UNSET, account.is_external or UNSET, account.is_bot or UNSET)

@@ -52,6 +52,9 @@ class AccountWithSessions(AccountShape):
     rooms: Annotated[list[str] | UnsetType, Rule("Only for an external account: its rooms, but for direct ones.")] = (
         UNSET
     )
+    rooms_in_trash: Annotated[
+        list[str] | UnsetType, Rule("Only for an external account that would get deleted rooms back: those.")
+    ] = UNSET
     second_factor: Annotated[bool | UnsetType, Rule("Only if it has one.")] = UNSET
 
 
@@ -148,8 +151,13 @@ def _shown(services: Services, account: Account) -> AccountWithSessions:
         until=end_of_access(account.until_ms),
         second_factor=state.factors.is_on(account.id) or UNSET,
         rooms=_rooms_of(state, account) if account.is_external else UNSET,
+        rooms_in_trash=(account.is_external and _rooms_in_trash(state, account)) or UNSET,
         **texts,
     )
+
+
+def _rooms_in_trash(state: ChatState, account: Account) -> list[str]:
+    return sorted(key.decode() for key in state.trash.rooms if state.trash.gives_back(state, account.id, key))
 
 
 def _rooms_of(state: ChatState, account: Account) -> list[str]:
