@@ -40,6 +40,15 @@ def test_a_reply_and_a_reaction_appear_in_room_thread_search_and_inbox(office: O
     assert "Reactions" not in office.ask("GET", f"/rooms/hall/messages/{root}").json()
 
 
+def test_a_thread_is_read_and_answered_by_the_id_of_its_deleted_first_message(office: Office) -> None:
+    root = office.call(office.zoe, "post", RoomName="hall", Message="Lunch?")["ID"]
+    office.call(office.yan, "post", RoomName="hall", Message="Gladly", ReplyTo=root)
+    office.ask("DELETE", f"/rooms/hall/messages/{root}", office.zoe).raise_for_status()
+    assert office.call(office.bob, "read_room", RoomName="hall")["Messages"][-1]["Thread"] == root
+    office.call(office.bob, "post", RoomName="hall", Message="Me too", ReplyTo=root)
+    assert office.found(office.bob, "read_thread", RoomName="hall", ID=root) == ["Gladly", "Me too"]
+
+
 def test_messages_of_guests_and_hooks_are_marked(office: Office) -> None:
     office.post("", "trust me", "hall")
     hook = office.ask("POST", "/rooms/hall/hooks", office.root, {}).json()["URL"]

@@ -44,6 +44,16 @@ def test_the_inbox_threads_and_quiet_hours_with_their_events(away: Away) -> None
         assert not yan.set_thread("a", reply, following=False).following
 
 
+def test_messages_has_placeholders_on_request(away: Away) -> None:
+    with SyncClient(str(away.worker.client.base_url), token=away.zoe) as zoe:
+        root = zoe.post("b", "who knows?").id
+        zoe.post("b", "I do", reply_to=root)
+        zoe.delete("b", root)
+        first, reply = zoe.messages("b", placeholders=True).messages
+        assert (first.id, first.gone, first.to_json()["Gone"], first.replies) == (root, "deleted", "deleted", 1)
+        assert zoe.messages("b").messages == (reply,)
+
+
 def test_a_device_is_added_tested_and_removed(away: Away) -> None:
     phone = Phone(away.other)
     url = str(away.worker.client.base_url)

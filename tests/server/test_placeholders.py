@@ -11,6 +11,7 @@ from raftchat.chat.accounts.account_commands import LOOPBACK
 from raftchat.chat.commands import KIND_POST, Command, delete_message, remove_room
 from raftchat.chat.conversation.store import Conversation
 from raftchat.chat.messages.message import encode_post
+from raftchat.units import rfc3339
 from tests.server.forum import forum
 from tests.support.server.team import NAME
 
@@ -44,6 +45,25 @@ def test_expired_first_message_leaves_a_placeholder_until_the_last_reply_expires
     forum.expire_before(other)
     assert forum.placeholders() == []
     assert forum.count(forum.zoe) == 0
+
+
+@pytest.mark.parametrize("gone", ["deleted", "expired"])
+def test_reply_to_a_placeholder_joins_its_thread(forum, gone):
+    root = forum.write(forum.zoe, "root")
+    first = forum.reply(forum.zoe, root)
+    forum.delete(root) if gone == "deleted" else forum.expire_before(first)
+    assert forum.placeholders() == [(root, gone, 1)]
+    second = forum.reply(forum.yan, root)
+    assert forum.page().json()[-1].items() >= {"ID": second, "Thread": root, "ThreadOnly": True}.items()
+    assert forum.placeholders() == [(root, gone, 2)]
+    assert forum.inbox(forum.zoe) == [(second, "reply", False)]
+    later = {
+        "RoomName": "a",
+        "Message": "later",
+        "ReplyTo": root,
+        "At": rfc3339(forum.state.applied_time_ms + 3_600_000).decode(),
+    }
+    assert forum.ask("POST", "/me/scheduled", forum.yan, later).status_code == 201
 
 
 def test_placeholders_stay_within_their_room_and_its_readers(forum):

@@ -129,16 +129,19 @@ class MessageCalls(Connection):
         after: int | None = None,
         around: int | None = None,
         thread: int | None = None,
+        placeholders: bool = False,
         limit: int = 100,
         min_index: int | None = None,
         local: bool = False,
     ) -> Page:
         """The newest messages, or those next to an ID; an unknown room has none.
 
-        `thread`: only the thread that this message begins or is in.
+        `thread`: only the thread that this message begins or is in. `placeholders`: also the first messages of threads
+        that are gone while replies remain, with `gone` set.
         """
         given = {"before": before, "after": after, "around": around, "thread": thread, "min_index": min_index}
-        response = await self._request("GET", room_path(room), params={"limit": limit, **read_params(given, local)})
+        params = {"limit": limit, **read_params(given, local), **({"placeholders": True} if placeholders else {})}
+        response = await self._request("GET", room_path(room), params=params)
         link = response.headers.get("link", "")
         messages = tuple(Message.from_json(value) for value in response.json())
         return Page(messages, 'rel="prev"' in link, 'rel="next"' in link)

@@ -88,6 +88,8 @@ class Message:
     """Of a streamed answer: `open`, `ended` or `interrupted`. While it is open, `text` is only its beginning."""
     assistant: Mapping[str, Any] | None = field(default=None, hash=False)
     """It begins a conversation with an assistant."""
+    gone: str | None = None
+    """Of a placeholder for a thread's first message: `deleted` or `expired`. Its user and text are empty."""
     keep_unread: bool = False
     """This reply did not mark its thread as read for its author."""
 
@@ -116,6 +118,7 @@ class Message:
             source=value.get("Source"),
             streaming=value.get("Streaming"),
             assistant=value.get("Assistant"),
+            gone=value.get("Gone"),
             pinned=value.get("Pinned", False),
             replies=value.get("Replies", 0),
             last_reply_id=value.get("LastReplyID"),
@@ -142,6 +145,7 @@ class Message:
             "Streaming": self.streaming,
             "Assistant": self.assistant,
             "Guest": self.guest,
+            "Gone": self.gone,
             "Pinned": self.pinned,
             "Replies": self.replies,
             "LastReplyID": self.last_reply_id,
@@ -208,6 +212,8 @@ class Room:
     announcements: bool = False
     external: bool = False
     """An external person may read it."""
+    retention: Mapping[str, Any] | None = field(default=None, hash=False)
+    """The limits that remove its messages or files, as JSON has them. None: it has none."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Room:
@@ -227,6 +233,7 @@ class Room:
             value.get("Archived", False),
             value.get("Announcements", False),
             value.get("External", False),
+            value.get("Retention"),
         )
 
 

@@ -22,7 +22,7 @@ from raftchat.chat.state import ChatState
 from raftchat.chat.team.groups import Group
 from raftchat.chat.text import check_text
 from raftchat.server.actions.following import Following
-from raftchat.server.actions.reach import stored_message
+from raftchat.server.actions.reach import thread_of
 from raftchat.server.files.storing import named_files, names_files
 from raftchat.server.http.problems import Problem, refused_body, upgrade_pending
 from raftchat.server.services.search import reading
@@ -101,8 +101,7 @@ def conversation_members(
     members: dict[str, Any] = {}
     if state.level < MEMBERS_LEVEL:
         return members
-    if type(parent := body.get("ReplyTo")) is int and (found := stored_message(services, room, parent)) is not None:
-        root = found.members.get("Thread", parent)
+    if type(parent := body.get("ReplyTo")) is int and (root := thread_of(services, room, parent)):
         if root < state.rooms[room].floor and (
             state.level < LATE_REPLIES_LEVEL or state.conversation.replies(room, parent)
         ):

@@ -17,7 +17,7 @@ from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import require_current
 from raftchat.server.access.rights import auth_open, require_all_rooms, require_room
 from raftchat.server.actions import posting
-from raftchat.server.actions.reach import stored_message
+from raftchat.server.actions.reach import thread_of
 from raftchat.server.actions.writing import Writer, commit_keyed, logged_in
 from raftchat.server.files.storing import require_file_limits
 from raftchat.server.http.problems import Kind, Problem, declare, refused_body
@@ -121,7 +121,7 @@ def post_value_of(services: Services, item: Item, content: Content) -> bytes:
     account = services.replica.state.accounts.by_id[item.account]
     if account.disabled:
         raise Problem("account_disabled")
-    if content.reply_to and stored_message(services, item.key, content.reply_to) is None:
+    if content.reply_to and not thread_of(services, item.key, content.reply_to):
         # As an ordinary message, it would reach people for whom it was not meant.
         raise Problem("message_not_found", "The message that this replies to is gone.")
     require_file_limits(services, item.key, content.files)

@@ -12,7 +12,7 @@ from typing import Annotated
 from msgspec import UNSET, Meta, UnsetType, field
 
 from raftchat.server.actions.posting import post
-from raftchat.server.actions.reach import reach_message, reach_room
+from raftchat.server.actions.reach import message_not_found, reach_room, thread_of
 from raftchat.server.actions.reacting import react
 from raftchat.server.actions.writing import Writer
 from raftchat.server.http import api
@@ -51,7 +51,8 @@ async def _post(context: Context, wish: _Post, writer: Writer) -> Json:
     body: Json = {"Message": wish.message}
     await reach_room(services, writer, wish.room)
     if wish.reply_to is not UNSET:
-        await reach_message(services, writer, wish.room, wish.reply_to)
+        if not thread_of(services, wish.room, wish.reply_to):
+            raise message_not_found(wish.room, wish.reply_to)
         # A person has not seen what their assistant has read.
         is_for_person = not context.session.account.is_bot
         body |= {"ReplyTo": wish.reply_to, "ThreadOnly": wish.thread_only, "KeepUnread": is_for_person}

@@ -16,7 +16,10 @@ from raftchat.server.http.api import Json
 def posted_schemas() -> dict[str, Json]:
     """The schemas of the members that a client may post."""
     return {
-        "ReplyTo": {"description": "The ID of the message that this answers. Left out unless it is in this room."},
+        "ReplyTo": {
+            "description": "The ID of the message that this answers, or of a thread whose first message is gone. Left"
+            " out unless it is in this room."
+        },
         "ThreadOnly": {"description": "`true`, with `ReplyTo`: the reply stays in its thread. Otherwise left out."},
         "KeepUnread": {
             "description": "`true`, with `ReplyTo`: the reply does not mark its thread as read for its author. For"
