@@ -38,7 +38,7 @@ NAMES = Names({name: id for id, name in USERS.items()}.get, {name: id for id, na
         ("x\n```py\n**a** < @ann\n\n# b\n```\ny", "x\n```**a** &lt; @ann\n\n# b```\ny"),
         ("```not closed\n**a**", "```not closed\n*a*"),
         ("1. März\n1. April\n07) Mai", "1. März\n1. April\n07) Mai"),
-        ("2**n + 3**n, __FILE__, /tmp/_a_\n# of users", "2**n + 3**n, __FILE__, /tmp/_a_\n# of users"),
+        ("2**n + 3**n, __FILE__, /srv/_a_\n# of users", "2**n + 3**n, __FILE__, /srv/_a_\n# of users"),
         ("- a\n- **b**\n\n1. c", "- a\n- *b*\n\n1. c"),
     ],
 )

@@ -138,7 +138,7 @@ test("text without its marks still tells what is struck, and where an item begin
 test("marks beside what only looks like one still count", () => {
   for (const [typed, expected] of [
     ["un**believ**able a**b c** **d e**f", "unstrong(believ)able astrong(b c) strong(d e)f"],
-    ["...*sigh* _etc._. *a*/*b* and/_or_ _see /tmp/a_", "...emphasis(sigh) emphasis(etc.). emphasis(a)/emphasis(b) and/emphasis(or) emphasis(see /tmp/a)"],
+    ["...*sigh* _etc._. *a*/*b* and/_or_ _see /srv/a_", "...emphasis(sigh) emphasis(etc.). emphasis(a)/emphasis(b) and/emphasis(or) emphasis(see /srv/a)"],
     ['__Note__ __NOW__ "*a*" **/remind** `a`s b', 'strong(Note) strong(NOW) "emphasis(a)" strong(/remind) code(a)s b'],
     ["/to/https://a.example/ ¯\\\\_(ツ)_/¯", "/to/link(https://a.example/) ¯\\_(ツ)_/¯"],
   ]) {
@@ -172,7 +172,7 @@ test("what only looks like Markdown stays as typed", () => {
     2**n + 3**n, a**b+c**d
     f**k this s**t
     __FILE__ __NEXT_DATA__ __toString__ obj._private_
-    /tmp/_build_ ~/_a_/b a/_b_/c s3://b/_tmp_ www.a.example/_x_
+    /srv/_build_ ~/_a_/b a/_b_/c s3://b/_tmp_ www.a.example/_x_
     s/.*foo.*/x/ /*a*/ **/dist/** -*- coding: utf-8 -*-
     Origin: "*", Methods: "*", '_' or '_'
     (^_^) (-_-) (>_<) ;_; ;_; >_> <_< ._. ._. (*_*)

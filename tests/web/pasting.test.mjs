@@ -59,6 +59,7 @@ test("struck text stays struck, and hidden text stays out", () => assertPastes([
   ["<del>10</del><ins>20</ins> a<s>(b)</s>c", "~~10~~ 20 a ~~(b)~~ c"],
   ['<s><a href="https://a.example/">https://a.example/</a></s>', "~~https://a.example/~~"],
   ['a<span style="display:none !important">1</span><span style="font-size:0">2</span><i style="visibility:hidden">3</i><b class="visually-hidden">4</b>', "a"],
+  ['a<span style="position: absolute; clip: rect(0px, 0px, 0px, 0px)">1</span>', "a"],
   ['<div style="font-size:0"><span style="font-size:14px">mail</span></div>', "mail"],
 ]));
 

@@ -77,9 +77,11 @@ test("the usual English forms are understood, and leave the note", () => {
 
 const UNCLEAR = {
   "a zone": `call at 9am PST | call tomorrow at 9am Berlin time | tomorrow at 9am utc call | tomorrow at 9am London | call at 9am in Tokyo
-    call 2027-04-01T09:00Z | call at 14:00 +02:00 | tomorrow at 9am my time | call, EST, at 9am | at 9am new york time call`,
+    call 2027-04-01T09:00Z | call at 14:00 +02:00 | tomorrow at 9am my time | call, EST, at 9am | at 9am new york time call
+    tomorrow at 9am singapore | tomorrow at 9am india standard time call`,
   "a repetition": `standup every Monday at 9 | standup daily at 9am | standup on Mondays at 9 | standup weekdays at 9 | each morning at 8 to run
-    standup every other week on Monday | standup Monday and Thursday at 9 | standup Mon-Fri at 9`,
+    standup every other week on Monday | standup Monday and Thursday at 9 | standup Mon-Fri at 9 | stretch daily starting tomorrow
+    weekly to stretch on Monday`,
   "an ambiguous date or hour": "wake at 6:30 | pay on 1/4 at 9am | pay 1/4/2027 | pay on 1.4. at 9am | pay 04-01 at 9am | pay on Friday at midnight | pay on 13/4/27",
   "an impossible time": `pay on 31 April at 9am | pay on 29 February 2029 | pay 2027-13-01 | meet at 25 | meet at 13pm | meet at 9:75
     pay on Friday 1 April | meet tomorrow morning at 3pm | meet tomorrow at 2:30am | meet tomorrow on Friday | meet at 9am at 10am`,
@@ -88,9 +90,10 @@ const UNCLEAR = {
     pay on the first Monday of May | pay on Monday in 2 weeks | pay by Friday | pay not tomorrow | pay on payday at 9am | pay at Easter at 9am
     meet at half past 9 tomorrow | meet tomorrow at 10 to 5 | meet tomorrow at 9 30 | meet tomorrow 9-10am | meet tomorrow after lunch
     tomorrow to call Bob at 5pm | pay on 1 April next year | pay this weekend at 10 | at 3 bugs, look | meet tomorrow at 0930 | meet Monday week
-    pay tomorow at 9am | pay on Firday at 9am | pay end of day tomorrow | meet tomorrow at 9ish`,
+    pay tomorow at 9am | pay on Firday at 9am | pay end of day tomorrow | meet tomorrow at 9ish | pay on 1 Apirl at 9am
+    pay in Q2 at 9am | call at dawn tomorrow`,
   "another language": `zahlen morgen at 9am | zahlen am 1. März at 9am | zahlen am Freitag at 9 | payer le 1er avril at 9am | pagar manana at 9am
-    оплатить завтра at 9am | 明日支払う at 9am | 4月1日 at 9am | zahlen tomorrow um 14 Uhr`,
+    оплатить завтра at 9am | 明日支払う at 9am | 4月1日 at 9am | zahlen tomorrow um 14 Uhr | zahlen nächste Woche at 9am | zahlen in 2 Tagen at 9am`,
 };
 
 for (const [kind, table] of Object.entries(UNCLEAR)) {

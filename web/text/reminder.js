@@ -2,7 +2,7 @@
 // It understands the whole time or offers none. The dialog shows the result before anything is saved.
 
 import { namesDay, phrasesIn, timeOf } from "./time-phrases.js";
-import { mayNameDay, mayQualify, speaksOfTime } from "./time-words.js";
+import { beginsWithZone, mayNameDay, mayQualify, speaksOfTime } from "./time-words.js";
 
 const LINK = /^(?:,?\s+(?:to|that|about)|:|\s+[-–—])\s+/i; // between a time and the note after it
 const QUOTED = /"[^"]*"|“[^“”]*”|`[^`]*`/g;
@@ -22,7 +22,7 @@ function noteAround(text, phrase) {
   } else if (rest) {
     // Unknown words may follow only a time that comes first, and only if they look like no place and no counted things.
     const isOpen = /(?:^|\s)(?:at|the) +\S+$/i.test(text.slice(0, phrase.end)) && !/\d ?[ap]\.?m\.?$|:\d\d$|noon$/i.test(text.slice(0, phrase.end));
-    if (before || isOpen || mayQualify(next) || !/^(?!(?:in|on|at)\s|\S+\s+time\b)[\p{Ll}\p{Lo}"“`]/u.test(rest)) return null;
+    if (before || isOpen || mayQualify(next) || beginsWithZone(rest) || !/^[\p{Ll}\p{Lo}"“`]/u.test(rest)) return null;
   }
   return before && rest ? before + link + rest : before.replace(/[,\s]*[,–—-]$/, "") || rest;
 }

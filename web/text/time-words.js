@@ -5,6 +5,7 @@ import { COUNTS, MONTH, WEEKDAY } from "./time-phrases.js";
 
 const LANGUAGES = "cs da de el es fi fr hi it ja ko nb nl pl pt ru sv tr uk zh".split(" ");
 const UNIT = "(?:sec(?:ond)?|min(?:ute)?|hour|hr|day|week(?:day|end)?|fortnight|month|quarter|year)s?";
+const REPEATED = "everyday|(?:bi)?(?:hour|dai|night|week|fortnight|month|quarter|year)ly|annually";
 const ZONE = "utc|gmt|[ecmp][sd]?t|[cew]es?t|[bijk]st|a[ecw][sd]t|nz[sd]t|msk|sgt|hkt|pacific|eastern|central|mountain|local|time|zone|timezone";
 
 /** @param {string[]} patterns */
@@ -12,6 +13,8 @@ const anyWord = (...patterns) => new RegExp(String.raw`(?<![\p{L}\p{N}])(?:${pat
 
 const ANYWHERE = anyWord(
   "(?:sun|mon|tues|wednes|thurs|fri|satur)days?|today|tomorrow|tonight|yesterday|noon|midnight|o['’]?clock|eo[dwmy]|utc|gmt",
+  `(?<!(?:the|an?|my|our|your|['’]s) )(?:${REPEATED})`, // but "the weekly report"
+  "at (?:dawn|dusk|sunrise|sunset|breakfast|lunch(?:time)?|dinner|bedtime)|in (?:spring|summer|autumn|fall|winter|q[1-4]|a (?:few|couple))",
   String.raw`(?:every|each|next|last|this|following|per|other|in|of|the|an?|\d+|${COUNTS.join("|")}) ?${UNIT}`,
   String.raw`(?:every|each) \S+ ${UNIT}|(?:every|each) (?:morning|afternoon|evening|night|${WEEKDAY})`,
   String.raw`(?:in|of|on|next|early|mid|late|\d\w{0,3}\.?)[ -]?${MONTH}|${MONTH}\.? \d+|in 20\d\d|on the \d+\w*`,
@@ -20,13 +23,13 @@ const ANYWHERE = anyWord(
 );
 const BESIDE = anyWord(
   `${WEEKDAY}|${MONTH}|${UNIT}|${ZONE}|${COUNTS.join("|")}`,
-  "every|each|everyday|(?:bi)?(?:hour|dai|night|week|fortnight|month|quarter|year)ly|annually|repeat(?:ing)?|twice",
+  `every|each|${REPEATED}|repeat(?:ing)?|twice|starting|beginning`,
   "next|last|this|coming|following|first|third|fourth|other|half|past|early|late|later|earlier|ago|mornings?|afternoons?|evenings?|nights?",
   "before|after|until|till?|by|from|since|between|within|for|of|or|and|not|except|around|ish|the|a|an",
   String.raw`\d\d?(?:st|nd|rd|th)?|[012]\d\d\d|\d[03]0`,
 );
 // A day that is named in another way: "on payday at 9" is not the next 9 o'clock.
-const OTHER_DAY = anyWord(String.raw`\p{L}*days?|christmas|xmas|easter|eve|thanksgiving|halloween|weekend|week|month|when|once|after|before|tom+or+ow|tmr|tmw|2morrow`);
+const OTHER_DAY = anyWord(String.raw`(?:on|in) \d+|\p{L}*days?|christmas|xmas|easter|eve|thanksgiving|halloween|weekend|week|month|when|once|after|before|tom+or+ow|tmr|tmw|2morrow`);
 const MISSPELT = "monday tuesday wednesday thursday friday saturday sunday tomorrow tonight".split(" ");
 // These are English words or names too.
 const ENGLISH = /^(august|april|september|november|may|mars|domingo|julio|ayer|dun|ma|hier)$/;
@@ -42,7 +45,7 @@ function foreignWords() {
     const dates = new Intl.DateTimeFormat(language, { weekday: "long", month: "long", day: "numeric" });
     const parts = Array.from({ length: 12 }, (_, n) => dates.formatToParts(new Date(2001, 0, 1 + 31 * n))).flat();
     const named = parts.filter(({ type }) => type === "weekday" || type === "month").map(({ value }) => value.replace("-feira", ""));
-    return [...named, ...[0, 1, 2].map((days) => near.format(days, "day"))];
+    return [...named, ...[0, 1, 2].map((days) => near.format(days, "day")), near.format(1, "week"), near.format(1, "month")];
   });
   return (foreign = new Set(names.map(folded).filter((name) => !/\d/.test(name) && !ENGLISH.test(name))));
 }
@@ -75,6 +78,13 @@ export function speaksOfTime(text) {
 
 /** Whether this word, right before or after a phrase, may change its meaning. @param {string} word */
 export const mayQualify = (word) => !/["”`]$|^["“`]|:\/\//.test(word) && BESIDE.test(word);
+
+/** Whether a text begins with a place or a time zone: "in Tokyo", "singapore", "india standard time". @param {string} text */
+export function beginsWithZone(text) {
+  const start = `${wordsOf(text.slice(0, 100)).join("_")}_`;
+  const isCity = Intl.supportedValuesOf("timeZone").some((zone) => start.startsWith(`${zone.split("/").at(-1)?.toLowerCase()}_`));
+  return isCity || /^(?:in|on|at)_|^(?:[^_]+_){1,2}time_/.test(start);
+}
 
 /** Whether a text may name a day in words that are not understood. @param {string} text */
 export const mayNameDay = (text) => OTHER_DAY.test(text);

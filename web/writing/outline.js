@@ -69,7 +69,7 @@ const isNoText = ({ tag }, style) => UNSEEN.test(tag) || style.get("mso-list") =
 function isHidden(element, style) {
   const isForReaders = /\b(sr-only|offscreen|visually-?hidden|screen-reader-text)\b/.test(element.attributes.get("class") ?? "");
   // In the fraction 1+3⁄4, the plus keeps two numbers apart.
-  if (isForReaders) return textOf(element) !== "+";
+  if (isForReaders || /^rect\((?:[01](?:px)?[, ]*){4}\)/.test(style.get("clip") ?? "")) return textOf(element) !== "+";
   return element.attributes.has("hidden") || style.get("display") === "none" || style.get("opacity") === "0";
 }
 
