@@ -47,8 +47,9 @@ REFUSING = {
     "addresses.ALLOWED_MAX": "addresses that outgoing hooks may call",
 }
 NEWEST = {
-    "accounts.accounts.AUDIT_MAX": "operations of administrators in the audit log",
-    "rooms.access.ACTS_MAX": "operations of owners of private rooms in the audit log",
+    "audit.rows.DAILY_MAX": "audit records a day that are kept for good, of an account that is no administrator",
+    "audit.rows.SURPLUS_MAX": "further audit records of such an account",
+    "audit.audit.LISTED_MAX": "audit records of administrators, and as many of others, until all nodes run 0.5.0",
     "attention.read_before.THREADS_BACK_MAX": "threads that one account marked as unread after marking all as read",
     "attention.push.OWN_DEVICES_MAX": "devices of one account that get pushes",
     "hooks.registry.DELIVERIES_MAX": "deliveries in the log of one outgoing hook",

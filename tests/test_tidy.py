@@ -39,6 +39,7 @@ MAY_IMPORT = {
     "console": set(),
     "config": set(),
     "units": set(),
+    "spreadsheet": set(),
     "join_token": set(),
     "public_ports": set(),
     "retry_after": set(),
@@ -130,7 +131,7 @@ MAY_IMPORT = {
     "__main__": {"cli"},
     "__init__": set(),
 }
-FOR_ALL = {"config", "units", "retry_after", "dialling", "url_handler", "join_token", "public_ports"}
+FOR_ALL = {"config", "spreadsheet", "units", "retry_after", "dialling", "url_handler", "join_token", "public_ports"}
 NEVER_ASYNCIO = {"raft", "chat", "slack_text", "table", "log", "_log", "config", "units"}
 ENTRY_POINTS = {"raftchat", "raftchat.__main__", "raftchat.cli", "raftchat.client"}
 

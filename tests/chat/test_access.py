@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from typing import Any
+from unittest.mock import ANY
 
 import orjson
 import pytest
@@ -12,6 +13,7 @@ from raftchat.chat.accounts import account_commands
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, LOOPBACK, By, Role
 from raftchat.chat.accounts.accounts import AccountChanged
 from raftchat.chat.apply import advance
+from raftchat.chat.audit.audit import Audited
 from raftchat.chat.errors import BadCommand
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms import access, access_commands
@@ -60,7 +62,7 @@ def test_owners_let_in_and_members_do_not() -> None:
     assert story.do(access_commands.set_member(b"r", 77, MEMBER, by(story.zoe)))[1] == "account_not_found"
     assert story.do(access_commands.set_member(b"s", story.yan, MEMBER, by(story.zoe)))[1] == "room_not_found"
     assert story.roles() == {story.zoe: "owner", story.yan: "member"}
-    assert [(record.by, record.what, record.of) for record in story.state.access.acts] == [
+    assert [(record.by, record.what, record.of) for record in story.state.audit.of_members] == [
         ("zoe", "make private", "r"),
         ("zoe", "room member", "r yan"),
     ]
@@ -92,7 +94,7 @@ def test_an_owner_who_is_disabled_does_nothing_and_administrators_name_another()
     story.done(access_commands.set_member(b"r", story.bob, OWNER, by(admin)))
     story.done(access_commands.remove_member(b"r", story.zoe, by(admin)))
     assert story.roles() == {story.yan: "member", story.bob: "owner"}
-    assert [record.what for record in story.accounts.audit][-2:] == ["room owner", "remove from room"]
+    assert [record.what for record in story.state.audit.of_admins][-2:] == ["room owner", "remove from room"]
     # On this machine one is nobody any more.
     assert story.do(access_commands.remove_member(b"r", story.yan, HERE))[1] == "room_not_found"
 
@@ -105,7 +107,12 @@ def test_who_is_deleted_is_in_no_room_and_one_without_members_goes() -> None:
         story.post(room)
     story.state.journal.turn_on()
     story.done(account_commands.delete(story.zoe, HERE))
-    assert story.state.journal.take() == [AccountChanged(), (b"r", (story.zoe,), False), (b"s", (story.zoe,), False)]
+    assert story.state.journal.take() == [
+        AccountChanged(),
+        (b"r", (story.zoe,), False),
+        (b"s", (story.zoe,), False),
+        Audited(ANY, True),
+    ]
     assert story.roles() == {story.yan: "member"}
     assert story.state.rooms.keys() == {b"r", b"t"}
     assert not story.state.policies.rooms
@@ -127,7 +134,7 @@ def test_a_nodes_machine_names_owners_beside_administrators_if_the_node_was_told
     assert story.do(access_commands.set_member(b"r", story.bob, OWNER, HERE))[1] == "room_not_found"
     story.done(access_commands.set_member(b"r", story.bob, OWNER, By(LOCAL_ADMIN, "::1")))
     assert story.roles()[story.bob] == "owner"
-    assert story.accounts.audit[-1][2:4] == ("", "::1")
+    assert story.state.audit.of_admins[-1][2:4] == ("", "::1")
 
 
 def test_a_public_room_in_use_becomes_private_by_administrators_alone() -> None:
@@ -137,7 +144,7 @@ def test_a_public_room_in_use_becomes_private_by_administrators_alone() -> None:
     admin = story.register("root", Role.ADMIN, HERE)
     story.state.journal.turn_on()
     story.done(access_commands.make_private(b"public", by(admin)))
-    assert story.state.journal.take() == [(b"public", (admin,), True)]
+    assert story.state.journal.take() == [(b"public", (admin,), True), Audited(ANY, True)]
     assert story.roles(b"public") == {admin: "owner"}
 
 

@@ -8,8 +8,9 @@ from hypothesis import strategies as st
 from raftchat.chat.accounts import account_commands as commands
 from raftchat.chat.accounts import accounts as accounts_module
 from raftchat.chat.accounts.account_commands import KIND_ACCOUNT, LOCAL_ADMIN, By, Role, SessionKind
-from raftchat.chat.accounts.accounts import AUDIT_MAX, SESSIONS_MAX
+from raftchat.chat.accounts.accounts import SESSIONS_MAX
 from raftchat.chat.apply import advance
+from raftchat.chat.audit.audit import LISTED_MAX
 from raftchat.chat.errors import NewerState, UnknownKind
 from raftchat.chat.events import Restored
 from raftchat.chat.state import VERSION, ChatState
@@ -153,7 +154,7 @@ def test_what_was_asked_for_in_a_session_that_is_over_by_then_is_void():
     story.done(asks(own))
     story.done(asks(short))
     until = story.accounts.by_id[root].sessions[short].expires_ms
-    audit = len(story.accounts.audit)
+    audit = len(story.state.audit.of_admins)
     assert story.do(asks(short), until)[1] == "token_invalid"
     for session, account in ((own, bob), (99, root), (own, 99)):
         assert story.do(asks(session, account))[1] == "token_invalid"
@@ -166,7 +167,7 @@ def test_what_was_asked_for_in_a_session_that_is_over_by_then_is_void():
         commands.record("remove room", "r", by),
     ):
         assert story.do(commands.bind_to_session(command, root, own))[1] == "token_invalid"
-    assert len(story.accounts.audit) == audit
+    assert len(story.state.audit.of_admins) == audit
     story.done(token)
 
 
@@ -200,7 +201,7 @@ def test_a_deleted_accounts_name_is_free_for_an_account_of_its_own():
     for command in (commands.delete(alice, By(root, "")), commands.enable(alice, By(root, ""))):
         assert story.do(command)[1] == "account_not_found"
     assert story.register("alice") > alice
-    assert story.accounts.audit[-1][2:] == ("root", "", "delete", "Alice")
+    assert story.state.audit.of_admins[-1][2:6] == ("root", "", "delete", "Alice")
 
 
 def test_the_last_administrator_is_not_deleted_and_others_may_delete_themselves():
@@ -210,7 +211,7 @@ def test_the_last_administrator_is_not_deleted_and_others_may_delete_themselves(
     deputy = story.register("deputy", Role.ADMIN, By(root, ""))
     story.done(commands.delete(root, By(root, "")))
     assert story.accounts.admins == 1
-    assert story.accounts.audit[-1][2:] == ("root", "", "delete", "root")
+    assert story.state.audit.of_admins[-1][2:6] == ("root", "", "delete", "root")
     assert story.do(commands.delete(deputy, By(root, "")))[1] == "forbidden"
 
 
@@ -242,7 +243,7 @@ def test_a_nodes_machine_administers_beside_administrators_if_the_node_was_told_
     assert not story.accounts.sessions
     assert story.do(commands.disable(alice, there))[1] == "last_admin"
     assert story.do(commands.set_password(alice, "newer", if_password=None, by=HERE))[1] == "forbidden"
-    assert story.accounts.audit[-1][2:] == ("", "::1", "password", "alice")
+    assert story.state.audit.of_admins[-1][2:6] == ("", "::1", "password", "alice")
 
 
 def test_the_last_administrator_stays_one():
@@ -268,16 +269,16 @@ def test_what_administrators_do_is_remembered_with_who_did_it():
     story.done(commands.set_role(bob, Role.ADMIN, by))
     story.done(commands.record("remove room", "general", by))
     story.do(commands.disable(99, by))
-    assert [(r.by, r.address, r.what, r.of) for r in story.accounts.audit] == [
+    assert [(r.by, r.address, r.what, r.of) for r in story.state.audit.of_admins] == [
         ("", "127.0.0.1", "register admin", "alice"),
         ("alice", "10.0.0.7", "role admin", "bob"),
         ("alice", "10.0.0.7", "remove room", "general"),
     ]
-    for _ in range(AUDIT_MAX):
+    for _ in range(LISTED_MAX):
         index = story.log.command(commands.record("more", "", by))
         advance(story.state, story.log, index, index)
-    assert len(story.accounts.audit) == AUDIT_MAX
-    assert {r.what for r in story.accounts.audit} == {"more"}
+    assert len(story.state.audit.of_admins) == LISTED_MAX
+    assert {r.what for r in story.state.audit.of_admins} == {"more"}
 
 
 def test_one_account_has_a_bounded_number_of_sessions():
@@ -329,7 +330,7 @@ def test_a_state_without_accounts_is_as_before_there_were_any():
     story = Story()
     story.done(commands.record("remove room", "a", HERE))
     assert orjson.loads(story.state.encode())["Version"] == 2
-    assert len(ChatState.decode(story.state.encode()).accounts.audit) == 1
+    assert len(ChatState.decode(story.state.encode()).audit.of_admins) == 1
 
 
 def test_a_restored_cluster_knows_the_accounts_and_none_of_the_tokens():

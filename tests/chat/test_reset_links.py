@@ -56,7 +56,7 @@ def test_link_sets_the_password_and_replaces_all_sessions_once(state: ChatState)
     assert use(state) is None
     bob = state.accounts.by_id[BOB]
     assert (bob.password_hash, [session.label for session in bob.sessions.values()]) == ("new hash", ["phone"])
-    assert [record[2:] for record in state.accounts.audit][-2:] == [
+    assert [record[2:6] for record in state.audit.of_admins][-2:] == [
         ("ann", "::1", "create reset link", "bob"),
         ("ann", "::2", "log in by reset link", "bob"),
     ]

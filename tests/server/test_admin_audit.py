@@ -10,6 +10,7 @@ import pytest
 from raftchat.chat.accounts import account_commands as commands
 from raftchat.chat.accounts.account_commands import LOOPBACK, By, Role
 from raftchat.chat.commands import KIND_POST, KIND_REMOVE_ROOM
+from raftchat.chat.feature_level import raise_level
 from tests.support.rest import bearer, problem
 from tests.support.server.fake_raft import TIME_MS
 from tests.support.server.people import FAST, member
@@ -70,6 +71,17 @@ def test_until_then_loopback_administers_and_that_is_written_down_too(worker: Wo
         "What": "remove room",
         "Of": "a",
     }
+
+
+def test_hooks_of_a_client_without_an_account_are_audited(worker: Worker) -> None:
+    worker.call(lambda: worker.raft.append(worker.server._services.pack(*raise_level(5)), TIME_MS))
+    worker.post("a", "hello")
+    id = worker.client.post("/rooms/a/hooks", json={"Label": "erased with the hook"}).json()["ID"]
+    worker.client.delete(f"/rooms/a/hooks/{id}").raise_for_status()
+    assert [(act["What"], act["Of"], act.get("Values")) for act in worker.client.get("/audit").json()] == [
+        ("create hook", "a", {"Outgoing": False}),
+        ("remove hook", f"a {id}", None),
+    ]
 
 
 def test_who_was_made_an_administrator_elsewhere_a_moment_ago_counts(worker: Worker) -> None:

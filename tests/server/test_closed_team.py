@@ -123,7 +123,7 @@ def test_missing_members_of_the_profile_stay(team: Team) -> None:
     assert team.change(Closed=False) == {"Name": "Acme", "Logo": None, "Closed": False}
     assert team.post(room="a").status_code == 201
     assert team.change(Name="New", Closed=True) == {"Name": "New", "Logo": None, "Closed": True}
-    audit = [each.what for each in team.state.accounts.audit if "team" in each.what]
+    audit = [each.what for each in team.state.audit.of_admins if "team" in each.what]
     assert audit == ["close team and register admin", "name team", "open team", "name and close team"]
 
 

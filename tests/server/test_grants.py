@@ -11,7 +11,7 @@ import pytest
 from click.testing import CliRunner, Result
 
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, record
-from raftchat.chat.accounts.accounts import AUDIT_MAX
+from raftchat.chat.audit.audit import LISTED_MAX
 from raftchat.chat.events import Restored
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.hooks.commands import allow_targets
@@ -220,7 +220,7 @@ def test_what_is_older_than_the_audit_log_is_listed_without_a_maker(team: Team) 
     team.program("/users/root/tokens")
     team.program("/team/bots", Name="deploy")
     worker = team.office.worker
-    records = worker.server._services.pack(*record("remove room", "a", By(LOCAL_ADMIN, ""))) * AUDIT_MAX
+    records = worker.server._services.pack(*record("remove room", "a", By(LOCAL_ADMIN, ""))) * LISTED_MAX
     worker.call(lambda: worker.raft.append(records))
     known = team.program("/users/bob/tokens")
     team.office.commit(raise_level(4))

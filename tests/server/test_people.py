@@ -170,7 +170,7 @@ def test_beside_an_older_node_nothing_is_done_in_part(tmp_path: Path) -> None:
         office = Office(worker)
         office.commit(raise_level(2), account_commands.set_role(office.account("bob"), Role.ADMIN, By(LOCAL_ADMIN, "")))
         hook, _ = office.hook(office.zoe, "hall", "CI")
-        audit = list(office.state.accounts.audit)
+        audit = list(office.state.audit.of_admins)
         for method, path in (
             ("PUT", "/me/profile"),
             ("PUT", "/users/zoe/profile"),
@@ -178,4 +178,4 @@ def test_beside_an_older_node_nothing_is_done_in_part(tmp_path: Path) -> None:
             ("DELETE", "/users/zoe/messages"),
         ):
             assert office.ask(method, path, office.bob, {"Title": "Cook"}).json()["code"] == "upgrade_pending"
-        assert (list(office.state.accounts.audit), "zoe" in office.people(office.zoe)) == (audit, True)
+        assert (list(office.state.audit.of_admins), "zoe" in office.people(office.zoe)) == (audit, True)

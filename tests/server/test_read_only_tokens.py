@@ -15,9 +15,8 @@ import pytest
 from click.testing import CliRunner
 
 from raftchat.chat.accounts import account_commands
-from raftchat.chat.accounts.accounts import Accounts
 from raftchat.chat.feature_level import raise_level
-from raftchat.chat.journal import Journal
+from raftchat.chat.state import ChatState
 from raftchat.cli.token import token as token_command
 from raftchat.client import Client, Refused
 from raftchat.server.access.commits import commit_account_change
@@ -125,7 +124,7 @@ def test_the_flag_is_listed_and_survives_a_snapshot_and_other_sessions_keep_thei
     assert [each["ReadOnly"] for each in team.ask("GET", "/me/sessions", token).json()] == [False, True]
     stored = json.loads(json.dumps(team.state.accounts.to_json(), default=list))
     assert [len(row) for row in stored["Sessions"]] == [8, 8, 8, 8, 9]
-    loaded = Accounts(Journal())
+    loaded = ChatState().accounts
     loaded.load(stored, team.state)
     assert [each.read_only for each in loaded.sessions.values()] == [False, False, False, False, True]
 

@@ -75,7 +75,7 @@ def test_owners_and_administrators_set_a_title_that_only_readers_see(office: Off
     entries = office.state.applied_index
     assert office.settings(Title="The Hall").is_success
     assert office.state.applied_index == entries
-    assert [record.what for record in office.state.accounts.audit][-2:] == ["set title", "announcements on"]
+    assert [record.what for record in office.state.audit.of_admins][-2:] == ["set title", "announcements on"]
     assert office.ask("GET", "/rooms/hall/settings").json()["Title"] == "The Hall"
     refused(office.settings("hall", office.yan, Title="x"), "admin_only")
     refused(office.settings(NAME, office.yan, Title="x"), "owner_only")

@@ -38,7 +38,7 @@ def test_only_a_new_account_uses_an_invite(door: Door) -> None:
     door.worker.call(lambda: door.entries(*(commands.accept(code, name, "", "") for name in ("ADA", "bob", "eve"))))
     assert door.register("eve", Invite=code) == "invite_used_up"
     assert [account.name for account in door.state.accounts.by_id.values()] == ["ada", "bob"]
-    assert (door.state.accounts.audit[-1].by, door.state.accounts.audit[-1].of) == ("ada", "bob")
+    assert (door.state.audit.of_admins[-1].by, door.state.audit.of_admins[-1].of) == ("ada", "bob")
     assert all(code.encode() not in path.read_bytes() for path in door.worker.raft.directory.glob("*.log"))
 
 
@@ -70,7 +70,7 @@ def test_an_invite_opens_only_the_private_rooms_that_were_meant(door: Door) -> N
 def test_an_invite_to_a_private_room_is_audited_and_ends_with_the_room(door: Door) -> None:
     door.put(bob := door.join("bob"), "board")
     code = door.code(Rooms=["board", "general"])
-    assert door.state.accounts.audit[-1].of.endswith(" for board")
+    assert door.state.audit.of_admins[-1].of.endswith(" for board")
     assert door.ask("DELETE", "/rooms/board", bob).is_success
     assert door.ask("PUT", "/rooms/board/members/ada", door.ada, {"Role": "owner"}).is_success
     assert door.ask("GET", "/rooms", door.join("zoe", code)).json() == []

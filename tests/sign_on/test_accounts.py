@@ -78,7 +78,7 @@ def test_account_is_linked_by_logging_in_to_both(office: Office) -> None:
     assert who(browser) == who(office.person("1")) == "ann"
     own = browser.get("/me/sign-on").json()
     assert (own["Linked"], own["HasPassword"], round(own["ExpiresIn"] / HOUR_S)) == (True, True, 24)
-    assert office.state.accounts.audit[-1].what == "link sign-on"
+    assert office.state.audit.of_admins[-1].what == "link sign-on"
 
 
 def test_only_a_live_login_from_the_own_page_links(office: Office) -> None:
@@ -100,7 +100,7 @@ def test_reset_link_links_once_even_after_a_first_sign_on_made_another_account(o
     query = office.provider.authorize(office.begin(late, **LINK, Code="code"), "2")
     assert who(office.person("1", LINK | {"Code": "code"})) == who(office.person("1")) == "ann"
     assert who(early) is None
-    assert office.state.accounts.audit[-1].what == "log in by reset link and move sign-on from ann-2"
+    assert office.state.audit.of_admins[-1].what == "log in by reset link and move sign-on from ann-2"
     assert code_of(late.get("/login/oidc/callback", params=query)) == "reset_link_invalid"
 
 

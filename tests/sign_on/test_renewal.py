@@ -150,7 +150,7 @@ def test_role_and_profile_follow(new_office: NewOffice, refreshed: dict[str, Any
     go_by(office, 1)
     assert (who(root, "Role"), who(ann, "Role")) == ("admin", "member")
     assert office.state.profiles.of(who(ann, "ID")).display_name == "Ann Berg"
-    assert office.state.accounts.audit[-1].what == "role member by sign-on"
+    assert office.state.audit.of_admins[-1].what == "role member by sign-on"
 
 
 def test_token_is_used_before_it_expires(office: Office) -> None:

@@ -197,6 +197,7 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
         "changes",
         "access",
         "bot_places",
+        "audit",
     ]
 
 
@@ -204,7 +205,7 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
     ("left_out", "differs"),
     [
         ({"Changes": None}, ["changes"]),
-        ({"Private": None, "Direct": None, "Trash": None}, ["access", "directs", "trash"]),
+        ({"Private": None, "Direct": None, "Trash": None}, ["access", "directs", "trash", "audit"]),
         ({"Conversation": None}, ["conversation"]),
         (NO_BOTS, ["accounts", "bots", "bot_passes", "bot_places"]),
         ({"BotPasses": None}, ["bot_passes"]),
@@ -237,6 +238,7 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
                 "externals",
                 "factors",
                 "alerts",
+                "audit",
             ],
         ),
         (dict.fromkeys(("Externals", "Factors", "Alerts")), ["externals", "factors", "alerts"]),
@@ -259,13 +261,13 @@ def test_what_is_left_out_is_seen(left_out: dict[str, Any], differs: list[str]) 
     assert differences(digest(found), digest(state)) == differs
 
 
-@pytest.mark.parametrize("part", ["Sessions", "Audit"])
-def test_each_part_of_the_accounts_is_seen(part: str) -> None:
+@pytest.mark.parametrize(("part", "differs"), [("Sessions", "accounts"), ("Audit", "audit")])
+def test_each_part_of_the_accounts_is_seen(part: str, differs: str) -> None:
     state = full_state()
     document = document_of(state)
     del document["Accounts"][part][0]
     found = decoded(document, state)
-    assert differences(digest(found), digest(state)) == ["accounts"]
+    assert differences(digest(found), digest(state)) == [differs]
 
 
 def test_digest_differs_when_a_role_differs() -> None:

@@ -1,6 +1,8 @@
 // For administrators: who changed what, the newest first. The server filters, so a download has what the page shows.
 
 import { isRefusal } from "../state/rights.js";
+import { CLUSTER_LIMITS, toField } from "../text/policy.js";
+import { countText, sizeText } from "../text/units.js";
 import { errorText } from "../text/words.js";
 import { refusalView, searchField } from "../ui/controls.js";
 import { saveFile } from "../ui/download.js";
@@ -12,11 +14,42 @@ import { html, keyed } from "../ui/render.js";
 const PAGE_SIZE = 100;
 const NO_FILTERS = { contains: "", by: "", first: "", last: "" };
 
-/** @typedef {{ ID: number, At: string, By: string, From: string, What: string, Of: string, Detail?: string }} Act */
+/** @typedef {{ ID: number, At: string, By: string, From: string, What: string, Of: string, Detail?: string, Values?: Values }} Act */
+/** @typedef {Record<string, string | number | boolean | string[] | null>} Values */
+
+/** @type {Record<string, (value: any) => string>} By the names of the values that have a unit. */
+const FORMATS = { MaxAge: ageText, EmptyRoomAge: ageText, MaxBytes: sizeText, MaxFileBytes: sizeText, Until: timeText, ExpiresAt: timeText };
+
+/** @param {number} seconds */
+function ageText(seconds) {
+  const { text, unit } = toField(CLUSTER_LIMITS[0], /** @type {any} */ (seconds));
+  return countText(Number(text), String(unit).slice(0, -1));
+}
+
+/** @param {string} time */
+function timeText(time) {
+  return momentText(new Date(time));
+}
+
+/** @param {string} name @param {Values[string]} value */
+function valueText(name, value) {
+  if (value === null) return name === "Rooms" ? "all" : name === "Until" ? "no end" : "no limit";
+  if (typeof value === "boolean") return value ? "yes" : "no";
+  if (Array.isArray(value)) return value.join(", ") || "none";
+  return FORMATS[name]?.(value) ?? (String(value) || "none");
+}
+
+/** `MaxFileBytes` becomes "Max file bytes". @param {string} name */
+const nameText = (name) => name.replace(/(?<=[a-z])[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
+
+/** @param {Values} values */
+const valuesView = (values) => html`<dl class="audit-values">${Object.entries(values).map(([name, value]) =>
+  html`<div><dt>${nameText(name)}</dt><dd><bdi>${valueText(name, value)}</bdi></dd></div>`)}</dl>`;
 
 /** @param {Act} act */
-const actView = ({ At, By, From, What, Of, Detail }) => html`<li><div>
+const actView = ({ At, By, From, What, Of, Detail, Values }) => html`<li><div>
   <bdi class="label">${By || "On the server"}</bdi>: ${What} <bdi class="label">${Of}</bdi>
+  ${Values && valuesView(Values)}
   <small><time datetime=${At}>${momentText(new Date(At))}</time>${From && ` · from ${From}`}${Detail && html` · <bdi>${Detail}</bdi>`}</small>
 </div></li>`;
 
@@ -38,6 +71,8 @@ export class AuditPage {
   #problem = null;
   #filters = NO_FILTERS;
   #turn = 0;
+  /** @type {Promise<unknown>} */
+  #asked = Promise.resolve();
 
   /** @param {import("../app.js").App} app @param {() => void} draw */
   constructor({ chat }, draw) {
@@ -64,8 +99,11 @@ export class AuditPage {
   /** @param {Act[]} kept The records before the next page. */
   async #load(kept) {
     const turn = ++this.#turn;
+    // A search may read years of records, so typing starts the next only when the last has ended.
+    await this.#asked;
+    if (turn !== this.#turn) return;
     const asked = this.#chat.audit(PAGE_SIZE + 1, { ...this.#query, before: kept.at(-1)?.ID });
-    const [found, problem] = await asked.then((acts) => [acts.reverse(), null], (failure) => [null, failure]);
+    const [found, problem] = await (this.#asked = asked.then((acts) => [acts.reverse(), null], (failure) => [null, failure]));
     if (turn !== this.#turn) return;
     this.#problem = problem;
     if (found) [this.#acts, this.#hasMore] = [[...kept, ...found.slice(0, PAGE_SIZE)], found.length > PAGE_SIZE];
@@ -92,8 +130,7 @@ export class AuditPage {
       <div class="section-head">
         <div>
           <h2>What administrators and owners did</h2>
-          <p class="help">An action is recorded before it runs, so it may have been refused. The newest 1,000 records of
-            administrators are kept, and as many of others.</p>
+          <p class="help">An action is recorded before it runs, so it may have been refused. Records are kept for good.</p>
         </div>
         <button id="audit-download" type="button" aria-disabled=${form.busy} @click=${() => form.run(download)}>
           ${icon("download")}Download CSV</button>

@@ -34,6 +34,7 @@ def apply_command(state: ChatState, entry: Entry) -> None:
         refusal = row.apply(getattr(state, OWNERS[entry.kind]), state, entry)
         if entry.index in state.accounts.by_id:  # Many kinds of commands create accounts.
             state.tell(AccountCreated(entry))
+        state.audit.end_entry(state, entry.index)
         if not had_backlog and state.dead:
             state.vacuum.step(state, state.vacuum.first_budget(state))
     except ValueError as malformed:

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import msgspec
 
 from raftchat.chat.accounts.account_commands import Requester
-from raftchat.chat.accounts.accounts import AuditRecord
+from raftchat.chat.audit.record import AuditRecord
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
@@ -110,9 +110,7 @@ class JoinTokens(Part):
                 self.tokens[given.token] = token._replace(node=given.node, url=given.url)
                 maker, of = state.accounts.by_id.get(token.by), f"{given.node} {given.url}"
                 by = "" if maker is None else maker.name
-                state.accounts.add_to_audit(
-                    AuditRecord(entry.index, entry.time_ms, by, given.address, "admit member", of)
-                )
+                state.audit.join(AuditRecord(entry.index, entry.time_ms, by, given.address, "admit member", of))
         return None
 
     @on(Restored)

@@ -29,6 +29,7 @@ from raftchat.chat.attention.push import Push
 from raftchat.chat.attention.quiet import QuietTimes
 from raftchat.chat.attention.read_before import ReadBefore
 from raftchat.chat.attention.threads import Threads
+from raftchat.chat.audit.audit import Audit
 from raftchat.chat.bots.answers import Answers
 from raftchat.chat.bots.bot_passes import BotPasses
 from raftchat.chat.bots.bot_places import BotPlaces
@@ -126,6 +127,7 @@ class ChatState:
     factors: Factors
     alerts: Alerts
     answers: Answers
+    audit: Audit
 
     def __init__(self) -> None:
         self.applied_index = 0
@@ -139,11 +141,16 @@ class ChatState:
         self.table = Table()
         """The rows of all `TablePart`s."""
         self.dead = DeadRows()
+        self.audit = Audit(self.journal, self.table, self.dead)
+        needs: dict[type[Part], tuple[Any, ...]] = {
+            Vacuum: (self.dead,),
+            Accounts: (self.audit,),
+            Access: (self.audit,),
+        }
         for name, part in PARTS.items():
-            if issubclass(part, TablePart):
-                setattr(self, name, part(self.journal, self.table, self.dead))
-            else:
-                setattr(self, name, Vacuum(self.journal, self.dead) if part is Vacuum else part(self.journal))
+            if part is not Audit:
+                more = (self.table, self.dead) if issubclass(part, TablePart) else needs.get(part, ())
+                setattr(self, name, part(self.journal, *more))
 
     def parts(self) -> list[Part]:
         return [getattr(self, name) for name in PARTS]

@@ -10,7 +10,6 @@ import csv
 import io
 import logging
 import os
-import re
 import secrets
 import time
 from contextlib import suppress
@@ -23,13 +22,12 @@ from raftchat.chat.accounts.names import looks
 from raftchat.chat.accounts.profiles import Profile
 from raftchat.import_export.model import BadExport
 from raftchat.import_export.passwords import private_opener
+from raftchat.spreadsheet import as_cell
 
 log = logging.getLogger(__name__)
 
 COLUMNS = ("User", "Name", "Email", "Role", "Link")
 _IN_LINK = "/reset/"
-_FORMULA = re.compile(r"""(?:^|(?<=[,;]))(?=[\s"]*[-=+@'＝＋－＠])""")
-"""Where a spreadsheet may see a formula begin. In some countries it splits a line at semicolons, even within quotes."""
 
 
 class PeopleList:
@@ -127,4 +125,4 @@ class PeopleList:
 
 def _as_text(cell: str) -> str:
     """People chose their own names, and a spreadsheet must not run one."""
-    return _FORMULA.sub("'", cell)
+    return as_cell(cell, is_key=True)

@@ -24,7 +24,9 @@ from raftchat.table.table import Table
 
 Rest = tuple[object, ...]
 
-_OWN = frozenset({"revision", "_cached", "_expiries", "_journal", "has_old_limits", "_order", "refused_posts"})
+_OWN = frozenset(
+    {"_audit", "revision", "_cached", "_expiries", "_journal", "has_old_limits", "_order", "refused_posts"}
+)
 """What parts of the state keep for the process that they are in: it does not follow from the entries alone,
 or says again, with what has gone, what the sessions, or the changes, say."""
 

@@ -13,6 +13,7 @@ import orjson
 from msgspec import Meta, field
 
 from raftchat.chat.accounts.names import guards
+from raftchat.chat.audit.record import Values
 from raftchat.chat.commands import Command
 from raftchat.chat.values import Digest, Filled, Natural, Positive, Requested
 
@@ -70,6 +71,8 @@ class Register(AccountAct, tag="register"):
 class Record(AccountAct, tag="record"):
     what: str
     of: str
+    values: Values = field(default_factory=dict)
+    """From feature level 5 on."""
 
 
 class OfAccount(AccountAct):
@@ -179,9 +182,9 @@ def revoke(account: int, sessions: Iterable[int] | None, by: By | None = None) -
     return Revoke(account, None if sessions is None else sorted(sessions), **requester(by)).command()
 
 
-def record(what: str, of: str, by: By) -> Command:
+def record(what: str, of: str, by: By, values: Values | None = None) -> Command:
     """Add an audit record for an action that an administrator is about to take."""
-    return Record(what, of, **requester(by)).command()
+    return Record(what, of, values or {}, **requester(by)).command()
 
 
 def bind_to_session(command: Command, account: int, session: int) -> Command:

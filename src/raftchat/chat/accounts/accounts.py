@@ -1,4 +1,4 @@
-"""Accounts, sessions and the administrators' audit log, as a deterministic function of the commands of kind 20.
+"""Accounts and sessions, as a deterministic function of the commands of kind 20.
 
 Races are resolved when a command is applied, identically on every node: a taken name, a changed password, a lost
 permission, a revoked token. The proposer can ask why its command had no effect (`ChatState.refusal`). Knows only
@@ -11,7 +11,6 @@ from __future__ import annotations
 
 import heapq
 from bisect import bisect_left, bisect_right, insort
-from collections import deque
 from collections.abc import Iterator, Mapping
 from enum import StrEnum
 from itertools import takewhile
@@ -39,6 +38,9 @@ from raftchat.chat.accounts.account_commands import (
     SetRole,
 )
 from raftchat.chat.accounts.names import skeletons
+from raftchat.chat.audit.audit import Audit
+from raftchat.chat.audit.record import LEVEL as AUDIT_LEVEL
+from raftchat.chat.audit.record import AuditRecord, Values, list_value, time_value
 from raftchat.chat.entries import Entry
 from raftchat.chat.errors import Refused
 from raftchat.chat.events import (
@@ -60,8 +62,6 @@ if TYPE_CHECKING:
 ACCOUNTS_MAX = 1_000_000
 SESSIONS_MAX = 100
 """Logins per account, and as many API tokens. A further login ends the one that expires first; a token is refused."""
-AUDIT_MAX = 1_000
-"""Length of the audit log."""
 _FOR_ADMINISTRATORS = (Disable, Enable, Delete, SetRole, Record)
 _FOR_PEOPLE = (SetPassword, SetRole, BeginSession)
 
@@ -142,23 +142,6 @@ class Session:
         self.expires_ms = expires_ms
         """Log time."""
         self.read_only = read_only
-
-
-class AuditRecord(NamedTuple):
-    """One record of an audit log."""
-
-    id: int
-    """Index of its entry."""
-    time_ms: int
-    by: str
-    """The requester's name; empty for a client on a node's own machine."""
-    address: str
-    what: str
-    of: str
-
-    def log_fields(self) -> dict[str, Any]:
-        """The fields for a log line."""
-        return {"entry": self.id, "by": self.by or "loopback", "from": self.address, "what": self.what, "of": self.of}
 
 
 class Requesting(NamedTuple):
@@ -263,18 +246,36 @@ def _missing_guards(account: Account) -> list[str]:
         return []
 
 
+def _values_of(given: AccountAct, entry: Entry) -> Values:
+    """What the command sets, for the audit log."""
+    match given:
+        case Record():
+            return given.values
+        case SetRole(role=Role.EXTERNAL):
+            return {"Role": given.role.value, "Until": time_value(given.until_ms)}
+        case Register() | SetRole():
+            return {"Role": given.role.value}
+        case BeginSession():
+            rooms = None if given.rooms is None else list_value(given.rooms)
+            expires = time_value(entry.time_ms + given.lifetime_ms)
+            return {"Rooms": rooms, "ReadOnly": given.read_only, "ExpiresAt": expires}
+        case Revoke() if given.sessions is not None:
+            return {"Sessions": list_value(map(str, given.sessions))}
+    return {}
+
+
 class Accounts(Part):
     member = "Accounts"
     version = 2
     unaffected_by = (AccountDeleted, ReadersChanged, MessageDeleted, MessagesRemoved, RoomRemoved)
 
-    def __init__(self, journal: Journal) -> None:
+    def __init__(self, journal: Journal, audit: Audit) -> None:
         super().__init__(journal)
         self.admins = 0
         """Number of enabled administrators."""
         self.revision = 0
         """Changes whenever a session ends or permissions change."""
-        self.audit: deque[AuditRecord] = deque(maxlen=AUDIT_MAX)
+        self._audit = audit
         self.sessions: dict[bytes, Session] = {}
         """By the digest of the token. An expired one may still be here."""
         self.reserved: frozenset[str] = frozenset()
@@ -296,7 +297,7 @@ class Accounts(Part):
 
     def __bool__(self) -> bool:
         """Whether there is anything to put into a snapshot. Audit records can precede the first account."""
-        return bool(self._by_id) or bool(self.audit)
+        return bool(self._by_id) or bool(self._audit.of_admins)
 
     @property
     def by_id(self) -> Mapping[int, Account]:
@@ -411,6 +412,8 @@ class Accounts(Part):
             state.tell(AdminLost(entry))
         elif self.admins > admins:
             state.tell(AdminGained(entry))
+        if isinstance(given, BeginSession) and refusal is None and state.level >= AUDIT_LEVEL:
+            self._audit_own_token(entry, given)
         if isinstance(given, Disable) and refusal is None:
             state.tell(AccountDisabled(given.account))
         if isinstance(given, Enable) and refusal is None:
@@ -441,7 +444,7 @@ class Accounts(Part):
         record = None if given.by is None else self._audit_record(entry, given, given.by)
         refusal: str | None = getattr(self, f"_{given.act}")(entry.index, entry.time_ms, given)
         if refusal is None and record is not None:
-            self.audit.append(record)
+            self._audit.append(record)
         if refusal is None and isinstance(given, Register | Disable | Enable | Delete | SetRole):
             self._journal.note(AccountChanged())
         return refusal
@@ -450,13 +453,6 @@ class Accounts(Part):
         """`by`: an account's ID, LOOPBACK or LOCAL_ADMIN."""
         account = self._by_id.get(by)
         return by == LOCAL_ADMIN or (by == LOOPBACK and not self.admins) or (account is not None and account.is_admin)
-
-    def add_to_audit(self, record: AuditRecord) -> None:
-        """An entry has one record, so a second is joined to the first. The first that has a subject leads."""
-        if self.audit and self.audit[-1].id == record.id:
-            first, second = sorted((self.audit.pop(), record), key=lambda each: not each.of)
-            record = first._replace(what=f"{first.what} and {second.what}")
-        self.audit.append(record)
 
     def _audit_record(self, entry: Entry, given: AccountAct, by: int) -> AuditRecord:
         what, of = given.act, ""
@@ -472,7 +468,12 @@ class Accounts(Part):
         if isinstance(given, SetRole) and given.until_ms:
             what = f"{what} until {rfc3339(given.until_ms).decode()}"
         name = self._by_id[by].name if by in self._by_id else ""
-        return AuditRecord(entry.index, entry.time_ms, name, given.address, what, of)
+        return AuditRecord(entry.index, entry.time_ms, name, given.address, what, of, _values_of(given, entry))
+
+    def _audit_own_token(self, entry: Entry, given: BeginSession) -> None:
+        """An administrator's own API token needs no right, but it can administer."""
+        if given.by is None and given.session_kind is SessionKind.API and self._by_id[given.account].is_admin:
+            self._audit.append(self._audit_record(entry, given, given.account))
 
     # `apply` calls the handler `_<act>`. Each returns None, or a refusal code without having changed anything.
 
@@ -646,7 +647,7 @@ class Accounts(Part):
                 )
                 for s in sorted(self.sessions.values(), key=lambda session: session.id)
             ),
-            "Audit": [tuple(record) for record in self.audit],
+            "Audit": [record.old_fields() for record in self._audit.of_admins],
         }
 
     def load(self, value: Any, state: ChatState) -> None:
@@ -675,4 +676,4 @@ class Accounts(Part):
             if len(session.digest) != DIGEST_SIZE_BYTES or session.digest in self.sessions:
                 raise ValueError("a session has an invalid or duplicate token digest")
             self.begin(session)
-        self.audit.extend(AuditRecord(*record) for record in value["Audit"])
+        self._audit.of_admins.extend(AuditRecord(*record) for record in value["Audit"])

@@ -12,7 +12,8 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from msgspec import convert, field
 
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, Disable, Enable, Register, Requester, Role, SetRole
-from raftchat.chat.accounts.accounts import Account, AccountDisabled, AuditRecord, Requesting, RoleSet
+from raftchat.chat.accounts.accounts import Account, AccountDisabled, Requesting, RoleSet
+from raftchat.chat.audit.record import AuditRecord, time_value
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
@@ -104,7 +105,8 @@ class Externals(Part):
             return self._change_room(state, entry, given, account)
         if not account.disabled and account.has_ended(entry.time_ms):
             accounts.apply(entry, Disable(account.id, by=LOCAL_ADMIN, address=""))
-            accounts.audit[-1] = accounts.audit[-1]._replace(what="disable at end of access")
+            ended = {"Until": time_value(account.until_ms)}
+            state.audit.append(state.audit.pop()._replace(what="disable at end of access", values=ended))
             state.tell(AccountDisabled(account.id))
         return None
 
@@ -122,7 +124,8 @@ class Externals(Part):
             self._remove_from_room(state, account.id, key)
         by = state.accounts.by_id[given.by].name if given.by in state.accounts.by_id else ""
         what, of = "add external to room" if adds else "remove from room", f"{key.decode()} {account.name}"
-        state.accounts.audit.append(AuditRecord(entry.index, entry.time_ms, by, given.address, what, of))
+        values = {"RoomName": key.decode(), "User": account.name}
+        state.audit.append(AuditRecord(entry.index, entry.time_ms, by, given.address, what, of, values))
         return None
 
     def _remove_from_room(self, state: ChatState, account: int, key: bytes) -> None:

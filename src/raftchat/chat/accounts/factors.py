@@ -16,9 +16,10 @@ import msgspec
 
 from raftchat.chat.accounts import factor_commands as acts
 from raftchat.chat.accounts.account_commands import BeginSession, Revoke, SessionKind, requester
-from raftchat.chat.accounts.accounts import Account, AccountReset, AuditRecord, Requesting
+from raftchat.chat.accounts.accounts import Account, AccountReset, Requesting
 from raftchat.chat.accounts.alerts import Alert, Alerting
 from raftchat.chat.accounts.factor_commands import KIND_FACTOR, LEVEL, Challenge, Credential, FactorAct, Required
+from raftchat.chat.audit.record import AuditRecord
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
@@ -128,7 +129,15 @@ class Factors(Part):
         if isinstance(given, acts.RequireFactor):
             self.required = given.required
             accounts.revision += 1
-            _audit(state, entry, by, given.address, f"require second factor of {given.required}", None)
+            _audit(
+                state,
+                entry,
+                by,
+                given.address,
+                f"require second factor of {given.required}",
+                None,
+                Required=given.required.value,
+            )
             return None
         assert isinstance(given, acts.OfAccount)
         if (account := accounts.by_id.get(given.account)) is None:
@@ -203,11 +212,13 @@ class Factors(Part):
             raise ValueError("corrupt snapshot: second factor of an unknown account")
 
 
-def _audit(state: ChatState, entry: Entry, by: int | None, address: str, what: str, of: Account | None) -> None:
+def _audit(
+    state: ChatState, entry: Entry, by: int | None, address: str, what: str, of: Account | None, **values: str
+) -> None:
     """`by`: None for the account itself. Its records stand apart, so that nobody pushes out the administrators'."""
     actor = of if by is None else state.accounts.by_id.get(by)
     record = AuditRecord(entry.index, entry.time_ms, actor.name if actor else "", address, what, of.name if of else "")
-    (state.access.acts if by is None else state.accounts.audit).append(record)
+    state.audit.append(record._replace(values=values, actor=actor.id if actor else 0), is_of_admin=by is not None)
 
 
 class _Change:

@@ -13,15 +13,15 @@ from msgspec import convert
 
 from raftchat.chat.accounts.account_commands import LOOPBACK, MAKERS_LEVEL, Revoke, SessionKind, requester
 from raftchat.chat.accounts.accounts import (
-    AUDIT_MAX,
     AccountReset,
     AdminGained,
     AdminLost,
-    AuditRecord,
     Granted,
     Means,
     Session,
 )
+from raftchat.chat.audit.audit import LISTED_MAX
+from raftchat.chat.audit.record import AuditRecord
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import OF_EVERY_PART, AccountDeleted
 from raftchat.chat.feature_level import LevelRaised
@@ -126,8 +126,8 @@ class Makers(Part):
         self._rows[account.id] = [*(old for old in self._rows.get(account.id, ()) if not is_outdated(old)), made]
 
     def _read_audit(self, state: ChatState) -> None:
-        audit, by_name = state.accounts.audit, {each.name: each for each in state.accounts.by_id.values()}
-        if len(audit) == AUDIT_MAX:
+        audit, by_name = state.audit.of_admins, {each.name: each for each in state.accounts.by_id.values()}
+        if len(audit) == LISTED_MAX:
             for account in by_name.values():
                 if account.is_bot:
                     self._add(state, Made(account.id, account.created_ms, account.id, Means.BOT_TOKENS, UNKNOWN))
@@ -179,7 +179,7 @@ class Makers(Part):
                 accounts.apply(entry, Revoke(made.account, [made.id], **requester(None)))
                 ended.append(f"{made.id} of {token.account.name}")
         if ended:
-            accounts.add_to_audit(AuditRecord(entry.index, entry.time_ms, "", "", f"end token {', '.join(ended)}", ""))
+            state.audit.join(AuditRecord(entry.index, entry.time_ms, "", "", f"end token {', '.join(ended)}", ""))
 
     @on(AccountDeleted)
     def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:

@@ -28,10 +28,10 @@ from raftchat.chat.accounts.accounts import (
     AccountReset,
     Accounts,
     AdminLost,
-    AuditRecord,
     Granted,
     Means,
 )
+from raftchat.chat.audit.record import AuditRecord, time_value
 from raftchat.chat.commands import Command
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
@@ -223,7 +223,7 @@ class ResetLinks(Part):
             return "token_in_use"
         self._drop(account.id)
         self._add(given.digest, ResetLink(account.id, given.by, account.password_id, given.expires_ms))
-        _audit(state, entry, given.by, given.address, "create reset link", account.id)
+        _audit(state, entry, given.by, given.address, "create reset link", account.id, given.expires_ms)
         return None
 
     def _revoke(self, state: ChatState, entry: Entry, given: RevokeLink) -> str | None:
@@ -287,7 +287,8 @@ class ResetLinks(Part):
             self._add(digest, link)
 
 
-def _audit(state: ChatState, entry: Entry, by: int, address: str, what: str, account: int) -> None:
+def _audit(state: ChatState, entry: Entry, by: int, address: str, what: str, account: int, expires_ms: int = 0) -> None:
     by_id = state.accounts.by_id
     name = by_id[by].name if by in by_id else ""
-    state.accounts.audit.append(AuditRecord(entry.index, entry.time_ms, name, address, what, by_id[account].name))
+    values = {"ExpiresAt": time_value(expires_ms)} if expires_ms else {}
+    state.audit.append(AuditRecord(entry.index, entry.time_ms, name, address, what, by_id[account].name, values))

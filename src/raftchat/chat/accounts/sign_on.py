@@ -23,10 +23,11 @@ from raftchat.chat.accounts.account_commands import (
     SetRole,
     requester,
 )
-from raftchat.chat.accounts.accounts import Account, AdminGained, AdminLost, AuditRecord, Session
+from raftchat.chat.accounts.accounts import Account, AdminGained, AdminLost, Session
 from raftchat.chat.accounts.alerts import Alert, Alerting
 from raftchat.chat.accounts.profiles import SetProfile
 from raftchat.chat.accounts.reset_links import NewLogin
+from raftchat.chat.audit.record import AuditRecord
 from raftchat.chat.commands import Command
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
@@ -182,7 +183,7 @@ class SignOn(Part):
         account = state.accounts.by_id[id]
         self._set_profile(state, id, name, email)
         if _set_role(state, entry, account, role):
-            _audit(state, entry, account.name, "", f"role {role} by sign-on", account)
+            _audit(state, entry, account.name, "", f"role {role} by sign-on", account, role)
 
     def _set_profile(self, state: ChatState, account: int, name: str, email: str) -> None:
         before = self.identities[account]
@@ -242,10 +243,18 @@ class SignOn(Part):
         logins = (*(id for id in before.logins if id in account.sessions and id != login), login)
         self._add(account.id, Identity(person.issuer, person.subject, before.name, before.email, logins))
         self._set_profile(state, account.id, person.name, person.email)
-        if _set_role(state, entry, account, person.role):
+        if has_new_role := _set_role(state, entry, account, person.role):
             done.append(f"role {person.role} by sign-on")
         if done:
-            _audit(state, entry, account.name, person.address, " and ".join(done), account)
+            _audit(
+                state,
+                entry,
+                account.name,
+                person.address,
+                " and ".join(done),
+                account,
+                person.role if has_new_role else None,
+            )
         self._remember(person.attempt, entry.time_ms)
         return None
 
@@ -357,10 +366,13 @@ def _set_role(state: ChatState, entry: Entry, account: Account, role: Role | Non
         return False
     if state.accounts.apply(entry, SetRole(account.id, role, by=LOCAL_ADMIN, address="")):
         return False
-    state.accounts.audit.pop()  # The caller's says more.
+    state.audit.pop()  # The caller's says more.
     state.tell(AdminGained(entry) if role is Role.ADMIN else AdminLost(entry))
     return True
 
 
-def _audit(state: ChatState, entry: Entry, by: str, address: str, what: str, account: Account) -> None:
-    state.accounts.add_to_audit(AuditRecord(entry.index, entry.time_ms, by, address, what, account.name))
+def _audit(
+    state: ChatState, entry: Entry, by: str, address: str, what: str, account: Account, role: Role | None = None
+) -> None:
+    values, actor = {"Role": role.value} if role else {}, account.id if by == account.name else 0
+    state.audit.join(AuditRecord(entry.index, entry.time_ms, by, address, what, account.name, values, actor=actor))

@@ -28,13 +28,13 @@ from raftchat.chat.accounts.accounts import (
     Account,
     AccountDisabled,
     AccountEnabled,
-    AuditRecord,
     Granted,
     Means,
     Session,
     SessionsRevoked,
 )
 from raftchat.chat.accounts.names import guards
+from raftchat.chat.audit.record import AuditRecord, Values
 from raftchat.chat.bots.options import Options, OptionsSet
 from raftchat.chat.commands import Command
 from raftchat.chat.entries import Entry
@@ -221,7 +221,7 @@ class Bots(Part):
         if given.disabled not in (None, bot.account.disabled):
             act = (Disable if given.disabled else Enable)(bot.id, by=given.by, address=given.address)
             accounts.apply(entry, act)
-            accounts.audit.pop()  # An entry has one record, and the one below says more.
+            state.audit.pop()  # An entry has one record, and the one below says more.
             done.append(act.act)
             if given.disabled:
                 state.tell(AccountDisabled(bot.id))
@@ -233,7 +233,10 @@ class Bots(Part):
         if given.tokens is not None:
             state.tell(Granted(bot.id, Means.BOT_TOKENS, given.by, entry))
         by = state.accounts.by_id[given.by].name if given.by in state.accounts.by_id else ""
-        state.accounts.audit.append(AuditRecord(entry.index, entry.time_ms, by, given.address, what, bot.account.name))
+        values: Values = {} if given.commands is None else {"Commands": list(bot.commands)}
+        if given.options is not None:
+            values |= given.options.audit_values()
+        state.audit.append(AuditRecord(entry.index, entry.time_ms, by, given.address, what, bot.account.name, values))
         self._journal.note(BotChanged(bot.id))
 
     def _begin_session(self, state: ChatState, entry: Entry, bot: Bot) -> None:

@@ -6,6 +6,7 @@ from typing import Annotated, NamedTuple
 
 from msgspec import Meta
 
+from raftchat.chat.audit.record import Values
 from raftchat.chat.values import Value
 
 LEVEL = 4
@@ -27,6 +28,15 @@ class Options(Value):
     shortcuts: Annotated[tuple[Shortcut, ...], Meta(max_length=SHORTCUTS_MAX)] = ()
     attachments_as_text: bool = False
     """Set only by an import, from level 5 on: see `Bots.reads_attachments_as_text`."""
+
+    def audit_values(self) -> Values:
+        return {
+            "InvitedOnly": self.invited_only,
+            "Home": self.home,
+            "Assistant": self.assistant,
+            "ReadsEmails": self.reads_emails,
+            "Shortcuts": [shortcut.name for shortcut in self.shortcuts],
+        }
 
 
 class OptionsSet(NamedTuple):

@@ -10,7 +10,6 @@ The limits below are not settings: nodes with different values would diverge.
 from __future__ import annotations
 
 from bisect import bisect_left, insort
-from collections import deque
 from collections.abc import Iterable, Mapping
 from functools import lru_cache
 from operator import itemgetter
@@ -18,7 +17,9 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 import msgspec
 
-from raftchat.chat.accounts.accounts import Account, Accounts, AuditRecord
+from raftchat.chat.accounts.accounts import Account, Accounts
+from raftchat.chat.audit.audit import Audit
+from raftchat.chat.audit.record import AuditRecord, Values
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
@@ -55,8 +56,6 @@ MADE_MAX, OLD_MADE_MAX = 50_000, 1_000
 """Private rooms created by one account. They take memory, so a program that runs wild has to be stopped."""
 MEMBERS_MAX = 1_000_000
 """Of all rooms together, below feature level 3."""
-ACTS_MAX = 1_000
-"""Length of the owners' audit log. It is separate, so that owners cannot push out the administrators' records."""
 
 
 class _StoredRoom(msgspec.Struct, array_like=True, forbid_unknown_fields=True):
@@ -128,12 +127,11 @@ class Access(Part):
     version = 4
     unaffected_by = (ReadersChanged, MessageDeleted, MessagesRemoved, Restored)
 
-    def __init__(self, journal: Journal) -> None:
+    def __init__(self, journal: Journal, audit: Audit) -> None:
         super().__init__(journal)
         self.rooms: dict[bytes, PrivateRoom] = {}
         """By room key. All other rooms are public."""
-        self.acts: deque[AuditRecord] = deque(maxlen=ACTS_MAX)
-        """The owners' audit log."""
+        self._audit = audit
         self._of: dict[int, list[bytes]] = {}
         """By account ID, sorted. A set takes four times the memory."""
         self._made: dict[int, int] = {}
@@ -141,7 +139,7 @@ class Access(Part):
 
     def __bool__(self) -> bool:
         """Whether there is anything to put into a snapshot."""
-        return bool(self.rooms) or bool(self.acts)
+        return bool(self.rooms) or bool(self._audit.of_members)
 
     def of(self, account: int) -> Iterable[bytes]:
         """The private rooms (keys) that an account is in."""
@@ -212,9 +210,9 @@ class Access(Part):
         if refusal is not None:
             return refusal
         name = "" if requester is None else requester.name
-        what, of = _audit_text(given, key, target)
-        record = AuditRecord(entry.index, time_ms, name, given.address, what, of)
-        (self.acts if is_owner or not is_admin else accounts.audit).append(record)
+        what, of, values = _audit_text(given, key, target)
+        record = AuditRecord(entry.index, time_ms, name, given.address, what, of, values, actor=by)
+        self._audit.append(record, is_of_admin=is_admin and not is_owner)
         return None
 
     def _make(
@@ -378,7 +376,7 @@ class Access(Part):
         """For each room, in order of key: name, maker, time, and `[account, role, since]` of its members."""
         return {
             "Rooms": (_room_json(key, self.rooms[key]) for key in in_order(self.rooms)),
-            "Acts": [tuple(record) for record in self.acts],
+            "Acts": [record.old_fields() for record in self._audit.of_members],
         }
 
     def load_members(self, document: Mapping[str, Any], rows: memoryview, state: ChatState) -> None:
@@ -394,7 +392,7 @@ class Access(Part):
             if len(given) != len(members):
                 raise ValueError(f"not a chat state: private room {name!r} has unknown or duplicate members")
             self._add(key, PrivateRoom(maker, made_ms, given))
-        self.acts.extend(AuditRecord(*record) for record in elements(document, self.member, "Acts"))
+        self._audit.of_members.extend(AuditRecord(*record) for record in elements(document, self.member, "Acts"))
 
 
 def _has_owner_without(members: Mapping[int, Member], target: Account, accounts: Accounts) -> bool:
@@ -426,9 +424,7 @@ def _change_in_trash(state: ChatState, entry: Entry, members: dict[int, Member])
     else:
         members.pop(target.id, None)
     name = accounts.by_id[given.by].name if given.by in accounts.by_id else ""
-    accounts.audit.append(
-        AuditRecord(entry.index, entry.time_ms, name, given.address, *_audit_text(given, key, target))
-    )
+    state.audit.append(AuditRecord(entry.index, entry.time_ms, name, given.address, *_audit_text(given, key, target)))
     if not members:
         state.rooms.remove(state, key)
     state.tell(ReadersChanged(key, members, was_private=True, entry_index=entry.index))
@@ -441,15 +437,18 @@ def _room_json(key: bytes, private: PrivateRoom) -> Any:
     return element(key.decode(), private.maker, private.made_ms, rows, rows=len(members))
 
 
-def _audit_text(given: RoomAct, key: bytes, target: Account | None) -> tuple[str, str]:
-    """The action and its target, as text for the audit log."""
+def _audit_text(given: RoomAct, key: bytes, target: Account | None) -> tuple[str, str, Values]:
+    """The action, its target and what it sets, for the audit log."""
     room = key.decode()
     if isinstance(given, Note):
-        return given.what, given.of
+        return given.what, given.of, given.values
     if isinstance(given, MakePrivate):
-        return "make private", room
+        return "make private", room, {}
     if isinstance(given, OpenToAll):
-        return "open to all", room
+        return "open to all", room, {}
     assert target is not None
-    what = f"room {given.role}" if isinstance(given, SetMember) else "remove from room"
-    return what, f"{room} {target.name}"
+    # Names may have spaces, so the target alone does not tell where the room's ends.
+    of, values = f"{room} {target.name}", Values(RoomName=room, User=target.name)
+    if isinstance(given, SetMember):
+        return f"room {given.role}", of, values | {"Role": given.role.value}
+    return "remove from room", of, values

@@ -7,6 +7,7 @@ from enum import StrEnum
 from msgspec import field
 
 from raftchat.chat.accounts.account_commands import By, Requester, requester
+from raftchat.chat.audit.record import Values
 from raftchat.chat.commands import Command
 from raftchat.chat.values import Positive, Requested
 
@@ -43,6 +44,8 @@ class RemoveMember(RoomAct, tag="remove"):
 class Note(RoomAct, tag="note"):
     what: str
     of: str
+    values: Values = field(default_factory=dict)
+    """From feature level 5 on."""
 
 
 def make_private(key: bytes, by: By) -> Command:
@@ -63,6 +66,6 @@ def remove_member(key: bytes, account: int, by: By) -> Command:
     return RemoveMember(account, **requester(by)).command(key)
 
 
-def note(key: bytes, what: str, of: str, by: By) -> Command:
+def note(key: bytes, what: str, of: str, by: By, values: Values | None = None) -> Command:
     """Add an audit record for an action that an owner of the room is about to take."""
-    return Note(what, of, **requester(by)).command(key)
+    return Note(what, of, values or {}, **requester(by)).command(key)

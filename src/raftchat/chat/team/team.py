@@ -16,12 +16,12 @@ from raftchat.chat.accounts.accounts import (
     Account,
     AccountReset,
     AdminLost,
-    AuditRecord,
     Granted,
     Means,
     Requesting,
     RoleSet,
 )
+from raftchat.chat.audit.record import AuditRecord, Values, list_value, time_value
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
@@ -147,39 +147,39 @@ class Team(Part):
         self.invites = {convert(digest, str): convert(members, Invite) for digest, *members in value["Invites"]}
 
 
-def _audit(state: ChatState, entry: Entry, by: int, address: str, what: str, of: object) -> None:
-    account = state.accounts.by_id.get(by)
-    record = AuditRecord(entry.index, entry.time_ms, "" if account is None else account.name, address, what, str(of))
-    state.accounts.audit.append(record)
+def _audit(state: ChatState, entry: Entry, by: int, address: str, what: str, of: object, values: Values) -> None:
+    name = state.accounts.by_id[by].name if by in state.accounts.by_id else ""
+    state.audit.append(AuditRecord(entry.index, entry.time_ms, name, address, what, str(of), values))
 
 
 # One handler per act. Each returns None, or a refusal code without having changed anything.
 
 
 def _profile(state: ChatState, entry: Entry, given: SetName | SetClosed | SetProfile) -> str | None:
-    _audit(state, entry, given.by, given.address, _set_profile(state, given), state.team.name)
+    what, values = _set_profile(state, given)
+    _audit(state, entry, given.by, given.address, what, state.team.name, values)
     return None
 
 
-def _set_profile(state: ChatState, given: SetName | SetClosed | SetProfile | SetUp) -> str:
-    """Returns what was done, for the audit log."""
-    team, done = state.team, []
+def _set_profile(state: ChatState, given: SetName | SetClosed | SetProfile | SetUp) -> tuple[str, Values]:
+    """Returns what was done and what was set, for the audit log."""
+    team, done, values = state.team, [], Values()
     if isinstance(given, SetName | SetProfile):
-        team.name = given.name
+        team.name = values["Name"] = given.name
         done.append("name")
     if not isinstance(given, SetName):
-        team.closed = given.closed
+        team.closed = values["Closed"] = given.closed
         done.append("close" if team.closed else "open")
     state.journal.note(TeamChanged(team.name, team.closed))
-    return f"{' and '.join(done)} team"
+    return f"{' and '.join(done)} team", values
 
 
 def _setup(state: ChatState, entry: Entry, given: SetUp) -> str | None:
     if refusal := state.accounts.apply(entry, given.register):
         return refusal
     # An entry has one audit record.
-    record = state.accounts.audit.pop()
-    state.accounts.audit.append(record._replace(what=f"{_set_profile(state, given)} and {record.what}"))
+    record, (what, values) = state.audit.pop(), _set_profile(state, given)
+    state.audit.append(record._replace(what=f"{what} and {record.what}", values={**record.values, **values}))
     return None
 
 
@@ -210,8 +210,17 @@ def _invite(state: ChatState, entry: Entry, given: CreateInvite) -> str | None:
         given.address,
         "create external invite" if given.external else "create invite",
         f"{entry.index} for {private}" if private else entry.index,
+        {"Rooms": list_value(given.rooms), "Uses": given.uses or None, "ExpiresAt": time_value(invite.expires_ms)}
+        | _role_values(invite),
     )
     return None
+
+
+def _role_values(invite: Invite) -> Values:
+    """The role that an invite gives, for the audit log."""
+    if invite.external:
+        return {"Role": Role.EXTERNAL.value, "Until": time_value(invite.until_ms)}
+    return {"Role": Role.MEMBER.value}
 
 
 def _revoke(state: ChatState, entry: Entry, given: RevokeInvite) -> str | None:
@@ -220,7 +229,7 @@ def _revoke(state: ChatState, entry: Entry, given: RevokeInvite) -> str | None:
     if digest is None:
         return "invite_not_found"
     del invites[digest]
-    _audit(state, entry, given.by, given.address, "revoke invite", given.invite)
+    _audit(state, entry, given.by, given.address, "revoke invite", given.invite, {})
     return None
 
 
@@ -236,7 +245,9 @@ def _accept(state: ChatState, entry: Entry, given: AcceptInvite) -> str | None:
         account.role = Role.EXTERNAL
         state.tell(RoleSet(account.id, invite.until_ms))
     _join_rooms(state, entry, invite, account)
-    _audit(state, entry, invite.by, given.address, f"register by invite {invite.id}", account.name)
+    _audit(
+        state, entry, invite.by, given.address, f"register by invite {invite.id}", account.name, _role_values(invite)
+    )
     state.tell(Granted(account.id, Means.INVITED, invite.by, entry))
     return None
 

@@ -9,6 +9,7 @@ from typing import NamedTuple
 
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, LOOPBACK, By, record
 from raftchat.chat.accounts.accounts import Session
+from raftchat.chat.audit.record import LEVEL, Values
 from raftchat.chat.rooms.access_commands import RoomRole, note
 from raftchat.server.access.caller import Caller, Place
 from raftchat.server.access.commits import commit_account_change
@@ -106,12 +107,16 @@ class Manager(NamedTuple):
     """The key of the owner's room; None for an administrator."""
     session: Session | None
 
-    async def audit(self, services: Services, what: str, of: str) -> None:
+    async def audit(self, services: Services, what: str, of: str, values: Values | None = None) -> None:
         """Commit an audit record before an action. Account commands need none: they write their own.
 
+        `values`: what the action sets. They are kept for good: `chat/audit/record.py` says what they must not hold.
         Raises Problem as `commit_account_change` does, also if the right was lost meanwhile. Then do not act.
         """
-        command = record(what, of, self.by) if self.owner_of is None else note(self.owner_of, what, of, self.by)
+        if values and services.replica.state.level < LEVEL:
+            values = None  # An older node would halt at them, and an upgrade must not stop administration.
+        by, room = self.by, self.owner_of
+        command = record(what, of, by, values) if room is None else note(room, what, of, by, values)
         await commit_account_change(services, self.session, command)
 
 

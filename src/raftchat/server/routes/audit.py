@@ -4,34 +4,43 @@ from __future__ import annotations
 
 import csv
 import io
+from collections.abc import AsyncIterator, Iterable, Iterator
 from datetime import UTC, datetime
-from math import inf
-from typing import Annotated
+from typing import Annotated, NamedTuple
 
+import orjson
 from msgspec import UNSET, UnsetType
 from starlette.requests import Request
-from starlette.responses import Response
+from starlette.responses import Response, StreamingResponse
 
-from raftchat.chat.accounts.accounts import AUDIT_MAX, AuditRecord
 from raftchat.chat.accounts.alerts import Alert
 from raftchat.chat.accounts.people_search import plain
-from raftchat.chat.rooms.access import ACTS_MAX
+from raftchat.chat.audit.record import AuditRecord, Values
+from raftchat.chat.audit.rows import DAILY_MAX, SURPLUS_MAX
 from raftchat.config import NAME_SIZE_MAX_BYTES
-from raftchat.server.access.administration import settled_administrator
-from raftchat.server.access.identity import caller_of
-from raftchat.server.access.respond import json_response
+from raftchat.server.access.administration import administrator, settled_administrator
+from raftchat.server.access.identity import caller_of, require_current
+from raftchat.server.access.respond import api_headers, json_response
 from raftchat.server.http import api
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.query import Query
 from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.routes.request import query_of
 from raftchat.server.services.services import Services
+from raftchat.server.services.time_slices import TimeSlices
+from raftchat.spreadsheet import as_cell
 from raftchat.units import rfc3339
 
 _TEXT: api.Json = {"type": "string", "maxLength": NAME_SIZE_MAX_BYTES}
-_FORMULA = ("=", "+", "-", "@", "\t", "\r")
 _OF_FACTORS = set(Alert) - {Alert.SIGN_ON_LINKED}
-_ATTACHMENT = (b"content-disposition", b'attachment; filename="audit.csv"')
+_CSV_HEADERS = (
+    (b"content-disposition", b'attachment; filename="audit.csv"'),
+    (b"cache-control", b"no-store"),
+    (b"content-type", b"text/csv; charset=utf-8"),
+)
+_COLUMNS = ("ID", "At", "By", "From", "What", "Of", "Detail", "Values")
+_BATCH_SIZE = 100
+"""Records that are read between two turns of the event loop."""
 
 
 class Act(Shape):
@@ -42,6 +51,10 @@ class Act(Shape):
     what: str
     of: Annotated[str, Rule("The account, room or member that it is about.")]
     detail: Annotated[str | UnsetType, Rule("A human-readable explanation, if `What` needs one.")] = UNSET
+    values: Annotated[
+        Values | UnsetType,
+        Rule("What was set, such as a policy's limits. Never a secret. Records from before feature level 5 have none."),
+    ] = UNSET
 
 
 _ANSWER = api.answer(api.array(Act))
@@ -55,9 +68,11 @@ _ANSWER["200"]["content"]["text/csv"] = {"schema": {"type": "string"}}
     answers=_ANSWER,
     errors=(400, 401, 403, 503),
     description=(
-        f"{api.ADMINISTRATORS} The newest {AUDIT_MAX} operations of administrators, and {ACTS_MAX} of owners of private"
-        " rooms and of people on their own second factors. Each record says who did what, and from which address. An"
-        " operation is recorded before it runs, so the log can list one that was then refused. Each node also logs it."
+        f"{api.ADMINISTRATORS} The operations of administrators, of owners of private rooms, and of people on their own"
+        " second factors. Each record says who did what, and from which address. An operation is recorded before it"
+        " runs, so the log can list one that was then refused. Each node also logs it. Records are kept for good, but"
+        f" if an account that is no administrator makes more than {DAILY_MAX:,} in a day, only its newest"
+        f" {SURPLUS_MAX:,} further ones stay."
     ),
     parameters=lambda config: [
         api.query(
@@ -67,7 +82,7 @@ _ANSWER["200"]["content"]["text/csv"] = {"schema": {"type": "string"}}
         ),
         api.query("before", api.INDEX, "Only records with a lower ID."),
         api.query("by", _TEXT, "Only records of the account with this name."),
-        api.query("contains", _TEXT, "Only records with this in `What`, `Of`, `Detail`, `By` or `From`, in any case."),
+        api.query("contains", _TEXT, "Only records with this in one of their texts or `Values`, in any case."),
         api.query("since", api.TIME, "Only records from this time on. Without an offset, it is UTC."),
         api.query("until", api.TIME, "Only records before this time."),
         api.query("format", {"enum": ["json", "csv"]}, "`csv`: a file of all records that match, whatever `limit` is."),
@@ -77,22 +92,51 @@ async def _get_audit(services: Services, request: Request) -> Response:
     query = query_of(services, request)
     limit = query.limit(services.config.users_limit_default, services.config.users_limit_max)
     by, part, before = _text(query, "by"), _text(query, "contains"), query.position("before")
-    since_ms, until_ms = _time_ms(query, "since", -inf), _time_ms(query, "until", inf)
+    since_ms, until_ms = _time_ms(query, "since"), _time_ms(query, "until")
     if (form := query.text("format") or "json") not in ("json", "csv"):
         raise Problem("invalid_query", "format must be json or csv.")
     await settled_administrator(services, caller_of(request.scope), query)
-    state = services.replica.state
-    # Owners' records are stored separately, so that they cannot push out those of administrators.
-    acts = [
-        _act(record)
-        for record in sorted((*state.accounts.audit, *state.access.acts))
-        if since_ms <= record.time_ms < until_ms and (before is None or record.id < before)
-    ]
-    if by or part:
-        acts = [act for act in acts if by in ("", plain(act.by)) and any(part in plain(text) for text in _texts(act))]
+    audit, last_index = services.replica.state.audit, services.replica.state.applied_index
+    after = 0 if since_ms is None else audit.first_id_at(since_ms, last_index) - 1
+    end = last_index + 1 if until_ms is None else audit.first_id_at(until_ms, last_index)
+    wanted = _Filter(after, end if before is None else min(before, end), by, part)
     if form == "csv":
-        return json_response(services, _csv(acts), headers=[_ATTACHMENT], media_type=b"text/csv; charset=utf-8")
-    return json_response(services, acts[-limit:])
+        response = StreamingResponse(_csv(_batches(services, request, wanted, newest_first=False)))
+        response.raw_headers = [*api_headers(services), *_CSV_HEADERS]
+        return response
+    acts: list[Act] = []
+    async for batch in _batches(services, request, wanted, newest_first=True):
+        acts += batch
+        # The search for a rare word reads the whole log, so it ends when nobody waits for it.
+        if len(acts) >= limit or await request.is_disconnected():
+            break
+    return json_response(services, acts[:limit][::-1])
+
+
+class _Filter(NamedTuple):
+    after: int
+    before: int
+    """Only records between these two IDs."""
+    by: str
+    part: str
+
+    def matching(self, records: Iterable[AuditRecord]) -> list[Act]:
+        acts = [_act(record) for record in records if not self.by or self.by == plain(record.by)]
+        return [act for act in acts if not self.part or any(self.part in plain(text) for text in _searched(act))]
+
+
+async def _batches(
+    services: Services, request: Request, wanted: _Filter, *, newest_first: bool
+) -> AsyncIterator[list[Act]]:
+    """The records that match, in batches that may be empty. Raises Problem if the right to read them ends meanwhile."""
+    slices, caller = TimeSlices(services.clock_s), caller_of(request.scope)
+    after, before = wanted.after, wanted.before
+    while records := services.replica.state.audit.records(after, before, limit=_BATCH_SIZE, newest_first=newest_first):
+        require_current(services, caller.session)
+        administrator(services, caller)
+        after, before = (after, records[-1].id) if newest_first else (records[-1].id, before)
+        yield wanted.matching(records)
+        await slices.pause_if_due()
 
 
 def _text(query: Query, name: str) -> str:
@@ -101,9 +145,9 @@ def _text(query: Query, name: str) -> str:
     return plain(text)
 
 
-def _time_ms(query: Query, name: str, default: float) -> float:
+def _time_ms(query: Query, name: str) -> float | None:
     if not (text := query.text(name)):
-        return default
+        return None
     try:
         time = datetime.fromisoformat(text.upper())
         return time.replace(tzinfo=time.tzinfo or UTC).timestamp() * 1000
@@ -123,6 +167,11 @@ def _act(record: AuditRecord) -> Act:
         act.detail = "Two-step login (second factor)."
     if record.what.startswith("register by invite"):
         act.detail = f"{record.of} created the account, with an invite of {record.by or 'an administrator'}."
+    if record.dropped:
+        dropped = f"{record.by} did {record.dropped:,} more on this day, which only the nodes' logs still have."
+        act.detail = f"{act.detail} {dropped}" if act.detail else dropped
+    if record.values:
+        act.values = dict(record.values)
     return act
 
 
@@ -130,10 +179,27 @@ def _texts(act: Act) -> tuple[str, ...]:
     return act.by, act.from_, act.what, act.of, act.detail or ""
 
 
-def _csv(acts: list[Act]) -> bytes:
-    """Excel needs the BOM to read UTF-8. A name that begins like a formula gets an apostrophe, and so stays text."""
-    rows = csv.writer(text := io.StringIO())
-    rows.writerow(("ID", "At", "By", "From", "What", "Of", "Detail"))
-    for act in acts:
-        rows.writerow((act.id, act.at, *(f"'{cell}" if cell.startswith(_FORMULA) else cell for cell in _texts(act))))
-    return text.getvalue().encode("utf-8-sig")
+def _searched(act: Act) -> Iterator[str]:
+    yield from _texts(act)
+    for name, value in (act.values or {}).items():
+        yield name
+        for each in value if isinstance(value, list) else [value]:
+            yield each if isinstance(each, str) else orjson.dumps(each).decode()
+
+
+async def _csv(batches: AsyncIterator[list[Act]]) -> AsyncIterator[bytes]:
+    """An error breaks the connection, so that no client takes a part of the file for the whole."""
+    yield _lines([_COLUMNS]).encode("utf-8-sig")  # Excel needs the BOM to read UTF-8.
+    async for acts in batches:
+        if acts:
+            yield _lines(map(_row, acts)).encode()
+
+
+def _row(act: Act) -> tuple[object, ...]:
+    values = orjson.dumps(act.values).decode() if act.values else ""
+    return act.id, act.at, *map(as_cell, (*_texts(act), values))
+
+
+def _lines(rows: Iterable[Iterable[object]]) -> str:
+    csv.writer(text := io.StringIO()).writerows(rows)
+    return text.getvalue()

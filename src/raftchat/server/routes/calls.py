@@ -78,7 +78,7 @@ async def _put_service(services: Services, request: Request) -> Response:
     except Refused as refused:
         raise Problem(refused.code, refused.detail) from None
     await services.require_level(LEVEL)
-    await manager.audit(services, "set calls", template[:200])
+    await manager.audit(services, "set calls", template[:200], {"URL": template})
     await commit_account_change(services, manager.session, command)
     return json_response(services, CallService(template))
 

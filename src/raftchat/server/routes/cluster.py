@@ -13,6 +13,7 @@ from msgspec import Meta
 from starlette.requests import Request
 from starlette.responses import Response
 
+from raftchat.chat.audit.record import Values
 from raftchat.config import Config
 from raftchat.ipc.membership_requests import NODE_LIMIT, URL_SIZE_MAX_BYTES, Action, Change
 from raftchat.ipc.outcome import Failure
@@ -241,7 +242,10 @@ async def _transfer_leadership(services: Services, request: Request) -> Response
 async def _change(services: Services, request: Request, change: Change) -> Response:
     of = f"{change.node} {change.url}".strip() if change.node else ""
     what = f"{change.action} member" if change.node else str(change.action)
-    await cluster_manager(services, caller_of(request.scope)).audit(services, what, of)
+    values: Values = {}
+    if change.action is Action.ADD:
+        values = {"URL": change.url, "Role": "learner" if change.learner else "voter"}
+    await cluster_manager(services, caller_of(request.scope)).audit(services, what, of, values)
     await change_members(services, change)
     return no_content(services)
 

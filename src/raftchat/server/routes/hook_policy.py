@@ -9,6 +9,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.addresses import ALLOWED_MAX, allow_list
+from raftchat.chat.audit.record import list_value
 from raftchat.chat.hooks.commands import LEVEL, OFF, allow_targets, switch_outgoing
 from raftchat.server.access.administration import cluster_manager, settled_administrator
 from raftchat.server.access.commits import commit_account_change
@@ -21,7 +22,7 @@ from raftchat.server.routes.request import query_of
 from raftchat.server.services.services import Services
 
 _AUDITED_MAX = 500
-"""Characters of a change in the audit log, which is held in memory."""
+"""Characters of a change in `Of` of its audit record."""
 
 
 _Allowed = Annotated[
@@ -92,10 +93,11 @@ async def _put_hook_policy(services: Services, request: Request) -> Response:
     epoch = services.replica.epoch if enabled else OFF
     # The first change ties the hooks to this epoch.
     if (change.enabled is not UNSET or hooks.epoch is None) and epoch != hooks.epoch:
-        await manager.audit(services, "turn outgoing hooks", "on" if enabled else "off")
+        await manager.audit(services, "turn outgoing hooks", "on" if enabled else "off", {"Enabled": enabled})
         await commit_account_change(services, manager.session, switch_outgoing(by, epoch))
     if allowed is not UNSET and allowed != hooks.allowed:
         changes = (("+" if entry in allowed else "-") + entry for entry in sorted({*allowed} ^ {*hooks.allowed}))
-        await manager.audit(services, "allow hook receivers", " ".join(changes)[:_AUDITED_MAX])
+        of = " ".join(changes)[:_AUDITED_MAX]
+        await manager.audit(services, "allow hook receivers", of, {"Allowed": list_value(allowed)})
         await commit_account_change(services, manager.session, allow_targets(by, allowed))
     return _policy_response(services)

@@ -137,6 +137,9 @@ async def _create_hook(services: Services, request: Request) -> Response:
     random = services.random_bytes(TOKEN_SIZE_BYTES)
     secret = SECRET_PREFIX + base64.b64encode(random).decode() if target else random.hex()
     command = create_hook(key, by, label, secret if target else digest_of(secret.encode()).hex(), target, word)
+    if session is None:  # Only an administrator's right lets a client without an account do this.
+        manager = await room_manager(services, caller_of(request.scope), key)
+        await manager.audit(services, "create hook", key.decode(), {"Outgoing": bool(target)})
     hook_id = await commit_account_change(services, session, command)
     if (hook := services.replica.state.hooks.by_id.get(hook_id)) is None:
         raise Problem("room_private", "You lost access to the room while the hook was created.")
@@ -212,7 +215,7 @@ def _requester(services: Services, request: Request) -> int:
 
 
 async def _managed(services: Services, request: Request, what: str) -> Hook:
-    """The hook of the path, if the client may change it. Acts on others' hooks are audited. Raises Problem."""
+    """The hook of the path, if the client may change it. Audits all but acts on one's own. Raises Problem."""
     key, session = _key(services, request), session_of(request.scope)
     by = _requester(services, request)
     if (hook_id := whole_number(request.path_params["id"])) is None:
@@ -222,7 +225,7 @@ async def _managed(services: Services, request: Request, what: str) -> Hook:
     hook = services.replica.state.hooks.by_id.get(hook_id)
     if hook is None or hook.key != key or _hides_hooks(services, session, key):
         raise Problem("hook_not_found")
-    if hook.by != by:
+    if hook.by != by or session is None:
         await (await room_manager(services, caller_of(request.scope), key)).audit(
             services, what, f"{hook.room} {hook.id}"
         )

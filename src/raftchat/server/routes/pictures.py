@@ -158,7 +158,7 @@ async def stored_picture(
         if picture_type(file.head) is None:
             raise Problem("picture_invalid")
         if manager is not None:
-            await manager.audit(services, *audited)
+            await manager.audit(services, *audited, {"Hash": file.digest})
         await store_on_majority(services, [file])
         if manager is not None:
             cluster_manager(services, caller_of(scope))  # The right may have ended meanwhile.

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Annotated, Any
 
-from msgspec import UNSET, UnsetType, structs
+from msgspec import UNSET, UnsetType, structs, to_builtins
 from starlette.requests import Request
 from starlette.responses import Response
 
@@ -12,6 +12,7 @@ from raftchat.chat.accounts import status_ends
 from raftchat.chat.accounts.accounts import Account, Session
 from raftchat.chat.accounts.profile_texts import DISPLAY_NAME_MAX, EMAIL_MAX, EMAIL_PATTERN, STATUS_MAX, TITLE_MAX
 from raftchat.chat.accounts.profiles import LEVEL, set_profile
+from raftchat.chat.audit.record import Values
 from raftchat.chat.commands import Command
 from raftchat.chat.errors import Refused
 from raftchat.server.access.administration import administrator, cluster_manager
@@ -130,6 +131,8 @@ async def _put_other(services: Services, request: Request) -> Response:
     _, account = await admin_and_account(services, request)
     command = profile_command(account, new)
     await services.require_level(LEVEL)
-    await cluster_manager(services, caller_of(request.scope)).audit(services, "change profile", account.name)
+    # Not the texts themselves, which are erased when they are replaced.
+    values: Values = {"Fields": list(to_builtins(new))}
+    await cluster_manager(services, caller_of(request.scope)).audit(services, "change profile", account.name, values)
     await commit_account_change(services, session_of(request.scope), command)
     return json_response(services, _shown(services, account))

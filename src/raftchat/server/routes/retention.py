@@ -144,7 +144,7 @@ async def _put(services: Services, request: Request) -> Response:
         return await _dry_run(services, request, key, policy)
     if policy.max_file_bytes is not None:
         await services.require_level(FILES_LEVEL)
-    await manager.audit(services, "set retention", key.decode())
+    await manager.audit(services, "set retention", key.decode(), dict(policy.shown(cluster=not key)))
     await commit_change(services, set_retention(key, policy))
     return json_response(services, {**_policy_json(services, key), **await _held_back(services, key, policy)})
 

@@ -11,6 +11,7 @@ from starlette.responses import Response
 
 from raftchat.chat.accounts.accounts import Account, Session
 from raftchat.chat.accounts.externals import AddToRoom, RemoveFromRoom
+from raftchat.chat.audit.record import Values
 from raftchat.chat.rooms.my_rooms import ADDING_LEVEL
 from raftchat.chat.rooms.settings import LEVEL, TITLE_MAX_CHARACTERS, ChangeSettings, Settings, checked_title
 from raftchat.chat.rooms.trash import CHANGES_LEVEL
@@ -107,8 +108,9 @@ async def _put_settings(services: Services, request: Request) -> Response:
     if key in state.directs.people:
         raise Problem("room_direct")
     old = state.room_settings.get(key)
-    if acts := _acts(old, old.changed_by(change)):
-        await manager.audit(services, ", ".join(acts), key.decode())
+    if acts := _acts(old, new := old.changed_by(change)):
+        values = _values(old, new, is_private=key in state.access.rooms)
+        await manager.audit(services, ", ".join(acts), key.decode(), values)
         await commit_account_change(services, writer.session, change.command(key))
     title, *flags = state.room_settings.get(key)
     # Administrators also manage rooms that they may not read.
@@ -125,6 +127,13 @@ def _acts(old: Settings, new: Settings) -> list[str]:
         "announcements on" if new.announcements else "announcements off",
     )
     return [name for name, before, after in zip(names, old, new, strict=True) if before != after]
+
+
+def _values(old: Settings, new: Settings, *, is_private: bool) -> Values:
+    """The settings that change, for the audit log. Administrators must not learn a private room's title from it."""
+    values: Values = {"Title": new.title, "Archived": new.archived, "Announcements": new.announcements}
+    changed = [name for name, before, after in zip(values, old, new, strict=True) if before != after]
+    return {name: values[name] for name in changed if not (is_private and name == "Title")}
 
 
 @api.Route(

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import logging
-from itertools import takewhile
 
+from raftchat.chat.audit.audit import Audited
 from raftchat.server.services.applying.applied import Slice
 from raftchat.server.services.applying.replica import Replica
 from raftchat.server.services.faults import carry_on
@@ -19,11 +19,10 @@ def log_actions(replica: Replica) -> None:
         # Actions that are replayed at start were logged when they happened, perhaps by the cluster that was copied.
         if not replica.replayed:
             return
-        state = replica.state
-        for who, trail in (("An administrator", state.accounts.audit), ("An owner", state.access.acts)):
-            if trail and trail[-1].id >= applied.first_index:
-                new = list(takewhile(lambda record: record.id >= applied.first_index, reversed(trail)))
-                for record in reversed(new):
-                    log.info("%s acts: %s", who, f"{record.what} {record.of}".strip(), extra=record.log_fields())
+        for record, is_of_admin in applied.events(Audited):
+            fields = {"entry": record.id, "by": record.by or "loopback", "from": record.address, "what": record.what}
+            fields |= {"of": record.of} | ({"values": dict(record.values)} if record.values else {})
+            who = "An administrator" if is_of_admin else "An owner"
+            log.info("%s acts: %s", who, f"{record.what} {record.of}".strip(), extra=fields)
 
     replica.subscribe(log_new, recover=carry_on)

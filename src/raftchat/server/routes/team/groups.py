@@ -10,6 +10,7 @@ from starlette.responses import Response
 
 from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.accounts.names import check_account_name
+from raftchat.chat.audit.record import Values, list_value
 from raftchat.chat.conversation.mentions import means_everybody
 from raftchat.chat.errors import Refused
 from raftchat.chat.team.groups import GROUPS_MAX, LEVEL, USERS_MAX, set_group
@@ -78,8 +79,14 @@ async def _put_group(services: Services, request: Request) -> Response:
     manager, old = cluster_manager(services, caller_of(request.scope)), services.replica.state.groups.resolve(typed)
     name = old.name if old else _free_name(services, typed)
     accounts = {_account(services, user) for user in new.users}
-    await manager.audit(services, "set group", name)
-    await commit_account_change(services, manager.session, set_group(name, (each.id for each in accounts)).command())
+    before, after = set(old.accounts if old else ()), {each.id for each in accounts}
+    values: Values = {
+        "Users": _names(services, after),
+        "Added": _names(services, after - before),
+        "Removed": _names(services, before - after),
+    }
+    await manager.audit(services, "set group", name, values)
+    await commit_account_change(services, manager.session, set_group(name, after).command())
     return json_response(services, Group(name, sorted(each.name for each in accounts)))
 
 
@@ -99,6 +106,11 @@ async def _delete_group(services: Services, request: Request) -> Response:
         await manager.audit(services, "remove group", group.name)
         await commit_account_change(services, manager.session, set_group(group.name, None).command())
     return no_content(services)
+
+
+def _names(services: Services, ids: set[int]) -> list[str]:
+    """For the audit log."""
+    return list_value(sorted(services.replica.state.accounts.by_id[id].name for id in ids))
 
 
 def _free_name(services: Services, name: str) -> str:

@@ -12,6 +12,7 @@ from starlette.responses import Response
 
 from raftchat.chat.addresses import ALLOWED_MAX, allow_list, is_allowed, target_of
 from raftchat.chat.attention.push import LEVEL, Device, SetKey, SetPolicy
+from raftchat.chat.audit.record import list_value
 from raftchat.chat.errors import Refused
 from raftchat.config import Config
 from raftchat.server.access.administration import administrator, cluster_manager
@@ -147,10 +148,13 @@ async def _put_push(services: Services, request: Request) -> Response:
     await ensure_key(services)
     push = services.replica.state.push
     if on not in (None, push.is_on):
-        await manager.audit(services, "turn pushes", "on" if on else "off")
+        await manager.audit(services, "turn pushes", "on" if on else "off", {"On": on})
     if allowed is not None and (changed := sorted({*allowed} ^ {*push.allowed})):
         changes = (("+" if entry in allowed else "-") + entry for entry in changed)
-        await manager.audit(services, "allow push services", " ".join(changes)[:_AUDITED_MAX])
+        of = " ".join(changes)[:_AUDITED_MAX]
+        await manager.audit(services, "allow push services", of, {"Allowed": list_value(allowed)})
+    if contact not in (None, push.contact):
+        await manager.audit(services, "set push contact", "", {"Contact": contact})
     await commit_account_change(
         services, manager.session, SetPolicy(manager.by.account, on, contact, allowed).command()
     )

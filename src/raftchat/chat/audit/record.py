@@ -1,0 +1,62 @@
+"""One record of the audit log.
+
+Records are kept for good, and every administrator reads them. So their values hold no secret, nothing that a private
+room hides from administrators, and no text whose erasure is promised: that of a message, a topic or a profile, and the
+label or URL of a token, a passkey, a device or a hook.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from typing import Any, NamedTuple
+
+from raftchat.units import rfc3339
+
+LEVEL = 5
+"""From this feature level on, records have values, and are rows of the table."""
+_LIST_MAX_BYTES = 16_000
+_LAST_TIME_MS = 253_402_300_799_999
+"""The end of the year 9999."""
+
+Values = dict[str, str | int | float | bool | list[str] | None]
+"""What an operation set, by the names that the API has for it."""
+
+
+class AuditRecord(NamedTuple):
+    id: int
+    """Index of its entry."""
+    time_ms: int
+    by: str
+    """The requester's name; empty for a client on a node's own machine."""
+    address: str
+    what: str
+    of: str
+    values: Mapping[str, Any] = {}
+    """As `Values`."""
+    dropped: int = 0
+    """How many later records of this account and day are no longer kept."""
+    actor: int = 0
+    """The requester's ID, if the operation needs no administrator. It is not stored."""
+
+    def old_fields(self) -> tuple[Any, ...]:
+        """What a snapshot keeps below feature level 5."""
+        return self[:6]
+
+    def joined(self, later: AuditRecord) -> AuditRecord:
+        """One record for two operations of one entry. The first that has a subject leads."""
+        first, second = sorted((self, later), key=lambda each: not each.of)
+        return first._replace(what=f"{first.what} and {second.what}", values={**second.values, **first.values})
+
+
+def time_value(time_ms: int) -> str | None:
+    """A time among a record's values. 0 means never, and gives None."""
+    return rfc3339(min(time_ms, _LAST_TIME_MS)).decode() if time_ms else None
+
+
+def list_value(items: Iterable[str]) -> list[str]:
+    """A list among a record's values. A very long one is cut, and its last item then says how many are missing."""
+    whole, size_bytes = list(items), 0
+    for count, item in enumerate(whole):
+        if (size_bytes := size_bytes + len(item.encode()) + len('"",')) > _LIST_MAX_BYTES:
+            return [*whole[:count], f"… and {len(whole) - count} more"]
+    return whole

@@ -1,0 +1,142 @@
+"""The audit log as rows of the table: what it keeps, what a flood costs, and what a salvage leaves."""
+
+import pytest
+
+from raftchat import _log
+from raftchat.backup.lost_rows import salvage_rows
+from raftchat.backup.table_repair import LostKeys
+from raftchat.chat.accounts import account_commands as accounts
+from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role
+from raftchat.chat.apply import advance
+from raftchat.chat.audit import rows
+from raftchat.chat.audit.audit import LISTED_MAX
+from raftchat.chat.audit.record import list_value
+from raftchat.chat.events import Restored
+from raftchat.chat.feature_level import raise_level
+from raftchat.chat.keyspaces import Space
+from raftchat.chat.rooms import access_commands as access
+from raftchat.chat.state import ChatState
+from raftchat.table.keyspace import Keyspace
+from tests.chat.account_story import DAY_MS, HERE, Story
+
+OPERATOR = By(LOCAL_ADMIN, "::1")
+LONG = {"Users": [f"person {number}" for number in range(100)]}
+
+
+def at_level(level):
+    story = Story()
+    story.done(raise_level(level))
+    return story
+
+
+def do_all(story, commands, time_ms=None):
+    """Faster than `Story.do`, which checks a snapshot after each."""
+    first = story.log.last_index + 1
+    ids = [story.log.command(command, time_ms) for command in commands]
+    advance(story.state, story.log, first, ids[-1])
+    return ids
+
+
+def owner_of(story, name, role=Role.MEMBER):
+    by = By(story.register(name, role, None if role is Role.MEMBER else HERE), "10.0.0.1")
+    story.done(access.make_private(name.encode(), by))
+    return by
+
+
+def notes(by, key, numbers):
+    return [access.note(key, "set title", str(number), by) for number in numbers]
+
+
+def test_upgrade_carries_over_both_lists_and_no_record_is_forgotten_afterwards():
+    story = at_level(4)
+    bob = owner_of(story, "bob")
+    do_all(story, (accounts.record("old", str(number), OPERATOR) for number in range(LISTED_MAX + 5)))
+    do_all(story, notes(bob, b"bob", range(3)))
+    held = story.state.audit.records()
+    assert len(held) == LISTED_MAX + 4
+    story.done(raise_level(5))
+    new = do_all(story, (accounts.record("new", "", OPERATOR, {"N": number}) for number in range(2 * LISTED_MAX)))
+    audit = ChatState.decode(story.state.encode()).audit
+    assert audit.records(before=new[0]) == held
+    assert [(each.id, each.values["N"]) for each in audit.records(new[0] - 1)] == [
+        *zip(new, range(len(new)), strict=True)
+    ]
+    assert not story.state.audit.of_admins
+
+
+def test_node_that_started_from_a_snapshot_carries_over_the_same_records():
+    story = at_level(4)
+    owner_of(story, "ada", Role.ADMIN)
+    restarted = story.state.copy()
+    index = story.done(raise_level(5))
+    advance(restarted, story.log, index, index)
+    assert restarted.state_hash() == story.state.state_hash()
+
+
+@pytest.fixture
+def small_limits(monkeypatch):
+    monkeypatch.setattr(rows, "DAILY_MAX", 3)
+    monkeypatch.setattr(rows, "SURPLUS_MAX", 4)
+
+
+def test_flood_of_a_member_is_bounded_and_counted_and_displaces_only_their_own_surplus(small_limits):
+    story = at_level(5)
+    bob, eve = owner_of(story, "bob"), owner_of(story, "eve")
+    do_all(story, notes(bob, b"bob", range(6)))
+    do_all(story, notes(eve, b"eve", range(50)))
+    do_all(story, notes(eve, b"eve", range(50, 54)), story.state.applied_time_ms + DAY_MS)
+
+    def kept(name):
+        return [(each.of, each.dropped) for each in story.state.audit.records() if each.by == name]
+
+    assert kept("bob") == [("bob", 0), *((str(number), 0) for number in range(6))]
+    assert kept("eve") == [("eve", 0), ("0", 0), ("1", 45), *((str(number), 0) for number in range(47, 54))]
+    assert story.state.audit.summary() == len(story.state.audit.records())
+
+
+def test_administrators_have_no_allowance_in_their_own_rooms(small_limits):
+    story = at_level(5)
+    ids = do_all(story, notes(owner_of(story, "ada", Role.ADMIN), b"ada", range(50)))
+    assert [each.id for each in story.state.audit.records(ids[0] - 1)] == ids
+
+
+def test_records_outlast_their_account_and_a_restore(small_limits):
+    story = at_level(5)
+    eve = owner_of(story, "eve")
+    do_all(story, notes(eve, b"eve", range(5)))
+    before = story.state.audit.records()
+    story.done(accounts.delete(eve.account, OPERATOR))
+    story.state.tell(Restored(keeps_retention=False))
+    assert story.state.audit.records()[:-1] == before
+    assert not any(Keyspace(story.state.table, space).count() for space in (Space.AUDIT_ALLOWANCE, Space.AUDIT_SURPLUS))
+
+
+@pytest.mark.parametrize("level", [4, 5])
+def test_pages_and_times_find_the_same_records_in_lists_and_rows(level):
+    story, start_ms = at_level(level), 2_000_000_000_000
+    values = LONG if level == 5 else None
+    ids = [story.done(accounts.record("x", "", OPERATOR, values), start_ms + second * 1000) for second in (0, 1, 1, 5)]
+    audit = story.state.audit
+    assert [each.id for each in audit.records(before=ids[3], limit=2, newest_first=True)] == [ids[2], ids[1]]
+    assert [(each.id, each.values) for each in audit.records(ids[0], limit=1)] == [(ids[1], values or {})]
+    for after_ms, first in ((-1, 0), (0, 0), (1, 1), (1000, 1), (1001, 3), (5001, 4)):
+        id = audit.first_id_at(start_ms + after_ms, story.state.applied_index)
+        assert [each.id for each in audit.records(id - 1)] == ids[first:], after_ms
+
+
+@pytest.mark.parametrize("chunk", [0, 2, 5])
+def test_salvage_drops_a_record_that_lost_a_row_and_says_so(tmp_path, chunk):
+    story = at_level(5)
+    ids = [story.done(accounts.record("set group", "a" * 120, OPERATOR, LONG)) for _ in range(3)]
+    records = Keyspace(story.state.table, Space.AUDIT_RECORD)
+    assert records.count(ids[1]) == 6
+    records.remove(ids[1], chunk)
+    lost = [LostKeys(bytes([Space.AUDIT_RECORD]), bytes([Space.AUDIT_RECORD + 1]))]
+    losses = salvage_rows(story.state, lost, _log.LogReader(str(tmp_path)), [], has_gaps=False, spill=lambda: None)
+    assert losses == ["1 records of the audit log"]
+    assert [(each.id, each.values) for each in story.state.copy().audit.records()] == [(ids[0], LONG), (ids[2], LONG)]
+
+
+def test_very_long_list_is_cut_and_says_how_much_is_missing():
+    kept = list_value("ü" * 100 for _ in range(1000))
+    assert kept == ["ü" * 100] * 78 + ["… and 922 more"]
