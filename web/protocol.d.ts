@@ -345,6 +345,7 @@ export type Message = {
   Pinned?: boolean;
   Replies?: number;
   LastReplyID?: number;
+  Gone?: "deleted" | "expired";
   Reactions?: {
     Emoji: string;
     Count: number;
@@ -379,6 +380,7 @@ export type MyRoom = {
   Archived?: boolean;
   Announcements?: boolean;
   External?: boolean;
+  Retention?: RoomLimits;
   Notes?: boolean;
   New?: boolean;
   Invited?: boolean;
@@ -522,6 +524,14 @@ export type ResetFrame = {
 export type RoleFrame = {
   RoomName: string;
   Role: "member" | "owner" | null;
+};
+
+export type RoomLimits = {
+  MaxAge?: number;
+  MaxMessages?: number;
+  MaxBytes?: number;
+  MaxFileBytes?: number;
+  Shared?: ("messages" | "files" | "rooms")[];
 };
 
 export type RoomSettings = {
