@@ -3,7 +3,7 @@
 import { randomKey } from "../raftchat-request.js";
 import { excerpt } from "../text/excerpt.js";
 import { parseReminder } from "../text/reminder.js";
-import { whenText } from "../text/times.js";
+import { whenText } from "../text/when-text.js";
 import { hideSnackbar, snackbar } from "../ui/snackbar.js";
 import { showList } from "./list.js";
 import { showStatus } from "./status.js";

@@ -8,7 +8,7 @@ import { coalesced } from "../state/coalesce.js";
 import { postRefusal } from "../state/room-settings.js";
 import { excerpt } from "../text/excerpt.js";
 import { byName } from "../text/names.js";
-import { whenText } from "../text/times.js";
+import { whenText } from "../text/when-text.js";
 import { errorText } from "../text/words.js";
 import { rowMenu } from "../ui/controls.js";
 import { copyText } from "../ui/copy.js";

@@ -1,6 +1,6 @@
 // A profile's status and time zone in words.
 
-import { whenText } from "./times.js";
+import { whenText } from "./when-text.js";
 
 const EMOJI = /^\p{ExtPict}[\ufe0f\p{EMod}]?(?:\u200d\p{ExtPict}[\ufe0f\p{EMod}]?){0,3}|^\p{RI}{2}/u;
 // Chromium still reports these names.

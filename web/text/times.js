@@ -2,8 +2,6 @@
 
 export const MORNING_HOUR = 9;
 const MONDAY = 1;
-const near = new Intl.DateTimeFormat(undefined, { weekday: "short", hour: "numeric", minute: "2-digit" });
-const far = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short" });
 
 /** @param {number} minutes */
 export const inMinutes = (minutes, now = new Date()) => new Date(Math.ceil(now.getTime() / 60_000 + minutes) * 60_000);
@@ -22,9 +20,6 @@ export function quickTimes(now = new Date()) {
     ["Next week", nextMonday(now)],
   ];
 }
-
-/** A weekday within six days, else a date. @param {Date} time */
-export const whenText = (time, now = new Date()) => (time > now && time < inDays(7, 0, now) ? near : far).format(time);
 
 /** As the value of an <input type="datetime-local">. @param {Date | null} time */
 export const fieldValue = (time) => (time ? new Date(time.getTime() - time.getTimezoneOffset() * 60_000).toISOString().slice(0, 16) : "");

@@ -5,7 +5,7 @@ import { codeAt } from "./code.js";
 /** @typedef {{ value: string, selectionStart: number, selectionEnd: number }} Field */
 /** @typedef {{ start: number, end: number, text: string, select?: [number, number] }} Edit `select` counts in `text`. */
 
-const LINE_START = /^((?: {0,3}>(?: |(?=>)|$))*)(?:([ \t]*)(?:([-*+•])|(\d{1,3})([.)]))[ \t]+(\[[ xX]\] +)?)?/;
+export const LINE_START = /^((?: {0,3}>(?: |(?=>)|$))*)(?:([ \t]*)(?:([-*+•])|(\d{1,3})([.)]))[ \t]+(\[[ xX]\] +)?)?/;
 
 /** @param {string} value @param {Edit} edit */
 export const edited = (value, { start, end, text }) => value.slice(0, start) + text + value.slice(end);
@@ -15,9 +15,6 @@ export const isURL = (text) => /^https?:\/\/[^\s<>]+$/.test(text);
 
 /** @param {string} url @param {string} label */
 export const linkTo = (url, label) => `[${label}](${/["'()]/.test(url) ? `<${url}>` : url})`;
-
-/** Whether a list, a quote or a heading could begin at this place. @param {string} value @param {number} at */
-export const beginsLine = (value, at) => !value.slice(value.slice(0, at).lastIndexOf("\n") + 1, at).replace(LINE_START, "").trim();
 
 /** A new line goes on with a list or a quote. After an empty item, it ends it. @param {Field} field @returns {Edit | null} */
 export function continued({ value, selectionStart: start, selectionEnd: end }) {

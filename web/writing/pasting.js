@@ -2,12 +2,15 @@
 
 import { byteLength } from "../text/units.js";
 import { codeAt } from "./code.js";
-import { asBlock, beginsLine, edited } from "./edits.js";
+import { asBlock, edited, LINE_START } from "./edits.js";
 import { emojiEdit, emojiNames, mayHaveCodes } from "./emoji-codes.js";
 import { codeSpan, fenceFor, literal } from "./literal.js";
 import { MARKDOWN_MAX, pastedMarkdown } from "./pasted.js";
 
 /** @typedef {import("./edits.js").Edit} Edit */
+
+/** Whether a list, a quote or a heading could begin at this place. @param {string} value @param {number} at */
+const beginsLine = (value, at) => !value.slice(value.slice(0, at).lastIndexOf("\n") + 1, at).replace(LINE_START, "").trim();
 
 /**
  * The edit that gives the code the backticks that it needs now, or null if it has them. Such code is also closed, since

@@ -1,0 +1,8 @@
+// A time ahead in words. The first load needs this, and nothing of times.js.
+
+const near = new Intl.DateTimeFormat(undefined, { weekday: "short", hour: "numeric", minute: "2-digit" });
+const far = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short" });
+
+/** A weekday within six days, else a date. @param {Date} time */
+export const whenText = (time, now = new Date()) =>
+  (time > now && time < new Date(now.getFullYear(), now.getMonth(), now.getDate() + 7) ? near : far).format(time);
