@@ -5,8 +5,8 @@ public room: the number of messages, the first one and the last three as ID, use
 edited. From format 2 on, `N/answers.json` has its answers to the administrator bob, by path, and the secrets of a hook
 and an invite. Sample 2 has replies, reactions, pins and files both in its snapshot and after it. Sample 3 also has
 a compacted segment, a file of the table, bots, a device, reset links, and tokens that bob made for ann. Sample 4 has
-buttons, streamed answers, threads whose first message is deleted, a scheduled message, a group, an external account, ann's
-second factor, a room in the trash, and cy's pause that ends after the year 9999.
+buttons, streamed answers, threads whose first message is deleted, a scheduled message, a group, an external account,
+ann's second factor, a room in the trash, and cy's pause that ends after the year 9999.
 """
 
 from __future__ import annotations
@@ -82,7 +82,7 @@ def test_a_directory_of_an_earlier_version_opens_whole(new_cluster: Callable[...
     if made.name == "4":
         check_level_4(node, json.loads((made / "answers.json").read_bytes()))
     # It goes on from there, and a restart finds both.
-    new = node.must_post("new", "hello")
+    expected, new = told(node), node.must_post("new", "hello")
     assert node.stop() == 0
     node.start()
     node.wait_ready()
