@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from typing import Annotated
 
 from msgspec import Meta, field
 
+from raftchat.config import Config
 from raftchat.server.feeds.feed import Feed, Subscription
 from raftchat.server.feeds.frame import Frame
 from raftchat.server.feeds.me import MeFeed
@@ -43,6 +45,11 @@ class MissedFrame(Frame):
     missed: Missed
 
 
+def shown_keys(names: Iterable[str], config: Config) -> frozenset[bytes]:
+    """The keys of the rooms that a client shows, without names that are too long for a room."""
+    return frozenset(key for name in names if len(key := name.encode()) <= config.name_size_max_bytes)
+
+
 class FocusFeed(Feed):
     flag, frames, takes = "focus", (MissedFrame,), ShowRequest
     note = (
@@ -53,7 +60,8 @@ class FocusFeed(Feed):
     )
 
     def received(self, subscription: Subscription, frame: ShowRequest) -> None:
-        services, rooms = self._services, frozenset(name.encode() for name in frame.show.rooms)
+        services = self._services
+        rooms = shown_keys(frame.show.rooms, services.config)
         named = services.replica.state.accounts.named
         people = frozenset(account.name if (account := named(name)) else name for name in frame.show.people)
         PresenceFeed.of(services).show(subscription, people)

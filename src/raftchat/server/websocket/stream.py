@@ -27,7 +27,7 @@ from raftchat.server.access.respond import reject_socket
 from raftchat.server.access.rights import covers, require_rooms, settle_guest
 from raftchat.server.feeds.conversation import ConversationFeed
 from raftchat.server.feeds.feed import Feed, Subscription, declared_feeds
-from raftchat.server.feeds.focus import ROOMS_MAX, FocusFeed
+from raftchat.server.feeds.focus import ROOMS_MAX, FocusFeed, shown_keys
 from raftchat.server.feeds.me import MeFeed
 from raftchat.server.http.problems import Problem, no_leader, refused_name
 from raftchat.server.http.query import Query
@@ -291,7 +291,7 @@ class Stream:
         if heartbeat_s is not None and not 1 <= heartbeat_s <= HEARTBEAT_MAX_S:
             raise Problem("invalid_query", f"heartbeat must be from 1 to {HEARTBEAT_MAX_S} seconds.")
         feeds = [feed for feed in self._feeds if query.flag(feed.flag)]
-        if len(shown := frozenset(name.encode() for name in query.all("show"))) > ROOMS_MAX:
+        if len(shown := shown_keys(query.all("show"), self._services.config)) > ROOMS_MAX:
             raise Problem("invalid_query", f"At most {ROOMS_MAX} rooms can be shown.")
         login, compact = query.flag("login"), query.flag("compact")
         return _StreamOptions(rooms, since, epoch, login, heartbeat_s, compact, feeds, shown)
