@@ -10,6 +10,7 @@ from functools import partial
 
 import httpx2
 import pytest
+from websockets.sync.client import connect
 
 from raftchat.backup import rotation
 from tests import released
@@ -21,6 +22,7 @@ from tests.support.nodes.people import asked, register, token_of
 from tests.support.nodes.rot import flip, spoil_text
 from tests.support.nodes.small_disk import mounted
 from tests.support.rest import bearer
+from tests.support.server.sockets import closed, heard
 from tests.support.stand_ins.hook_receiver import Receiver
 from tests.support.stand_ins.push_service import Phone, PushService
 from tests.support.waiting import wait_for
@@ -410,3 +412,37 @@ def test_an_export_leaves_the_trash_out(new_cluster, tmp_path):
     admin.ask("POST", "/rooms/deleted/trash")
     command("export", export := tmp_path / "team.jsonl", "--data-dir", admin.node.data_dir)
     assert ("<kept>" in export.read_text(), "deleted" in export.read_text()) == (True, False)
+
+
+BROKEN_FEED = """
+from raftchat.server.feeds.own_settings import OwnSettingsFeed
+
+OwnSettingsFeed.tell = lambda *_: 1 / 0
+"""
+
+
+def test_error_in_a_followers_worker_closes_one_socket_and_reaches_the_administrator(new_cluster, tmp_path):
+    cluster = new_cluster(3, "--workers", "1")
+    (tmp_path / "sitecustomize.py").write_text(
+        f"import sys\nif 'raftchat.server' in sys.orig_argv: exec({BROKEN_FEED!r})"
+    )
+    cluster[3].environment["PYTHONPATH"] = str(tmp_path)
+    admin = Admin(cluster)
+    assert admin.run("member", "transfer", 1).returncode == 0
+    register(admin.node, "bob", token=admin.token)
+    bob, url = token_of(cluster[3], "bob"), f"{cluster[3].url.replace('http', 'ws')}/ws?settings=true&team=true"
+    with (
+        connect(url, additional_headers=bearer(bob)) as his,
+        connect(url, additional_headers=bearer(admin.token)) as hers,
+    ):
+        assert all("Team" in each.recv(30) for each in (his, hers))
+        assert asked(cluster[2], "PUT", "/me/settings", bob, {"QuietFrom": "19:00"}).is_success
+        assert closed(his) == 1011
+        words = "Node 3 had an internal error: ZeroDivisionError while sending the frames of settings=true."
+        assert admin.is_told("internal_error", "Node 3 had an internal error")["Detail"] == words
+        admin.ask("POST", "/rooms/general", {"Message": "still here"})
+        heard(hers, "still here")
+    assert cluster[3].metrics()["raftchat_internal_errors_total"] == 1
+    assert cluster[3].said().count('"Serving"') == 1
+    restart(cluster[3])
+    admin.is_told_of_the_end("Node 3 had an internal error")

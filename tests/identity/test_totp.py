@@ -7,9 +7,12 @@ import pytest
 from raftchat.chat.accounts import factor_commands as acts
 from raftchat.chat.accounts.factors import FREE_GUESSES_MAX
 from raftchat.server.factors import codes
+from raftchat.server.timer import accounts as account_duties
 from tests.support.command_line import invoke
+from tests.support.server.faults import plant
 from tests.support.server.people import PASSWORD
 from tests.support.stand_ins.authenticator import app_code, wrong_code
+from tests.support.waiting import wait_for
 
 PROOF = {"Password": PASSWORD}
 
@@ -211,3 +214,13 @@ def test_the_uri_percent_encodes_the_names_of_team_and_person():
     uri = urlsplit(codes.totp_uri("ABCD", "a b", "Acme Corp/C++"))
     assert uri.path == "/Acme%20Corp%2FC%2B%2B:a%20b"
     assert "&issuer=Acme%20Corp%2FC%2B%2B&" in uri.query
+
+
+def test_alert_that_raises_holds_up_nobody_elses(company, monkeypatch):
+    ada = company.state.accounts.named("ada").id
+    plant(monkeypatch, account_duties, "alert_text", lambda pending: pending.account == ada)
+    for token in (company.ada, company.bob):
+        company.add_app(token)
+    wait_for("bob's is posted", lambda: [each.account for each in company.state.alerts.pending.values()] == [ada])
+    assert company.must("GET", "/me/inbox/count", company.bob)["Unread"] == 1
+    assert company.worker.raft.faults == ["Planted while posting a security alert"]

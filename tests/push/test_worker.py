@@ -21,6 +21,7 @@ from raftchat.server.outgoing import sender
 from raftchat.server.push import backlog, devices
 from tests.support.rest import problem
 from tests.support.server import changes
+from tests.support.server.faults import plant
 from tests.support.server.manual_maintenance import compact_all
 from tests.support.server.pushes import BACKLOGS, DAY_S, Away, away
 from tests.support.server.team import NAME
@@ -281,3 +282,11 @@ def test_a_subscription_whose_login_ends_behind_its_entry_is_refused(away: Away)
     with during(away.worker, Wait.ANSWER, changes.revocation(away.worker, away.bob)):
         answer = away.ask("POST", "/me/devices", away.bob, Phone(away.service).subscription)
     problem(answer, 401, "token_invalid", retryable=False)
+
+
+@pytest.mark.parametrize(("owner", "name"), [(backlog.rule, "should_ring"), (devices.notification, "of_message")])
+def test_message_that_raises_is_not_pushed_and_holds_up_no_later_one(away: Away, monkeypatch, owner, name) -> None:
+    plant(monkeypatch, owner, name, lambda *arguments: b"poison" in arguments)
+    away.write(away.zoe, "@yan first", "poison")
+    assert away.texts_until_last() == []
+    assert away.worker.raft.faults == ["Planted while finding what to push"]

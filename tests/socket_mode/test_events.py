@@ -15,7 +15,8 @@ from raftchat.chat.retention.policy import Policy
 from raftchat.chat.state import ChatState
 from raftchat.ipc.frames import encode_dropped
 from raftchat.server.slack import ids
-from raftchat.server.slack.socket_mode import connection, window
+from raftchat.server.slack.socket_mode import connection, events, window
+from tests.support.server.faults import plant
 from tests.support.server.manual_maintenance import ManualMaintenance, compact_all
 from tests.support.server.socket_mode import Office, Socket, event_of, gists
 from tests.support.server.team import NAME
@@ -318,3 +319,12 @@ def test_a_bot_that_greets_a_guest_by_id_mentions_nobody(office: Office) -> None
             assert event_of(socket.next())["text"] == f"Hello, @{name}"
             (greeting,) = office.ask("GET", "/rooms/hall?limit=1", office.zoe).json()
             assert (greeting["Message"], greeting.get("Mentions")) == (f"Hello, {shown}", None)
+
+
+def test_event_that_raises_is_skipped_and_holds_up_no_later_one(office: Office, monkeypatch) -> None:
+    plant(monkeypatch, events.Events, "_new_message", lambda _, room, served: served["Message"] == "poison")
+    with office.connect() as socket:
+        for text in ("poison", "next"):
+            office.write(text)
+        assert socket.until("next") == []
+    wait_for("the report", lambda: office.worker.raft.faults == ["Planted while rendering a bot's event"])

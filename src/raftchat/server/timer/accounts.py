@@ -12,6 +12,7 @@ from raftchat.chat.messages.message import encode_post
 from raftchat.server.access.commits import commit_change
 from raftchat.server.actions.telling import post_once, sender_account
 from raftchat.server.http.problems import Problem
+from raftchat.server.services.faults import Postponed
 from raftchat.server.services.services import Services
 
 log = logging.getLogger(__name__)
@@ -45,6 +46,8 @@ def alert_text(pending: Pending) -> str:
 class AccountDuties:
     def __init__(self, services: Services) -> None:
         self._services = services
+        self._postponed_ends = Postponed(services.faults, services.clock_s, "ending an external person's access")
+        self._postponed_alerts = Postponed(services.faults, services.clock_s, "posting a security alert")
 
     async def run(self) -> None:
         """For one worker of each node."""
@@ -67,17 +70,22 @@ class AccountDuties:
         # The estimate of the log's time stands still while the machine is suspended.
         now_ms = max(services.replica.log_time_ms, services.time_ms())
         for account in [each for each in state.externals.enabled(state) if each.has_ended(now_ms)]:
-            await commit_change(services, EndAccess(account.id).command())
+            if account.id not in self._postponed_ends:
+                with self._postponed_ends.on_error(account.id):
+                    await commit_change(services, EndAccess(account.id).command())
 
     async def _post_alerts(self) -> None:
-        services, alerts = self._services, self._services.replica.state.alerts
-        while alerts.pending:
-            id, pending = next(iter(alerts.pending.items()))
-            readers, text = self._message(pending)
-            sender = await sender_account(services)
-            for reader in readers:
-                await post_once(services, {sender.id, reader}, encode_post(sender.name, text), f"alert {id}")
-            await commit_change(services, AlertPosted(id).command())
+        alerts, postponed = self._services.replica.state.alerts, self._postponed_alerts
+        while (id := next((id for id in alerts.pending if id not in postponed), None)) is not None:
+            with postponed.on_error(id):
+                await self._post_alert(id, alerts.pending[id])
+
+    async def _post_alert(self, id: int, pending: Pending) -> None:
+        services, (readers, text) = self._services, self._message(pending)
+        sender = await sender_account(services)
+        for reader in readers:
+            await post_once(services, {sender.id, reader}, encode_post(sender.name, text), f"alert {id}")
+        await commit_change(services, AlertPosted(id).command())
 
     def _message(self, pending: Pending) -> tuple[list[int], str]:
         """The accounts to tell of an alert, and its text."""
