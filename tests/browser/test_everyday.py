@@ -1,5 +1,6 @@
 """The settings in their two places, and the small things of each day."""
 
+import httpx2
 import pytest
 from playwright.sync_api import expect
 
@@ -18,6 +19,7 @@ from tests.support.browser.page import (
     visit,
 )
 from tests.support.nodes.people import device, register
+from tests.support.plain import NO_TLS
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 
@@ -160,7 +162,13 @@ def test_a_message_is_forwarded_as_a_link_and_from_a_private_room_as_text(page, 
     expect(page.locator("#title")).to_have_text("Bob")
     expect(page.locator("#message")).to_have_value("> Ada:\n> @Bob\n> 90k\n\n")
     open_room(page, "deals")
-    choose(page.locator("#log [data-id]"), "Forward")
+    hook = device(node, "Ada")("POST", "/rooms/deals/hooks", Label="").json()["URL"]
+    httpx2.post(hook, json={"username": "see www.evil.example", "text": "alarm"}, verify=NO_TLS).raise_for_status()
+    choose(page.locator("#log [data-id]").filter(has_text="alarm"), "Forward")
+    page.locator("#forward-dialog").get_by_role("button", name="ops").click()
+    expect(page.locator("#message")).to_have_value("> `see www.evil.example`:\n> alarm\n\n")
+    open_room(page, "deals")
+    choose(page.locator("#log [data-id]").first, "Forward")
     expect(page.locator("#forward-about")).to_contain_text("90k")
     device(node, "Ada")("DELETE", "/rooms/deals")
     expect(page.locator("#forward-dialog")).to_be_empty()

@@ -264,6 +264,7 @@ def test_the_audit_log_is_filtered_paged_and_downloaded(node, new_context):
     page.get_by_label("By the account").fill("ada")
     page.get_by_label("Find a record").fill("team 10")
     expect(records).to_have_count(6)
+    expect(records.first.locator("dl > div > *")).to_have_text(["Name", "Team 104"])
     with page.expect_download() as download:
         page.locator("#audit-download").click()
     rows = list(csv.DictReader(download.value.path().read_text("utf-8-sig").splitlines()))

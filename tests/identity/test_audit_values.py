@@ -120,6 +120,7 @@ def test_each_request_records_what_it_set_and_no_secret(company, caplog):
         (act,) = company.must("GET", "/audit?limit=1", company.ada)
         assert (act["ID"] > before, act["By"], act["What"], act.get("Values")) == (True, "ada", what, values), request
     acts = company.must("GET", "/audit", company.ada)
+    assert {act["From"] for act in acts} == {"127.0.0.1"}
     file = company.ask("GET", "/audit?format=csv", company.ada).content.decode("utf-8-sig")
     assert "secret" not in file
     rows = list(csv.DictReader(io.StringIO(file)))

@@ -20,6 +20,9 @@ const NO_FILTERS = { contains: "", by: "", first: "", last: "" };
 /** @type {Record<string, (value: any) => string>} By the names of the values that have a unit. */
 const FORMATS = { MaxAge: ageText, EmptyRoomAge: ageText, MaxBytes: sizeText, MaxFileBytes: sizeText, Until: timeText, ExpiresAt: timeText };
 
+/** @type {Record<string, string>} A room without an age of its own has the cluster's. */
+const WITHOUT_VALUE = { Rooms: "all", Until: "no end", MaxAge: "not set" };
+
 /** @param {number} seconds */
 function ageText(seconds) {
   const { text, unit } = toField(CLUSTER_LIMITS[0], /** @type {any} */ (seconds));
@@ -33,7 +36,7 @@ function timeText(time) {
 
 /** @param {string} name @param {Values[string]} value */
 function valueText(name, value) {
-  if (value === null) return name === "Rooms" ? "all" : name === "Until" ? "no end" : "no limit";
+  if (value === null) return WITHOUT_VALUE[name] ?? "no limit";
   if (typeof value === "boolean") return value ? "yes" : "no";
   if (Array.isArray(value)) return value.join(", ") || "none";
   return FORMATS[name]?.(value) ?? (String(value) || "none");

@@ -168,12 +168,17 @@ def begin_session(
     rooms: Iterable[str] | None = None,
     read_only: bool = False,
     by: By | None = None,
+    address: str = "",
 ) -> Command:
-    """`digest`: of the session's token. `if_password`: apply only if that entry set the current password."""
+    """`digest`: of the session's token. `if_password`: apply only if that entry set the current password.
+
+    `address`: the client's, if `by` is None. The audit log has it for an administrator's own API token.
+    """
     names = None if rooms is None else sorted(rooms)
     begin = BeginSession(
         account, if_password, digest.hex(), kind, label, names, lifetime_ms, read_only, **requester(by)
     )
+    begin.address = begin.address or address
     return begin.command()
 
 

@@ -39,8 +39,8 @@ _CSV_HEADERS = (
     (b"content-type", b"text/csv; charset=utf-8"),
 )
 _COLUMNS = ("ID", "At", "By", "From", "What", "Of", "Detail", "Values")
-_BATCH_SIZE = 100
-"""Records that are read between two turns of the event loop."""
+_BATCH_SIZE = 20
+"""Records that are read without a pause. One may list a thousand names."""
 
 
 class Act(Shape):

@@ -254,6 +254,7 @@ async def _make_token(services: Services, request: Request) -> Response:
         rooms=wish.rooms,
         read_only=wish.read_only,
         by=by,
+        address=caller_of(request.scope).host if account.is_admin else "",
     )
     index = await commit_account_change(services, session_of(request.scope), command)
     session = account.sessions.get(index)
