@@ -192,3 +192,10 @@ def test_report_counts_all_the_rest(tmp_path):
 def test_later_format_is_refused(tmp_path):
     with pytest.raises(BadExport, match="format 2 cannot be imported"):
         Outcome(tmp_path, bulk(tmp_path, {"type": "version", "version": 2}, *ORCHARD))
+
+
+def test_numbers_of_a_converter_are_understood_or_reported(tmp_path):
+    export = [team(), channel("harvest", deleted_at="0"), user("zoe", delete_at="0"), posted(1, "a", create_at=16e8)]
+    out = Outcome(tmp_path, bulk(tmp_path, {"type": "version", "version": 1.0}, *export))
+    assert (out.accounts["zoe"].get("Disabled"), out.rooms["harvest"].get("Archived")) == (None, None)
+    assert reported(out, "must count milliseconds") == ["import.jsonl, line 5"]

@@ -62,7 +62,7 @@ class MattermostReader:
 
     def _record(self, kind: str, given: Any, number: int, where: str) -> Iterator[Item]:
         match kind:
-            case "version" if str(given) != str(VERSION):
+            case "version" if float(given) != VERSION:
                 raise BadExport(f"{where}: Mattermost's format {given} cannot be imported, only its format {VERSION}")
             case "role" | "scheme":
                 yield Loss(f"permissions of a {kind}, but for who may join and post", text(given["name"]))

@@ -76,3 +76,8 @@ def unused_fields(record: str, given: Mapping[str, Any] | None, where: str) -> I
 
 def unused_field(path: str, where: str) -> Loss:
     return Loss(f"field {path[:_NAME_MAX_CHARACTERS]}", where)
+
+
+def is_time(value: Any) -> bool:
+    """Whether a field such as `delete_at` is set. Converters from other chats may write the number as text."""
+    return value not in (None, 0, "0", "")

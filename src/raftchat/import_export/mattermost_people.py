@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from datetime import datetime
 from typing import Any
 
-from raftchat.import_export.mattermost_fields import unused_field, unused_fields
+from raftchat.import_export.mattermost_fields import is_time, unused_field, unused_fields
 from raftchat.import_export.mattermost_teams import Teams
 from raftchat.import_export.model import (
     MALFORMED,
@@ -33,7 +33,7 @@ def user(given: dict[str, Any], teams: Teams) -> Iterator[Item]:
     name, roles = text(given["username"]), text(given.get("roles")).split()
     # The export keeps the account of somebody who was removed from all teams, and whose teams were deleted.
     own = [team for team in given.get("teams") or () if text(team["name"]) in teams.channels]
-    person = Person(name, admin="system_admin" in roles, disabled=bool(given.get("delete_at")))
+    person = Person(name, admin="system_admin" in roles, disabled=is_time(given.get("delete_at")))
     person.external = "system_guest" in roles or any("team_guest" in text(team.get("roles")).split() for team in own)
     person.teams = [] if person.external else [team["name"] for team in own]
     if teams.channels and not (own or person.admin or person.disabled):
@@ -60,7 +60,7 @@ def user(given: dict[str, Any], teams: Teams) -> Iterator[Item]:
 def bot(given: dict[str, Any]) -> Iterator[Item]:
     """The export does not say which channels a bot was in, so it is in none."""
     name = text(given["username"])
-    person = Person(name, disabled=bool(given.get("delete_at")), bot_commands=[], bot_options={"InvitedOnly": True})
+    person = Person(name, disabled=is_time(given.get("delete_at")), bot_commands=[], bot_options={"InvitedOnly": True})
     person.avatar = file_at(given["profile_image"]) if given.get("profile_image") else None
     person.profile = profile_of(display_name=given.get("display_name"), title=given.get("description"))
     yield person

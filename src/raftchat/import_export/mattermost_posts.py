@@ -14,6 +14,7 @@ from raftchat.slack_text.emoji_names import emoji_of, with_emoji
 from raftchat.slack_text.message import markdown_of
 
 _CODE = re.compile(r"(```.*?(?:```|\Z)|~~~.*?(?:~~~|\Z)|`[^`\n]+`)", re.DOTALL)
+_YEAR_1973_MS = 94_694_400_000
 _NOTICES = ("system_", "add_bot_teams_channels")
 _PLAIN = ("", "me", "slack_attachment")
 """The types of posts whose text and attachments are all that they show."""
@@ -61,6 +62,8 @@ def _post(room: str, post: dict[str, Any], ref: str, record: str, where: str) ->
     parts = [_with_emoji_outside_code(text(post.get("message"))), _markdown_of(attachments)]
     parts.append(props["card"] if type(props.get("card")) is str else "")
     message = Message(room, ref, int(post["create_at"]), text(post["user"]), "\n\n".join(filter(None, parts)))
+    if 0 < message.time_ms < _YEAR_1973_MS:
+        yield Loss("post dated before 1973: create_at must count milliseconds", where)
     if props.get("from_webhook") in ("true", True):  # `user` is who made the hook.
         message.user, message.hook = text(props.get("override_username")) or "webhook", _hook(props)
     else:

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from raftchat.import_export.archive import Archive
-from raftchat.import_export.mattermost_fields import unused_fields
+from raftchat.import_export.mattermost_fields import is_time, unused_fields
 from raftchat.import_export.model import Item, Loss, Room, Team, text, topic_of
 
 _OF_TEAMS = re.compile(r'"type"\s*:\s*"(?:team|channel|scheme|role)"')
@@ -64,7 +64,7 @@ class Teams:
         if title and len(self._teams_of_title[title]) > 1:
             room.title = f"{title} ({text(its_team.get('display_name')) or team})"
         room.topic = topic_of(text(given.get("header")), text(given.get("purpose")))
-        room.archived = bool(given.get("deleted_at"))
+        room.archived = is_time(given.get("deleted_at"))
         if given["type"] != "O":
             room.kind = "private"
         elif not any(self._allows("team_user", each, its_team) for each in _TO_READ_PUBLIC):
