@@ -21,6 +21,10 @@ import orjson
 from raftchat.import_export.garbled_names import composed, garbled
 from raftchat.import_export.model import BadExport, Item, Part, checked
 
+IMPORTABLE = (
+    "The exports of Slack (`import slack`), Mattermost (`import mattermost`) and raft-chat (`import jsonl`) can be "
+    "imported."
+)
 DOCUMENT_MAX_BYTES = 256 << 20
 """Of one line or one JSON file, which is held in memory."""
 CONTAINERS_MAX = 2_000_000
@@ -145,7 +149,9 @@ class Archive:
         found = self.names if len(self.names) == 1 else [name for name in self.names if name.endswith(".jsonl")]
         top = min((name.count("/") for name in found), default=0)
         found = [name for name in found if name.count("/") == top]
-        if len(found) != 1:
+        if not found:
+            raise BadExport(f"{self.path} holds no .jsonl file. {IMPORTABLE}")
+        if len(found) > 1:
             raise BadExport(f"{self.path} holds {len(found)} .jsonl files; name the one to import")
         return found[0]
 

@@ -33,13 +33,14 @@ from raftchat.import_export.model import (
     Part,
     Person,
     Room,
+    Team,
     checked,
     printable,
     profile_of,
     text,
     topic_of,
 )
-from raftchat.import_export.slack_export import DOCUMENTS, INTEGRATIONS, SlackExport
+from raftchat.import_export.slack_export import DOCUMENTS, INTEGRATIONS, SlackExport, workspaces_in
 from raftchat.retry_after import retry_after_s
 from raftchat.slack_text.emoji_names import emoji_of
 from raftchat.slack_text.markdown import fenced, finished, link, literal
@@ -81,7 +82,16 @@ class SlackReader:
         self._avatars: dict[str, str] = {}
         self._packed: dict[str, tuple[SlackExport, str]] = {}
         """The files that the exports hold, by their paths for `open`."""
+        self._strangers: set[str] = set()
+        workspaces = workspaces_in(self._exports)
+        self._workspaces = {name: export.members() for export, name in reversed(workspaces.items())}
+        """The IDs of the people of each workspace, if the export is an organisation's."""
+        self._workspace_of = {room["id"]: name for export, name in workspaces.items() for room, _ in export.rooms}
+        with_people = [export for export in self._exports if export.people]
+        self._listed = {id for one in with_people if one.archive is with_people[0].archive for id in one.people}
+        """The people of the newest export."""
         for number, export in enumerate(self._exports):
+            self._strangers |= export.strangers - self._people.keys()
             self._people |= {id: user for id, user in export.people.items() if id not in self._people}
             self._rooms |= {room["id"]: (room, kind) for room, kind in export.rooms if room["id"] not in self._rooms}
             paths = {name: f"{number}:{at}" for at, name in enumerate(export.others)}
@@ -91,7 +101,7 @@ class SlackReader:
         self._names = {"USLACKBOT": "slackbot"}
         self._taken = {"slackbot"}
         # People of other workspaces may have the same name. It stays with the workspace's own.
-        for id, user in sorted(self._people.items(), key=lambda found: bool(found[1].get("is_stranger"))):
+        for id, user in sorted(self._people.items(), key=lambda found: found[0] in self._strangers):
             name = str(user.get("name") or id)
             self._names[id] = f"{name}-{id}" if id not in self._names and name in self._taken else name
             self._taken.add(self._names[id])
@@ -123,6 +133,7 @@ class SlackReader:
         return printable(name if len(self._exports) == 1 else f"{export.archive.path}: {name}")
 
     def _people_and_rooms(self) -> Iterator[Item]:
+        yield from (Team(ref=name) for name in self._workspaces)
         for id, user in self._people.items():
             yield from checked(self._person(id, user), f"user {id}")
         newest = self._exports[0].archive
@@ -143,14 +154,15 @@ class SlackReader:
             if profile.get("bot_id"):
                 yield Alias(text(profile["bot_id"]), name, _ACCOUNT)
             return
-        is_stranger = bool(user.get("is_stranger"))
-        if is_stranger and not user.get("deleted"):
-            yield Loss("account from another workspace: it is external and disabled", name)
-        is_admin = bool(user.get("is_admin") or user.get("is_owner"))
-        person = Person(name, admin=is_admin, disabled=is_stranger or bool(user.get("deleted")))
+        is_stranger, why_disabled = id in self._strangers, self._why_disabled(id, user)
+        if why_disabled and not user.get("deleted"):
+            yield Loss(why_disabled, name)
+        is_admin = bool(user.get("is_admin") or user.get("is_owner")) and not is_stranger
+        person = Person(name, admin=is_admin, disabled=bool(why_disabled or user.get("deleted")))
         person.external = is_stranger or bool(user.get("is_restricted") or user.get("is_ultra_restricted"))
-        if type(until_s := profile.get("guest_expiration_ts")) is int and 0 < until_s < _YEAR_3000_S:
-            person.until_ms = until_s * 1000
+        person.teams = [team for team, people in self._workspaces.items() if id in people and not person.external]
+        person.until_ms = _end_ms(profile.get("guest_expiration_ts"))
+        person.status_until_ms = _end_ms(profile.get("status_expiration"))
         if id in self._avatars:
             person.avatar = {"Path": self._avatars[id], "Name": f"the avatar of {name}"}
         elif profile.get("image_original"):
@@ -160,10 +172,23 @@ class SlackReader:
         person.profile = profile_of(
             display_name=next((one for one in shown if one and one != user.get("name")), ""),
             title=profile.get("title"),
+            status=_status(profile),
             email=profile.get("email"),
             time_zone=user.get("tz"),
         )
         yield person
+
+    def _why_disabled(self, id: str, user: dict[str, Any]) -> str:
+        """For the report: why a person whom Slack has not deactivated must not log in. Empty if they may."""
+        if id in self._strangers:
+            return "account from another workspace: it is external and disabled"
+        if id not in self._listed:
+            return "person whom the newest export lacks: the account is disabled"
+        if self._workspaces and not any(id in people for people in self._workspaces.values()):
+            return "person who is in no workspace: the account is disabled"
+        return (
+            "person who was invited, but never joined: the account is disabled" if user.get("is_invited_user") else ""
+        )
 
     def _is_bot(self, id: str) -> bool:
         return id == "USLACKBOT" or bool(self._people.get(id, {}).get("is_bot"))
@@ -178,7 +203,8 @@ class SlackReader:
         name = str(room.get("name") or ",".join(users.values()) or room["id"])
         archived = bool(room.get("is_archived"))
         is_notes = kind == "direct" and len(users) == 1 < len(room["members"])  # The person is listed twice.
-        yield Room(room["id"], name, kind, topic, archived=archived, is_notes=is_notes)
+        team = self._workspace_of.get(room["id"], "")
+        yield Room(room["id"], name, kind, topic, team=team, archived=archived, is_notes=is_notes)
         for id, user in users.items():
             yield Member(room["id"], user, owner=id == room.get("creator"))
 
@@ -337,6 +363,16 @@ def _bot_id(service_id: int) -> str:
     """Messages write each three decimal digits of an integration's number as two of base 34."""
     groups = map(int, f"{service_id:015,}".split(","))
     return "B" + "".join(_ID_DIGITS[group // 34] + _ID_DIGITS[group % 34] for group in groups)
+
+
+def _status(profile: dict[str, Any]) -> str:
+    code, words = (str(profile.get(name) or "") for name in ("status_emoji", "status_text"))
+    return f"{emoji_of(code) or code} {html.unescape(words)}".strip()
+
+
+def _end_ms(end_s: Any) -> int:
+    """The end of a guest's access or of a status. 0: it has none."""
+    return end_s * 1000 if type(end_s) is int and 0 < end_s < _YEAR_3000_S else 0
 
 
 def _file_name(file: dict[str, Any]) -> str:

@@ -15,7 +15,7 @@ from collections.abc import Iterator, Sequence
 from functools import cached_property
 from typing import Any
 
-from raftchat.import_export.archive import Archive
+from raftchat.import_export.archive import IMPORTABLE, Archive
 from raftchat.import_export.garbled_names import composed, garbled
 from raftchat.import_export.model import MALFORMED, BadExport
 
@@ -78,8 +78,30 @@ class SlackExport:
 
     @cached_property
     def _team(self) -> str:
-        own = (user.get("team_id") for user in self.people.values() if not user.get("is_stranger"))
-        return next((team for team, _ in Counter(filter(None, map(_string, own))).most_common(1)), "")
+        own = [user for user in self.people.values() if not user.get("is_stranger")]
+        # The people of shared channels may outnumber a workspace's own, but they do not run it.
+        admins = [user for user in own if user.get("is_admin") or user.get("is_owner")]
+        teams = Counter(filter(None, (_string(user.get("team_id")) for user in admins or own)))
+        return next((team for team, _ in teams.most_common(1)), "")
+
+    @cached_property
+    def strangers(self) -> set[str]:
+        """The IDs of the people of other organisations. Slack sets `is_stranger` only for some of them."""
+        people = self.people.values()
+        own = {self._team, *(_organisation(user) for user in people if user.get("team_id") == self._team)} - {""}
+        is_of_organisation = os.path.join(self.root, _PEOPLE[0]) in self.archive
+        others = (user for user in people if user.get("team_id") and not is_of_organisation)
+        return {
+            *(user["id"] for user in people if user.get("is_stranger")),
+            *(user["id"] for user in others if own and own.isdisjoint((_string(user["team_id"]), _organisation(user)))),
+        }
+
+    def members(self) -> set[str]:
+        """The IDs of the workspace's people. Without a list of them, those of its channels' members."""
+        if self.people:
+            return {id for id, user in self.people.items() if not user.get("deleted")}
+        lists = (room["members"] for room, _ in self.rooms if type(room.get("members")) is list)
+        return {_string(id) for members in lists for id in members}
 
     def is_of_workspace(self, other: SlackExport) -> bool:
         """Shared channels bring IDs of one workspace into the exports of another, so the team's ID goes first."""
@@ -105,12 +127,16 @@ class SlackExport:
         return max(_seconds(stamps), default=0), sum(map(self.archive.size_of, self.days))
 
 
+def list_names(archive: Archive) -> list[str]:
+    """The files that list conversations. Every export has one."""
+    return [name for name in archive.names if os.path.basename(name) in KINDS and not _UPLOAD.search(name)]
+
+
 def exports_in(archive: Archive) -> list[SlackExport]:
     """An organisation's export has a folder for each workspace, with lists of its own. Raises BadExport."""
-    lists = (name for name in archive.names if os.path.basename(name) in KINDS and not _UPLOAD.search(name))
-    roots = set(map(os.path.dirname, lists))
+    roots = set(map(os.path.dirname, list_names(archive)))
     if not roots:
-        raise BadExport(f"{archive.path} is not a Slack export: it has no channels.json")
+        raise BadExport(f"{archive.path} is not a Slack export: it has no channels.json. {IMPORTABLE}")
     top = min(roots, key=lambda root: (len(root), root))
     below = defaultdict(list)
     for name in archive.names:
@@ -123,6 +149,21 @@ def exports_in(archive: Archive) -> list[SlackExport]:
 
 def are_of_one_workspace(some: Sequence[SlackExport], others: Sequence[SlackExport]) -> bool:
     return any(one.is_of_workspace(other) for one in some for other in others)
+
+
+def workspaces_in(exports: Sequence[SlackExport]) -> dict[SlackExport, str]:
+    """The exports that are one workspace of an organisation, each with the name of its folder."""
+    return {
+        export: os.path.basename(export.root)
+        for export in exports
+        if os.path.basename(teams := os.path.dirname(export.root)) == "teams"
+        and any(os.path.join(os.path.dirname(teams), name) in export.archive for name in _PEOPLE)
+    }
+
+
+def _organisation(user: dict[str, Any]) -> str:
+    about = user.get("enterprise_user")
+    return _string(about.get("enterprise_id")) if type(about) is dict else ""
 
 
 def _string(value: Any) -> str:
