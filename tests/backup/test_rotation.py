@@ -15,7 +15,7 @@ from raftchat.backup import rotation
 from raftchat.backup.backup import backup
 from raftchat.backup.verify import verify
 from raftchat.chat.files.attachments import attachment
-from raftchat.datadir import incarnation, removed
+from raftchat.datadir import hard_state, incarnation, removed
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.file_store import FileStore
 from tests.support.nodes.cluster import raft_chat
@@ -54,6 +54,17 @@ def test_the_newest_stay_and_so_does_what_is_not_dated(node: DataDir, folder: Pa
 def test_a_clock_that_stands_or_goes_back_does_not_cost_the_new_one(node: DataDir, folder: Path) -> None:
     assert add(node, folder, 9, 9, 1) == [1, 9]
     assert verify(str(folder / "latest")).last_index == 3
+
+
+def test_backup_dated_in_the_future_rotates_away_and_makes_none_due(node: DataDir, folder: Path) -> None:
+    def add_committed(day: int) -> list[int]:
+        (node.path / hard_state.FILE_NAME).write_bytes(hard_state.initial(node.term, node.log.last_index))
+        return add(node, folder, day)
+
+    assert [add_committed(day) for day in (30, 2)][-1] == [2, 30]
+    newest = rotation.newest_time(str(node.path), folder, datetime(2020, 1, 2, 1, tzinfo=UTC))
+    assert newest == datetime(2020, 1, 2, tzinfo=UTC)
+    assert add_committed(3) == [2, 3]
 
 
 def test_another_cluster_does_not_rotate_them_away(node: DataDir, folder: Path, tmp_path: Path) -> None:

@@ -17,7 +17,7 @@ from pathlib import Path
 
 from raftchat.backup.backup import backup as make_backup
 from raftchat.backup.path_overlap import require_apart
-from raftchat.datadir import identity
+from raftchat.datadir import hard_state, identity
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.file_store import FileStore
 from raftchat.datadir.files import make_directory_durably, sync_directory
@@ -89,13 +89,17 @@ def set_aside(new: Path, now_utc: datetime) -> tuple[Path, list[Path]]:
     return made, removed
 
 
-def newest_time(source: str, folder: Path) -> datetime | None:
-    """When the newest good backup of that node's cluster was made. None: there is none, or it cannot be read."""
+def newest_time(source: str, folder: Path, now_utc: datetime) -> datetime | None:
+    """When the newest good backup of that node's cluster was made. None: there is none, or it cannot be read.
+
+    One that a wrong clock dated in the future does not count: it would make a backup due at every check.
+    """
     try:
         names = [path.name for path in _of_cluster(folder, _DATED, _origin(Path(source)))]
-        return datetime.strptime(names[0], _TIME_FORMAT).replace(tzinfo=UTC) if names else None
+        times = [datetime.strptime(name, _TIME_FORMAT).replace(tzinfo=UTC) for name in names]
     except (OSError, ValueError):
         return None
+    return max((time for time in times if time <= now_utc), default=None)
 
 
 def _others(new: Path, name: re.Pattern[str]) -> list[Path]:
@@ -107,7 +111,16 @@ def _others(new: Path, name: re.Pattern[str]) -> list[Path]:
 
 def _of_cluster(folder: Path, name: re.Pattern[str], origin: tuple[str, int] | None) -> list[Path]:
     dated = [path for path in folder.iterdir() if name.fullmatch(path.name) and not path.is_symlink()]
-    return sorted((path for path in dated if _origin(path) == origin), reverse=True)
+    # By content first: backups that a wrong clock dated in the future would otherwise hold their places for good.
+    own = [path for path in dated if _origin(path) == origin]
+    return sorted(own, key=lambda path: (_commit_index(path), path), reverse=True)
+
+
+def _commit_index(backup: Path) -> int:
+    try:
+        return hard_state.commit_hint(str(backup))
+    except (OSError, StorageError):
+        return 0
 
 
 def _name(new: Path, now_utc: datetime, suffix: str = "") -> Path:

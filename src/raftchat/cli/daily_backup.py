@@ -46,8 +46,9 @@ def main() -> None:
     config = child.config
     logs.setup("backup", log_format=child.log_format, level=child.log_level)
     os.nice(_NICENESS)
-    newest = rotation.newest_time(child.data_dir, Path(config.backup_dir))
-    if not is_due(config, newest, last_backup.read(child.data_dir), datetime.now(UTC)):
+    now = datetime.now(UTC)
+    newest = rotation.newest_time(child.data_dir, Path(config.backup_dir), now)
+    if not is_due(config, newest, last_backup.read(child.data_dir), now):
         log.debug("No backup is due")
         return
     try:
