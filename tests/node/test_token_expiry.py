@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
+
 from raftchat import _log
 from raftchat.chat.accounts.account_commands import SessionKind, begin_session, register
 from raftchat.chat.commands import Command
@@ -37,13 +39,19 @@ def test_a_token_that_ended_on_a_quiet_cluster_has_ended_for_whoever_starts_late
     assert store.state.applied_time_ms >= store.clock.wall_ms() - 10_000
 
 
-def test_one_that_ended_while_all_nodes_were_off_ends_at_the_start(tmp_path: Path) -> None:
+@pytest.mark.parametrize("members", [1, 3])
+def test_session_that_expired_during_downtime_is_revoked_at_once_unless_the_node_is_alone(
+    tmp_path: Path, members: int
+) -> None:
     store = with_sessions(tmp_path, HOUR_MS)
     clock = store.clock
     store.close()
     clock.now_ms += 5 * HOUR_MS
     store = open_store(tmp_path, small_config(clock_settle_ms=600_000), clock)
+    store.owner.place = 0, members
     store.rounds(2, ms=100)
+    assert len(store.state.accounts.sessions) == (members == 1), "its workers refuse it, and the clock may be wrong"
+    store.rounds(3, ms=600_000)
     assert store.state.accounts.sessions == {}
 
 

@@ -139,6 +139,7 @@ def test_owners_may_delete_and_only_administrators_restore(team):
 
 @pytest.mark.parametrize("end", ["after seven days", "by DELETE"])
 def test_it_ends_like_a_room_that_is_removed(team, end):
+    team.commit(raise_level(5))
     for room in (PUBLIC, NAME):
         team.trash(room)
     team.commit(ExpireRoom().command(PUBLIC.encode()))

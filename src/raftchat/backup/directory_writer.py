@@ -14,7 +14,7 @@ from functools import partial
 from raftchat import _log
 from raftchat.backup.backup import OnProgress
 from raftchat.backup.copies import Copy, RecoveryCandidate
-from raftchat.backup.ended import ended_by_restore
+from raftchat.backup.ended import ended_by_restore, kept_in_trash
 from raftchat.backup.failed_entries import LeftOut, advance_without
 from raftchat.backup.lost_rows import salvage_rows
 from raftchat.backup.recount import recounted, replay
@@ -117,7 +117,7 @@ class DirectoryWriter:
         self.lost_rows: list[str] = []
         """What was lost with these keys, for the user."""
         self.ended: list[str] = []
-        """What the restore ended or turned off, for the user."""
+        """What the restore ended, turned off or found in the trash, for the user."""
         self.missing = 0
         """The number of the state's messages that the log lacks."""
         self._segment_size_bytes = cluster.segment_size_bytes or _segment_size_bytes(copy.log_directory)
@@ -201,6 +201,7 @@ class DirectoryWriter:
             raise CandidateRejected(f"a snapshot cannot be read: {error}") from error
         self.ended = list(ended_by_restore(state))
         state.tell(Restored(keeps_retention=self._cluster.retention, is_import=self._cluster.is_import))
+        self.ended += kept_in_trash(state)
         return state
 
     def _mend(self, state: ChatState) -> None:

@@ -1,4 +1,4 @@
-"""Describes what the event `Restored` ends or turns off, and how each thing comes back."""
+"""Describes what the event `Restored` ends or turns off, what is in the trash, and how each thing comes back."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ from collections import Counter
 from collections.abc import Iterator
 
 from raftchat.chat.accounts.account_commands import SessionKind
+from raftchat.chat.rooms.trash import KEPT_MS, NO_END_MS, message_count
 from raftchat.chat.state import ChatState
 
 
@@ -42,3 +43,13 @@ def ended_by_restore(state: ChatState) -> Iterator[str]:
         yield "turned off: pushes; turn them on under Pushes in the web client's menu"
     if state.domain:
         yield "paused: orders of certificates; resume them with `raft-chat certificate order`"
+
+
+def kept_in_trash(state: ChatState) -> Iterator[str]:
+    """Lines for the user. `state` is the restored one."""
+    for key, trashed in state.trash.rooms.items():
+        messages, days = message_count(state, key), KEPT_MS // 86_400_000
+        until = "without an end" if trashed.until_ms == NO_END_MS else f"until {days} days after the new cluster starts"
+        yield f"in the trash: {key.decode()} ({messages} messages), kept {until}"
+    if state.trash:
+        yield "bring a room back from the trash with `raft-chat room restore NAME`"

@@ -9,10 +9,12 @@ from raftchat.chat.messages import leftovers
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.maintenance.interfaces import Clock, LogOwner, LogView
+from raftchat.maintenance.trusted_time import TrustedTime
 
 
 class Leftovers:
-    def __init__(self, config: Config, owner: LogOwner, clock: Clock) -> None:
+    def __init__(self, config: Config, time: TrustedTime, owner: LogOwner, clock: Clock) -> None:
+        self._time = time
         self._owner = owner
         self._clock = clock
         self._interval_ms = max(config.delete_grace_ms, config.roll_interval_ms)
@@ -27,10 +29,14 @@ class Leftovers:
             return
         if now_ms < self.due_ms < inf:
             return
+        trust = self._time.read(state.applied_time_ms)
+        if trust.settling:  # The entry's timestamp would end all uploads that are too old by the doubted clock.
+            self.due_ms = now_ms + trust.settling[1] - self._clock.wall_ms()
+            return
         self.due_ms = now_ms + self._interval_ms
         # An upload waits for a second look: until its bytes are deleted, a post may name it again.
         unshown = set(state.files.unshown_uploads())
         stale, self._seen = unshown & self._seen, unshown
-        has_expired = state.files.uploads.has_expired(self._clock.wall_ms())
+        has_expired = state.files.uploads.has_expired(trust.now_ms)
         if stale or has_expired or state.conversation.has_unused_emoji():
             self._owner.propose([leftovers.forget_leftovers(max((upload.expires_ms for upload in stale), default=0))])

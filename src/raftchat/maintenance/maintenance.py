@@ -39,6 +39,7 @@ from raftchat.maintenance.retention import Retention
 from raftchat.maintenance.retry_tracker import RetryTracker
 from raftchat.maintenance.sweep import Sweep, may_erase
 from raftchat.maintenance.tables import Tables
+from raftchat.maintenance.trusted_time import TrustedTime
 from raftchat.maintenance.vacuum import Vacuuming
 
 log = logging.getLogger(__name__)
@@ -86,11 +87,12 @@ class Maintenance:
         sweep = Sweep(config, start, reader, files.faults, clock)
         self._reclaim = Reclaim(config, files, owner, clock, self._retries, self.counters, sweep, self.repairs)
         self._tables = Tables(config, files, clock, self._retries, self.counters)
-        self._leftovers = Leftovers(config, owner, clock)
+        self.time = TrustedTime(config, clock, start.log_time_ms)
+        self._leftovers = Leftovers(config, self.time, owner, clock)
         self._vacuuming = Vacuuming(config, owner, clock)
         self._ballast = Ballast(config, files, owner, clock, self._retries)
         self._feature_level = FeatureLevel(config, owner, clock, setup_code)
-        self._retention = Retention(config, start.log_time_ms, reader, files, owner, clock, self.counters)
+        self._retention = Retention(config, self.time, reader, files, owner, clock, self.counters)
         self._pending: tuple[Snapshot, SnapshotReferences] | None = None
         """Taken, and not written yet."""
         self._pending_tables: list[str] = []

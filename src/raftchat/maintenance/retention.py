@@ -1,8 +1,8 @@
 """Enforces the retention policies on the leader: plans removals, proposes them, and waits until they are applied.
 
 At most one plan is in flight, so each starts from the result of the last. `chat/retention/retention.py` makes the
-plans, and `chat/retention/retention_clock.py` chooses their time. Expired sessions are revoked here too. They expire by
-log time, which on an idle cluster might not advance until long after the next start.
+plans, and `trusted_time.py` chooses their time. Expired sessions are revoked here too. They expire by log time, which
+on an idle cluster might not advance until long after the next start.
 """
 
 from __future__ import annotations
@@ -15,10 +15,11 @@ from raftchat.chat.accounts import account_commands
 from raftchat.chat.commands import Command, set_retention
 from raftchat.chat.retention import retention
 from raftchat.chat.retention.policy import Policy
-from raftchat.chat.retention.retention_clock import Doubt, RetentionClock
+from raftchat.chat.retention.retention_clock import Doubt
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.maintenance.interfaces import Clock, Counters, Files, HeldBack, LogOwner, LogView, Reader
+from raftchat.maintenance.trusted_time import TrustedTime
 
 log = logging.getLogger(__name__)
 
@@ -52,14 +53,13 @@ class Retention:
     def __init__(
         self,
         config: Config,
-        log_time_ms: int,
+        time: TrustedTime,
         reader: Reader,
         files: Files,
         owner: LogOwner,
         clock: Clock,
         counters: Counters,
     ) -> None:
-        """`log_time_ms`: the time of the log's last entry at the start; 0: none."""
         self._config = config
         self._reader = reader
         self._faults = files.faults
@@ -69,13 +69,7 @@ class Retention:
         self._owner = owner
         self._clock = clock
         self._counters = counters
-        self._time = RetentionClock(
-            clock.wall_ms(),
-            round(clock.monotonic_ms()),
-            clock_leap_max_ms=config.clock_leap_max_ms,
-            clock_settle_ms=config.clock_settle_ms,
-            log_time_ms=log_time_ms,
-        )
+        self._time = time
         self._doubt: Doubt | None = None
         self._followed_index = 0
         """Other leaders' timestamps were checked up to this index."""
@@ -108,7 +102,7 @@ class Retention:
         self._next_ms = self._clock.monotonic_ms() + self._config.retention_interval_ms
         commands, more = ([], False) if crowded else self._commands(state)
         if not commands:
-            self._end_session(state, view.term)
+            self._end_session(state, view)
         elif self._propose(commands, view.term):
             self._counters.retention_plans += 1
             if more:
@@ -119,8 +113,7 @@ class Retention:
         if state.applied_index == self._followed_index:
             return
         self._followed_index = state.applied_index
-        wall_ms, boot_ms = self._clock.wall_ms(), round(self._clock.monotonic_ms())
-        doubt = self._time.follow(wall_ms, boot_ms, state.applied_time_ms)
+        doubt = self._time.follow(state.applied_time_ms)
         if self._doubt in (None, Doubt.AHEAD_OF_LEADER):
             self._log_doubt(doubt)
 
@@ -131,13 +124,20 @@ class Retention:
         self._in_flight = first_index + len(commands) - 1, term
         return True
 
-    def _end_session(self, state: ChatState, term: int) -> None:
-        """Revoke one expired session. The entry's timestamp ends all other expired sessions too."""
-        not_settled = self._doubt in (Doubt.NOT_SETTLED, Doubt.WAS_QUIET)
-        now_ms = self._clock.wall_ms() if not_settled else self._now_ms(state)
+    def _end_session(self, state: ChatState, view: LogView) -> None:
+        """Revoke one expired session. The entry's timestamp ends all other expired sessions too.
+
+        With a doubted clock, a sole member waits: its workers refuse such sessions by themselves, and a corrected clock
+        brings them back. Other members learn the time only from the log.
+        """
+        now_ms = self._now_ms(state)
+        if self._doubt in (Doubt.NOT_SETTLED, Doubt.WAS_QUIET):
+            if view.members == 1:
+                return
+            now_ms = self._clock.wall_ms()
         session = state.accounts.expired_since(state.applied_time_ms, now_ms)
         if session is not None:
-            self._propose([account_commands.revoke(session.account.id, [session.id])], term)
+            self._propose([account_commands.revoke(session.account.id, [session.id])], view.term)
 
     def _unreadable(self, rooms: Mapping[bytes, Exception]) -> None:
         """Handle a plan's read errors. Keeping messages too long justifies a handover, but not stopping the node."""
@@ -222,11 +222,8 @@ class Retention:
         return commands, more
 
     def _now_ms(self, state: ChatState) -> int:
-        wall_ms, boot_ms = self._clock.wall_ms(), round(self._clock.monotonic_ms())
-        now_ms, doubt = self._time.read(wall_ms, boot_ms, state.applied_time_ms)
-        settles_ms = self._time.settles_ms
-        until_ms = None if settles_ms is None else wall_ms + settles_ms - boot_ms
-        self._counters.held_back = None if doubt is None else HeldBack(doubt.value, until_ms)
+        now_ms, doubt, settling = self._time.read(state.applied_time_ms)
+        self._counters.held_back = None if doubt is None else HeldBack(doubt.value, settling[1] if settling else None)
         self._log_doubt(doubt)
         return now_ms
 

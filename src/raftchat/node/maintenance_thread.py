@@ -31,6 +31,7 @@ from raftchat.maintenance.interfaces import Counters, InitialState, LogView, Seg
 from raftchat.maintenance.io_throttle import FlushTimes
 from raftchat.maintenance.maintenance import Maintenance
 from raftchat.maintenance.repairs import Repairs
+from raftchat.maintenance.trusted_time import TrustedTime
 from raftchat.node.catch_up import better_below
 from raftchat.node.driver import Driver
 from raftchat.node.idempotency_keys import KeyTable
@@ -339,6 +340,10 @@ class MaintenanceThread:
 
     def _set_search_lag(self, entries: int) -> None:
         self.counters.search_lag = entries
+
+    @property
+    def time(self) -> TrustedTime:
+        return self._maintenance.time
 
     @property
     def counters(self) -> Counters:

@@ -425,7 +425,9 @@ class RaftProcess:
         return Hello(directory, identity.member_id, identity.epoch, identity.cluster_id, path)
 
     def _status(self) -> dict[str, Any]:
-        return status_of(
+        leads = self._raft.leader == self._child.node_id
+        clock = self._maintenance.time.as_status(self._opened.log.last_time_ms) if leads else None
+        return {"Clock": clock} | status_of(
             self._opened.identity,
             self._raft,
             self._opened.log,

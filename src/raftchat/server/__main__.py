@@ -43,6 +43,7 @@ async def _run(child: ChildConfig) -> int:
             web=web_directory(),
             tls=child.settings.get("tls"),
             is_primary=child.number == 1,
+            counts_downtime=True,
             sums=Sums(child.fds["counted"], child.number),
             read_vitals=lambda: read_vitals(child.data_dir, child.settings.get("certificates", {})),
         )

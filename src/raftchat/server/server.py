@@ -110,12 +110,14 @@ class WorkerServer:
         is_primary: bool = True,
         sums: Sums | None = None,
         read_vitals: Callable[[], dict[str, Any]] = dict,
+        counts_downtime: bool = False,
     ) -> None:
         """Must be called in the event loop that will run the worker. Raises BadCertificate.
 
         `open_reader(log directory)` and `pack` come from `_log`. `load_state(path)` reads a snapshot. `tls`: paths of
         certificate and key, or None for plain HTTP. `is_primary`: this is the node's one worker that logs the actions
         of administrators and owners, and runs the leader's sender. `sums`: counters shared by all workers, if several.
+        `counts_downtime`: `time_ms` is the clock that stamps this node's entries.
         """
         self._tls = tls
         self._tls_context = Renewable.of(server_context(*tls)) if tls is not None else None
@@ -130,6 +132,8 @@ class WorkerServer:
             config, self._loop, clock_s, open_reader, load_state, pending, self._hub, faults, self._fail, self._announce
         )
         self._link = RaftLink(config, self._loop, pending, self._listener())
+        if counts_downtime:
+            replica.count_downtime(time_ms, lambda: self._link.leads)
         self._signals: Signals = Signals(self._link, replica)
         self._sent: dict[str, int | float] = {}
         self._reported_indexes: set[int] = set()

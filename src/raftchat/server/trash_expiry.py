@@ -1,14 +1,16 @@
-"""On the leader, removes the rooms whose time in the trash is up (`chat/rooms/trash.py`)."""
+"""On the leader, removes the rooms whose time in the trash is up, and dates those that a restore has brought along
+(`chat/rooms/trash.py`). It goes by the same clock as retention."""
 
 from __future__ import annotations
 
 import asyncio
 import logging
 
-from raftchat.chat.rooms.trash import ExpireRoom
+from raftchat.chat.rooms.trash import CHANGES_LEVEL, UNDATED, ExpireRoom
 from raftchat.server.access.commits import commit_change
 from raftchat.server.http.problems import Problem
 from raftchat.server.services.services import Services
+from raftchat.server.services.trusted_time import trusted_time
 
 log = logging.getLogger(__name__)
 
@@ -19,14 +21,29 @@ class TrashExpiry:
 
     async def run(self) -> None:
         """For one worker of each node."""
-        services = self._services
         while True:
-            await asyncio.sleep(services.config.retention_interval_ms / 1000)
-            if not (services.replica.replayed and services.is_ready and services.link.leads):
-                continue
-            rooms, now_ms = services.replica.state.trash.rooms, services.replica.log_time_ms
+            await asyncio.sleep(self._services.config.retention_interval_ms / 1000)
             try:
-                for key in [key for key, trashed in rooms.items() if trashed.expires_ms <= now_ms]:
-                    await commit_change(services, ExpireRoom().command(key))
+                await self.serve()
             except Problem as problem:
                 log.warning("The removal of a room from the trash waits: %s", problem.code)
+
+    async def serve(self) -> None:
+        """Raises Problem."""
+        services, state = self._services, self._services.replica.state
+        # Below that level, the state cannot tell whether it was just restored.
+        if not (services.replica.replayed and services.is_ready and services.link.leads) or state.level < CHANGES_LEVEL:
+            return
+        rooms = state.trash.rooms
+        for key in list(rooms):
+            if key not in rooms or rooms[key].expires_ms > max(services.replica.log_time_ms, services.time_ms()):
+                continue
+            time = await trusted_time(services)
+            if (trashed := rooms.get(key)) is None:
+                continue
+            if trashed.until_ms == UNDATED:
+                if not (time.doubted_from_ms or time.is_log_ahead):
+                    await commit_change(services, ExpireRoom().command(key))
+            elif trashed.expires_ms <= time.now_ms:
+                log.info("Removing a room for good: its time in the trash is up", extra={"room": key.decode()})
+                await commit_change(services, ExpireRoom().command(key))

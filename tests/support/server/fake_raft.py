@@ -52,6 +52,8 @@ class FakeRaft(asyncio.Protocol):
         self.unanswered_reads: list[int] = []
         """Their contexts."""
         self.answer_status = True
+        self.clock: dict[str, Any] = {}
+        """What the leader doubts of its clock, as in `TrustedTime.as_status`."""
         self.leaderless_reads = False
         self.changes: list[Change] = []
         self.ended: ChangeResult | None = DONE
@@ -227,6 +229,7 @@ class FakeRaft(asyncio.Protocol):
             "CommitIndex": self.committed,
             "LastIndex": self.log.last_index,
             "DiskFull": self.disk_full,
+            "Clock": {"NowMs": self.time_ms} | self.clock,
             "Members": [{"ID": 1, "Role": "voter", "MatchIndex": self.log.last_index, **self.member}],
             "Counters": {"turns": 11, "batches": 12, "syncs": 13, "peer_bytes_sent": 14, "peer_frames_dropped": 15}
             | self.counters,

@@ -206,7 +206,7 @@ class _Planner:
         rooms = self._state.rooms
         return self._least(
             key
-            for key in self._state.rooms.empty
+            for key in self._state.rooms.empty.difference(self._state.trash.rooms)  # The trash has its own time.
             if self._now_ms - max(rooms[key].last_time_ms, rooms[key].trimmed_time_ms) >= age_ms
         )
 

@@ -1,4 +1,4 @@
-"""Chooses the time for retention, so that a wrong clock neither removes too much nor stops removal unnoticed.
+"""Chooses the time for all that expires, so that a wrong clock neither removes too much nor stops removal unnoticed.
 
 Pure: the clock readings are arguments.
 """
@@ -30,7 +30,8 @@ class Doubt(enum.Enum):
     )
     NOT_SETTLED = (
         "the wall clock is far ahead of this node's log: that is normal after an import, a restore or a long stop. "
-        "Messages stay for some minutes, then the clock is trusted; if it is wrong, set it right or stop this node"
+        "Old messages, the trash and overdue scheduled messages stay for some minutes, then the clock is trusted; if "
+        "it is wrong, set it right or stop this node"
     )
     WAS_QUIET = (
         "nothing was posted for a while before this node started, or its clock is ahead: expired messages "
@@ -98,7 +99,7 @@ class RetentionClock:
         """The first of an unbroken series of timestamps, received as a follower, that agree with the wall clock."""
         self._behind: _Sample | None = None
         """Since when the log's time has been far behind the wall clock without gaining on it."""
-        self._led_from_ms: int | None = None
+        self.led_from_ms: int | None = None
         """Since when (`boot_ms`) this node has led with a clock that was ahead of the log."""
         self.settles_ms: int | None = None
         """When (`boot_ms`) the doubt of the last `read` expires. None: no doubt, or it does not expire."""
@@ -123,7 +124,7 @@ class RetentionClock:
         stays_behind = False
         others_ms = wall_ms - self._leap_max_ms if self._log is None else self._log.at(boot_ms)
         if wall_ms - log_time_ms > self._leap_max_ms:
-            self._settled, self._led_from_ms, self._confirmed_from_ms = False, None, None
+            self._settled, self.led_from_ms, self._confirmed_from_ms = False, None, None
             self._doubted = True
             stays_behind = self._stays_behind(boot_ms, log_time_ms)
         else:
@@ -144,7 +145,7 @@ class RetentionClock:
     def stop_leading(self) -> None:
         """Another node leads. An unfinished settling time restarts when this node leads again."""
         if not self._settled:
-            self._led_from_ms = None
+            self.led_from_ms = None
 
     def read(self, wall_ms: int, boot_ms: int, last_log_time_ms: int) -> Reading:
         """As the leader, the time to measure ages against: normally the timestamp that a new entry would get.
@@ -155,10 +156,10 @@ class RetentionClock:
         self._confirmed_from_ms = self._behind = self.settles_ms = None
         agrees = self._agrees_with_log(wall_ms, boot_ms)
         if self._log is not None and not agrees and self._is_ahead(wall_ms, boot_ms):
-            if self._led_from_ms is None:
-                self._led_from_ms = boot_ms
+            if self.led_from_ms is None:
+                self.led_from_ms = boot_ms
             ahead_ms = self._ahead_ms(self._log, wall_ms, boot_ms)
-            settles_ms = self._led_from_ms + min(self._settle_ms, ahead_ms)
+            settles_ms = self.led_from_ms + min(self._settle_ms, ahead_ms)
             if boot_ms < settles_ms:
                 self._doubted, self.settles_ms = True, settles_ms
                 doubt = Doubt.NOT_SETTLED if ahead_ms > _WARNED_FROM_MS else Doubt.WAS_QUIET

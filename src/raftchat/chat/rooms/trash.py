@@ -4,6 +4,9 @@ A room in the trash is a private room without members, so everything that hides 
 that its readers have changed. So stars, read marks, hooks and saved messages stay until the room is removed. Who gets
 the room back can change meanwhile: by an administrator, or by an invite.
 
+A restore gives each room its whole time again. The restored state must be the same on all nodes, so it only marks the
+rooms as undated, and the leader dates them once it trusts its clock (`server/trash_expiry.py`).
+
 The limit below is not a setting: nodes with different values would diverge.
 """
 
@@ -14,6 +17,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 import msgspec
 
+from raftchat.chat.audit.record import AuditRecord, Values
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
@@ -24,6 +28,7 @@ from raftchat.chat.events import (
     Restored,
     RoomRemoved,
 )
+from raftchat.chat.feature_level import LevelRaised
 from raftchat.chat.journal import Journal
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.rooms.access import Member
@@ -35,9 +40,12 @@ if TYPE_CHECKING:
 KIND_TRASH = 58
 LEVEL = 4
 CHANGES_LEVEL = 5
-"""From this feature level on, a room in the trash can gain and lose people."""
+"""From this feature level on, a room in the trash can gain and lose people, and get a new date."""
 KEPT_MS = 7 * 86_400_000
 """A room stays in the trash this long, by log time."""
+UNDATED = -1
+NO_END_MS = 253_402_300_799_000
+"""The last second of the year 9999."""
 
 
 class TrashAct(Value, tag_field="Act"):
@@ -54,7 +62,7 @@ class RestoreRoom(TrashAct, tag="restore"):
 
 
 class ExpireRoom(TrashAct, tag="expire"):
-    """Removes the room if its time is up."""
+    """Removes the room if its time is up. The time of an undated room begins with this entry."""
 
 
 class Trashed(NamedTuple):
@@ -63,16 +71,23 @@ class Trashed(NamedTuple):
     by: int
     members: dict[Positive, Member] | None
     """None: the room was public."""
+    until_ms: int = 0
+    """After a restore: UNDATED, the new end, or NO_END_MS."""
 
     @property
     def expires_ms(self) -> int:
-        return self.time_ms + KEPT_MS
+        return self.until_ms or self.time_ms + KEPT_MS
+
+
+def message_count(state: ChatState, key: bytes) -> int:
+    """How many messages the room has, without deleted ones."""
+    return 0 if (room := state.room(key)) is None else room.count - state.changes.deleted_in(key)
 
 
 class Trash(Part):
     member = "Trash"
     # An export leaves out every private room without members.
-    unaffected_by = (ReadersChanged, MessageDeleted, MessagesRemoved, Restored, Exported)
+    unaffected_by = (ReadersChanged, MessageDeleted, MessagesRemoved, Exported)
 
     def __init__(self, journal: Journal) -> None:
         super().__init__(journal)
@@ -127,9 +142,33 @@ class Trash(Part):
             return "room_not_found"
         if isinstance(given, RestoreRoom):
             state.access.reopen(key, self.rooms.pop(key).members)
+        elif trashed.until_ms == UNDATED:
+            self.rooms[key] = trashed._replace(until_ms=entry.time_ms + KEPT_MS)
         elif entry.time_ms >= trashed.expires_ms:
+            self.audit_removal(state, entry, "remove room at end of its time in trash")
             state.rooms.remove(state, key)
         return None
+
+    def audit_removal(self, state: ChatState, entry: Entry, what: str) -> None:
+        """Record that the entry, which nobody asked for, removes its room from the trash for good."""
+        if state.level >= CHANGES_LEVEL:
+            values: Values = {"Messages": message_count(state, entry.key)}
+            state.audit.append(AuditRecord(entry.index, entry.time_ms, "", "", what, entry.key.decode(), values))
+
+    @on(Restored)
+    def _keep_after_restore(self, state: ChatState, restored: Restored) -> None:
+        if state.level >= CHANGES_LEVEL:
+            self._keep_all(UNDATED if restored.keeps_retention else NO_END_MS)
+
+    @on(LevelRaised)
+    def _keep_after_upgrade(self, state: ChatState, raised: LevelRaised) -> None:
+        """A state of a lower level does not tell whether it was just restored."""
+        if raised.before < CHANGES_LEVEL <= state.level:
+            self._keep_all(UNDATED)
+
+    def _keep_all(self, until_ms: int) -> None:
+        for key, trashed in self.rooms.items():
+            self.rooms[key] = trashed._replace(until_ms=until_ms)
 
     @on(RoomRemoved)
     def _forget_room(self, state: ChatState, removed: RoomRemoved) -> None:
@@ -145,13 +184,14 @@ class Trash(Part):
                 state.rooms.remove(state, key)
 
     def to_json(self) -> Iterable[Any]:
-        for key, (time_ms, by, members) in self.rooms.items():
-            yield key.decode(), time_ms, by, members and [(id, *members[id]) for id in sorted(members)]
+        for key, (time_ms, by, members, until_ms) in self.rooms.items():
+            row = key.decode(), time_ms, by, members and [(id, *members[id]) for id in sorted(members)]
+            yield (*row, until_ms) if until_ms else row
 
     def load(self, value: Any, state: ChatState) -> None:
-        for name, time_ms, by, rows in value:
+        for name, time_ms, by, rows, *until_ms in value:
             members = rows and {id: member for id, *member in rows}
-            key, trashed = name.encode(), msgspec.convert((time_ms, by, members), Trashed)
+            key, trashed = name.encode(), msgspec.convert((time_ms, by, members, *until_ms), Trashed)
             if not state.access.is_vacant(key) or any(id not in state.accounts.by_id for id in trashed.members or ()):
                 raise ValueError(f"not a chat state: room {name!r} in the trash is open, or has unknown members")
             self.rooms[key] = trashed

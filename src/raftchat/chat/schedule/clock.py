@@ -1,37 +1,70 @@
-"""The entry that only carries the log's time (kind 62). The leader's timer commits it when something is due."""
+"""The entry that only carries the log's time (kind 62). The leader's timer commits it when something is due.
+
+Log time never goes back, so a wrong clock can leave it far ahead. The entry then carries the true time, which decides
+instead what is due.
+"""
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from msgspec import convert
 
 from raftchat.chat.entries import Entry
-from raftchat.chat.events import OF_EVERY_PART
-from raftchat.chat.part import Part, command
-from raftchat.chat.values import Value
+from raftchat.chat.events import OF_EVERY_PART, Restored
+from raftchat.chat.journal import Journal
+from raftchat.chat.part import Part, command, on
+from raftchat.chat.values import Natural, Positive, Value
 
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_TICK = 62
 LEVEL = 4
+LIMIT_LEVEL = 5
 
 
 class Tick(Value):
     kind = KIND_TICK
+    limit_ms: Natural = 0
+    """The leader's time, if the log's is ahead of it. From `LIMIT_LEVEL` on."""
 
 
 class TimePassed(NamedTuple):
-    """An event: the parts end what has lasted until this log time."""
+    """An event: the parts end what has lasted until this time."""
 
     time_ms: int
 
 
 class Clock(Part):
-    """It keeps nothing itself."""
+    member = "ClockLimit"
+    unaffected_by = tuple(event for event in OF_EVERY_PART if event is not Restored)
 
-    unaffected_by = OF_EVERY_PART
+    def __init__(self, journal: Journal) -> None:
+        super().__init__(journal)
+        self.limit_ms = 0
+        """That of the last `Tick`. 0: the log's time is right."""
+
+    def __bool__(self) -> bool:
+        return self.limit_ms > 0
+
+    def due_ms(self, log_time_ms: int) -> int:
+        """The time up to which scheduled messages, reminders and ends of statuses are due at that log time."""
+        return min(log_time_ms, self.limit_ms or log_time_ms)
 
     @command(KIND_TICK, since_level=LEVEL, may_change_rights=False)
     def _tick(self, state: ChatState, entry: Entry) -> None:
-        Tick.parse(entry)
-        state.tell(TimePassed(entry.time_ms))
+        given = Tick.parse(entry)
+        if state.level >= LIMIT_LEVEL:
+            self.limit_ms = given.limit_ms
+        state.tell(TimePassed(self.due_ms(entry.time_ms)))
+
+    @on(Restored)
+    def _forget_limit(self, state: ChatState, restored: Restored) -> None:
+        self.limit_ms = 0
+
+    def to_json(self) -> int:
+        return self.limit_ms
+
+    def load(self, value: Any, state: ChatState) -> None:
+        self.limit_ms = convert(value, Positive)

@@ -42,6 +42,7 @@ from raftchat.server.http.trusted_proxies import ForwardedClient
 from raftchat.server.services.applying.applied import Stage
 from raftchat.server.services.services import Services
 from raftchat.server.services.visibility import is_external
+from raftchat.server.services.web_sessions import end_of
 from raftchat.server.views.posted import CREATED, REPLAYED, created
 
 _ANSWER = b"HTTP/1.1 201 Created\r\n%b%blocation: %b\r\nx-raft-index: %d\r\ncontent-length: %d\r\n%b\r\n%b"
@@ -229,7 +230,7 @@ def permit(services: Services, credential: Credential | None, segment: bytes, sk
         room,
         value.removesuffix(_TEXT_END),
         content_of(room, repeatable(value)).removesuffix(_TEXT_END),
-        until_ms=inf if session is None else session.expires_ms,
+        until_ms=inf if session is None else end_of(session),
         must_catch_up=session is None and services.watches_guests,
         # `_mentions` does not know the writer, and so not whom an external one sees.
         takes_mentions=services.replica.state.level >= MEMBERS_LEVEL

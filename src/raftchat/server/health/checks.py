@@ -390,7 +390,7 @@ def _schedule(facts: Facts) -> Iterator[Finding]:
         due_ms = facts.state.schedule.rows.next_time_ms
     except CorruptLog:
         return  # The damage is a problem of its own.
-    if due_ms < facts.state.applied_time_ms - _OVERDUE_MS:
+    if due_ms < facts.state.clock.due_ms(facts.state.applied_time_ms) - _OVERDUE_MS:
         yield Finding(
             "schedule_stuck",
             0,

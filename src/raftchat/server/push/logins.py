@@ -12,6 +12,7 @@ from raftchat.server.access.commits import commit_change
 from raftchat.server.actions.login import may_use_password
 from raftchat.server.http.problems import Problem
 from raftchat.server.services.services import Services
+from raftchat.server.services.trusted_time import trusted_time
 
 _POLL_S = 5
 _DEVICES_MAX = 100
@@ -29,8 +30,18 @@ async def watch(services: Services) -> None:
             followed_s = services.clock_s()
             continue
         with suppress(Problem):  # The next round finds them again.
+            if await _spares_logins(services):
+                continue
             await _remove_ended(services)
             await _warn_expiring(services, (services.clock_s() - followed_s) * 1000)
+
+
+async def _spares_logins(services: Services) -> bool:
+    """Whether a device's login has ended only by a clock that is in doubt. Raises Problem."""
+    state, now_ms = services.replica.state, services.replica.log_time_ms
+    logins = (state.accounts.by_id[each.account].sessions.get(each.session) for each in state.push.devices.values())
+    ends_ms = [login.expires_ms for login in logins if login and state.applied_time_ms < login.expires_ms <= now_ms]
+    return bool(ends_ms) and (await trusted_time(services)).spares_access(min(ends_ms), state.applied_time_ms)
 
 
 async def _remove_ended(services: Services) -> None:

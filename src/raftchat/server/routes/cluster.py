@@ -105,7 +105,8 @@ class Transfer(Shape):
 )
 async def _status(services: Services, request: Request) -> Response:
     status = await cluster_status(services, request)
-    status.pop("Counters", None)
+    for internal in ("Counters", "Clock"):
+        status.pop(internal, None)
     return json_response(services, status | {"Closed": services.replica.state.team.closed})
 
 

@@ -110,7 +110,7 @@ async def _until_ms(services: Services, session: Session, end: StatusEnd) -> int
     if end.status_until is None:
         return 0 if services.replica.state.level >= status_ends.LEVEL else None
     until_ms = await own_time_ms(services, session, "StatusUntil", end.status_until)
-    if until_ms <= services.replica.log_time_ms:
+    if until_ms <= services.replica.due_time_ms:
         raise Problem("time_in_past")
     await services.require_level(status_ends.LEVEL)
     return until_ms

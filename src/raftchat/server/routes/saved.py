@@ -89,7 +89,7 @@ async def _remind_ms(services: Services, request: Request, session: Session) -> 
     if not isinstance(text := parse(Saving, decoded, services.config).remind_at, str):
         return text
     require_reminders(services)
-    if (at_ms := await own_time_ms(services, session, "RemindAt", text)) <= services.replica.log_time_ms:
+    if (at_ms := await own_time_ms(services, session, "RemindAt", text)) <= services.replica.due_time_ms:
         raise Problem("time_in_past")
     return at_ms
 

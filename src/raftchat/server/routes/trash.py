@@ -10,7 +10,16 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.rooms.access_commands import RoomRole
-from raftchat.chat.rooms.trash import KEPT_MS, LEVEL, RestoreRoom, Trashed, TrashRoom
+from raftchat.chat.rooms.trash import (
+    CHANGES_LEVEL,
+    KEPT_MS,
+    LEVEL,
+    UNDATED,
+    RestoreRoom,
+    Trashed,
+    TrashRoom,
+    message_count,
+)
 from raftchat.chat.state import ChatState
 from raftchat.server.access.administration import cluster_manager, room_manager, settled_administrator
 from raftchat.server.access.commits import commit_account_change
@@ -39,7 +48,9 @@ class TrashedRoom(Shape):
     messages: int
     deleted_at: str
     deleted_by: Annotated[str | None, Rule("null: a client without an account, or a deleted account.")]
-    expires_at: Annotated[str, Rule("When it is removed with all its messages.")]
+    expires_at: Annotated[
+        str, Rule("When it is removed with all its messages, at the earliest. In the year 9999: it has no end.")
+    ]
     people: Annotated[
         list[TrashedRoomPerson],
         Rule("Who gets it back: the members of a private room, or the external people and bots of a public one."),
@@ -114,16 +125,23 @@ async def _get_trash(services: Services, request: Request) -> Response:
 
 def _shown(services: Services, key: bytes, trashed: Trashed) -> TrashedRoom:
     state = services.replica.state
-    room, by = state.room(key), state.accounts.by_id.get(trashed.by)
+    by = state.accounts.by_id.get(trashed.by)
     return TrashedRoom(
         name=key.decode(),
         private=trashed.members is not None,
-        messages=0 if room is None else room.count - state.changes.deleted_in(key),
+        messages=message_count(state, key),
         deleted_at=rfc3339(trashed.time_ms).decode(),
         deleted_by=None if by is None else by.name,
-        expires_at=rfc3339(trashed.expires_ms).decode(),
+        expires_at=rfc3339(_end_ms(services, trashed)).decode(),
         people=sorted(_people(state, key, trashed), key=lambda person: person.user),
     )
+
+
+def _end_ms(services: Services, trashed: Trashed) -> int:
+    """For a room that is yet to be dated, the end that it would get now."""
+    now_ms = max(services.time_ms(), services.replica.state.applied_time_ms)
+    waits_for_upgrade = services.replica.state.level < CHANGES_LEVEL and trashed.expires_ms <= now_ms
+    return now_ms + KEPT_MS if trashed.until_ms == UNDATED or waits_for_upgrade else trashed.expires_ms
 
 
 def _people(state: ChatState, key: bytes, trashed: Trashed) -> Iterator[TrashedRoomPerson]:

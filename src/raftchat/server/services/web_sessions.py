@@ -38,10 +38,15 @@ def together(session: Session) -> list[int]:
     return [session.id, *(other.id for other in session.account.sessions.values() if login_of(other) is session)]
 
 
+def end_of(session: Session) -> int:
+    """The log time at which the session expires, or its account's access ends."""
+    return min(session.expires_ms, session.account.until_ms or session.expires_ms)
+
+
 def is_alive(replica: Replica, session: Session) -> bool:
     """Whether the session has neither expired nor been revoked."""
     return (
-        session.expires_ms > replica.log_time_ms
+        end_of(session) > replica.log_time_ms
         and replica.state.accounts.is_active(session)
         and login_of(session) is not None
     )

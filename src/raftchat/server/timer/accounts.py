@@ -14,6 +14,7 @@ from raftchat.server.actions.telling import post_once, sender_account
 from raftchat.server.http.problems import Problem
 from raftchat.server.services.faults import Postponed
 from raftchat.server.services.services import Services
+from raftchat.server.services.trusted_time import trusted_time
 
 log = logging.getLogger(__name__)
 
@@ -72,7 +73,8 @@ class AccountDuties:
         for account in [each for each in state.externals.enabled(state) if each.has_ended(now_ms)]:
             if account.id not in self._postponed_ends:
                 with self._postponed_ends.on_error(account.id):
-                    await commit_change(services, EndAccess(account.id).command())
+                    if not (await trusted_time(services)).spares_access(account.until_ms, state.applied_time_ms):
+                        await commit_change(services, EndAccess(account.id).command())
 
     async def _post_alerts(self) -> None:
         alerts, postponed = self._services.replica.state.alerts, self._postponed_alerts

@@ -1,7 +1,8 @@
 """The leader's one timer. It posts scheduled messages and reminders, and lets statuses end.
 
-Only the log's time decides what is due: the timer commits a `Tick` first, so nothing is posted early, whatever this
-node's clock says. An idempotency key covers the moment in which a former leader's post is not applied here yet.
+The timer commits a `Tick` first, and the state then decides what is due. Nothing is done while the leader doubts that
+the time has come, or has come only by a log time that a wrong clock has left ahead. An idempotency key covers the
+moment in which a former leader's post is not applied here yet.
 """
 
 from __future__ import annotations
@@ -14,7 +15,7 @@ from itertools import islice
 from raftchat._log import LogError
 from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.messages.message import encode_post
-from raftchat.chat.schedule.clock import Tick
+from raftchat.chat.schedule.clock import LIMIT_LEVEL, Tick
 from raftchat.chat.schedule.commands import Fail
 from raftchat.chat.schedule.rows import Item
 from raftchat.ipc.outcome import Failure
@@ -25,6 +26,7 @@ from raftchat.server.actions.writing import propose
 from raftchat.server.http.problems import Problem, failed_post
 from raftchat.server.services.faults import Postponed
 from raftchat.server.services.services import Services
+from raftchat.server.services.trusted_time import trusted_time
 from raftchat.server.timer.notices import notice_of
 from raftchat.server.views.scheduled import LATE_MAX_HOURS
 
@@ -32,6 +34,8 @@ log = logging.getLogger(__name__)
 
 _LOOK_S = 1.0
 _BATCH = 100
+_LIMIT_AGE_MAX_MS = 3_600_000
+"""A message that is sent "now" gets the time of the last `Tick`, and must not be too late by that."""
 
 
 class Timer:
@@ -58,53 +62,76 @@ class Timer:
         # The estimate of the log's time stands still while the machine is suspended.
         return max(self._services.replica.log_time_ms, self._services.time_ms())
 
+    @property
+    def _leads(self) -> bool:
+        services = self._services
+        return services.replica.replayed and services.is_ready and services.link.leads
+
+    def _next_ms(self) -> float:
+        state = self._services.replica.state
+        return 0 if state.schedule.is_just_restored else min(state.schedule.rows.next_ms, state.status_ends.next_ms)
+
     def _wait_s(self) -> float:
         """Until the next thing is due. Only a leader has any."""
+        return (self._next_ms() - self._now_ms()) / 1000 if self._leads else _LOOK_S
+
+    def _may_be_ahead(self) -> bool:
+        """Whether the log's time is ahead of the wall clock, or was so at the last `Tick`."""
         services, state = self._services, self._services.replica.state
-        if not (services.replica.replayed and services.is_ready and services.link.leads):
-            return _LOOK_S
-        next_ms = 0 if state.schedule.is_just_restored else min(state.schedule.rows.next_ms, state.status_ends.next_ms)
-        return (next_ms - self._now_ms()) / 1000
+        return bool(state.clock) or state.applied_time_ms > services.time_ms() + services.config.clock_leap_max_ms
 
     async def serve(self) -> None:
         """All that is due. Raises the first failure of a batch, once its other items are served."""
         services = self._services
-        while self._wait_s() <= 0 and await services.keeps_up():
-            state = services.replica.state
-            if (
-                state.schedule.is_just_restored
-                or state.status_ends.next_ms <= self._now_ms()
-                or any(item.due_ms > state.applied_time_ms for item in self._due(int(self._now_ms())))
-            ):
-                await commit_change(services, Tick().command())
-            due = self._due(state.applied_time_ms)
-            for failure in filter(None, await asyncio.gather(*map(self._serve, due), return_exceptions=True)):
+        while self._leads and (self._wait_s() <= 0 or self._may_be_ahead()) and await services.keeps_up():
+            state, time = services.replica.state, await trusted_time(services)
+            if time.doubts(min(state.schedule.rows.next_time_ms, state.status_ends.next_ms)):
+                return
+            now_ms = time.now_ms if time.is_log_ahead else int(self._now_ms())
+            limit_ms = now_ms if time.is_log_ahead and state.level >= LIMIT_LEVEL else 0
+            if self._needs_tick(now_ms, limit_ms):
+                await commit_change(services, Tick(limit_ms).command())
+            due_ms = state.clock.due_ms(state.applied_time_ms)
+            if time.is_log_ahead:
+                due_ms = min(due_ms, now_ms)
+            due = self._due(due_ms)
+            served = (self._serve(item, due_ms) for item in due)
+            for failure in filter(None, await asyncio.gather(*served, return_exceptions=True)):
                 raise failure
             if not any(state.schedule.rows.get(item.id) != item for item in due):
                 return
+
+    def _needs_tick(self, now_ms: int, limit_ms: int) -> bool:
+        state = self._services.replica.state
+        return (
+            state.schedule.is_just_restored
+            or state.status_ends.next_ms <= now_ms
+            or abs(limit_ms - state.clock.limit_ms) > _LIMIT_AGE_MAX_MS
+            or any(item.due_ms > state.clock.due_ms(state.applied_time_ms) for item in self._due(now_ms))
+        )
 
     def _due(self, time_ms: int) -> list[Item]:
         due = self._services.replica.state.schedule.rows.due(time_ms)
         return list(islice((item for item in due if item.id not in self._postponed), _BATCH))
 
-    async def _serve(self, item: Item) -> None:
+    async def _serve(self, item: Item, now_ms: int) -> None:
         if not self._waits(item):
             return
         with self._postponed.on_error(item.id):
             if item.is_reminder or item.failure:
                 await self._tell(item)
-            elif code := await self._post_message(item):
+            elif code := await self._post_message(item, now_ms):
                 await commit_change(self._services, Fail(item.id, item.changed_at, code).command())
 
     def _waits(self, item: Item) -> bool:
         return self._services.replica.state.schedule.rows.get(item.id) == item
 
-    async def _post_message(self, item: Item) -> str:
+    async def _post_message(self, item: Item, now_ms: int) -> str:
         """Returns the code of a final refusal, if there is one. Nothing waits before the post, so order is kept."""
         state = self._services.replica.state
         if item.at_ms < state.schedule.restored_ms:
             return "restored"
-        if item.at_ms + LATE_MAX_HOURS * 3_600_000 < state.applied_time_ms:
+        if item.at_ms + LATE_MAX_HOURS * 3_600_000 < now_ms:
             return "too_late"
         try:
             await self._post(item, item.key, post_value_of(self._services, item, state.schedule.rows.content(item.id)))

@@ -140,6 +140,8 @@ class Replica:
         """The clock's value when the state's log time last changed."""
         self._time_floor_ms = 0.0
         """The log time estimated at that moment from earlier entries. It is the larger one if the entry was delayed."""
+        self._started_ms = 0
+        self._next_stamp_ms: Callable[[], float] = lambda: 0
         self._subscribers: list[tuple[Stage, Subscriber, AbstractContextManager[None]]] = []
         self._post_subscribers: list[tuple[Stage, Subscriber, AbstractContextManager[None]]] = []
         self.subscribe(lambda _: self._decide(), Stage.ANSWERS, posts_too=True)
@@ -148,9 +150,27 @@ class Replica:
 
     @property
     def log_time_ms(self) -> float:
-        """The estimated current log time. It never decreases, so an expired token stays expired."""
+        """The estimated current log time. It never decreases, so an expired token stays expired. The exception is a
+        wall clock that is corrected before it has stamped an entry."""
         estimate_ms = self.state.applied_time_ms + (self._clock_s() - self._time_known_s) * 1000
+        if self.state.applied_time_ms < self._started_ms:
+            estimate_ms = max(estimate_ms, self._next_stamp_ms())
         return max(self._time_floor_ms, estimate_ms)
+
+    @property
+    def due_time_ms(self) -> int:
+        """A reminder or the end of a status must lie after this time."""
+        return self.state.clock.due_ms(int(self.log_time_ms))
+
+    def count_downtime(self, time_ms: Callable[[], int], leads: Callable[[], bool]) -> None:
+        """Until the first new entry, a leader's estimate follows its wall clock, but no leap of it.
+
+        So what has expired while the node was off is refused at once, and nothing needs to be written for that.
+        """
+        self._started_ms, started_s = time_ms(), self._clock_s()
+        self._next_stamp_ms = lambda: (
+            min(time_ms(), self._started_ms + (self._clock_s() - started_s) * 1000) if leads() else 0
+        )
 
     @property
     def applied_index(self) -> int:

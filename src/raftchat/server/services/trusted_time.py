@@ -1,0 +1,45 @@
+"""Asks the Raft process which time the leader trusts (`maintenance/trusted_time.py`).
+
+Log time is no safe measure for a step that cannot be undone: one entry with a wrong clock moves it ahead for good. So
+a leader's worker asks here before it removes, sends or ends something because its time has come.
+"""
+
+from __future__ import annotations
+
+import msgspec
+
+from raftchat.server.http.problems import Problem
+from raftchat.server.services.services import Services
+
+
+class TrustedTime(msgspec.Struct, rename="pascal"):
+    now_ms: int
+    """What is over by this time is over by all clocks."""
+    doubted_from_ms: int = 0
+    """The wall clock's time when this node began to lead far ahead of its log, as long as that is doubted."""
+    is_log_ahead: bool = False
+    """A former clock has left the log's time ahead of the wall clock."""
+    is_alone: bool = False
+    """The cluster has no other member."""
+
+    def doubts(self, due_ms: float) -> bool:
+        """Whether that time has come only if the cluster was really off for as long as the wall clock says."""
+        return self.doubted_from_ms > 0 and due_ms <= self.doubted_from_ms
+
+    def spares_access(self, ends_ms: int, log_time_ms: int) -> bool:
+        """Whether access that has ended by the wall clock is only refused for now, so that it can return.
+
+        Other members learn the time only from the log, so with them the end must be committed at once.
+        """
+        return self.is_alone and ends_ms > log_time_ms and self.doubts(ends_ms)
+
+
+async def trusted_time(services: Services) -> TrustedTime:
+    """For the leader. Raises Problem."""
+    try:
+        status = await services.link.status(services.config.status_timeout_ms)
+    except (TimeoutError, ConnectionError):
+        raise Problem("raft_process_silent") from None
+    if status["Clock"] is None:
+        raise Problem("no_leader")
+    return msgspec.convert(status["Clock"] | {"IsAlone": len(status["Members"]) == 1}, TrustedTime)

@@ -1,0 +1,151 @@
+"""What a worker removes, sends or ends by time waits for a clock that the leader trusts, and outlasts a restore."""
+
+import asyncio
+from dataclasses import replace
+from datetime import UTC, datetime
+
+import pytest
+
+from raftchat.backup.ended import kept_in_trash
+from raftchat.chat.events import Restored
+from raftchat.chat.feature_level import raise_level
+from raftchat.chat.rooms.trash import KEPT_MS, ExpireRoom
+from raftchat.chat.schedule.clock import Tick
+from raftchat.chat.state import ChatState
+from raftchat.server.timer.accounts import AccountDuties
+from raftchat.server.timer.timer import Timer
+from raftchat.server.trash_expiry import TrashExpiry
+from tests.support.server.clock import time_passes
+from tests.support.server.fake_raft import TIME_MS
+from tests.support.server.people import FAST, member
+from tests.support.server.team import Office
+from tests.support.server.worker import running
+
+DAY_MS = 86_400_000
+
+
+def day(number):
+    return TIME_MS + round(number * DAY_MS)
+
+
+def text_of(number):
+    return datetime.fromtimestamp(day(number) / 1000, UTC).isoformat()
+
+
+class Desk(Office):
+    """On day 0, the room `old` goes into the trash."""
+
+    def __init__(self, worker, level):
+        self.ada, self.raft = member(worker, "ada", Role="admin"), worker.raft
+        super().__init__(worker)
+        self.commit(raise_level(level))
+        worker.call(self.raft.know_keys)
+        for room in ("old", "hall"):
+            self.write(self.zoe, "first", room)
+        assert self.ask("POST", "/rooms/old/trash", self.ada).status_code == 204
+
+    def on_day(self, number, **clock):
+        """An entry gets that time, and the leader's tasks look once."""
+
+        def set_time():
+            self.raft.time_ms, self.raft.clock = day(number), clock
+            self.raft.append(services.pack(*raise_level(3)), day(number))
+            self.raft.commit()
+
+        async def look():
+            await services.wait_current()
+            await TrashExpiry(services).serve()
+            await Timer(services).serve()
+            await AccountDuties(services)._end_access()
+
+        services = self.worker.server._services
+        self.worker.call(set_time)
+        asyncio.run_coroutine_threadsafe(look(), self.worker._loop).result(30)
+
+    def in_trash(self):
+        return [room["Name"] for room in self.ask("GET", "/team/trash", self.ada).json()]
+
+    def restored(self, *, keeps_retention=True):
+        """What a restore does to the trash. The rest would end the logins."""
+        trash = self.state.trash
+        self.worker.call(lambda: trash.handlers[Restored](trash, self.state, Restored(keeps_retention)))
+        return list(kept_in_trash(self.state))
+
+    def schedule(self, text, number):
+        return self.ask("POST", "/me/scheduled", self.yan, {"RoomName": "hall", "Message": text, "At": text_of(number)})
+
+    def waiting(self):
+        return {each["Message"]: each.get("Error") for each in self.ask("GET", "/me/scheduled", self.yan).json()}
+
+    def posted(self):
+        return [each["Message"] for each in self.ask("GET", "/rooms/hall", self.yan).json()[1:]]
+
+
+@pytest.fixture
+def desk(tmp_path, request):
+    with running(tmp_path, config=replace(FAST, retention_interval_ms=3_600_000)) as worker:
+        yield (desk := Desk(worker, getattr(request, "param", 5)))
+        assert ChatState.decode(encoded := worker.call(desk.state.encode)).encode() == encoded
+
+
+def test_trash_waits_for_the_trusted_time_and_its_removal_is_audited(desk):
+    desk.on_day(9, NowMs=day(0), DoubtedFromMs=day(9))
+    desk.on_day(9, NowMs=day(6.9), IsLogAhead=True)
+    assert desk.in_trash() == ["old"]
+    desk.on_day(9, NowMs=day(7), IsLogAhead=True)
+    assert desk.in_trash() == []
+    last = desk.ask("GET", "/audit", desk.ada).json()[-1]
+    assert (last["What"], last["Of"]) == ("remove room at end of its time in trash", "old")
+
+
+@pytest.mark.parametrize("desk", [4, 5], indirect=True)
+def test_restored_room_gets_seven_days_from_when_the_clock_is_trusted(desk):
+    assert desk.restored()[0] == "in the trash: old (1 messages), kept until 7 days after the new cluster starts"
+    desk.on_day(9, NowMs=day(0), DoubtedFromMs=day(9))
+    (shown,) = desk.ask("GET", "/team/trash", desk.ada).json()
+    assert datetime.fromisoformat(shown["ExpiresAt"]).timestamp() * 1000 >= day(16)
+    desk.commit(raise_level(5))
+    desk.on_day(9.5, NowMs=day(0), DoubtedFromMs=day(9))
+    desk.on_day(10)
+    desk.on_day(16.9)
+    desk.commit(ExpireRoom().command(b"old"))
+    assert desk.state.trash.rooms[b"old"].expires_ms == day(10) + KEPT_MS
+    assert desk.ask("GET", "/team/trash", desk.ada).json()[0]["ExpiresAt"][:19] == text_of(17)[:19]
+    desk.on_day(17)
+    assert desk.in_trash() == []
+
+
+@pytest.mark.parametrize("desk", [4], indirect=True)
+def test_nothing_leaves_the_trash_before_all_nodes_are_upgraded(desk):
+    desk.on_day(9)
+    assert desk.in_trash() == ["old"]
+
+
+def test_restore_without_retention_keeps_the_trash_without_an_end(desk):
+    assert desk.restored(keeps_retention=False)[0].endswith("kept without an end")
+    desk.on_day(20)
+    assert desk.ask("GET", "/team/trash", desk.ada).json()[0]["ExpiresAt"] == "9999-12-31T23:59:59.000Z"
+
+
+def test_sole_node_writes_no_end_of_access_by_a_doubted_clock(desk):
+    desk.on_day(0, DoubtedFromMs=day(9))
+    assert desk.ask("PUT", "/team/profile", desk.ada, {"Closed": True}).is_success
+    assert desk.ask("PUT", "/users/bob/role", desk.ada, {"Role": "external", "Until": text_of(2)}).is_success
+    last_index = desk.state.applied_index
+    desk.on_day(0, DoubtedFromMs=day(9))
+    time_passes(desk.worker, 3 * 86_400)
+    assert (desk.ask("GET", "/me", desk.bob).status_code, desk.state.applied_index) == (401, last_index + 1)
+    desk.on_day(3, DoubtedFromMs=day(9))
+    assert desk.state.accounts.named("bob").disabled, "the log's time has passed the end"
+
+
+def test_doubt_holds_back_no_message_that_comes_due_after_the_start(desk):
+    desk.schedule("soon", 1.001)
+    desk.on_day(1.001, NowMs=day(0), DoubtedFromMs=day(1))
+    assert desk.posted() == ["soon"]
+
+
+@pytest.mark.parametrize("desk", [4], indirect=True)
+def test_limit_of_a_tick_has_no_effect_below_its_level(desk):
+    desk.commit(Tick(day(0)).command())
+    assert not desk.state.clock
