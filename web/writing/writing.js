@@ -3,6 +3,7 @@
 import { toned } from "../room/emoji.js";
 import { namedEmoji } from "../room/suggestions.js";
 import { people, shownName } from "../state/people.js";
+import { asMention } from "../text/escaping.js";
 import { byteLength, sizeText } from "../text/units.js";
 import { iconButton } from "../ui/controls.js";
 import { isMac, letterOf } from "../ui/keys.js";
@@ -276,8 +277,8 @@ export class Writing {
     const typed = text.slice(start, end);
     const mention = (/** @type {string} */ user) => () => {
       const field = this.#host.field();
-      const caret = Math.max(field.selectionEnd, end) - end + 1 + user.length;
-      this.#apply({ start, end, text: `@${user}`, select: [caret, caret] });
+      const caret = Math.max(field.selectionEnd, end) - end + asMention(user).length;
+      this.#apply({ start, end, text: asMention(user), select: [caret, caret] });
     };
     const keep = () => {
       this.#meant.add(typed.split(" ")[0]);
