@@ -14,6 +14,8 @@ from raftchat.chat.rooms.topics import set_topic
 from raftchat.chat.schedule.commands import Add, Content
 from raftchat.config import FEATURE_LEVEL
 from raftchat.server import app, server
+from raftchat.server.fast_path import pages as fast_pages
+from raftchat.server.fast_path import posts as fast_posts
 from raftchat.server.feeds import own_settings as settings_feed
 from raftchat.server.feeds.feed import Feed, declared_feeds
 from raftchat.server.feeds.frame import Frame
@@ -359,3 +361,33 @@ def test_problem_ends_after_an_hour_without_errors(team):
     assert team.problems() == [("internal_error", "Node 1 had an internal error: KeyError while testing.")]
     team.worker.raft.member["InternalError"]["AgoMs"] = 3_600_000
     assert team.problems() == []
+
+
+# Answers that are given while the worker handles a frame of the Raft process
+
+
+def test_error_after_the_leader_has_confirmed_a_page_fails_only_that_request(team):
+    with pytest.MonkeyPatch.context() as patch:
+        plant(patch, fast_pages, "is_current")
+        assert team.ask("GET", "/rooms/hall?limit=7", team.bob).json()["code"] == "internal_error"
+    assert team.texts(team.bob, "hall") == ["hello"]
+    team.assert_told("answering a request")
+
+
+def test_error_in_answering_a_committed_post_fails_only_that_request(team, monkeypatch):
+    with team.listening(team.yan) as other:
+        plant(monkeypatch, fast_posts, "is_final")
+        body, key = {"Message": "hi", "ReplyTo": team.first}, {"Idempotency-Key": "k"}
+        assert team.ask("POST", "/rooms/hall", team.bob, body, **key).json()["code"] == "internal_error"
+        team.assert_served(other)
+    team.assert_told("answering a request")
+
+
+def test_error_in_answering_a_sockets_committed_post_refuses_only_that_post(team, monkeypatch):
+    with team.listening(team.yan, "") as stream:
+        plant(monkeypatch, posts, "is_final")
+        stream.send('{"RoomName":"hall","Message":"hi","Key":"k"}')
+        while "Error" not in (frame := json.loads(stream.recv(10))):
+            pass
+        assert (frame["Error"]["code"], frame["Key"]) == ("internal_error", "k")
+        team.assert_served(stream)

@@ -66,6 +66,7 @@ CASES: list[tuple[FrameType, bytes, Callable[[memoryview], object], object]] = [
     (FrameType.JOIN_PORT, frames.encode_numbered(FrameType.JOIN_PORT, 7), frames.decode_u64, 7),
     (FrameType.JOIN, frames.encode_numbered(FrameType.JOIN, 7, b"{}"), frames.decode_numbered, (7, b"{}")),
     (FrameType.SUSPECT, frames.encode_suspect("log/é.log"), bytes, "log/é.log".encode()),
+    (FrameType.FAULT, frames.encode_fault("KeyError while testing"), bytes, b"KeyError while testing"),
     (FrameType.COMMIT, frames.encode_commit(2**64 - 1), frames.decode_u64, 2**64 - 1),
     (FrameType.LEADER, frames.encode_leader(Leader(2, 5, True)), frames.decode_leader, Leader(2, 5, True)),
     (

@@ -291,6 +291,7 @@ class WorkerServer:
     async def _sweep(self) -> None:
         for sweeps in itertools.count(1):
             await asyncio.sleep(_SWEEP_INTERVAL_S)
+            self.tick()  # First, because it closes the sockets of expired logins, and any later step may raise.
             if sweeps % _SWEEPS_PER_INDEX_CHECK == 0:
                 self._replica.expire_checks()
             if sweeps % _SWEEPS_PER_TRIM == 0:
@@ -299,7 +300,6 @@ class WorkerServer:
             for connection in list(self._server.server_state.connections):
                 if isinstance(connection, HttpProtocol):
                     connection.expire(now_s)
-            self.tick()
             self._send_counters()
             self._send_bad_indexes()
             self._send_suspects()

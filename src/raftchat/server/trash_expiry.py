@@ -9,6 +9,7 @@ import logging
 from raftchat.chat.rooms.trash import CHANGES_LEVEL, UNDATED, ExpireRoom
 from raftchat.server.access.commits import commit_change
 from raftchat.server.http.problems import Problem
+from raftchat.server.services.faults import Postponed
 from raftchat.server.services.services import Services
 from raftchat.server.services.trusted_time import trusted_time
 
@@ -18,6 +19,7 @@ log = logging.getLogger(__name__)
 class TrashExpiry:
     def __init__(self, services: Services) -> None:
         self._services = services
+        self._postponed = Postponed(services.faults, services.clock_s, "removing a room from the trash")
 
     async def run(self) -> None:
         """For one worker of each node."""
@@ -34,16 +36,21 @@ class TrashExpiry:
         # Below that level, the state cannot tell whether it was just restored.
         if not (services.replica.replayed and services.is_ready and services.link.leads) or state.level < CHANGES_LEVEL:
             return
-        rooms = state.trash.rooms
-        for key in list(rooms):
-            if key not in rooms or rooms[key].expires_ms > max(services.replica.log_time_ms, services.time_ms()):
-                continue
-            time = await trusted_time(services)
-            if (trashed := rooms.get(key)) is None:
-                continue
-            if trashed.until_ms == UNDATED:
-                if not (time.doubted_from_ms or time.is_log_ahead):
-                    await commit_change(services, ExpireRoom().command(key))
-            elif trashed.expires_ms <= time.now_ms:
-                log.info("Removing a room for good: its time in the trash is up", extra={"room": key.decode()})
+        for key in list(state.trash.rooms):
+            if key not in self._postponed:
+                with self._postponed.on_error(key):
+                    await self._serve_room(key)
+
+    async def _serve_room(self, key: bytes) -> None:
+        services, rooms = self._services, self._services.replica.state.trash.rooms
+        if key not in rooms or rooms[key].expires_ms > max(services.replica.log_time_ms, services.time_ms()):
+            return
+        time = await trusted_time(services)
+        if (trashed := rooms.get(key)) is None:
+            return
+        if trashed.until_ms == UNDATED:
+            if not (time.doubted_from_ms or time.is_log_ahead):
                 await commit_change(services, ExpireRoom().command(key))
+        elif trashed.expires_ms <= time.now_ms:
+            log.info("Removing a room for good: its time in the trash is up", extra={"room": key.decode()})
+            await commit_change(services, ExpireRoom().command(key))

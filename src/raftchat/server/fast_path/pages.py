@@ -52,8 +52,11 @@ class PageCycle(FastCycle):
     def _leader_answered(self, index: int) -> None:
         if index == 0:
             self._refuse(no_leader())
-        else:
+            return
+        try:
             self._confirmed(max(index, self._request.min_index))
+        except Exception as error:
+            self._fail(error)  # The caller is the link, where an error would end the worker.
 
     def _confirmed(self, index: int) -> None:
         if self._services.is_applied(index):
@@ -64,10 +67,9 @@ class PageCycle(FastCycle):
     async def _wait(self, index: int) -> None:
         try:
             await self._services.wait_applied(index)
-        except Problem as problem:
-            self._refuse(problem)
-        else:
             self._show()
+        except Exception as error:
+            self._fail(error)
 
     def _show(self) -> None:
         if self.disconnected:

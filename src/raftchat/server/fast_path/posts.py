@@ -134,10 +134,13 @@ class PostCycle(FastCycle):
     def end(self, session: Session | None, room: bytes, value: bytes, began_s: float, outcome: Outcome) -> None:
         """Answer a post that was proposed with this record's `value`."""
         self._began_s = began_s
-        if self._key is None or is_final(self._services, room, outcome):
-            self._decided(outcome)
-        else:
-            self._in_task(self._settle(final_outcome(self._services, session, room, value, self._key, outcome)))
+        try:
+            if self._key is None or is_final(self._services, room, outcome):
+                self._decided(outcome)
+            else:
+                self._in_task(self._settle(final_outcome(self._services, session, room, value, self._key, outcome)))
+        except Exception as error:
+            self._fail(error)  # The other posts of its batch wait for their answers.
 
     async def _settle(self, final: Coroutine[Any, Any, Outcome]) -> None:
         self._decided(await final)

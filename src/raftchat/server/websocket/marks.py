@@ -150,11 +150,11 @@ class MarkBatches:
         for socket, key, read_id, mark in batch:
             if isinstance(outcome, Failure):
                 socket.refuse((key, read_id), failed_change(outcome))
-            elif records.record(mark.account, key).changed_at < outcome.id:
-                # It had no effect, so no change of the record answers it.
-                try:
+                continue
+            try:
+                if records.record(mark.account, key).changed_at < outcome.id:
+                    # It had no effect, so no change of the record answers it.
                     require_space(self.services, mark.account, key)
-                except Problem as problem:
-                    socket.refuse((key, read_id), problem)
-                else:
                     socket.send_record(key)
+            except Exception as error:
+                socket.refuse((key, read_id), self.services.faults.problem_of("answering a read mark", error))

@@ -211,7 +211,12 @@ class SocketPosts:
         outcome: Outcome,
     ) -> None:
         """Pass a keyed post's outcome to `decided`, after further checks if it needs them."""
-        if is_final(self._services, command.key, outcome):
+        try:
+            is_settled = is_final(self._services, command.key, outcome)
+        except Exception as error:  # The other posts of its batch wait for their answers.
+            self._end(idempotency.decode(), self._services.faults.problem_of("answering a post", error))
+            return
+        if is_settled:
             decided(outcome)
             return
         # The loop keeps only a weak reference to the task.
