@@ -330,7 +330,7 @@ class FullStory(Story):
             schedule.Add(self.account, at_ms, schedule.Content(), saved_id).command(saved_key),
             schedule.Change(item.account, item.id, pick((None, 0, at_ms)), pick((None, "x"))).command(pick((key, b""))),
             schedule.Cancel(item.account, item.id).command(),
-            schedule.Fail(item.id, item.changed_at, "too_late").command(),
+            schedule.Fail(item.id, item.changed_at, "too_late", state.level >= 5 and pick((True, False))).command(),
             Command(
                 KIND_POST,
                 pick((key, item.key or key)),

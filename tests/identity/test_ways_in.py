@@ -50,11 +50,11 @@ def test_no_route_gives_a_session_to_somebody_with_everything_but_the_factor(com
 def test_these_modules_begin_sessions():
     """A new one needs a test here that it does not skip the factor."""
     root = Path(raftchat.__file__).parent
-    begins = re.compile(r"begin_session\(|BeginSession\(|new_login\(|accounts\.begin\(|login\.of\(")
+    begins = re.compile(r"begin_session\(|(?<!case )BeginSession\(|new_login\(|accounts\.begin\(|login\.of\(")
     found = {str(path.relative_to(root)) for path in root.rglob("*.py") if begins.search(path.read_text())}
     assert found == {
         *("chat/accounts/account_commands.py", "chat/accounts/reset_links.py", "chat/accounts/sign_on.py"),
-        *("chat/bots/bots.py", "import_export/roster.py"),
+        *("chat/bots/bots.py", "import_export/memberships.py"),
         *("server/actions/login.py", "server/oidc/entering.py", "server/routes/sessions.py"),
     }
 

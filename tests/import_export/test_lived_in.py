@@ -8,59 +8,17 @@ from random import Random
 
 import pytest
 
-from raftchat.chat import feature_level
 from raftchat.chat.accounts import account_commands
-from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, SessionKind
 from raftchat.chat.accounts.names import guards
 from raftchat.chat.attention.quiet import SetQuiet
 from raftchat.chat.attention.threads import BeginThread, accounts_in, mark_thread
 from raftchat.chat.bots import bots
-from raftchat.chat.commands import KIND_POST, Command, RoomTrim, delete_message, trim_json, trim_rooms
+from raftchat.chat.commands import delete_message
 from raftchat.chat.health import CreateSender
-from raftchat.chat.messages.message import encode_post
 from raftchat.chat.rooms.direct import new_key, open_direct
-from raftchat.chat.rooms.my_rooms import Mark, set_marks
 from raftchat.chat.rooms.record_rows import NOTIFY
-from raftchat.chat.state import ChatState
-from raftchat.config import Config
-from raftchat.datadir import identity, snapshot
-from raftchat.import_export.new_log import NewLog
-from tests.support.storage.exports import Outcome, exported, lines, said, slack
-
-ADMIN = By(LOCAL_ADMIN, "::1")
-NAMES = ("ada", "bob", "cyd")
-
-
-class Team(NewLog):
-    def __init__(self, folder):
-        (folder / "old/log").mkdir(parents=True)
-        super().__init__(str(folder / "old/log"), Config(), 1_700_000_000_000)
-        identity.store(str(folder / "old"), identity.bootstrap(1, ["http://127.0.0.1:12379"]))
-        self.folder, self.ids, self.sessions = folder, {}, {}
-        self.do(feature_level.raise_level(feature_level.KNOWN))
-        for name in NAMES:
-            self.register(name)
-
-    def do(self, command):
-        self.time_ms += 1
-        assert self.commit(command) is None
-        return self.last_index
-
-    def register(self, name):
-        self.ids[name] = id = self.do(account_commands.register(name, "hash"))
-        self.sessions[name] = self.do(
-            account_commands.begin_session(id, id.to_bytes(32), SessionKind.API, lifetime_ms=10**9)
-        )
-
-    def post(self, name, room=b"a", **members):
-        return self.do(Command(KIND_POST, room, encode_post(name, str(self.last_index + 1), members)))
-
-    def mark(self, name, room, **chosen):
-        self.do(set_marks([Mark(self.ids[name], self.sessions[name], room.decode(), **chosen)]))
-
-    def moved(self):
-        out = Outcome(self.folder, ("jsonl", str(exported(self.folder / "old"))))
-        return out, ChatState.decode(*snapshot.load_state(snapshot.paths(str(self.folder / "data/snapshots"))[0]))
+from tests.import_export.lived_in import ADMIN, NAMES, Team
+from tests.support.storage.exports import Outcome, lines, said, slack
 
 
 @pytest.fixture
@@ -124,18 +82,17 @@ def test_every_thread_keeps_its_followers(team, root_is_deleted):
         if root_is_deleted:
             team.do(delete_message(b"a", root, team.ids["ada"]))
     out, state = team.moved()
-    new_roots = [message["ID"] for message in out.messages if "Thread" not in message]
+    new_roots = dict.fromkeys(message.get("Thread", message["ID"]) for message in out.messages)
     assert [followers(state, root) for root in new_roots] == [followers(team.state, root) for root in roots]
 
 
 def test_a_thread_keeps_its_followers_when_retention_has_taken_its_first_message(team):
     root = team.post("ada")
     team.do(BeginThread(root, [team.ids["ada"]]).command(b"a"))
-    size_bytes = team.state.rooms[b"a"].bytes
-    reply = team.post("bob", ReplyTo=root, Thread=root)
-    team.do(trim_rooms([trim_json(RoomTrim(b"a", team.state.rooms[b"a"].floor, reply, 1, size_bytes, reply))]))
+    team.post("bob", ReplyTo=root, Thread=root)
+    team.expire(b"a", 1)
     out, state = team.moved()
-    assert [followers(state, id) for id in out.column("ID")] == [{"ada", "bob"}]
+    assert [followers(state, id) for id in out.column("Thread")] == [{"ada", "bob"}]
 
 
 def test_a_namesake_gets_neither_messages_nor_mentions_of_a_deleted_account(team):

@@ -56,7 +56,7 @@ def test_profiles_settings_and_notes_come_from_slack_and_survive_our_own_export(
     assert (out.rooms["general"]["Archived"], out.column("Message")) == (True, ["hi"])
 
     news = {"Room": "news", "Kind": "public", "Title": "News", "Archived": True, "Announcements": True}
-    news["Members"] = [{"User": "yan", "Joined": True, "Starred": False, "Notify": "mentions"}]
+    news["Members"] = [{"User": "yan", "Joined": True, "Starred": False, "Notify": "mentions", "ByDefault": False}]
     out.path.write_text(out.path.read_text() + Path(lines(tmp_path / "news", news)).read_text())
     (tmp_path / "again").mkdir()
     again = Outcome(tmp_path / "again", ("jsonl", str(out.path)))

@@ -121,7 +121,7 @@ def test_an_export_names_a_damaged_file(tmp_path):
     more = {"__uploads/a/a": b"rots", "__uploads/b/b": b"stays"}
     imported(tmp_path / "data", slack(tmp_path, said(1, "", files=files), more=more))
     (tmp_path / "data/files" / sha256(b"rots").hexdigest()).write_bytes(b"rats")
-    counts, missing, _ = export(str(tmp_path / "data"), str(tmp_path / "team.jsonl"), lambda done, total: None)
+    counts, missing, *_ = export(str(tmp_path / "data"), str(tmp_path / "team.jsonl"), lambda done, total: None)
     assert (counts.files, [what.split(",")[0] for what in missing]) == (1, ["a in general"])
     assert [path.read_bytes() for path in (tmp_path / "team.files").iterdir()] == [b"stays"]
 

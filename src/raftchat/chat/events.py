@@ -159,7 +159,7 @@ class MessageExported(Exported):
     key: bytes
     id: int
     thread: int
-    """The thread that it begins after an import: its own ID, or that of a first message which is gone."""
+    """The thread that its line describes: its own ID, or for the first reply to a message that is gone, that one's."""
 
 
 @dataclass(frozen=True, slots=True)

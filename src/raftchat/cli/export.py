@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections import Counter
+
 import click
 
 from raftchat.cli import output
@@ -19,7 +21,8 @@ Examples:
   raft-chat import jsonl team.jsonl --data-dir ./new
 
 Without --as or --public, the export holds private rooms, direct messages and password hashes: keep it like a backup. It
-never holds logins, tokens, invites, hooks, read marks, deleted messages or earlier texts of edited ones.
+never holds logins, tokens, invites, hooks, read marks, the audit log, the trash, deleted messages or earlier texts of
+edited ones.
 
 Exit codes: 0 done, 2 wrong usage, 3 cannot read or write, 4 corrupt data, missing files, or an entry that cannot be
 applied and was left out.
@@ -43,10 +46,12 @@ def export(destination: str, node_id: int, data_dir: str | None, account: str | 
     if destination == "-" or destination.lower().endswith((".zip", ".gz")):
         raise click.UsageError("an export is a plain file with a folder beside it; name it like team.jsonl")
     with output.exit_on_error(), output.progress(f"Exporting {source}") as on_progress:
-        counts, missing, left_out = exporting.export(
+        counts, missing, left_out, losses = exporting.export(
             source, destination, on_progress, seen_by="" if public else account
         )
     output.echo(f"{destination}: {counts}" + (f" in {exporting.files_folder(destination)}" if counts.files else ""))
+    for what, count in Counter(loss.what for loss in losses).items():
+        output.echo(f"{count:8} {what}")
     for what in missing:
         output.echo(f"missing or damaged on this node: {what}", is_bad=True)
     for entry in left_out:

@@ -11,7 +11,7 @@ from raftchat.chat.bots.layout import checked_layout
 from raftchat.chat.errors import Refused
 from raftchat.chat.messages.message import encode_post, fitting_record, members_of
 from raftchat.config import Config
-from raftchat.import_export.roster import Lose
+from raftchat.import_export.model import Lose
 
 NAMES = ("Layout", "Fallback", "Source", "Streaming", "Assistant")
 

@@ -30,8 +30,10 @@ from raftchat.datadir.errors import CorruptFile, StorageError
 from raftchat.datadir.file_store import STEP_BYTES, FileStore
 from raftchat.datadir.files import sync_directory
 from raftchat.import_export.jsonl import VERSION
-from raftchat.import_export.model import Counts
+from raftchat.import_export.left_out import left_out_of, losses_in
+from raftchat.import_export.model import Counts, Loss
 from raftchat.import_export.passwords import private_opener
+from raftchat.units import rfc3339
 
 log = logging.getLogger(__name__)
 
@@ -44,6 +46,8 @@ class Written(NamedTuple):
     """The files that this node lacks or has damaged."""
     left_out: list[LeftOut]
     """The entries that cannot be applied."""
+    losses: list[Loss]
+    """What no export holds, of a whole one."""
 
 
 def files_folder(destination: str) -> Path:
@@ -105,7 +109,7 @@ def _write(
             raise
     os.rename(destination + ".tmp", destination)
     sync_directory(os.path.dirname(os.path.abspath(destination)))
-    return Written(writer.counts(), writer.missing, left_out)
+    return Written(writer.counts(), writer.missing, left_out, list(losses_in(writer.left_out)))
 
 
 class _Export:
@@ -126,6 +130,9 @@ class _Export:
         self._messages = 0
         self._orphaned: set[int] = set()
         """The threads so far whose first message is gone."""
+        self._purged: set[int] = set()
+        """The messages so far that the leader was about to delete."""
+        self.left_out = left_out_of(state) if self._is_whole else {}
         self._copied: set[str] = set()
         self.missing: list[str] = []
 
@@ -137,7 +144,8 @@ class _Export:
 
     def lines(self, on_progress: OnProgress) -> Iterator[dict[str, Any]]:
         state = self._state
-        team = self._line(TeamExported({"Export": VERSION}, self._is_whole, self._copy))
+        head = {"Export": VERSION, "ReservedNames": list(self._reserved_names()), "LeftOut": self.left_out}
+        team = self._line(TeamExported(head, self._is_whole, self._copy))
         yield {name: value for name, value in team.items() if name != "Groups" or self._people is None}
         for one in sorted(self._accounts(), key=lambda account: account.name):
             yield self._line(AccountExported({"Account": one.name}, self._is_whole, self._copy, one.id))
@@ -148,11 +156,21 @@ class _Export:
         done = 0
         for done, (id, key) in enumerate(heapq.merge(*map(self._ids, keys)), 1):
             if not state.changes.is_deleted(id):
-                yield self._message(key, id)
+                yield from self._message(key, id)
             if done % 1000 == 0 or done == total:
                 on_progress(size_bytes * done // total, size_bytes)
         if done != total:
             raise CorruptFile("log", f"it holds {done} of {total} messages; `raft-chat verify` tells more")
+
+    def _reserved_names(self) -> Iterator[dict[str, Any]]:
+        """The names without a room that are still private, or have settings. Only a whole export may tell them."""
+        state = self._state
+        keys = {*state.access.rooms, *state.policies.rooms, *state.room_settings.of} if self._is_whole else set()
+        for key in sorted(keys.difference(self._keys)):
+            line = {"Room": key.decode(), "Kind": "private"}
+            if key not in state.trash.rooms:  # Its title and topic were deleted with it.
+                line = self._line(RoomExported(line, False, self._copy, key))
+            yield line
 
     def _line(self, exported: Exported) -> dict[str, Any]:
         """With the members that the parts of the state add, unless they are empty."""
@@ -165,23 +183,34 @@ class _Export:
             yield from ((id, key) for id in ids)
             after = ids[-1]
 
-    def _message(self, key: bytes, id: int) -> dict[str, Any]:
+    def _message(self, key: bytes, id: int) -> Iterator[dict[str, Any]]:
+        """Its line, unless an administrator has ordered its deletion. No import would carry that out."""
         (post,) = orjson.loads(render_messages(self._state, self._reader, key, [id]))
+        if any(purge.covers(id, post) for purge in self._state.purges.by_id.values()):
+            self._purged.add(id)
+            return
         line = {"RoomName": key.decode(), **post}
         names = {post["User"], *post.get("Mentions", ())}
         # An import creates all accounts first, so their IDs no longer show that a name meant somebody else.
         if later := [name for name in names if (account := self._state.accounts.named(name)) and account.id > id]:
             line["Namesakes"] = sorted(later)
         thread = self._thread_begun_by(key, id, post.get("Thread", id))
+        if thread != id:
+            line["FirstMessage"] = self._gone(key, thread)
         self._state.tell(MessageExported(line, self._is_whole, self._copy, key, id, thread))
         self._messages += 1
-        return line
+        yield line
+
+    def _gone(self, key: bytes, root: int) -> dict[str, str]:
+        """Why a thread's first message is gone, and where it stood."""
+        entries = self._reader.entries(root, root) if root >= self._state.rooms[key].floor else ()
+        return {"Gone": "deleted", "PostedAt": rfc3339(entries[0].time_ms).decode()} if entries else {"Gone": "expired"}
 
     def _thread_begun_by(self, key: bytes, id: int, root: int) -> int:
-        """In an import, the first reply takes the place of a first message that is gone."""
+        """The thread that a line describes: its own, or for the first reply to a message that is gone, that one's."""
         if root == id or root in self._orphaned:
             return id
-        if root >= self._state.rooms[key].floor and not self._state.changes.is_deleted(root):
+        if root >= self._state.rooms[key].floor and not (self._state.changes.is_deleted(root) or root in self._purged):
             return id
         self._orphaned.add(root)
         return root

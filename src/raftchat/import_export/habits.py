@@ -12,9 +12,9 @@ from raftchat.chat.team import calls, emoji, groups
 from raftchat.chat.text import room_key
 from raftchat.import_export.bot_members import checked_members
 from raftchat.import_export.history import History
-from raftchat.import_export.model import Emoji, Group, Scheduled, Team
+from raftchat.import_export.model import Emoji, Group, Lose, Scheduled, Team
 from raftchat.import_export.new_log import NewLog
-from raftchat.import_export.roster import Lose, Roster
+from raftchat.import_export.roster import Roster
 from raftchat.import_export.staging import Staging
 from raftchat.slack_text.emoji_names import emoji_of
 from raftchat.units import rfc3339
@@ -97,5 +97,8 @@ class Habits:
         content = Content(text, about, item.thread_only, files, *of_bot)
         refusal = self._log.commit(Add(account.id, item.at_ms, content).command(key))
         if failure and not refusal:
-            self._log.append(Fail(self._log.last_index, 0, failure).command())
+            self._log.append(Fail(self._log.last_index, 0, failure, item.is_told).command())
+            if not item.failure:
+                where = f"{item.room}, {rfc3339(item.at_ms).decode()}, {item.user}"
+                self._lose("scheduled message whose room or thread is gone: its writer is told", where)
         return refusal

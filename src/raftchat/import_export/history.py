@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from bisect import bisect_left
+from collections import deque
 from collections.abc import Hashable, Iterable, Iterator
 from functools import cached_property, partial
 from itertools import zip_longest
 from typing import Any
 
 from raftchat.chat.attention.threads import accounts_in
-from raftchat.chat.commands import KIND_POST, Command
+from raftchat.chat.commands import KIND_NOOP, KIND_POST, Command, delete_message
 from raftchat.chat.conversation.commands import is_emoji, pin, react
 from raftchat.chat.conversation.mentions import EVERYBODY, fitting, mentions_in
 from raftchat.chat.events import MessageImported
@@ -17,10 +18,10 @@ from raftchat.chat.files.attachments import ATTACHMENTS_MAX
 from raftchat.chat.messages.message import encode_post
 from raftchat.chat.team.emoji import name_in
 from raftchat.import_export.bot_members import checked_members
-from raftchat.import_export.model import MALFORMED, MISSING_FILE, UNREADABLE, Message
+from raftchat.import_export.model import MALFORMED, MISSING_FILE, UNREADABLE, GoneMessage, Lose, Message
 from raftchat.import_export.new_log import NewLog
 from raftchat.import_export.overlap import Copies, distinct
-from raftchat.import_export.roster import Lose, Roster
+from raftchat.import_export.roster import Roster
 from raftchat.import_export.staging import Ref
 from raftchat.slack_text.emoji_names import usual_form
 from raftchat.slack_text.markdown import without_half_link
@@ -39,13 +40,30 @@ class History:
         self._ids: dict[Ref, int] = {}
         self._last_commands: list[Command] = []
 
-    def add_all(self, messages: Iterable[tuple[int, Message]], *, may_overlap: bool) -> None:
-        """Messages must come in order of time, each with the number of its export."""
+    def add_all(
+        self, messages: Iterable[tuple[int, Message]], gone: Iterable[tuple[int, GoneMessage]], *, may_overlap: bool
+    ) -> None:
+        """Messages must come in order of time. Each of both kinds comes with the number of its export."""
+        # Another export may have what is gone from this one. Only the replies can tell (`_thread`).
+        waiting = deque(() if may_overlap else sorted(gone, key=lambda found: found[1].time_ms))
         for copies in distinct(messages, self._place) if may_overlap else ([one] for one in messages):
+            while waiting and waiting[0][1].time_ms <= copies[0][1].time_ms:
+                self._add_gone(*waiting.popleft())
             self._add(copies)
         for command in self._last_commands:
             self._log.append(command)
         self._roster.attention.add_followers()
+
+    def _add_gone(self, source: int, gone: GoneMessage) -> dict[str, int]:
+        """Give an ID to a thread's first message that is gone. Returns the members of a reply to it."""
+        if gone.time_ms and (key := self._roster.keys.get((source, gone.room))):
+            self._log.time_ms = max(self._log.time_ms, gone.time_ms)
+            id = self._log.append(Command(KIND_POST, key, encode_post("", "")))
+            self._log.append(delete_message(key, id, 0))
+        else:  # Like every message that retention has removed, it is below the first one of its room.
+            id = self._log.append(Command(KIND_NOOP, b"", b""))
+        members = self._threads[source, gone.room, gone.ref] = {"ReplyTo": id, "Thread": id}
+        return members
 
     def id_of(self, parent: Ref) -> int:
         """The new ID of one of the `parents`. 0: it was not imported."""
@@ -68,8 +86,8 @@ class History:
             return
         self._log.time_ms = message.time_ms
         user = self._roster.author(source, message.user, is_program=message.hook is not None)
+        members: dict[str, Any] = {**self._thread(key, copies), "Hook": message.hook}
         id = self._log.last_index + 1
-        members: dict[str, Any] = {**self._thread(key, copies, id), "Hook": message.hook}
         members["Guest"], members["Call"] = message.guest, message.call
         if message.of_bot:
             members |= checked_members(message.of_bot, text, self._log.config, self._lose, _where(key, message))
@@ -147,21 +165,26 @@ class History:
                 stored.append({name: value for name, value in file.items() if name != "ID"})
         return "\n".join(lines).replace("\0", ""), stored
 
-    def _thread(self, key: bytes, copies: Copies, id: int) -> dict[str, int]:
+    def _thread(self, key: bytes, copies: Copies) -> dict[str, int]:
+        """`ReplyTo` and `Thread` of the message that is written next."""
         replies = [(source, copy) for source, copy in copies if copy.reply_to or copy.thread]
         above = ((source, copy.room, ref) for source, copy in replies for ref in (copy.reply_to, copy.thread))
         members = next(filter(None, map(self._threads.get, above)), {})
-        if not members and any(copy.reply_to for _, copy in replies):
+        if not members and (own := next((each for each in replies if self._roster.is_own(each[0])), None)):
+            source, copy = own
+            members = self._add_gone(source, GoneMessage(copy.room, copy.thread or copy.reply_to, copy.time_ms))
+        elif not members and any(copy.reply_to for _, copy in replies):
             self._lose("first message of a thread: its first reply takes its place", _where(key, copies[0][1]))
+        id = self._log.last_index + 1
         first = members.get("Thread", id)
         for source, copy in replies:  # For later replies, also in an export that lacks the thread's beginning.
             self._threads.setdefault(
                 (source, copy.room, copy.thread or copy.reply_to), {"ReplyTo": first, "Thread": first}
             )
         for source, copy in copies:
-            if (own := (source, copy.room, copy.ref)) in self._parents:
-                self._threads[own] = {"ReplyTo": id, "Thread": first}
-                self._ids[own] = id
+            if (ref := (source, copy.room, copy.ref)) in self._parents:
+                self._threads[ref] = {"ReplyTo": id, "Thread": first}
+                self._ids[ref] = id
         return members
 
     def _mentions(self, source: int, key: bytes, message: Message) -> list[str]:

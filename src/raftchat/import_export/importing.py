@@ -35,7 +35,7 @@ from raftchat.import_export.habits import Habits
 from raftchat.import_export.history import WITHOUT_ROOM, History
 from raftchat.import_export.jsonl import JsonlReader
 from raftchat.import_export.mattermost import MattermostReader
-from raftchat.import_export.model import BadExport, Counts, Loss, Message, Person, Reader, Room, Team
+from raftchat.import_export.model import BadExport, Counts, GoneMessage, Loss, Message, Person, Reader, Room, Team
 from raftchat.import_export.new_log import NewLog
 from raftchat.import_export.passwords import FirstPasswords, private_opener
 from raftchat.import_export.people_list import PeopleList
@@ -138,7 +138,7 @@ def _import(plan: Plan, step: Step, on_found: Callable[[Counts], None], stack: E
                 staging.read(source, reader, _summing(on_progress, reader.size_bytes))
             _require_content(staging, source, kind, path)
         staging.finish()
-        rooms = {(source, room.ref) for source, room in staging.items(Room)}
+        rooms = {(source, room.ref) for source, room in staging.items(Room) if not room.is_reserved}
         people = {person.name for _, person in staging.items(Person)}
         on_found(Counts(len(people), len(rooms), staging.totals()[0], len(store.hashes())))
         with open(Path(plan.data_dir, REPORT), "w", encoding="utf-8", opener=private_opener) as report:
@@ -150,9 +150,10 @@ def _import(plan: Plan, step: Step, on_found: Callable[[Counts], None], stack: E
     for digest in store.hashes():
         if not state.files.kept_until_ms(digest):
             store.remove(digest)
-    listed = len(state.my_rooms.created) + len(state.access.rooms)
+    listed = len(state.my_rooms.created) + sum(not state.access.is_vacant(key) for key in state.access.rooms)
+    messages = state.rooms.message_count - sum(len(state.changes.deleted_ids(key)) for key in state.rooms)
     locked_out = sum(not (each.password_hash or each.disabled or each.is_bot) for each in state.accounts.by_id.values())
-    counts = Counts(len(state.accounts), listed, state.rooms.message_count, len(store.hashes()))
+    counts = Counts(len(state.accounts), listed, messages, len(store.hashes()))
     return Imported(counts, losses, new, locked_out, state.accounts.admins, state.team.closed)
 
 
@@ -221,7 +222,7 @@ def _write_log(
     work = Path(plan.data_dir, identity.IMPORTING)
     shutil.rmtree(work / "log", ignore_errors=True)
     (work / "log").mkdir()
-    first_ms = staging.totals()[2]
+    first_ms = min(filter(None, (staging.totals()[2], *(gone.time_ms for _, gone in staging.items(GoneMessage)))))
     with closing(NewLog(str(work / "log"), Config(), first_ms)) as new:
         new.commit(feature_level.raise_level(feature_level.KNOWN))
         # Whoever did not ask for the list may count on the setup link, which an administrator would close.
@@ -240,7 +241,7 @@ def _write_log(
         roster.add_rooms()
         history = History(new, roster, staging.parents(), lose)
         with step("Merging messages by time") as on_progress:
-            history.add_all(_messages(staging, on_progress), may_overlap=not is_single)
+            history.add_all(_messages(staging, on_progress), staging.items(GoneMessage), may_overlap=not is_single)
         Habits(new, staging, roster, history, lose).add_all()
         roster.finish(retention=is_single, closed=plan.closed)
     identity.store(str(work), identity.bootstrap(1, plan.urls, new.digest.hexdigest()))

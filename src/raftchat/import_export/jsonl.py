@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Iterable, Iterator
+from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from typing import IO, Any
 
@@ -13,16 +14,20 @@ from raftchat.chat.addresses import URL_SIZE_MAX
 from raftchat.chat.attention.quiet import day_bits
 from raftchat.chat.bots.options import Options
 from raftchat.chat.retention.policy import Policy
+from raftchat.chat.rooms.direct import PEOPLE_MAX
 from raftchat.chat.rooms.record_rows import NOTIFY
 from raftchat.chat.schedule.commands import FAILURE_PATTERN
 from raftchat.import_export import bot_members
 from raftchat.import_export.archive import Archive
+from raftchat.import_export.left_out import losses_in
 from raftchat.import_export.model import (
     MALFORMED,
     BadExport,
     Emoji,
+    GoneMessage,
     Group,
     Item,
+    Loss,
     Member,
     Message,
     Part,
@@ -38,10 +43,14 @@ VERSION = 1
 _READ_HERE = frozenset(
     (
         *("RoomName", "Room", "ID", "PostedAt", "EditedAt", "User", "Message", "ReplyTo", "Thread", "Pinned", "Guest"),
-        *("Hook", "Mentions", "Reactions", "Files", "ThreadOnly", "Namesakes", "Call", "Reminder"),
+        *("Hook", "Mentions", "Reactions", "Files", "ThreadOnly", "Namesakes", "Call", "Reminder", "FirstMessage"),
         *bot_members.NAMES,
     )
 )
+_NOT_IN_OLD_EXPORTS = [
+    Loss(f"export of 0.4.0 or older: {what}", "export again with this version to keep that as it was")
+    for what in ("names of deleted private rooms are free again", "pushes are on, to the usual services")
+]
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 
 
@@ -65,12 +74,10 @@ class JsonlReader:
         if "Export" in line:
             if line["Export"] != VERSION:
                 raise BadExport(f"{self._name} has the format {line['Export']}: import it with a newer raft-chat")
-            logo = _file(line["Logo"]) if line.get("Logo") else None
-            team = Team(text(line.get("Team")), logo, _retention(line, cluster=True), closed=bool(line.get("Closed")))
-            team.call_url, team.require_factor = text(line.get("CallURL")), text(line.get("RequireFactor"))
-            yield team
-            yield from (Group(name, [*map(text, users)]) for name, users in (line.get("Groups") or {}).items())
-            yield from (Emoji(name, _file(picture)) for name, picture in (line.get("Emoji") or {}).items())
+            try:
+                yield from _head(line)
+            except MALFORMED as error:  # Without this line, a closed team would be open.
+                raise BadExport(f"{self._name}, line {number}: the team cannot be read: {error}") from None
         elif "Account" in line:
             person = Person(text(line["Account"]), line.get("Role") == "admin", bool(line.get("Disabled")))
             person.external = line.get("Role") == "external"
@@ -100,7 +107,22 @@ class JsonlReader:
         else:
             message = _message(text(line["RoomName"]), line.get("Post", line), number)
             yield from _room_of_message(message.room, line.get("Room") or {})
+            if first := line.get("FirstMessage"):
+                time_ms = max(1, _ms(first["PostedAt"])) if first["Gone"] == "deleted" else 0
+                yield GoneMessage(message.room, message.thread, time_ms)
             yield message
+
+
+def _head(line: dict[str, Any]) -> Iterator[Item]:
+    logo = _file(line["Logo"]) if line.get("Logo") else None
+    team = Team(text(line.get("Team")), logo, _retention(line, cluster=True), closed=bool(line.get("Closed")))
+    team.call_url, team.require_factor = text(line.get("CallURL")), text(line.get("RequireFactor"))
+    team.push = line.get("Push")
+    yield team
+    yield from (Group(name, [*map(text, users)]) for name, users in (line.get("Groups") or {}).items())
+    yield from (Emoji(name, _file(picture)) for name, picture in (line.get("Emoji") or {}).items())
+    yield from (replace(_described_room(each), is_reserved=True) for each in line.get("ReservedNames") or ())
+    yield from losses_in(line.get("LeftOut") or {})
 
 
 def _scheduled(user: str, given: dict[str, Any]) -> Scheduled:
@@ -114,6 +136,8 @@ def _scheduled(user: str, given: dict[str, Any]) -> Scheduled:
     item.failure = text(given.get("Error"))
     if not re.fullmatch(f"({FAILURE_PATTERN})?", item.failure):
         raise ValueError("Error is not a code")
+    # Older exports do not say. A node sends the notice within a second of the failure.
+    item.is_told = bool(item.failure and given.get("Told", True))
     return item
 
 
@@ -127,20 +151,33 @@ def _room_of_message(name: str, about: dict[str, Any]) -> Iterator[Item]:
 
 
 def _room(line: dict[str, Any]) -> Iterator[Item]:
+    room, members = _described_room(line), line.get("Members") or ()
+    if is_old := any("Joined" in one and "ByDefault" not in one for one in members):
+        room.retention_by_owner = None if room.kind == "private" else False
+        yield from _NOT_IN_OLD_EXPORTS
+    yield room
+    for one in members:
+        notify = one["Notify"] if one.get("Notify") in NOTIFY else "mentions"
+        flags = bool(one.get("Owner")), bool(one.get("Joined", True)), bool(one.get("Starred"))
+        member = Member(room.ref, text(one["User"]), *flags, notify)
+        if room.kind == "public" and not member.starred and notify == "mentions":
+            member.by_default = None if is_old and member.joined else bool(one.get("ByDefault"))
+        yield member
+
+
+def _described_room(line: dict[str, Any]) -> Room:
     name, kind = text(line["Room"]), line.get("Kind", "public")
     if kind not in ("public", "private", "direct"):
         raise ValueError("Kind is public, private or direct")
-    yield _with_settings(Room(name, name, kind, text(line.get("Topic")), _retention(line, cluster=False)), line)
-    for one in line.get("Members") or ():
-        notify = one["Notify"] if one.get("Notify") in NOTIFY else "mentions"
-        flags = bool(one.get("Owner")), bool(one.get("Joined", True)), bool(one.get("Starred"))
-        yield Member(name, text(one["User"]), *flags, notify)
+    room = Room(name, name, kind, text(line.get("Topic")), _retention(line, cluster=False), has_all_owners=True)
+    room.retention_by_owner = bool(line.get("RetentionByOwner"))
+    return _with_settings(room, line)
 
 
 def _with_settings(room: Room, line: dict[str, Any]) -> Room:
     room.title, room.is_notes = text(line.get("Title")), bool(line.get("Notes"))
     room.archived, room.announcements = bool(line.get("Archived")), bool(line.get("Announcements"))
-    room.has_deleted_members = bool(line.get("DeletedMembers"))
+    room.deleted_members = max(0, min(int(line.get("DeletedMembers") or 0), PEOPLE_MAX))
     return room
 
 

@@ -17,6 +17,9 @@ NAMELESS_BOT = "bot"
 MISSING_FILE = "(file not imported: "
 """Begins the line that stands for a file in a message's text."""
 
+Lose = Callable[[str, str], None]
+"""Reports a `Loss`, given its members."""
+
 
 class BadExport(StorageError):
     """The export as a whole cannot be used."""
@@ -36,6 +39,8 @@ class Team:
     """As `Closed` of `/team/profile`."""
     call_url: str = ""
     require_factor: str = ""
+    push: Any = None
+    """As raft-chat's export has it. It may be malformed."""
 
 
 @dataclass(slots=True)
@@ -87,7 +92,14 @@ class Room:
     title: str = ""
     is_notes: bool = False
     """A direct room of one person with themselves."""
-    has_deleted_members: bool = False
+    deleted_members: int = 0
+    """How many people of a direct room have no account any more."""
+    has_all_owners: bool = False
+    """The export names its owners, so nobody else becomes one."""
+    retention_by_owner: bool | None = False
+    """As `Policy.by_owner`. None: the export does not say."""
+    is_reserved: bool = False
+    """There is no such room, but its name is still private or has settings."""
 
 
 @dataclass(slots=True)
@@ -101,6 +113,8 @@ class Member:
     notify: str = "mentions"
     read_ms: int = 0
     """The room's later messages are unread. 0: all are read."""
+    by_default: bool | None = False
+    """The person has never used the public room, so its external people do not see them. None: perhaps."""
 
 
 @dataclass(slots=True)
@@ -176,6 +190,8 @@ class Scheduled:
     thread_only: bool = False
     files: list[dict[str, Any]] = field(default_factory=list)
     failure: str = ""
+    is_told: bool = False
+    """Its writer has had the notice of that failure."""
     of_bot: dict[str, Any] = field(default_factory=dict)
 
 
@@ -198,6 +214,16 @@ class Deletion:
 
 
 @dataclass(slots=True)
+class GoneMessage:
+    """The first message of a thread, which only its replies still name."""
+
+    room: str
+    ref: str
+    time_ms: int
+    """When it was posted, if somebody deleted it. 0: retention removed it."""
+
+
+@dataclass(slots=True)
 class Loss:
     """Something that cannot come along, or not as it was."""
 
@@ -206,7 +232,7 @@ class Loss:
     where: str
 
 
-Item = Team | Person | Room | Member | Message | Group | Emoji | Scheduled | Alias | Deletion | Loss
+Item = Team | Person | Room | Member | Message | Group | Emoji | Scheduled | Alias | Deletion | GoneMessage | Loss
 
 
 class Counts(NamedTuple):

@@ -8,8 +8,9 @@ from __future__ import annotations
 
 import re
 import unicodedata
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Callable, Iterator
+from dataclasses import replace
 from itertools import count
 from typing import Any
 
@@ -18,7 +19,7 @@ import xxhash
 
 from raftchat.chat import commands, invisible
 from raftchat.chat.accounts import account_commands, externals, profiles, reset_links, sign_on
-from raftchat.chat.accounts.account_commands import DIGEST_SIZE_BYTES, LOCAL_ADMIN, By, Role, SessionKind
+from raftchat.chat.accounts.account_commands import DIGEST_SIZE_BYTES, LOCAL_ADMIN, By, Role
 from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.accounts.names import check_account_name, guards
 from raftchat.chat.addresses import URL_SIZE_MAX
@@ -37,17 +38,19 @@ from raftchat.config import NAME_SIZE_MAX_BYTES
 from raftchat.import_export.attention import Attention
 from raftchat.import_export.factors import add_factors, add_rule
 from raftchat.import_export.look_alikes import look_alikes
-from raftchat.import_export.model import NAMELESS_BOT, BadExport, Member, Message, Person, Room, Team
+from raftchat.import_export.memberships import Memberships
+from raftchat.import_export.model import NAMELESS_BOT, BadExport, Lose, Member, Message, Person, Room, Team
 from raftchat.import_export.new_log import NewLog
 from raftchat.import_export.people_list import PeopleList
+from raftchat.import_export.pushes import add_push_policy
+from raftchat.import_export.reserved_names import ReservedNames
 from raftchat.import_export.staging import Staging
+from raftchat.import_export.stand_ins import StandIns
 
-Lose = Callable[[str, str], None]
-"""Takes the members of a `Loss`."""
+Ref = tuple[int, str]
+"""The number of an export, and a room's `ref`."""
 
 _IMPORT = By(LOCAL_ADMIN, "import")
-_FOR_EVER_MS = 1 << 42
-_NO_ROOM = "/"
 _TIME_ZONE = re.compile(r"UTC|[A-Z][A-Za-z]{1,15}(/[\w+-]{1,23}){1,2}", re.ASCII)
 
 
@@ -62,11 +65,15 @@ class Roster:
         self._enabled: set[int] = set()
         self._externals: dict[int, int] = {}
         """The end of each one's access. They get their role last, so that their earlier reactions count."""
-        self._marks: dict[tuple[int, bytes], Member] = {}
-        self._sessions: dict[int, int] = {}
+        self._guests: dict[tuple[int, int], set[bytes]] = {}
+        """By the number of an export and an account that is external in it: the keys of its rooms there."""
+        self._memberships = Memberships(log)
+        self._stand_ins = StandIns(log, _IMPORT)
         self._visitors: list[tuple[bytes, int]] = []
         self._own = {source for source, team in staging.items(Team) if not team.ref}
         """The numbers of raft-chat's exports."""
+        own_rooms = [room for source, room in staging.items(Room) if source in self._own and room.kind != "implied"]
+        self._reserved = ReservedNames(log, self._stand_ins, own_rooms, lose)
         self._aliases = staging.aliases()
         self._nameless: set[str] = set()
         self._private: dict[tuple[str, frozenset[int]], list[tuple[int, str]]] = defaultdict(list)
@@ -96,7 +103,7 @@ class Roster:
             if (account := by_name.get(person.name) or self._register(person, hash_of)) is not None:
                 self.accounts[source, person.name] = by_name[person.name] = account
                 self._add_profile(account, person)
-                self._note_external(account, person)
+                self._note_external(source, account, person)
                 if person.factors and (why := add_factors(self._log, account, person.factors)):
                     self._lose(f"second factor: {why}", account.name)
                 if person.sign_on:
@@ -126,19 +133,29 @@ class Roster:
             self._lose("person who is disabled in one of the exports: the account is disabled", name)
         return {person.name for person in deciding} - disabled
 
-    def _note_external(self, account: Account, person: Person) -> None:
+    def _note_external(self, source: int, account: Account, person: Person) -> None:
         """Whoever is a guest in one export becomes external, which gives the fewest rights."""
         if person.external and account.role is Role.ADMIN:
             self._lose("role of a guest who is also an administrator", account.name)
         elif person.external:
-            self._externals.setdefault(account.id, person.until_ms)
+            ends = filter(None, (self._externals.get(account.id), person.until_ms))
+            self._externals[account.id] = min(ends, default=0)
+            self._guests[source, account.id] = set()
 
     def _add_externals(self) -> None:
         for id, until_ms in self._externals.items():
             self._log.append(account_commands.set_role(id, Role.EXTERNAL, _IMPORT, until_ms))
-        for id, key in self._marks:
-            if id in self._externals and key not in self._state.access.rooms:
+        people = {(source, account.id) for (source, _), account in self.accounts.items()}
+        sources = {source for source, _ in self._public}
+        for id, key in self._memberships.listed:
+            if id not in self._externals or key in self._state.access.rooms:
+                continue
+            parts = [(source, id) for source in sources if (source, key) in self._public]
+            if all(part in people and key in self._guests.get(part, (key,)) for part in parts):
                 self._log.append(externals.AddToRoom(id, *_IMPORT).command(key))
+            else:
+                where = f"{self._state.accounts.by_id[id].name} in {key.decode()}"
+                self._lose("external person: not in a room with another export's messages too", where)
 
     def _add_quiet_hours(self, account: Account, begin: str, end: str) -> None:
         known = self._state.quiet.of(account.id)
@@ -265,12 +282,18 @@ class Roster:
             else:
                 with_strangers.add((source, member.room))
         with_members = {source for source, _ in members}
-        self._leave_all_rooms(sorted({one.id for (source, _), one in self.accounts.items() if source in with_members}))
+        self._settle_defaults(members)
+        by_default = {ref: [id for id in found if found[id].by_default] for ref, found in members.items()}
+        rooms_to_come = Counter(id for ids in by_default.values() for id in ids)
+        with_rooms = {one.id for (source, _), one in self.accounts.items() if source in with_members}
+        self._memberships.end_defaults(with_rooms - rooms_to_come.keys())
         described = {source for source, _ in self._staging.items(Team)}
         closed = self._closed_teams()
         # A whole export describes every room. If a description is missing or damaged, the room may be private.
         rooms = [one for one in self._staging.items(Room) if one[1].kind != "implied" or one[0] not in described]
-        rooms.sort(key=lambda found: found[1].kind == "implied")
+        rooms = [one for one in rooms if not one[1].is_reserved]
+        # The more accounts are in a room by default, the older it is. In that order, few have to leave a room.
+        rooms.sort(key=lambda one: (one[1].kind == "implied", one[0], -len(by_default.get((one[0], one[1].ref), ()))))
         used = dict.fromkeys(self._staging.rooms_with_messages())
         rooms += [(source, Room(ref, ref, "private")) for source, ref in used]
         seen = set()
@@ -286,17 +309,26 @@ class Roster:
             if room.kind in ("private", "direct") and not members[ref] and ref in used:
                 members[ref] = self._last_author(source, room)
             key, refusal = self._add_room(source, room, members[ref], has_strangers=ref in with_strangers)
-            if refusal is not None:
+            if refusal is None:
+                self._note_room(source, key, room, members[ref])
+            else:
                 self._lose(f"room: {refusal}", room.name)
-                continue
-            self.keys[ref] = key
-            self._describe(key, room)
-            self._note_settings(key, room)
-            for id, member in members[ref].items():
-                member.joined &= not room.archived or source in self._own
-                self._marks.setdefault((id, key), member)
-                if member.read_ms and id in self._enabled and not room.archived:
-                    self.attention.note_read_mark(id, key, member.read_ms)
+            rooms_to_come.subtract(by_default.get(ref, ()))
+            self._memberships.end_defaults(id for id in by_default.get(ref, ()) if not rooms_to_come[id])
+        self._reserved.add_unused()
+        self._memberships.leave_other_rooms()
+
+    def _note_room(self, source: int, key: bytes, room: Room, members: dict[int, Member]) -> None:
+        self.keys[source, room.ref] = key
+        self._describe(key, room)
+        self._note_settings(key, room)
+        self._memberships.add_room(key, members)
+        for id, member in members.items():
+            member.joined &= not room.archived or source in self._own
+            if (source, id) in self._guests:
+                self._guests[source, id].add(key)
+            if member.read_ms and id in self._enabled and not room.archived:
+                self.attention.note_read_mark(id, key, member.read_ms)
 
     def _last_author(self, source: int, room: Room) -> dict[int, Member]:
         """The member for a room whose members are unknown. Only the last author is sure to have seen all of it."""
@@ -325,15 +357,17 @@ class Roster:
             if not team.is_open and any(number == source and team.ref not in teams for number, teams, _ in active)
         }
 
-    def _leave_all_rooms(self, accounts: list[int]) -> None:
-        """An account joins every room that is older than its first record. So these get one before any room exists."""
-        for id in accounts:
-            # Marks need a session. No token has this digest, and the new directory begins without sessions.
-            digest = id.to_bytes(DIGEST_SIZE_BYTES)
-            session = account_commands.begin_session(id, digest, SessionKind.API, lifetime_ms=_FOR_EVER_MS)
-            self._sessions[id] = id if id in self._state.bots.by_id else self._log.append(session)
-            self._log.append(my_rooms.set_marks([my_rooms.Mark(id, self._sessions[id], _NO_ROOM, posting=True)]))
-        self._log.commit(commands.remove_room(_NO_ROOM.encode()))
+    def _settle_defaults(self, members: dict[Ref, dict[int, Member]]) -> None:
+        """Decide who is in a room only by default. Where an old export does not say, external people see the fewest."""
+        for in_room in members.values():
+            for id, member in in_room.items():
+                if id in self._externals or (member.joined and self._state.bots.options_of(id).invited_only):
+                    member.by_default = False
+            unknown = [member for member in in_room.values() if member.by_default is None]
+            if unknown and not self._externals.keys().isdisjoint(in_room):
+                self._lose("external people see a room's colleagues only after their next visit", unknown[0].room)
+            for member in unknown:
+                member.by_default = True
 
     def _add_room(
         self, source: int, room: Room, members: dict[int, Member], *, has_strangers: bool
@@ -342,11 +376,13 @@ class Roster:
         state, is_public = self._state, room.kind in ("public", "implied")
         wanted = _readable(room.name).replace("/", "-")
         wanted = "room" if wanted in (".", "..") else wanted
-        is_direct = room.kind == "direct" and (1 if room.is_notes else 2) <= len(members) <= direct.PEOPLE_MAX
-        is_direct = is_direct and not has_strangers and not room.has_deleted_members
-        if is_direct and (existing := state.directs.key_of(members)) is not None:
-            return existing, None
-        if not is_public and not is_direct:
+        people = len(members) + room.deleted_members
+        is_direct = room.kind == "direct" and (1 if room.is_notes else 2) <= people <= direct.PEOPLE_MAX
+        is_direct = is_direct and bool(members) and not has_strangers
+        if is_direct and not room.deleted_members:
+            if (existing := state.directs.key_of(members)) is not None:
+                return existing, None
+        elif not is_public:
             alike = self._private[room.name, frozenset(members)]
             for other in alike:
                 if (
@@ -360,12 +396,14 @@ class Roster:
             wanted = direct.new_key(lambda size: xxhash.xxh3_128_digest(self._log.digest.digest())[:size]).decode()
         keys = (name.encode() for name in _variants(wanted))
         if is_public:  # Two channels of one export stay apart, or a guest of one would read the other.
-            key = next(key for key in keys if key not in state.access.rooms and (source, key) not in self._public)
+            keys = (key for key in keys if key not in state.access.rooms and key not in self._reserved.private)
+            key = next(key for key in keys if (source, key) not in self._public)
             self._public.add((source, key))
         else:
             key = next(key for key in keys if not state.is_listed(key))
         if is_direct:
-            return key, self._log.commit(direct.open_direct(key, members))
+            deleted = self._stand_ins.beside(members, room.deleted_members)
+            return key, self._log.commit(direct.open_direct(key, [*members, *deleted]))
         if key.decode() != room.name:
             self._lose("name of a room: invalid or taken", f"{room.name} is now {key.decode()}")
         if room.kind == "implied":
@@ -376,14 +414,23 @@ class Roster:
             return key, "it is private, and none of its members has an account"
         if room.kind == "direct":
             self._lose("direct messages with a program or a stranger: now a private room", key.decode())
-        first = min(members, key=lambda id: (id not in self._enabled, not members[id].owner, id in self._externals))
-        if refusal := self._log.commit(access_commands.make_private(key, _IMPORT._replace(account=first))):
-            return key, refusal
+        return key, self._make_private(key, room, members)
+
+    def _make_private(self, key: bytes, room: Room, members: dict[int, Member]) -> str | None:
+        """Returns why it could not be made. In other chats every member may invite, so there one becomes an owner."""
+        able = [id for id in members if members[id].owner] if room.has_all_owners or room.kind == "direct" else members
+        if not able:
+            first, refusal = None, self._stand_ins.make_private(key)
+        else:
+            first = min(able, key=lambda id: (id not in self._enabled, not members[id].owner, id in self._externals))
+            refusal = self._log.commit(access_commands.make_private(key, _IMPORT._replace(account=first)))
+        if refusal:
+            return refusal
         for id, member in members.items():
             role = RoomRole.OWNER if member.owner or id == first else RoomRole.MEMBER
             if refusal := self._log.commit(access_commands.set_member(key, id, role, _IMPORT)):
                 self._lose(f"member: {refusal}", f"{member.user} in {room.name}")
-        return key, None
+        return None
 
     def _note_settings(self, key: bytes, room: Room) -> None:
         """A room that several exports have is archived only if it is in all of them."""
@@ -415,11 +462,9 @@ class Roster:
         log = self._log
         for key, id in self._visitors:
             log.append(access_commands.remove_member(key, id, _IMPORT))
-        marks = (found for found in self._marks.items() if found[0][0] in self._sessions)  # The others join all rooms.
-        for (id, key), member in marks:
-            chosen = member.joined, member.starred, member.notify, log.last_index
-            log.append(my_rooms.set_marks([my_rooms.Mark(id, self._sessions[id], key.decode(), *chosen)]))
-        self.attention.add_unread(self._sessions)
+        self._stand_ins.delete_all()
+        self._memberships.add_records()
+        self.attention.add_unread(self._memberships.sessions)
         for key, room in self._settings.items():
             if room != settings.DEFAULT:
                 log.append(settings.ChangeSettings(*room).command(key))
@@ -442,13 +487,25 @@ class Roster:
         for name in dict.fromkeys(other.name for _, other in self._staging.items(Team)):
             if name not in ("", team.name):
                 self._lose("name of a further team", name)
-        rooms = self._staging.items(Room)
-        policies = [(self.keys.get((source, room.ref)), room.retention) for source, room in rooms]
-        for place, policy in [*((b"", team.retention) for _, team in self._staging.items(Team)), *policies]:
-            if place is not None and policy is not None and retention:
-                log.append(commands.set_retention(place, Policy.from_json(policy, cluster=not place)))
-            elif place is not None and policy is not None:
-                self._lose("retention policy: it could remove the other exports", place.decode() or "the cluster's")
+        add_push_policy(log, (each.push for _, each in self._staging.items(Team)), self._lose)
+        self._add_policies(apply=retention)
+
+    def _add_policies(self, *, apply: bool) -> None:
+        rooms = [(self.keys.get((source, room.ref)), room) for source, room in self._staging.items(Room)]
+        rooms += [each for each in self._reserved.added.items() if each[1].is_reserved]
+        given = [(b"", team.retention, False) for _, team in self._staging.items(Team)]
+        cluster_ms = None
+        for key, limits, by_owner in [*given, *((key, each.retention, each.retention_by_owner) for key, each in rooms)]:
+            if key is None or limits is None:
+                continue
+            if not apply:
+                self._lose("retention policy: it could remove the other exports", key.decode() or "the cluster's")
+                continue
+            policy = replace(Policy.from_json(limits, cluster=not key), by_owner=bool(by_owner))
+            self._log.append(commands.set_retention(key, policy))
+            cluster_ms = cluster_ms if key else policy.max_age_ms
+            if by_owner is None and cluster_ms and (policy.max_age_ms or 0) > cluster_ms:
+                self._lose("policy beyond the cluster's: in force, even if an owner set it", key.decode())
 
 
 def _readable(name: str) -> str:

@@ -178,7 +178,7 @@ class Externals(Part):
     @on(AccountExported)
     def _export(self, state: ChatState, exported: AccountExported) -> None:
         """`MyRooms` exports their public rooms."""
-        if until_ms := state.accounts.by_id[exported.account].until_ms:
+        if exported.is_whole and (until_ms := state.accounts.by_id[exported.account].until_ms):
             exported.line["Until"] = rfc3339(until_ms).decode()
 
     def to_json(self) -> Iterable[Any]:

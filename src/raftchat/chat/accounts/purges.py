@@ -6,7 +6,7 @@ purge's ID (`server/purging.py`). So they vanish and are erased as any other, an
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 import msgspec
@@ -58,6 +58,12 @@ class Purge(NamedTuple):
     user: str
     hooks: tuple[tuple[int, str], ...]
     """ID and room of the account's incoming hooks. What they posted is deleted too."""
+
+    def covers(self, message_id: int, fields: Mapping[str, Any]) -> bool:
+        """Whether it orders the deletion of a message that was there when it began."""
+        if "Hook" in fields:
+            return message_id < self.id and any(fields["Hook"].get("ID") == id for id, _ in self.hooks)
+        return self.account < message_id < self.id and fields["User"] == self.user and "Guest" not in fields
 
 
 class Purges(Part):

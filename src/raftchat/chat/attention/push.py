@@ -14,12 +14,12 @@ import msgspec
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
-    Exported,
     MessageDeleted,
     MessagesRemoved,
     ReadersChanged,
     Restored,
     RoomRemoved,
+    TeamExported,
 )
 from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import in_order
@@ -140,8 +140,7 @@ class Device:
 
 class Push(Part):
     member = "Push"
-    # Subscriptions belong to logins and to this cluster's key, so no export has them.
-    unaffected_by = (ReadersChanged, MessageDeleted, MessagesRemoved, RoomRemoved, Exported)
+    unaffected_by = (ReadersChanged, MessageDeleted, MessagesRemoved, RoomRemoved)
 
     def __init__(self, journal: Journal) -> None:
         super().__init__(journal)
@@ -260,6 +259,12 @@ class Push(Part):
     def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:
         self._remove(self.of.get(deleted.account, ()))
         self._drop_unstored_cursor()
+
+    @on(TeamExported)
+    def _export(self, state: ChatState, exported: TeamExported) -> None:
+        """Only what an administrator has set. Subscriptions belong to logins and to this cluster's key."""
+        if exported.is_whole and (not self.is_on or self.contact or self._allowed is not None):
+            exported.line["Push"] = {"On": self.is_on, "Contact": self.contact, "Allowed": self._allowed}
 
     @on(Restored)
     def _fall_silent(self, state: ChatState, restored: Restored) -> None:

@@ -77,6 +77,7 @@ class Policies(Part):
     def _export_room(self, state: ChatState, exported: RoomExported) -> None:
         policy = self.rooms.get(exported.key)
         exported.line["Retention"] = policy and policy.to_json(cluster=False)
+        exported.line["RetentionByOwner"] = policy and policy.by_owner
 
     def members(self) -> dict[str, Any]:
         return {

@@ -351,7 +351,7 @@ class MyRooms(TablePart, RecordRows):
             # Whoever is not listed gets the defaults, by which only a bot has joined.
             if private or own.joined or own.starred or own.notify != _NOT_JOINED.notify or account in state.bots.by_id:
                 members.setdefault(name, {"User": name}).update(
-                    Joined=own.joined, Starred=own.starred, Notify=own.notify
+                    Joined=own.joined, Starred=own.starred, Notify=own.notify, ByDefault=not (private or own.changed_at)
                 )
         exported.line["Members"] = [members[name] for name in sorted(members)]
 

@@ -11,6 +11,7 @@ from raftchat.chat.values import Natural, Omittable, Positive, Requested, Value
 
 KIND_SCHEDULE = 61
 LEVEL = 4
+TOLD_LEVEL = 5
 FAILURE_PATTERN = "[a-z0-9_]{1,64}"
 NOW = 0
 """As the time of a change: the time of its entry."""
@@ -67,3 +68,5 @@ class Fail(ScheduleAct, tag="fail"):
     id: Positive
     changed_at: Natural
     code: Annotated[str, Meta(pattern=rf"\A{FAILURE_PATTERN}\Z")]
+    told: bool = False
+    """Its writer has had the notice, as before an import. From `TOLD_LEVEL` on."""

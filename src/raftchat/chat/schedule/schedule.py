@@ -36,7 +36,18 @@ from raftchat.chat.part import TablePart, command, on
 from raftchat.chat.remains import Remains
 from raftchat.chat.rooms.rooms import RichPost
 from raftchat.chat.schedule.clock import TimePassed
-from raftchat.chat.schedule.commands import KIND_SCHEDULE, LEVEL, NOW, Add, Cancel, Change, Content, Fail, ScheduleAct
+from raftchat.chat.schedule.commands import (
+    KIND_SCHEDULE,
+    LEVEL,
+    NOW,
+    TOLD_LEVEL,
+    Add,
+    Cancel,
+    Change,
+    Content,
+    Fail,
+    ScheduleAct,
+)
 from raftchat.chat.schedule.rows import Item, Rows
 from raftchat.chat.values import Digest, Natural, Positive
 from raftchat.table.table import Table
@@ -91,7 +102,7 @@ class Schedule(TablePart):
         if isinstance(given, Fail):
             item = self.rows.get(given.id)
             if item and not item.is_reminder and item.changed_at == given.changed_at:
-                self._fail(item, given.code)
+                self._fail(item, given.code, is_told=given.told and state.level >= TOLD_LEVEL)
             return None
         assert isinstance(given, Add | Change | Cancel)
         if given.by not in state.accounts.by_id or state.accounts.session_ended(given.session, entry.time_ms):
@@ -134,10 +145,10 @@ class Schedule(TablePart):
         self._replace(item, Item(item.id, item.account, max(at_ms, entry.time_ms), key, item.saved_id, entry.index))
         return None
 
-    def _fail(self, item: Item, code: str) -> None:
+    def _fail(self, item: Item, code: str, *, is_told: bool = False) -> None:
         """The first failure stays, but that the room is gone matters more: the message must never go there."""
         if not item.failure or code in ROOM_GONE:
-            self._replace(item, item._replace(failure=code.encode()))
+            self._replace(item, item._replace(failure=code.encode(), is_told=int(item.is_told or is_told)))
 
     def _store(self, state: ChatState, item: Item, content: Content) -> None:
         self.rows.put(item)
@@ -227,6 +238,8 @@ class Schedule(TablePart):
         lines = exported.line["Scheduled"] = []
         for item in self.rows.of_account(exported.account):
             lines.append(line := described(item, self.rows.content(item.id)))
+            if item.failure:
+                line["Told"] = bool(item.is_told)
             for file in line.get("Files", ()):
                 for digest, path in (("Hash", "Path"), ("Preview", "PreviewPath")):
                     if digest in file:

@@ -1,0 +1,39 @@
+"""Names what a team has and its export lacks. The export prints that, and carries it to the import's report."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+
+from raftchat.chat.accounts.account_commands import SessionKind
+from raftchat.chat.state import ChatState
+from raftchat.import_export.model import Loss, text
+
+_WHAT = {
+    "Trash": "room in the trash: not exported, and its name stays private",
+    "Hooks": "hook: not exported, so create it again",
+    "Tokens": "API token: not exported, so create a new one",
+    "Invites": "invite: not exported, so create a new one",
+}
+
+
+def left_out_of(state: ChatState) -> dict[str, list[str]]:
+    """The field `LeftOut` of a whole export's head. Each bot's tokens are reported with its account."""
+    accounts, now_ms = state.accounts, state.applied_time_ms
+    tokens = [
+        f"{session.account.name}: {session.label}".removesuffix(": ")
+        for session in accounts.sessions.values()
+        if session.kind is SessionKind.API and session.expires_ms > now_ms and not session.account.is_bot
+    ]
+    found = {
+        "Trash": [key.decode() for key in state.trash.rooms],
+        "Hooks": [f"{hook.room}: {hook.label}".removesuffix(": ") for hook in state.hooks.by_id.values()],
+        "Tokens": tokens,
+        "Invites": [f"ID {each.id}" for each in state.team.invites.values() if not each.refusal(accounts, now_ms)],
+    }
+    return {kind: sorted(names) for kind, names in found.items() if names}
+
+
+def losses_in(left_out: Mapping[str, list[str]]) -> Iterator[Loss]:
+    """The lines of a report for that field. Raises TypeError or AttributeError if it is malformed."""
+    for kind, names in left_out.items():
+        yield from (Loss(_WHAT.get(kind, f"{kind}: not exported"), text(name)) for name in names)
