@@ -6,6 +6,7 @@ import pytest
 
 from raftchat.chat.attention.quiet import SetQuiet
 from raftchat.chat.feature_level import raise_level
+from raftchat.import_export.mattermost_people import read_ms
 from raftchat.units import TIME_MAX_MS, rfc3339
 from tests.support.server.fixtures import worker
 from tests.support.server.team import Office
@@ -45,3 +46,8 @@ def test_pause_beyond_the_year_9999_that_an_older_node_has_accepted_is_stored_un
         assert json.loads(stream.recv(10))["Settings"]["PausedUntil"] == LAST
     assert team.ask("GET", "/me/settings", team.bob).json()["PausedUntil"] == LAST
     assert team.state.quiet.of(bob).paused_until_ms == TIME_MAX_MS + 1
+
+
+def test_imported_read_mark_is_cut_to_the_last_time():
+    """The import's staging holds no number above 64 bits."""
+    assert [read_ms(time_ms, 0) for time_ms in (-1, 5, 1e300)] == [0, 5, TIME_MAX_MS]

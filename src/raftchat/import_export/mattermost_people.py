@@ -22,6 +22,7 @@ from raftchat.import_export.model import (
     text,
 )
 from raftchat.slack_text.emoji_names import emoji_of
+from raftchat.units import TIME_MAX_MS
 
 _LEVELS = {"all": "all", "mention": "mentions", "none": "nothing"}
 _KEPT_ROLES = frozenset(
@@ -141,7 +142,7 @@ def _with_settings(member: Member, given: dict[str, Any], record: str, default_l
 
 def read_ms(last_viewed_ms: Any, unread_mentions: Any) -> int:
     """As `Member.read_ms`. What a person has never opened counts as read, unless a mention waits there."""
-    return max(int(last_viewed_ms or 0), 1 if unread_mentions else 0)
+    return max(min(int(last_viewed_ms or 0), TIME_MAX_MS), 1 if unread_mentions else 0)
 
 
 def file_at(path: str) -> dict[str, Any]:
