@@ -305,6 +305,8 @@ class FullStory(Story):
             trash.TrashRoom(self.by.account).command(key),
             *[trash.RestoreRoom().command(trashed)] * 2,
             trash.ExpireRoom().command(trashed),
+            access.set_member(trashed, self.account, pick([*access.RoomRole]), self.by),
+            access.remove_member(trashed, self.account, self.by),
         ]
 
     def _health(self):
@@ -336,7 +338,7 @@ class FullStory(Story):
                 pick((key, item.key or key)),
                 encode_post(pick(("x", self._name(item.account))), TEXT, {"Scheduled": item.id}),
             ),
-            Tick().command(),
+            Tick(pick((0, 0, 0, self.state.applied_time_ms // 2))).command(),
         ]
 
     def _habits(self):

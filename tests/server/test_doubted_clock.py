@@ -127,6 +127,25 @@ def test_restore_without_retention_keeps_the_trash_without_an_end(desk):
     assert desk.ask("GET", "/team/trash", desk.ada).json()[0]["ExpiresAt"] == "9999-12-31T23:59:59.000Z"
 
 
+def test_schedule_and_status_outlast_a_start_with_a_clock_that_was_ahead(desk):
+    ids = [desk.schedule(text, number).json()["ID"] for text, number in (("one", 1), ("two", 2), ("last", 8.9))]
+    assert desk.ask("PUT", "/me/profile", desk.yan, {"Status": "away", "StatusUntil": text_of(3)}).is_success
+    yan = desk.state.accounts.named("yan").id
+    for clock in ({"DoubtedFromMs": day(9)}, {"IsLogAhead": True}):
+        desk.on_day(9, NowMs=day(0), **clock)
+        assert (desk.waiting(), desk.posted()) == (dict.fromkeys(("one", "two", "last")), [])
+    assert desk.ask("DELETE", f"/me/scheduled/{ids[1]}", desk.yan).status_code == 204
+    assert desk.schedule("new", 0.5).status_code == 201
+    assert desk.ask("PUT", "/me/profile", desk.zoe, {"Status": "out", "StatusUntil": text_of(3)}).is_success
+    desk.on_day(9, NowMs=day(1), IsLogAhead=True)
+    assert (desk.waiting(), desk.posted()) == ({"last": None}, ["new", "one"])
+    assert desk.state.profiles.of(yan).status == "away"
+    desk.on_day(9, NowMs=day(3), IsLogAhead=True)
+    assert desk.state.profiles.of(yan).status == ""
+    desk.on_day(9.1)
+    assert (desk.posted()[-1], bool(desk.state.clock)) == ("last", False)
+
+
 def test_sole_node_writes_no_end_of_access_by_a_doubted_clock(desk):
     desk.on_day(0, DoubtedFromMs=day(9))
     assert desk.ask("PUT", "/team/profile", desk.ada, {"Closed": True}).is_success

@@ -1,7 +1,7 @@
 """Each account's scheduled messages and reminders. Only that account learns of them.
 
 The leader posts what is due (`server/timer/`). That post names its item in the field `Scheduled`, and applying the
-post removes the item, so no crash can come between the two. An item that is due by an entry's time refuses changes,
+post removes the item, so no crash can come between the two. An item that is due (`clock.py`) refuses changes,
 because its post may be on its way.
 
 The limit below is not a setting: nodes with different values would diverge.
@@ -98,7 +98,8 @@ class Schedule(TablePart):
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         entry.key.decode()
         given = ScheduleAct.parse(entry)
-        self._date_restore(state, TimePassed(entry.time_ms))
+        now_ms = state.clock.due_ms(entry.time_ms)
+        self._date_restore(state, TimePassed(now_ms))
         if isinstance(given, Fail):
             item = self.rows.get(given.id)
             if item and not item.is_reminder and item.changed_at == given.changed_at:
@@ -111,15 +112,15 @@ class Schedule(TablePart):
             return self._add(state, entry, given)
         if (item := self.rows.get(given.id)) is None or item.account != given.by:
             return "scheduled_not_found"
-        if item.at_ms <= entry.time_ms and not item.failure:
+        if item.at_ms <= now_ms and not item.failure:
             return "scheduled_due"
         if isinstance(given, Change):
-            return self._change(entry, item, given)
+            return self._change(entry, item, given, now_ms)
         self._remove(state, item)
         return None
 
     def _add(self, state: ChatState, entry: Entry, given: Add) -> str | None:
-        if given.session is not None and given.at_ms <= entry.time_ms:
+        if given.session is not None and given.at_ms <= state.clock.due_ms(entry.time_ms):
             return "time_in_past"
         if given.saved_id and not state.saved.has(given.by, entry.key, given.saved_id):
             return "message_not_found"
@@ -132,9 +133,9 @@ class Schedule(TablePart):
             state.files.end_upload(digest, given.by)
         return None
 
-    def _change(self, entry: Entry, item: Item, given: Change) -> str | None:
+    def _change(self, entry: Entry, item: Item, given: Change, now_ms: int) -> str | None:
         at_ms = item.at_ms if given.at_ms is None else given.at_ms
-        if at_ms <= entry.time_ms and given.at_ms != NOW:
+        if at_ms <= now_ms and given.at_ms != NOW:
             return "time_in_past"
         content, key = self.rows.content(item.id), item.key
         if given.message not in (None, content.message):  # As in an edit, a new text replaces the layout too.
@@ -142,7 +143,7 @@ class Schedule(TablePart):
         if entry.key and not item.is_reminder:
             content, key = replace(content, reply_to=0, thread_only=False), entry.key
         self.rows.put_content(item.id, content)
-        self._replace(item, Item(item.id, item.account, max(at_ms, entry.time_ms), key, item.saved_id, entry.index))
+        self._replace(item, Item(item.id, item.account, max(at_ms, now_ms), key, item.saved_id, entry.index))
         return None
 
     def _fail(self, item: Item, code: str, *, is_told: bool = False) -> None:
