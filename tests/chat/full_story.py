@@ -94,6 +94,7 @@ class FullStory(Story):
         if level >= 4:
             groups += [self._health, self._trash, self._join_tokens, self._domain, self._habits, self._vacuum]
             groups += [self._schedule, self._externals, self._factors, self._answers] * 2
+        groups += [self._audit] * (level >= 5)
         found = [each for each in random.choice(groups)() if _level_for(each) <= level]
         if not found:
             return []
@@ -216,6 +217,10 @@ class FullStory(Story):
             access.remove_member(key, self._one_of(members), by),
             access.note(key, TEXT, "of", by),
         ]
+
+    def _audit(self):
+        given = {"Title": TEXT * 40, "MaxAge": 0.5, "MaxRooms": None, "On": True, "Users": ["u1"]}
+        return [accounts.record(TEXT, "of", self.by, given), access.note(self.key, TEXT, "of", self.by, given)]
 
     def _team(self):
         pick, state, by, closed = self.random.choice, self.state, self.by, self.random.random() < 0.3
