@@ -72,6 +72,10 @@ export type Feeds = {
   removals: {
     Removed: RemovedFrame;
   };
+  retention: {
+    Expired: ExpiredFrame;
+    RetentionChanged: RetentionFrame;
+  };
   scheduled: {
     Schedule: ScheduleFrame;
   };
@@ -185,6 +189,11 @@ export type ErrorFrame = {
   Error: FrameProblem;
   Key: string | null;
   Read?: ReadMark | null;
+};
+
+export type ExpiredFrame = {
+  RoomName: string;
+  Expired: number;
 };
 
 export type File = {
@@ -519,6 +528,11 @@ export type RemovedFrame = {
 
 export type ResetFrame = {
   Reset: StreamGap;
+};
+
+export type RetentionFrame = {
+  RetentionChanged: boolean;
+  RoomName?: string;
 };
 
 export type RoleFrame = {

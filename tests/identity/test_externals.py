@@ -69,6 +69,15 @@ def test_a_wrong_end_is_refused(company, body, code):
     assert company.code_of("POST", "/invites", company.ada, body) == code
 
 
+def test_external_person_sees_the_retention_limits_of_her_rooms_only(company):
+    say(company, "launch"), say(company, "other")
+    company.must("PUT", "/retention", company.ada, {"MaxAge": "30d", "MaxRooms": 12})
+    company.must("PUT", "/rooms/other/retention", company.ada, {"MaxMessages": 5})
+    invite = company.must("POST", "/invites", company.ada, EXTERNAL | {"Rooms": ["launch"]})
+    (room,) = company.must("GET", "/me/rooms", company.account("eve", Invite=invite["URL"][-32:]))
+    assert room["Retention"] == {"MaxAge": 30 * 86_400, "Shared": ["rooms"]}
+
+
 def test_an_invite_gives_the_role_its_rooms_and_its_end(company):
     say(company, "launch"), say(company, "other")
     invite = company.must("POST", "/invites", company.ada, EXTERNAL | {"Rooms": ["launch"], "Until": in_seconds(600)})

@@ -25,7 +25,7 @@ from raftchat.chat.attention.read_before import ReadAll
 from raftchat.chat.attention.threads import mark_thread
 from raftchat.chat.bots.bots import Tokens, create_bot
 from raftchat.chat.bots.options import Options
-from raftchat.chat.commands import Command
+from raftchat.chat.commands import Command, remove_room
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.files.commands import set_picture
 from raftchat.chat.messages.saved import save
@@ -196,6 +196,10 @@ def live(day: Day) -> None:
     use_a_bot(day)
     day.open("removals", "ada", "removals=true")
     day.ask("ada", "DELETE /rooms/hall")
+    day.open("retention", "ada", "retention=true")
+    last = day.ask("ada", "POST /rooms/attic", Message="dust")["ID"]
+    day.ask("ada", "PUT /rooms/attic/retention", MaxMessages=1)
+    day.commit(remove_room(b"attic", last))
 
 
 def use_a_bot(day: Day) -> None:

@@ -56,7 +56,8 @@ class Policies(Part):
             self.rooms[entry.key] = policy
         else:
             self.rooms.pop(entry.key, None)
-        state.tell(PolicyChanged(entry.key))
+        self._journal.note(changed := PolicyChanged(entry.key))
+        state.tell(changed)
 
     @on(RoomRemoved)
     def _forget_room(self, state: ChatState, removed: RoomRemoved) -> None:

@@ -54,6 +54,13 @@ class PublicRoomRemoved(NamedTuple):
     key: bytes
 
 
+class MessagesExpired(NamedTuple):
+    """An event for the journal: retention removed a room's messages up to this ID."""
+
+    key: bytes
+    last_id: int
+
+
 class Rooms(Part, dict[bytes, Room]):
     """By key, in arbitrary order. A dict, because every request looks a room up; only this class changes it."""
 
@@ -182,7 +189,9 @@ class Rooms(Part, dict[bytes, Room]):
             self.empty.add(trim.key)
         self.message_count -= trim.messages
         self.size_bytes -= trim.bytes
-        state.tell(MessagesRemoved(trim.key, trim.floor, trim.first_id - 1 if trim.first_id else room.last_id))
+        last_id = trim.first_id - 1 if trim.first_id else room.last_id
+        self._journal.note(MessagesExpired(trim.key, last_id))
+        state.tell(MessagesRemoved(trim.key, trim.floor, last_id))
 
     @command(KIND_REMOVE_ROOM, posts_matter=True)
     def _apply_removal(self, state: ChatState, entry: Entry) -> None:
@@ -191,6 +200,7 @@ class Rooms(Part, dict[bytes, Room]):
             self.remove(state, key)
             return
         if key in self and self[key].last_id == if_last_id:
+            self._journal.note(MessagesExpired(key, if_last_id))
             self._remove_messages(state, key)
         if not state.is_listed(key) or state.trash.would_be_unlisted(state, key):
             state.tell(RoomRemoved(key, by_retention=True))
