@@ -50,5 +50,6 @@ export type App = {
   editProfile(): void;
   openDirect(users: string[]): void;
   showMentions(): void;
+  showSettings(): void;
   showSwitcher(query: string): void;
 };

@@ -40,7 +40,7 @@ test("a listener that throws leaves no hole in the room", async () => {
 function held(chat) {
   const there = chat.messages.bind(chat);
   const asked = [];
-  chat.messages = (room, { consistency, ...cursor }, limit) =>
+  chat.messages = (room, { consistency, placeholders, ...cursor }, limit) =>
     new Promise((resolve, reject) => {
       const answer = async (page) => {
         resolve(page ?? (await there(room, cursor, limit)));

@@ -12,7 +12,7 @@ const NOTHING = { Messages: 0, Bytes: 0, Rooms: [], Truncated: false };
 const [AGE, COUNT, SIZE, , , EMPTY_AGE] = CLUSTER_LIMITS;
 
 function shown(stored = {}) {
-  const api = { policy: answered(), tryPolicy: answered(), setPolicy: answered(), removePolicy: answered() };
+  const api = { policy: answered(), tryPolicy: answered(), setPolicy: answered(), tryRemoval: answered(), removePolicy: answered() };
   const [ask, saved] = [answered(), answered()];
   const policy = new PolicyForm({
     limits: [AGE, COUNT],
@@ -74,6 +74,8 @@ test("one request at a time", async () => {
   assert.deepEqual([form.text, form.busy], ["not now", false]);
 
   policy.useDefault();
+  await api.tryRemoval.answer({ ...NOTHING, Messages: 3, Pinned: 1 });
+  assert.match(ask.calls[0][1].explain, /3 messages .* would be deleted now\. That includes 1 pinned message\.$/);
   await ask.answer(true);
   await api.removePolicy.answer(null);
   await tryAll();
@@ -86,7 +88,7 @@ test("a confirmation that comes after a reload changes nothing, and the form say
   for (const action of ["save", "useDefault"]) {
     const { api, ask, policy, form } = shown();
     policy[action]();
-    if (action === "save") await api.tryPolicy.answer(NOTHING);
+    await api[action === "save" ? "tryPolicy" : "tryRemoval"].answer(NOTHING);
     policy.show({ MaxAge: 60 });
     await ask.answer(true);
     assert.deepEqual([api.setPolicy.calls, api.removePolicy.calls], [[], []]);

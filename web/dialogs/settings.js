@@ -6,11 +6,15 @@ import { retentionCalls } from "../state/lookups.js";
 import { aboutText, loadRoomAccess, rights } from "../state/rights.js";
 import { roomLabel } from "../state/room-settings.js";
 import { defaultAgeText, lossText, ROOM_LIMITS } from "../text/policy.js";
+import { retentionText } from "../text/retention.js";
 import { errorText } from "../text/words.js";
 import { Form } from "../ui/form.js";
 import { PolicyForm } from "../ui/policy-form.js";
 import { html } from "../ui/render.js";
 import { Dialog } from "./dialog.js";
+import { RoomHooks } from "./hooks.js";
+
+export { RoomHooks };
 
 const REFRESH_MS = 3000; // no frame announces that retention has emptied a room
 
@@ -186,6 +190,7 @@ export class RoomSettings {
       ? manages && button("open", "Make public", may.open, () => this.makePublic(), "settings-privacy-why")
       : !may.makePrivate && button("private", "Make private", "", () => this.makePrivate(), "settings-privacy-why");
     const { title, topic, archived, announcements } = listed ?? {};
+    const limits = retentionText(listed?.retention);
     const writers = announcements ? "Only owners and administrators. Everyone can reply." : "Everyone in the room.";
     const toggleWriters = () => this.#set({ Announcements: !announcements }, "Saved.");
     const toggleArchive = () => (archived ? this.#set({ Archived: false }, "The room is open again.") : this.archive());
@@ -202,9 +207,10 @@ export class RoomSettings {
         </div>`)}
       ${listed && !archived && section("Who can post", "writers", writers, manages &&
         button("writers", announcements ? "Allow everyone" : "Announcements only", "", toggleWriters))}
-      ${explains && html`<section>
+      ${(explains || limits) && html`<section>
         <h3>Message history</h3>
-        ${why("room-retention", may.keep || "When a limit is reached, the oldest messages are deleted.")}
+        ${limits && html`<p class="help" id="room-retention-limits">${limits}</p>`}
+        ${explains && why("room-retention", may.keep || "When a limit is reached, the oldest messages are deleted.")}
         <p class="help" id="room-retention-cluster">${keep && defaultAgeText(keep)}</p>
         ${keep && this.policy.view()}
       </section>`}

@@ -5,6 +5,7 @@ import { externalRoomTag, isForeign } from "../people/external.js";
 import { partnerView } from "../people/partner.js";
 import { filesButton } from "../room/files.js";
 import { pinsButton } from "../room/pins.js";
+import { retentionButton } from "../room/retention.js";
 import { linkedText } from "../room/rich.js";
 import { coalesced } from "../state/coalesce.js";
 import { people } from "../state/people.js";
@@ -69,6 +70,7 @@ export function mountHeader(app) {
         <button id="to-joined" type="button" aria-haspopup="dialog" aria-label="People in this room" title="People"
           ?hidden=${hidden || room.role || !store.account || !store.rooms.has(store.room)}
           @click=${() => app.showJoined()}>${icon("users")}</button>
+        ${!hidden && retentionButton(app, room)}
       </div>
       ${!hidden && room.topic && memo([room.topic, store.account, room.archived], () => topicView(app, room.topic))}
       ${!room.topic && partnerView(people.get(partner))}

@@ -164,7 +164,7 @@ export class Card {
     const all = messagesOf(items, window.messages, this.#start, belongs).filter(({ ID }) => ID !== thread);
     const shown = this.#isUnfolded ? all : all.slice(-SHOWN_MAX);
     this.#lastShownID = (this.#isWhole && all.at(-1)?.ID) || this.#lastItem.Post.ID;
-    const first = thread && quotes.get(thread);
+    const first = thread && (window.find(thread) ?? quotes.get(thread));
     const view = () => render(this.#view(first ? [first, ...shown] : shown, all.length - shown.length), this.root);
     if (this.#log) keepingFocus(this.#log, view);
     else view();

@@ -6,7 +6,6 @@
 import { PeoplePage } from "../people/page.js";
 import { navigationView } from "../settings/navigation.js";
 import { ProfilePage } from "../settings/profile-page.js";
-import { RetentionPage } from "../settings/retention-page.js";
 import { lazyPage } from "../ui/lazy-page.js";
 import { html, render } from "../ui/render.js";
 import { AccountPage } from "./account.js";
@@ -28,6 +27,7 @@ const CallsPage = lazyPage(async () => (await import("../settings/calls-page.js"
 const TwoStepPage = lazyPage(async () => (await import("../factors/page.js")).TwoStepPage);
 const LoginRulesPage = lazyPage(async () => (await import("../factors/rule-page.js")).LoginRulesPage);
 const UsersPage = lazyPage(async () => (await import("./users.js")).UsersPage);
+const RetentionPage = lazyPage(async () => (await import("../settings/retention-page.js")).RetentionPage);
 const AuditPage = lazyPage(async () => (await import("../settings/audit-page.js")).AuditPage);
 
 // place: the settings whose navigation lists it, with that icon. needsAccount: not for guests.

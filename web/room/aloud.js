@@ -38,7 +38,7 @@ export function mountAnnouncer(store, find, openThread = () => null) {
   store.timeline.on(({ history }) => {
     const { messages } = store.timeline.window;
     if (!history && store.shown === "room") {
-      arrived.push(...messages.filter(({ ID, User }) => !known.has(ID) && User !== store.name));
+      arrived.push(...messages.filter(({ ID, User, Gone }) => !known.has(ID) && !Gone && User !== store.name));
       if (arrived.length) announce();
     }
     known = new Set(messages.map(({ ID }) => ID));

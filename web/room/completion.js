@@ -118,7 +118,7 @@ export class Completion {
   #names() {
     const known = this.#isPrivate ? [] : people.find(this.#typed.query, { limit: KNOWN_MAX }).map(({ User }) => User);
     const accounts = [...known, ...(this.#accounts ?? [])];
-    const authors = this.#timeline.window.messages.filter(({ Hook }) => !Hook).map(({ User }) => User).reverse();
+    const authors = this.#timeline.window.messages.filter(({ Hook, Gone }) => !Hook && !Gone).map(({ User }) => User).reverse();
     const names = [...authors.filter((name) => !this.#isPrivate || accounts.includes(name)), ...accounts];
     const me = this.#app.store.name;
     return names.sort((a, b) => Number(a === me) - Number(b === me));

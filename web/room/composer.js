@@ -489,6 +489,10 @@ export class Composer {
     if (this.#writing.defers(() => this.#submit())) return;
     const text = withNarrowMentions(withClosedFence(this.#text));
     if (!this.#room || this.#refusal || byteLength(text) > TEXT_MAX_BYTES) return;
+    const { thread, window, quotes } = this.#timeline;
+    // With nothing to answer, it would be posted to the room.
+    const isThreadGone = thread && !window.messages.length && quotes.get(thread) === null;
+    if (isThreadGone) return this.showError("Not sent: this thread no longer exists.");
     if (this.#edit) this.#save();
     else if ((!text.trim() && this.tray.isEmpty) || !(this.#store.account || this.#acceptGuestName())) return;
     else if (needsCheck(this.#timeline, text)) this.#call(text);

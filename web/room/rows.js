@@ -19,6 +19,7 @@ import { pinView, quoteView, reactionsView, repliesView, savedView, saveLabel } 
 import { dayLabel } from "./layout.js";
 import { linkedView, quoteInputs, quotesOf } from "./linked.js";
 import { quickReactionsView } from "./quick-reactions.js";
+import { goneText } from "./retention.js";
 import { richText } from "./rich.js";
 
 const OPENS = { more: "menu", react: "dialog" };
@@ -116,6 +117,16 @@ function messageRow({ key, message: stored, grouped, quotes }, context) {
   });
 }
 
+function placeholderRow({ key, message }, { app, timeline, actions, currentKey }) {
+  const replies = !timeline.thread && repliesView(message, app.threads.summary(message), actions, key === currentKey ? 0 : -1);
+  return html`
+    <li class="message gone" data-key=${key} data-id=${message.ID} tabindex="-1" aria-label=${goneText(message)}>
+      <span class="avatar" aria-hidden="true">${icon(message.Gone === "expired" ? "clock" : "trash")}</span>
+      <div class="body">${goneText(message)}</div>
+      ${replies}
+    </li>`;
+}
+
 function unsentRow({ entry, grouped, held, quotes }, context) {
   const { timeline, actions } = context;
   const { key, state, problem, user, text, local } = entry;
@@ -156,6 +167,7 @@ function ephemeralRow({ key, ephemeral }, context) {
 
 function rowView(row, context) {
   if (row.ephemeral) return ephemeralRow(row, context);
+  if (row.message?.Gone) return placeholderRow(row, context);
   if (row.message) return messageRow(row, context);
   return row.entry ? unsentRow(row, context) : html`<li class=${row.line}><span>${row.text}</span></li>`;
 }

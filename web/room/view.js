@@ -11,6 +11,7 @@ import { catchUpView } from "./catch-up.js";
 import { layOut, midnight } from "./layout.js";
 import { linksOf } from "./linked.js";
 import { onLongPress } from "./long-press.js";
+import { retentionNote } from "./retention.js";
 import { daysView } from "./rows.js";
 import { keepingFocus, moveFocus } from "./walk.js";
 
@@ -50,7 +51,7 @@ export class RoomView {
   #isFar = false;
   #endTop = 0; // scrollTop when the view was last at the end
   #isEndDrawn = true; // the window may be a frame ahead of the rows
-  #isArchived = false;
+  #settings = ""; // those of the room that the view shows
   #roomCount = 0;
   #openedRoom = null;
   #isPartial = false; // only the rows in view are laid out
@@ -133,7 +134,7 @@ export class RoomView {
       event.preventDefault();
       this.keepingPlace(event.detail);
     });
-    onLongPress(this.#scroll, ".message[data-id]", (row) => row.querySelector('[data-act="more"]').click(), signal);
+    onLongPress(this.#scroll, ".message[data-id]:not(.gone)", (row) => row.querySelector('[data-act="more"]').click(), signal);
   }
 
   // ---- drawing
@@ -156,6 +157,7 @@ export class RoomView {
         @focusin=${(event) => this.#onFocus(event)} @pointerover=${(event) => this.#onHover(event)}>
         <div class="empty ${problem && "bad"}" id="${prefix}empty" ?hidden=${!notice}>${notice}</div>
         <div class="live" id="${prefix}live" role="log" aria-live="off" aria-label=${label} aria-busy=${loading}>
+          ${!timeline.thread && !(loading && !days.length) && !problem && !window.hasOlder && retentionNote(rooms.get(timeline.room))}
           <div class="log" id="${prefix}log">${daysView(days, context)}</div>
           ${hintsView(this.#app, timeline)}
         </div>
@@ -398,9 +400,10 @@ export class RoomView {
   // The notice of an empty room depends on the list, and so do the links to other rooms.
   #onRooms() {
     const { size } = this.#store.rooms;
-    const isArchived = Boolean(this.#store.rooms.get(this.#timeline.room)?.archived);
-    if (!this.#rows.length || this.#unseen.next || size !== this.#roomCount || isArchived !== this.#isArchived) this.#drawSoon();
-    [this.#roomCount, this.#isArchived] = [size, isArchived];
+    const { archived = false, retention = null } = this.#store.rooms.get(this.#timeline.room) ?? {};
+    const settings = JSON.stringify([archived, retention]);
+    if (!this.#rows.length || this.#unseen.next || size !== this.#roomCount || settings !== this.#settings) this.#drawSoon();
+    [this.#roomCount, this.#settings] = [size, settings];
   }
 
   #onFocus({ target }) {

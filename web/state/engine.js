@@ -12,6 +12,7 @@ import { PeopleFeed } from "./people-feed.js";
 import { followPresence, followTopics } from "./presence.js";
 import { ReadMarks } from "./read-marks.js";
 import { Readiness } from "./readiness.js";
+import { followRetention } from "./retention.js";
 import { guestAdminScope } from "./rights.js";
 import { followSettings } from "./room-settings.js";
 import { Saved } from "./saved.js";
@@ -64,6 +65,7 @@ export class Engine {
     this.focus = new Focus(this.store, this.chat, this.session);
     followTopics(this.store, this.chat);
     followSettings(this.store, this.chat);
+    followRetention(this.store, this.chat, this.session);
     followTeamLists(this.store, this.chat);
     this.chat.onFrame("scheduled", "Schedule", () => this.store.changed("scheduled"));
     this.chat.onFrame("removals", "Removed", ({ RoomName }) => this.session.roomRemoved(RoomName));

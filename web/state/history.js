@@ -2,6 +2,7 @@
 
 import { Problem } from "../raftchat.js";
 import { errorText } from "../text/words.js";
+import { Placeholders } from "./placeholders.js";
 import { isInRoom, roomPage } from "./room-pages.js";
 
 const PAGE = 60;
@@ -20,6 +21,7 @@ export class History {
   #list;
   #recent;
   #receive;
+  #placeholders;
   #index = 0; // the log index of the page that was loaded last
   #isHeld = false; // the room was marked as unread: looking at it does not read it
   #wanted = null; // the load under way: { room, target, keep, end, node, done: null once it failed }
@@ -42,6 +44,7 @@ export class History {
     this.#read = read;
     this.#unread = unread;
     this.#receive = receive;
+    this.#placeholders = new Placeholders(timeline, store);
   }
 
   #messages(room, cursor, limit) {
@@ -52,7 +55,7 @@ export class History {
   async #page(room, cursor, limit) {
     const { thread } = this.#timeline;
     const query = thread ? { ...cursor, thread } : cursor;
-    const page = await this.#read((freshness) => this.#chat.messages(room, { ...query, ...freshness }, limit));
+    const page = await this.#read((freshness) => this.#chat.messages(room, { ...query, ...freshness, placeholders: true }, limit));
     // An older node ignores `thread`, and answers with the whole room.
     if (thread && page.messages.some(({ ID, Thread = ID }) => Thread !== thread)) {
       throw new Problem("This server has no threads.", { status: 409, code: "upgrade_pending" });
@@ -63,7 +66,7 @@ export class History {
   // One message of the timeline, or null if it is gone. Throws Problem.
   async fetchOne(id) {
     const { messages } = await this.#page(this.#timeline.room, { after: id - 1 }, 1);
-    return messages.find(({ ID }) => ID === id) ?? null;
+    return messages.find(({ ID, Gone }) => ID === id && !Gone) ?? null;
   }
 
   // Shows the messages around that ID; for 0, the first unread ones, or else the newest.
@@ -230,10 +233,13 @@ export class History {
         const page = await this.#messages(room, { after }, limit);
         if (generation !== window.generation) return null;
         for (const message of window.renew(after, page)) {
+          if (message.Gone) window.arrive(message, timeline.following);
           // In the room, other missed messages may lie between a thread's.
-          if (timeline.thread) this.arrive(message, message.User === this.#store.name);
+          else if (timeline.thread) this.arrive(message, message.User === this.#store.name);
           else this.#receive(room, message);
         }
+        // Retention has removed all that was loaded.
+        if (!window.messages.length && (window.hasOlder || window.hasNewer)) return this.load(0, { keep: true });
         if (page.hasNewer && !window.hasNewer) {
           after = page.messages.at(-1).ID;
           limit = PAGE_ON_THE_WAY;
@@ -270,6 +276,7 @@ export class History {
   arrive(message, own) {
     const timeline = this.#timeline;
     if (timeline.thread && timeline.thread !== (message.Thread ?? message.ID)) return;
+    this.#placeholders.arrive(message);
     if (!timeline.thread && !isInRoom(message)) return this.#pass(message);
     if (!message.isProvisional && timeline.window.confirm(message)) timeline.changed();
     // While the first page is loading, what it brings will hold this message too, or come before it.
@@ -348,6 +355,7 @@ export class History {
 
   close() {
     clearTimeout(this.#retry);
+    this.#placeholders.close();
     this.#closed();
   }
 

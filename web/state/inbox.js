@@ -129,6 +129,10 @@ export class Inbox {
       this.#deleted?.add(id);
       if (this.#items.has(id)) this.#update(false, ({ message }) => message.ID === id);
     });
+    store.on("expired", (/** @type {string} */ name) => {
+      const { expiredID } = store.rooms.get(name);
+      if (this.#items.size) this.#update(false, ({ room, message }) => room === name && message.ID <= expiredID);
+    });
     store.on("lost", (/** @type {string} */ name) => this.#update(false, ({ room }) => room === name));
   }
 

@@ -47,5 +47,6 @@ export const retentionCalls = (chat, room = () => undefined) => ({
   policy: () => chat.retention({ room: room() }),
   tryPolicy: (/** @type {object} */ policy) => chat.setRetention(policy, { room: room(), dryRun: true }),
   setPolicy: (/** @type {object} */ policy) => chat.setRetention(policy, { room: room() }),
+  tryRemoval: () => chat.deleteRetention({ room: room(), dryRun: true }),
   removePolicy: () => chat.deleteRetention({ room: room() }),
 });

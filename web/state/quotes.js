@@ -24,6 +24,7 @@ export class Quotes {
   // The message; null if it is gone; undefined if that is not known yet.
   get(id) {
     const found = this.#timeline.window.find(id);
+    if (found?.Gone) return null;
     return found === undefined ? this.#kept.get(id) : found;
   }
 

@@ -2,6 +2,7 @@
 
 import { backoffMs } from "../raftchat-request.js";
 import { asciiPunctuated } from "../text/names.js";
+import { takeExpired } from "./retention.js";
 import { isUnsupported } from "./room-changes.js";
 import { takeSettings } from "./room-settings.js";
 
@@ -37,6 +38,7 @@ export class RoomList {
     this.#read = read;
     this.#unread = unread;
     this.#now = now;
+    store.on("outdated", (name) => this.lookUp(name));
   }
 
   // Called at start and after each reconnection. Resolves with the first page; the rest follows in the background.
@@ -101,7 +103,7 @@ export class RoomList {
     });
   }
 
-  // No frame reports what retention removes, so a visible page reloads the list now and then.
+  // Only the rooms on screen hear what retention removes, so a visible page reloads the list now and then.
   refresh() {
     const awaitsUpgrade = this.#store.account && !this.#unread.isShared;
     if (!this.#store.barred && (awaitsUpgrade || this.#now() - this.#loadedAt >= AGE_MAX_MS)) this.load();
@@ -190,6 +192,8 @@ export class RoomList {
     Object.assign(room, { isNotes: Boolean(listed.Notes), isNew: Boolean(listed.New), isInvited: Boolean(listed.Invited) });
     room.external = Boolean(listed.External);
     room.firstID = FirstID;
+    room.retention = listed.Retention ?? null;
+    takeExpired(this.#store, Name, FirstID ? FirstID - 1 : LastID);
     if (LastID > room.lastID) Object.assign(room, { lastID: LastID, lastAt: LastPostedAt ?? "" });
     this.#unread.listed(listed, index);
   }

@@ -23,6 +23,8 @@ const newRoom = () => ({
   isNotes: false, // a direct room of the user alone
   isNew: false, // somebody else began it lately
   readID: 0,
+  retention: null, // its limits, as the list has them
+  expiredID: 0, // no message up to this ID is left
   firstID: 0,
   lastID: 0,
   lastAt: "",

@@ -1,6 +1,7 @@
 // A stretch of one room's messages without a gap, of bounded length: what is loaded of an endless history.
 // Does not know where messages come from or how they look.
 
+import { placeholderOf } from "./placeholders.js";
 import { withReaction } from "./reactions.js";
 
 const ARRIVED_MAX = 200; // more than come while a page is on its way
@@ -138,6 +139,7 @@ export class MessageWindow {
     const now = (read) => {
       if (!this.#changed.has(read.ID)) return read;
       const { message, index } = this.#changed.get(read.ID);
+      if (read.Gone) return message?.Gone && index > readAt ? message : read;
       const isOutdated = message && (index ? index < readAt : message.EditedAt <= read.EditedAt);
       return isOutdated ? read : message;
     };
@@ -155,7 +157,7 @@ export class MessageWindow {
   // Replaces a message, also in pages under way. Returns whether the message is in the window.
   change(message, index) {
     const known = this.#changed.get(message.ID)?.message;
-    if (known === null || known?.EditedAt > message.EditedAt) return false;
+    if (known === null || known?.Gone || known?.EditedAt > message.EditedAt) return false;
     this.#note(message.ID, message, index);
     // What the stream tells whole has all earlier reactions.
     if (index) this.#reacted = this.#reacted.filter(({ difference }) => difference.ID !== message.ID);
@@ -186,10 +188,20 @@ export class MessageWindow {
     return this.find(message.ID)?.isProvisional === true && this.change(message, message.ID);
   }
 
-  // Whether it was here.
+  // Whether it was here. The first message of a thread leaves a placeholder.
   remove(id) {
-    this.#note(id, null);
-    return this.drop(id);
+    const placeholder = placeholderOf(this.find(id));
+    this.#note(id, placeholder);
+    return placeholder ? this.#update(id, () => placeholder) : this.drop(id);
+  }
+
+  // Counts a reply unless its first message has it already: the stream tells no change of one that is deleted by now.
+  countReply(root, id) {
+    const first = this.find(root);
+    if (!first || first.LastReplyID >= id) return false;
+    const counted = { ...first, Replies: (first.Replies ?? 0) + 1, LastReplyID: id };
+    if (first.Gone) this.#note(root, counted, id);
+    return this.#update(root, () => counted);
   }
 
   // Like `remove`, for a message that still exists.

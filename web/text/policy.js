@@ -1,6 +1,7 @@
 // Retention limits as people read and write them: a number and a unit.
 
-import { countText, messagesText, sizeText } from "./units.js";
+import { notableText } from "./notable-losses.js";
+import { countText, messagesText, numberText, sizeText } from "./units.js";
 
 // Largest first, in milliseconds or bytes. A rare unit is offered only when the stored value needs it.
 const AGE = {
@@ -55,17 +56,18 @@ export function fromField({ kind, allowsZero }, { text, unit }) {
 
 export const lossText = ({ Messages, Bytes }) => `${messagesText(Messages)} (${sizeText(Bytes)})`;
 
-// The result of a dry run, in one sentence.
-export function previewText({ Messages, Bytes, Rooms, Truncated, limitsFiles }) {
-  // A dry run does not count files.
-  const files = limitsFiles ? " The oldest files are deleted if they exceed their space." : "";
+// The result of a dry run, in words.
+export function previewText(preview) {
+  const { Messages, Bytes, Rooms, Truncated, FileBytes } = preview;
+  const files = FileBytes ? ` At least ${sizeText(FileBytes)} of the oldest files would be deleted.` : "";
   const removed = Rooms.filter((room) => room.Removed).length;
-  if (!Messages && !removed) return `${limitsFiles ? "No message" : "Nothing"} would be deleted now.${files}`;
+  if (!Messages && !removed) return `${files ? "No message" : "Nothing"} would be deleted now.${files}`;
   const losses = [Messages && lossText({ Messages, Bytes }), removed && countText(removed, "room")];
-  return `${Truncated ? "More than " : ""}${losses.filter(Boolean).join(" and ")} would be deleted now.${files}`;
+  return `${Truncated ? "More than " : ""}${losses.filter(Boolean).join(" and ")} would be deleted now.${notableText(preview)}${files}`;
 }
 
-export const roomPreviewText = (room) => `${lossText(room)}${room.Removed ? " and the room itself" : ""}`;
+export const roomPreviewText = (room) =>
+  `${lossText(room)}${room.Removed ? " and the room itself" : ""}${room.Pinned ? `, ${numberText(room.Pinned)} pinned` : ""}`;
 
 // The cluster's age limit, if that is the one in effect for a room with this policy.
 export function defaultAgeText({ MaxAge, Effective }) {

@@ -17,7 +17,8 @@ export class PolicyForm {
   #options;
   #turn = 0;
 
-  // api: policy(), tryPolicy(policy), setPolicy(policy), removePolicy(). `subject()` names what the limits are for.
+  // api: policy(), tryPolicy(policy), setPolicy(policy), tryRemoval(), removePolicy().
+  // `subject()` names what the limits are for.
   constructor({ id, limits, api, subject, aboutDefault, ask, draw, saved = () => {} }) {
     this.#options = { limits, api, subject, aboutDefault, ask, draw, saved };
     this.form = new Form(id, draw);
@@ -70,7 +71,7 @@ export class PolicyForm {
         if (problem.code === "admin_only" && /longer/.test(problem.message)) return null;
         throw problem;
       });
-      if (isCurrent()) this.preview = preview && policy.MaxFileBytes ? { ...preview, limitsFiles: true } : preview;
+      if (isCurrent()) this.preview = preview;
     });
     if (isAnswered) return this.preview ? policy : this.form.reject({ MaxAge: TOO_LONG });
   }
@@ -86,7 +87,10 @@ export class PolicyForm {
 
   async useDefault() {
     if (!this.loaded || this.form.busy) return;
-    const { api, subject, aboutDefault: explain } = this.#options;
+    const { api, subject, aboutDefault } = this.#options;
+    let preview = null;
+    if (!(await this.form.run(async () => (preview = await api.tryRemoval())))) return;
+    const explain = `${aboutDefault} ${previewText(preview)}`;
     const question = `Use the default for ${subject()}?`;
     const texts = { question, explain, yes: "Use default", done: "The default now applies." };
     await this.#change(texts, () => api.removePolicy().then(() => api.policy()));
