@@ -16,7 +16,8 @@ MIB = 1 << 20
 
 def packed(folder, files, method=zipfile.ZIP_DEFLATED):
     with zipfile.ZipFile(folder / "a.zip", "w", method) as made:
-        for name, content in {"channels.json": b'[{"id":"C1"}]', **files}.items():
+        lists = {} if "a.jsonl" in files else {"channels.json": b'[{"id":"C1"}]'}
+        for name, content in (lists | files).items():
             made.writestr(name, content)
     return folder / "a.zip"
 

@@ -143,7 +143,7 @@ def test_a_hook_keeps_its_icons(tmp_path):
     [
         ("slack", "a.zip", b"PK\3\4cut", "not a whole ZIP"),
         ("slack", "a.jsonl", b"{}", "no channels.json"),
-        ("mattermost", "a.jsonl", b'{"Export":1}', "line 1: 'type' is missing"),
+        ("mattermost", "a.jsonl", b'{"kind":1}', "line 1: 'type' is missing"),
         ("jsonl", "a.jsonl", b"", "it is empty"),
         ("jsonl", "a.jsonl", b'{"Export":2}', "newer raft-chat"),
         ("jsonl", "a.jsonl", '{"Account":"zoë"}'.encode("latin-1"), "UTF-8"),

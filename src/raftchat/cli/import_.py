@@ -14,6 +14,7 @@ from raftchat.cli.node_options import DEFAULT_PORT, check_new_cluster, data_dir_
 from raftchat.cli.param_types import GivenPath, Number
 from raftchat.cli.settings import option
 from raftchat.cli.start_line import tell_start
+from raftchat.import_export.formats import description
 from raftchat.import_export.importing import FORMATS, PEOPLE, REPORT, Imported, Plan, import_exports
 from raftchat.import_export.people_list import PeopleList
 
@@ -31,8 +32,8 @@ Add Slack's history to a team that runs raft-chat:
 
 Exports may overlap: a message that several have comes once. Of one Slack workspace, the newest export gives names and
 members. People with the same name become one account, and public rooms with the same name become one room. Messages get
-new IDs, and count as read. For several nodes, import the same files on each, with its --id and the same --people and
---passwords files. If an import is interrupted, the same command goes on. Integrations stay behind.
+new IDs. For several nodes, import the same files on each, with its --id and the same --people and --passwords files.
+If an import is interrupted, the same command goes on. Integrations stay behind.
 
 Exit codes: 0 done (what could not come along is listed), 1 done without the messages of some rooms, 2 wrong usage,
 3 cannot read or write.
@@ -142,7 +143,8 @@ def _checked_address(address: str) -> str:
 
 def _pairs(words: tuple[str, ...]) -> list[tuple[str, str]]:
     if words[0] not in FORMATS:
-        raise click.UsageError(f"name the format first: {', '.join(FORMATS)}")
+        known = next(filter(None, map(description, words[:2])), "")
+        raise click.UsageError(f"name the format first: {', '.join(FORMATS)}. {known}".removesuffix(". "))
     pairs, kind, needs_file = [], "", False
     for word in words:
         if word in FORMATS and not needs_file:

@@ -30,7 +30,8 @@ from raftchat.datadir.errors import StorageError
 from raftchat.datadir.file_store import FileStore
 from raftchat.datadir.files import make_directory_durably
 from raftchat.datadir.segment_files import new_segment_id
-from raftchat.import_export.archive import DAMAGED, Archive
+from raftchat.import_export.archive import DAMAGED, IMPORTABLE, Archive
+from raftchat.import_export.formats import require_format
 from raftchat.import_export.habits import Habits
 from raftchat.import_export.history import WITHOUT_ROOM, History
 from raftchat.import_export.jsonl import JsonlReader
@@ -162,6 +163,7 @@ def _sources(plan: Plan, archives: list[Archive]) -> list[_Source]:
     sources: dict[int, _Source] = {}
     workspaces: dict[int, list[SlackExport]] = {}
     for place, ((kind, path), archive) in enumerate(zip(plan.sources, archives, strict=True)):
+        require_format(archive, kind)
         if kind != "slack":
             sources[place] = _Source(kind, path, (JsonlReader if kind == "jsonl" else MattermostReader)(archive))
             continue
@@ -186,7 +188,7 @@ def _require_content(staging: Staging, source: int, kind: str, path: str) -> Non
     found = (*staging.items(Team), *staging.items(Person), *staging.items(Room))
     if not any(number == source for number, _ in found):
         why = next((loss.where for number, loss in staging.items(Loss) if number == source), "it is empty")
-        raise BadExport(f"{path} is not an export in the format {kind}: {why}")
+        raise BadExport(f"{path} is not an export in the format {kind}: {why}. {IMPORTABLE}")
 
 
 def _summing(on_progress: OnProgress, total: int) -> Callable[[int], None]:
