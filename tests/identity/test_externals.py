@@ -90,6 +90,7 @@ def test_an_invite_gives_the_role_its_rooms_and_its_end(company):
     with socket(company, eve) as stream:
         company.office.wait(601)
         assert frames_until_closed(stream)[1] == "1008 token_invalid"
+    wait_for("the account is disabled", lambda: company.state.accounts.named("eve").disabled)
     assert company.refusal("eve") == "account_disabled"
     assert company.must("GET", "/audit", company.ada)[-1]["What"] == "disable at end of access"
     assert company.code_of("POST", "/users/eve/enable", company.ada) == "access_ended"

@@ -7,6 +7,7 @@ from datetime import UTC, datetime
 import pytest
 
 from raftchat.backup.ended import kept_in_trash
+from raftchat.chat.commands import remove_room
 from raftchat.chat.events import Restored
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.rooms.trash import KEPT_MS, ExpireRoom
@@ -96,6 +97,12 @@ def test_trash_waits_for_the_trusted_time_and_its_removal_is_audited(desk):
     assert desk.in_trash() == []
     last = desk.ask("GET", "/audit", desk.ada).json()[-1]
     assert (last["What"], last["Of"]) == ("remove room at end of its time in trash", "old")
+
+
+def test_removal_from_the_trash_by_retention_is_audited(desk):
+    desk.commit(remove_room(b"old", desk.state.room(b"old").last_id))
+    last = desk.ask("GET", "/audit", desk.ada).json()[-1]
+    assert (desk.in_trash(), last["What"], last["Of"]) == ([], "remove room from trash by retention", "old")
 
 
 @pytest.mark.parametrize("desk", [4, 5], indirect=True)

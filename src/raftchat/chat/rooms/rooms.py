@@ -202,7 +202,9 @@ class Rooms(Part, dict[bytes, Room]):
         if key in self and self[key].last_id == if_last_id:
             self._journal.note(MessagesExpired(key, if_last_id))
             self._remove_messages(state, key)
-        if not state.is_listed(key) or state.trash.would_be_unlisted(state, key):
+        if leaves_trash := state.trash.would_be_unlisted(state, key):
+            state.trash.audit_removal(state, entry, "remove room from trash by retention", {})
+        if leaves_trash or not state.is_listed(key):
             state.tell(RoomRemoved(key, by_retention=True))
 
     def remove(self, state: ChatState, key: bytes) -> None:

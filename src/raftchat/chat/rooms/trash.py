@@ -145,14 +145,14 @@ class Trash(Part):
         elif trashed.until_ms == UNDATED:
             self.rooms[key] = trashed._replace(until_ms=entry.time_ms + KEPT_MS)
         elif entry.time_ms >= trashed.expires_ms:
-            self.audit_removal(state, entry, "remove room at end of its time in trash")
+            lost: Values = {"Messages": message_count(state, key)}
+            self.audit_removal(state, entry, "remove room at end of its time in trash", lost)
             state.rooms.remove(state, key)
         return None
 
-    def audit_removal(self, state: ChatState, entry: Entry, what: str) -> None:
+    def audit_removal(self, state: ChatState, entry: Entry, what: str, values: Values) -> None:
         """Record that the entry, which nobody asked for, removes its room from the trash for good."""
         if state.level >= CHANGES_LEVEL:
-            values: Values = {"Messages": message_count(state, entry.key)}
             state.audit.append(AuditRecord(entry.index, entry.time_ms, "", "", what, entry.key.decode(), values))
 
     @on(Restored)
