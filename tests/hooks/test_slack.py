@@ -117,3 +117,9 @@ VALUES = st.recursive(
 @settings(deadline=None, suppress_health_check=list(HealthCheck))
 def test_any_json_gives_a_valid_text(value: Any) -> None:
     assert not set("\0\1\2\3") & set(markdown_of({"text": value, "blocks": value, "attachments": value}))
+
+
+def test_the_url_and_secrets_behind_a_mattermost_button_are_not_shown() -> None:
+    behind = {"integration": {"url": "https://a.example/secret", "context": {"token": "secret"}}}
+    actions = [{"type": "button", "name": "Approve", **behind}, {"name": "Reject", **behind}]
+    assert markdown_of({"attachments": [{"text": "Deploy?", "actions": actions}]}) == "> Deploy?\n> [Approve] · Reject"

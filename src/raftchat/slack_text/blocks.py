@@ -42,7 +42,7 @@ _FOR_PROGRAMS = re.compile(
     r"(?:.*_)?(?:type|ids?|ts|icon|icon_url|icon_name|color|style|width|height|bytes|align|alignment|settings)"
     r"|(?:min|max)_(?:length|lines|value|files|selected_items|query_length)|accessibility_label|agent_prompt.*"
     r"|confirm|filter|filetypes|workflow|trigger|thumbnail_url|disconnect_url|border|grid_lines|page_size|.*index"
-    r"|data_source|dispatch_action_config"
+    r"|data_source|dispatch_action_config|integration"
 )
 _URL_MEMBER = re.compile(r"(?:.*_)?(?:url|link|href)")
 _FIRST = ("title", "rich_text_title", "label", "name", "caption", "subtitle", "level", "status", "text", "body")
@@ -119,7 +119,8 @@ def _block(part: Part, reading: Reading, depth: int) -> str:
             return joined((_row(part.get("elements"), reading, depth), _members(part, reading, depth, "elements")))
         case "button" | "workflow_button" | "icon_button":
             # Without a URL it calls a bot, which a text cannot do. Its label still tells what was asked.
-            label, url = text("text"), url_of(part.get("url"))
+            # Mattermost's buttons have that in `name`, and the bot's secrets in `integration`.
+            label, url = text("text") or (text("name") if "integration" in part else ""), url_of(part.get("url"))
             rest = _members(part, reading, depth, "text", "url", "value", "name")
             return joined((link(url, label) if url else label and f"[{label}]", rest), " ")
         case "image":
