@@ -1,7 +1,11 @@
 """A bot survives an export with its commands, rooms and messages, but without its tokens."""
 
 import json
+from contextlib import closing
 
+from raftchat.chat.bots.bots import create_bot
+from raftchat.chat.feature_level import raise_level
+from tests.import_export.lived_in import ADMIN, Team
 from tests.support.storage.exports import exported, imported, lines
 
 BOARD = {"Room": "board", "Kind": "private", "Members": [{"User": "ann", "Role": "owner"}, {"User": "robot"}]}
@@ -50,3 +54,13 @@ def test_options_and_buttons_survive_and_what_is_invalid_is_named(tmp_path):
     assert (odd["Bot"], robot["Bot"]) == ({"Commands": [], "InvitedOnly": True}, options)
     kept = [{name: post[name] for name in (*parts, "Streaming") if name in post} for post in posts]
     assert kept == [parts, {"Streaming": "interrupted"}, {}]
+
+
+def test_a_bot_from_before_level_4_still_reads_attachments_as_text_after_an_import(tmp_path):
+    with closing(Team(tmp_path, level=3)) as team:
+        team.do(create_bot("older", [], None, ADMIN))
+        team.do(raise_level(4))
+        team.do(create_bot("newer", [], None, ADMIN))
+        state = team.moved()[1]
+    accounts = map(state.accounts.named, ("older", "newer"))
+    assert [state.bots.reads_attachments_as_text(state, each, each.created_ms) for each in accounts] == [True, False]

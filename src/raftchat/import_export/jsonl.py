@@ -9,6 +9,8 @@ from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from typing import IO, Any
 
+from msgspec import convert
+
 from raftchat.chat.accounts.profiles import MEMBERS, Profile
 from raftchat.chat.addresses import URL_SIZE_MAX
 from raftchat.chat.attention.quiet import day_bits
@@ -17,6 +19,7 @@ from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms.direct import PEOPLE_MAX
 from raftchat.chat.rooms.record_rows import NOTIFY
 from raftchat.chat.schedule.commands import FAILURE_PATTERN
+from raftchat.chat.values import Digest
 from raftchat.import_export import bot_members
 from raftchat.import_export.archive import Archive
 from raftchat.import_export.left_out import losses_in
@@ -117,6 +120,7 @@ def _head(line: dict[str, Any]) -> Iterator[Item]:
     logo = _file(line["Logo"]) if line.get("Logo") else None
     team = Team(text(line.get("Team")), logo, _retention(line, cluster=True), closed=bool(line.get("Closed")))
     team.call_url, team.require_factor = text(line.get("CallURL")), text(line.get("RequireFactor"))
+    team.barred_sign_ons = convert(line.get("BarredSignOns", []), list[Digest])
     team.push = line.get("Push")
     yield team
     yield from (Group(name, [*map(text, users)]) for name, users in (line.get("Groups") or {}).items())

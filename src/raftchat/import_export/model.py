@@ -39,6 +39,8 @@ class Team:
     """As `Closed` of `/team/profile`."""
     call_url: str = ""
     require_factor: str = ""
+    barred_sign_ons: list[str] = field(default_factory=list)
+    """As `SignOn.barred`."""
     push: Any = None
     """As raft-chat's export has it. It may be malformed."""
 

@@ -482,6 +482,8 @@ class Roster:
         if closed or guests:
             log.append(set_closed(_IMPORT, closed=True))
         self._add_externals()
+        for digest in (digest for _, each in self._staging.items(Team) for digest in each.barred_sign_ons):
+            log.append(sign_on.Bar([digest]).command())
         add_rule(log, (each.require_factor for _, each in self._staging.items(Team)))
         self._set_picture(LOGO, team.logo)
         for name in dict.fromkeys(other.name for _, other in self._staging.items(Team)):

@@ -330,7 +330,7 @@ class SignOn(Part):
 
     @on(TeamExported)
     def _export_barred(self, state: ChatState, exported: TeamExported) -> None:
-        if self.barred:
+        if exported.is_whole and self.barred:
             exported.line["BarredSignOns"] = sorted(self.barred)
 
     def to_json(self) -> dict[str, Iterable[Any]]:
