@@ -215,6 +215,14 @@ def test_external_person_reads_no_room_of_another_export_and_keeps_the_earliest_
     assert out.accounts["eve"]["Until"].startswith("2090")
 
 
+def test_older_export_makes_nobody_an_administrator_again(tmp_path):
+    def own(name, role):
+        return "jsonl", lines(tmp_path / name, {"Export": 1}, {"Account": "ada", "Role": role, "PasswordHash": "hash"})
+
+    out = Outcome(tmp_path, own("older.jsonl", "admin"), own("newer.jsonl", "member"))
+    assert (out.accounts["ada"]["Role"], "role of an administrator who is none" in out.report) == ("member", True)
+
+
 def test_follower_outside_the_room_keeps_following(team):
     root = team.post("ada")
     team.mark("bob", b"a", joined=False, starred=True)

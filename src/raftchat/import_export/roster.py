@@ -95,8 +95,12 @@ class Roster:
         programs = [found for found in people if found[1].bot_commands is not None]
         people = [found for found in people if found[1].bot_commands is None]
         enabled = self._enabled_names(people)
+        no_admins = {person.name for source, person in people if source in self._own and not person.admin}
         by_name: dict[str, Account] = {}
         for source, person in people:
+            if person.admin and person.name in no_admins:
+                self._lose("role of an administrator who is none in an export of raft-chat", person.name)
+                person.admin = False
             person.disabled = person.name not in enabled
             if person.name in by_name and (source, person.name) not in self.accounts:
                 self._lose("name in several exports: one account reads all its private rooms", person.name)
