@@ -11,6 +11,7 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Iterator
+from contextlib import nullcontext
 from functools import partial
 from typing import NamedTuple, TypeGuard
 
@@ -153,7 +154,8 @@ class Messages(Checker):
         state, reader = node.maintenance.state, node.maintenance.reader
         said: dict[int, bytes] = {}
         first_index = node.maintenance.view().segments[0].base_index
-        frames = edited_frames.EditedFrames(state.changes, reader, partial(render_messages, state, reader)).frames(
+        render = partial(render_messages, state, reader)
+        frames = edited_frames.EditedFrames(state.changes, reader, render, lambda key: nullcontext()).frames(
             first_index, state.applied_index, None, lambda key: room.floor if (room := state.room(key)) else None
         )
         for _, payload in frames:
