@@ -170,6 +170,7 @@ def test_download_breaks_off_when_its_login_ends(company, monkeypatch):
     monkeypatch.setattr(route.TimeSlices, "pause_if_due", end_sessions)
     with pytest.raises(httpx2.RemoteProtocolError):
         company.ask("GET", "/audit?format=csv", company.ada)
+    assert company.worker.server._services.counters.internal_errors == 0, "a refusal is no bug to report"
 
 
 def test_room_name_gives_no_formula_where_a_spreadsheet_splits_at_semicolons(company):

@@ -282,6 +282,8 @@ class App:
 
     async def _on_fault(self, request: Request, error: Exception) -> Response:
         request.scope[_FAULT] = error
+        if isinstance(error, RuntimeError) and isinstance(error.__cause__, Problem):
+            error = error.__cause__  # Starlette wraps a refusal that comes while an answer is being streamed.
         return await self._on_problem(request, self._problem_of(request.scope, error))
 
     def _takes(self, method: str, path: bytes) -> bool:
