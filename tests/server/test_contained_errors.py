@@ -19,6 +19,7 @@ from raftchat.server.fast_path import posts as fast_posts
 from raftchat.server.feeds import own_settings as settings_feed
 from raftchat.server.feeds.feed import Feed, declared_feeds
 from raftchat.server.feeds.frame import Frame
+from raftchat.server.feeds.pictures import PictureFeed
 from raftchat.server.health import checks
 from raftchat.server.health.watch import HealthWatch
 from raftchat.server.routes import own_settings
@@ -184,6 +185,55 @@ def test_profile_that_cannot_be_rendered_costs_nobody_the_list_of_people(team, m
     people = {row["User"]: row.get("Title") for row in team.ask("GET", "/team/people", team.bob).json()["People"]}
     assert people == {"ada": None, "bob": None, "yan": None, "zoe": "chief"}
     team.assert_told("listing a person")
+
+
+def test_name_that_cannot_be_compared_costs_nobody_the_list_of_people(team, monkeypatch):
+    plant(monkeypatch, directory, "mistakable", lambda shown, _: shown["yan"])
+    with team.listening(team.bob) as other:
+        assert team.ask("PUT", "/me/profile", team.yan, {"DisplayName": "Yan Li"}).is_success
+        team.worker.call(team.worker.server.tick)
+        team.assert_served(other)
+    people = team.ask("GET", "/team/people", team.bob).json()["People"]
+    assert [row["User"] for row in people if row.get("Ambiguous")] == ["yan"], "unchecked, so it may be misleading"
+    team.assert_told("comparing people's names")
+
+
+def set_avatars(team, pictures):
+    def change():
+        team.state.files.pictures.update(pictures)
+        team.state.files.pictures_revision += 1
+        team.worker.server.tick()
+
+    team.worker.call(change)
+
+
+def avatars(team):
+    return team.ask("GET", "/team/pictures", team.bob).json()["Avatars"]
+
+
+def test_avatar_that_cannot_be_listed_costs_nobody_the_others(team):
+    with team.listening(team.bob) as other:
+        set_avatars(team, {team.account("yan"): (), team.account("zoe"): ("a" * 64, 1)})
+        team.assert_served(other)
+    assert avatars(team) == {"zoe": "a" * 64}
+    wait_for("it is reported", lambda: "IndexError while listing an avatar" in team.worker.raft.faults)
+
+
+def test_list_of_avatars_is_not_left_outdated_by_an_error(team):
+    with team.listening(team.bob) as reader, pytest.MonkeyPatch.context() as patch:
+        plant(patch, PictureFeed, "_encoded")
+        set_avatars(team, {team.account("zoe"): ("a" * 64, 1)})
+        assert closed(reader) == INTERNAL_ERROR
+    assert avatars(team) == {"zoe": "a" * 64}
+
+
+def test_thread_whose_followers_cannot_be_read_spares_people_outside_its_room(team, monkeypatch):
+    with team.listening(team.yan) as reader, team.listening(team.bob) as other:
+        plant(monkeypatch, type(team.state.threads), "places")
+        team.reply(team.zoe, team.message, room=NAME)
+        assert closed(reader) == INTERNAL_ERROR
+        team.assert_served(other)
+    team.assert_told("sending the frames of threads=true")
 
 
 def test_message_that_cannot_be_rendered_closes_its_readers_who_then_resume_past_it(team, monkeypatch):

@@ -155,7 +155,7 @@ class Feed(Feature, abstract=True):
 
     @property
     def doing(self) -> str:
-        """For `Faults`."""
+        """This feed's work, as the report of an internal error names it."""
         return f"sending the frames of {self.flag}=true"
 
     def attach(self, subscription: Subscription) -> None:
@@ -169,6 +169,11 @@ class Feed(Feature, abstract=True):
     def serving(self, concerned: Iterable[Subscription]) -> AbstractContextManager[None]:
         """A context in which an error closes only these sockets. They are listed only then, so pass a lazy iterable."""
         return self._services.faults.contained(self.doing, lambda: _fail(concerned))
+
+    def serving_room(self, key: bytes) -> AbstractContextManager[None]:
+        """`serving` the sockets that watch the room and may see it."""
+        sees = self._services.visibility.would_see
+        return self.serving(each for each in self._attached if each.watches(key) and sees(each.login.session, key))
 
     def recover(self) -> None:
         _fail(self._attached)
@@ -262,11 +267,6 @@ class DirectoryFeed(Feed, abstract=True):
 
 
 class RoomFeed(Feed, abstract=True):
-    def serving_room(self, key: bytes) -> AbstractContextManager[None]:
-        """`serving` the sockets that watch the room and may see it."""
-        sees = self._services.visibility.would_see
-        return self.serving(each for each in self._attached if each.watches(key) and sees(each.login.session, key))
-
     def send(self, key: bytes, frame: Frame, only: Sequence[Subscription] | None = None) -> None:
         """Send to the sockets that watch the room and may see it now."""
         data, sees = frame.encoded(), self._services.visibility.sees
@@ -348,6 +348,7 @@ class AccountFeed(Feed, abstract=True):
                 del self._by_account[account]
 
     def serving_account(self, account: int) -> AbstractContextManager[None]:
+        """`serving` the sockets of this account."""
         return self.serving(self._by_account.get(account, ()))
 
     def send(self, account: int, frame: Frame, *, room: bytes | None) -> None:

@@ -67,9 +67,17 @@ class PictureFeed(DirectoryFeed):
         self._refresh()
         if people is None:
             return self._body
+        owners = sorted(people & self._replica.state.files.pictures.keys())
+        return self._encoded(self._avatars_of(owners[:FRAME_AVATARS_MAX]))
+
+    def _avatars_of(self, owners: Iterable[int]) -> dict[str, str]:
+        """Hashes by name. One that raises is left out, or it would cost everybody the list."""
         accounts, pictures = self._replica.state.accounts.by_id, self._replica.state.files.pictures
-        owners = sorted(people & pictures.keys())[:FRAME_AVATARS_MAX]
-        return self._encoded({accounts[owner].name: pictures[owner][0] for owner in owners})
+        avatars, guard = {}, self._services.faults.contained("listing an avatar")
+        for owner in owners:
+            with guard:
+                avatars[accounts[owner].name] = pictures[owner][0]
+        return avatars
 
     def tell_external(self, subscription: Subscription, people: frozenset[int], told: Any) -> Any:
         source = people, self._replica.state.files.pictures_revision
@@ -126,15 +134,15 @@ class PictureFeed(DirectoryFeed):
         files, accounts = self._replica.state.files, self._replica.state.accounts.by_id
         if self._revision == files.pictures_revision:
             return
-        self._revision = files.pictures_revision
         # People who have left come last.
         owners = sorted(files.pictures.keys() - {LOGO}, key=lambda owner: (accounts[owner].disabled, owner))
-        self._avatars = {accounts[owner].name: files.pictures[owner][0] for owner in owners}
+        self._avatars = self._avatars_of(owners)
         self._names = list(self._avatars)
         self._body = self._encoded(self._avatars)
         self._frame = PicturesFrame(
             Raw(self._encoded(dict(islice(self._avatars.items(), FRAME_AVATARS_MAX))))
         ).encoded()
+        self._revision = files.pictures_revision  # Only now, so that the next call tries again after an error.
 
     def _encoded(self, avatars: dict[str, str]) -> bytes:
         shown = {"Logo": self._replica.state.files.logo, "Avatars": avatars, "MaxUpload": self._config.upload_max_bytes}

@@ -6,6 +6,7 @@ from typing import Annotated
 
 from msgspec import UNSET, UnsetType
 
+from raftchat.chat.attention.thread_rows import Place
 from raftchat.chat.attention.threads import PlacesChanged
 from raftchat.server.feeds.feed import AccountFeed
 from raftchat.server.feeds.frame import Frame
@@ -33,12 +34,16 @@ class ThreadFeed(AccountFeed):
     flag, frames = "threads", (MyThreadFrame,)
 
     def applied(self, applied: Slice) -> None:
-        state = self._services.replica.state
+        threads = self._services.replica.state.threads
         for key, root, by, is_back in dict.fromkeys(applied.events(PlacesChanged)) if self._by_account else ():
-            places = state.threads.places(key, root) if by is None else {by: state.threads.place(by, key, root)}
-            for account, place in places.items():
-                if account in self._by_account:
-                    with self.serving_account(account):
-                        read_id = state.read_before.in_thread(account, key, root, place.read_id)
-                        cursor = ThreadCursor(key.decode(), root, place.following, read_id, is_back or UNSET)
-                        self.send(account, MyThreadFrame(cursor), room=key)
+            with self.serving_room(key) if by is None else self.serving_account(by):
+                places = threads.places(key, root) if by is None else {by: threads.place(by, key, root)}
+                for account, place in places.items():
+                    if account in self._by_account:
+                        self._tell(account, key, root, place, is_back=is_back)
+
+    def _tell(self, account: int, key: bytes, root: int, place: Place, *, is_back: bool) -> None:
+        with self.serving_account(account):
+            read_id = self._services.replica.state.read_before.in_thread(account, key, root, place.read_id)
+            cursor = ThreadCursor(key.decode(), root, place.following, read_id, is_back or UNSET)
+            self.send(account, MyThreadFrame(cursor), room=key)

@@ -112,9 +112,12 @@ class Directory(Feature):
         state = self._replica.state
         listed = list(islice(state.accounts.by_id.values(), LISTED_MAX))
         shown = {account.name: state.profiles.of(account.id).display_name for account in listed}
-        # An account that is not listed could have any name.
+        # An account that is not listed could have any name. So all are marked unless all can be compared.
         is_whole = len(listed) == len(state.accounts)
-        marked = mistakable(shown, others) if is_whole and state.profiles else {user for user in shown if shown[user]}
+        marked = {user for user in shown if shown[user]}
+        if is_whole and state.profiles:
+            with self._services.faults.contained("comparing people's names"):
+                marked = mistakable(shown, others)
         # Otherwise an external person could try names, and learn from the mark who else has them.
         marked |= {each.name for each in listed if each.is_external and shown[each.name]}
         rows = {each.name: self._row(each, ambiguous=each.name in marked) for each in listed}
