@@ -56,6 +56,14 @@ def test_options_and_buttons_survive_and_what_is_invalid_is_named(tmp_path):
     assert kept == [parts, {"Streaming": "interrupted"}, {}]
 
 
+def test_a_bot_reads_attachments_as_text_after_the_import_of_a_team_that_never_reached_level_4(tmp_path):
+    with closing(Team(tmp_path, level=3)) as team:
+        team.do(create_bot("older", [], None, ADMIN))
+        state = team.moved()[1]
+    bot = state.accounts.named("older")
+    assert state.bots.reads_attachments_as_text(state, bot, bot.created_ms)
+
+
 def test_a_bot_from_before_level_4_still_reads_attachments_as_text_after_an_import(tmp_path):
     with closing(Team(tmp_path, level=3)) as team:
         team.do(create_bot("older", [], None, ADMIN))

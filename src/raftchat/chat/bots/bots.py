@@ -161,7 +161,8 @@ class Bots(Part):
 
         Programs from before feature level 4 rely on that. `since_ms`: when the bot, or a person's token, was made.
         """
-        return since_ms < (state.feature_level.fourth_ms or 0) or self.options_of(account.id).attachments_as_text
+        is_older = state.level < 4 or since_ms < (state.feature_level.fourth_ms or 0)
+        return is_older or self.options_of(account.id).attachments_as_text
 
     def by_command(self, name: str) -> Bot | None:
         """The enabled bot that serves a command such as `/deploy`."""
