@@ -131,7 +131,7 @@ def test_nothing_leaves_the_trash_before_all_nodes_are_upgraded(desk):
 def test_restore_without_retention_keeps_the_trash_without_an_end(desk):
     assert desk.restored(keeps_retention=False)[0].endswith("kept without an end")
     desk.on_day(20)
-    assert desk.ask("GET", "/team/trash", desk.ada).json()[0]["ExpiresAt"] == "9999-12-31T23:59:59.000Z"
+    assert desk.ask("GET", "/team/trash", desk.ada).json()[0]["ExpiresAt"] == "9999-12-31T23:59:59.999Z"
 
 
 def test_schedule_and_status_outlast_a_start_with_a_clock_that_was_ahead(desk):

@@ -59,6 +59,7 @@ import orjson
 
 from raftchat.ipc import membership_requests
 from raftchat.ipc.membership_requests import Change, ChangeResult
+from raftchat.units import TIME_MAX_MS
 
 Buffer = bytes | bytearray | memoryview
 
@@ -70,7 +71,7 @@ KEY_SIZE_BYTES = 16
 SIGNAL_LEVEL = 2
 """The feature level that signals need."""
 
-TIME_LIMIT_MS = 253_402_300_800_000
+TIME_LIMIT_MS = TIME_MAX_MS + 1
 """The year 10000 in milliseconds since 1970. Timestamps stay below it, because RFC 3339 cannot express it."""
 
 

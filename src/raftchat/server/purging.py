@@ -73,19 +73,11 @@ class Purging:
         log.info("Deleted an account's messages", extra={"of": purge.user, "messages": self._deleted})
 
     async def _delete_between(self, purge: Purge, first_id: int, before: int) -> None:
-        def is_own(fields: _Fields) -> bool:
-            # The index folds names: it finds Zoé for Zoe.
-            return fields["User"] == purge.user and "Guest" not in fields and "Hook" not in fields
-
-        hooks = {id for id, _ in purge.hooks}
-
-        def is_of_hook(fields: _Fields) -> bool:
-            return isinstance(hook := fields.get("Hook"), dict) and hook.get("ID") in hooks
-
-        await self._delete(purge, query.written_by(purge.user, first_id), before, is_own)
-        if hooks:
-            rooms = {room.encode() for _, room in purge.hooks}
-            await self._delete(purge, query.in_rooms(rooms, max(first_id, min(hooks))), before, is_of_hook)
+        # The index folds names: it finds Zoé for Zoe. So each hit is checked.
+        await self._delete(purge, query.written_by(purge.user, first_id), before, purge.is_by_account)
+        if purge.hooks:
+            rooms, first_hook = {room.encode() for _, room in purge.hooks}, min(id for id, _ in purge.hooks)
+            await self._delete(purge, query.in_rooms(rooms, max(first_id, first_hook)), before, purge.is_by_hook)
 
     async def _delete(self, purge: Purge, wanted: query.Query, before: int, is_due: Callable[[_Fields], bool]) -> None:
         replica = self._services.replica

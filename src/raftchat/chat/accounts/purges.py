@@ -61,9 +61,15 @@ class Purge(NamedTuple):
 
     def covers(self, message_id: int, fields: Mapping[str, Any]) -> bool:
         """Whether it orders the deletion of a message that was there when it began."""
-        if "Hook" in fields:
-            return message_id < self.id and any(fields["Hook"].get("ID") == id for id, _ in self.hooks)
-        return self.account < message_id < self.id and fields["User"] == self.user and "Guest" not in fields
+        return self.account < message_id < self.id and (self.is_by_account(fields) or self.is_by_hook(fields))
+
+    def is_by_account(self, fields: Mapping[str, Any]) -> bool:
+        """Whether a message has the account's name, and comes from neither a guest nor a hook."""
+        return fields["User"] == self.user and "Guest" not in fields and "Hook" not in fields
+
+    def is_by_hook(self, fields: Mapping[str, Any]) -> bool:
+        """Whether one of the account's hooks has posted a message."""
+        return isinstance(hook := fields.get("Hook"), dict) and any(hook.get("ID") == id for id, _ in self.hooks)
 
 
 class Purges(Part):

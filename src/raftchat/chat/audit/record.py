@@ -15,8 +15,6 @@ from raftchat.units import rfc3339
 LEVEL = 5
 """From this feature level on, records have values, and are rows of the table."""
 _LIST_MAX_BYTES = 16_000
-_LAST_TIME_MS = 253_402_300_799_999
-"""The end of the year 9999."""
 
 Values = dict[str, str | int | float | bool | list[str] | None]
 """What an operation set, by the names that the API has for it."""
@@ -32,7 +30,7 @@ class AuditRecord(NamedTuple):
     what: str
     of: str
     values: Mapping[str, Any] = {}
-    """As `Values`."""
+    """What the operation set. See `Values`."""
     dropped: int = 0
     """How many later records of this account and day are no longer kept."""
     actor: int = 0
@@ -50,7 +48,7 @@ class AuditRecord(NamedTuple):
 
 def time_value(time_ms: int) -> str | None:
     """A time among a record's values. 0 means never, and gives None."""
-    return rfc3339(min(time_ms, _LAST_TIME_MS)).decode() if time_ms else None
+    return rfc3339(time_ms).decode() if time_ms else None
 
 
 def list_value(items: Iterable[str]) -> list[str]:

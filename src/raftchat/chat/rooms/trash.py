@@ -33,6 +33,7 @@ from raftchat.chat.journal import Journal
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.rooms.access import Member
 from raftchat.chat.values import Natural, Positive, Value
+from raftchat.units import TIME_MAX_MS
 
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
@@ -44,8 +45,8 @@ CHANGES_LEVEL = 5
 KEPT_MS = 7 * 86_400_000
 """A room stays in the trash this long, by log time."""
 UNDATED = -1
-NO_END_MS = 253_402_300_799_000
-"""The last second of the year 9999."""
+"""As a room's end: its time in the trash has not begun yet."""
+NO_END_MS = TIME_MAX_MS
 
 
 class TrashAct(Value, tag_field="Act"):
@@ -72,7 +73,7 @@ class Trashed(NamedTuple):
     members: dict[Positive, Member] | None
     """None: the room was public."""
     until_ms: int = 0
-    """After a restore: UNDATED, the new end, or NO_END_MS."""
+    """0: `KEPT_MS` after `time_ms`. After a restore or an upgrade: UNDATED, the new end, or NO_END_MS."""
 
     @property
     def expires_ms(self) -> int:

@@ -23,7 +23,10 @@ class TrustedTime(msgspec.Struct, rename="pascal"):
     """The cluster has no other member."""
 
     def doubts(self, due_ms: float) -> bool:
-        """Whether that time has come only if the cluster was really off for as long as the wall clock says."""
+        """Whether something that is due at this time has to wait, because the wall clock may be wrong.
+
+        That holds for what fell due before this node began to lead with a clock that is far ahead of its log.
+        """
         return self.doubted_from_ms > 0 and due_ms <= self.doubted_from_ms
 
     def spares_access(self, ends_ms: int, log_time_ms: int) -> bool:

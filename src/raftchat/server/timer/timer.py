@@ -35,7 +35,7 @@ log = logging.getLogger(__name__)
 _LOOK_S = 1.0
 _BATCH = 100
 _LIMIT_AGE_MAX_MS = 3_600_000
-"""A message that is sent "now" gets the time of the last `Tick`, and must not be too late by that."""
+"""While the log's time is ahead, a `Tick` renews the true time this often. "Send now" takes its time from there."""
 
 
 class Timer:
