@@ -31,6 +31,8 @@ from raftchat.import_export.model import BadExport
 from tests.import_export.lived_in import ADMIN, DAY_MS, FAR_MS, NAMES, Team, as_of_0_4_0, imported_state
 from tests.support.storage.exports import Outcome, exported, lines, said, slack
 
+NO_AUDIT_LOG = "audit log: not exported, so keep a backup\tall records\n"
+
 
 @pytest.fixture
 def team(tmp_path):
@@ -78,7 +80,7 @@ def test_name_of_a_deleted_private_room_stays_private_and_can_be_taken_again(tea
     out, state = team.moved()
     assert [state.access.is_vacant(key) and state.access.rooms[key].maker > 0 for key in state.access.rooms] == [1, 1]
     assert (out.made.counts, sorted(out.accounts)) == ((3, 0, 0, 0), ["ada", "bob", "cyd"])
-    assert out.report == "room in the trash: not exported, and its name stays private\ttrashed\n"
+    assert out.report == "room in the trash: not exported, and its name stays private\ttrashed\n" + NO_AUDIT_LOG
     assert "secret" not in (team.folder / "old-outNone/team.jsonl").read_text()
 
 
@@ -122,7 +124,7 @@ def test_nobody_inherits_the_room_of_a_deleted_owner(team):
     team.do(account_commands.delete(team.ids["ada"], ADMIN))
     out, state = team.moved()
     assert [member.role for member in state.access.rooms[b"a"].members.values()] == [RoomRole.MEMBER]
-    assert (out.messages[0]["Reactions"][0]["Users"], out.report) == (["cyd"], "")
+    assert (out.messages[0]["Reactions"][0]["Users"], out.report) == (["cyd"], NO_AUDIT_LOG)
 
 
 def test_direct_rooms_with_deleted_people_stay_direct_and_apart(team):
@@ -132,7 +134,7 @@ def test_direct_rooms_with_deleted_people_stay_direct_and_apart(team):
         team.do(account_commands.delete(team.ids[name], ADMIN))
     out = team.moved()[0]
     assert [(room["Kind"], room["DeletedMembers"]) for room in out.rooms.values()] == [("direct", 1)] * 2
-    assert (out.column("RoomName"), list(out.accounts), out.report) == (["dm-1", "dm-2"], ["ada"], "")
+    assert (out.column("RoomName"), list(out.accounts), out.report) == (["dm-1", "dm-2"], ["ada"], NO_AUDIT_LOG)
 
 
 def test_owners_policy_stays_bounded_by_the_clusters_and_an_old_export_reports_it(team):
@@ -185,8 +187,8 @@ def test_export_and_import_both_name_what_stays_behind(team, monkeypatch):
     id = team.do(invite("code", DAY_MS, 0, [], By(ada, "::1")))
     printed = CliRunner().invoke(export, [str(team.folder / "a.jsonl"), "--data-dir", str(team.folder / "old")])
     report = [line.split("\t") for line in team.moved()[0].report.splitlines()]
-    assert [where for _, where in report] == ["a: alerts", "ada: cron", f"ID {id}"]
-    assert (printed.exit_code, [what in printed.output for what, _ in report]) == (0, [True] * 3)
+    assert [where for _, where in report] == ["a: alerts", "ada: cron", f"ID {id}", "all records"]
+    assert (printed.exit_code, [what in printed.output for what, _ in report]) == (0, [True] * 4)
 
 
 @pytest.mark.parametrize("damage", [{"Retention": {"MaxAge": "soon"}}, {"ReservedNames": [{"Kind": "private"}]}])

@@ -47,7 +47,7 @@ class Written(NamedTuple):
     left_out: list[LeftOut]
     """The entries that cannot be applied."""
     losses: list[Loss]
-    """What no export holds, of a whole one."""
+    """What the team has and a whole export lacks, such as hooks. Empty for the export of one reader."""
 
 
 def files_folder(destination: str) -> Path:
@@ -131,7 +131,7 @@ class _Export:
         self._orphaned: set[int] = set()
         """The threads so far whose first message is gone."""
         self._purged: set[int] = set()
-        """The messages so far that the leader was about to delete."""
+        """The messages so far that were left out because they wait for a purge."""
         self.left_out = left_out_of(state) if self._is_whole else {}
         self._copied: set[str] = set()
         self.missing: list[str] = []
@@ -184,7 +184,7 @@ class _Export:
             after = ids[-1]
 
     def _message(self, key: bytes, id: int) -> Iterator[dict[str, Any]]:
-        """Its line, unless an administrator has ordered its deletion. No import would carry that out."""
+        """Yield a message's line. One that waits for a purge has none, because an import would keep it for good."""
         (post,) = orjson.loads(render_messages(self._state, self._reader, key, [id]))
         if any(purge.covers(id, post) for purge in self._state.purges.by_id.values()):
             self._purged.add(id)

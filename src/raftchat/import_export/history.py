@@ -38,6 +38,7 @@ class History:
         self.own_emoji: set[str] = set()
         """The names of the team's emoji in reactions."""
         self._ids: dict[Ref, int] = {}
+        self._gone: set[Ref] = set()
         self._last_commands: list[Command] = []
 
     def add_all(
@@ -62,6 +63,7 @@ class History:
             self._log.append(delete_message(key, id, 0))
         else:  # Like every message that retention has removed, it is below the first one of its room.
             id = self._log.append(Command(KIND_NOOP, b"", b""))
+        self._gone.add((source, gone.room, gone.ref))
         members = self._threads[source, gone.room, gone.ref] = {"ReplyTo": id, "Thread": id}
         return members
 
@@ -170,7 +172,9 @@ class History:
         replies = [(source, copy) for source, copy in copies if copy.reply_to or copy.thread]
         above = ((source, copy.room, ref) for source, copy in replies for ref in (copy.reply_to, copy.thread))
         members = next(filter(None, map(self._threads.get, above)), {})
-        if not members and (own := next((each for each in replies if self._roster.is_own(each[0])), None)):
+        # raft-chat writes `Thread` for each reply. Without it, the file is hand-written, and the ID may be a mistake.
+        own = next(((source, copy) for source, copy in replies if copy.thread and self._roster.is_own(source)), None)
+        if not members and own:
             source, copy = own
             members = self._add_gone(source, GoneMessage(copy.room, copy.thread or copy.reply_to, copy.time_ms))
         elif not members and any(copy.reply_to for _, copy in replies):
@@ -182,7 +186,9 @@ class History:
                 (source, copy.room, copy.thread or copy.reply_to), {"ReplyTo": first, "Thread": first}
             )
         for source, copy in copies:
-            if (ref := (source, copy.room, copy.ref)) in self._parents:
+            if (ref := (source, copy.room, copy.ref)) in self._gone:
+                self._lose("first message of a thread: dated after a reply, which stays apart", _where(key, copy))
+            if ref in self._parents:
                 self._threads[ref] = {"ReplyTo": id, "Thread": first}
                 self._ids[ref] = id
         return members

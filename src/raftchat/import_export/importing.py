@@ -153,7 +153,8 @@ def _import(plan: Plan, step: Step, on_found: Callable[[Counts], None], stack: E
             store.remove(digest)
     listed = len(state.my_rooms.created) + sum(not state.access.is_vacant(key) for key in state.access.rooms)
     messages = state.rooms.message_count - sum(len(state.changes.deleted_ids(key)) for key in state.rooms)
-    locked_out = sum(not (each.password_hash or each.disabled or each.is_bot) for each in state.accounts.by_id.values())
+    others = (account for id, account in state.accounts.by_id.items() if id not in state.sign_on.identities)
+    locked_out = sum(not (each.password_hash or each.disabled or each.is_bot) for each in others)
     counts = Counts(len(state.accounts), listed, messages, len(store.hashes()))
     return Imported(counts, losses, new, locked_out, state.accounts.admins, state.team.closed)
 
@@ -228,12 +229,18 @@ def _write_log(
     with closing(NewLog(str(work / "log"), Config(), first_ms)) as new:
         new.commit(feature_level.raise_level(feature_level.KNOWN))
         # Whoever did not ask for the list may count on the setup link, which an administrator would close.
-        roster = Roster(new, staging, lose, admins_get_links=plan.has_links and plan.people is not None)
+        keeps_admins = passwords is not None or (plan.has_links and plan.people is not None)
+        roster = Roster(new, staging, lose, keeps_admins=keeps_admins)
         log.info("Creating accounts and rooms")
         people = {person.name for _, person in staging.items(Person)}
-        roster.add_people(
-            lambda name, former: passwords.hash_of(name, former, people, new.digest.digest()) if passwords else ""
-        )
+        signing_on = {person.name for _, person in staging.items(Person) if person.sign_on}
+
+        def hash_of(name: str, former: str) -> str:
+            if passwords is None:
+                return ""
+            return passwords.hash_of(name, former, people, new.digest.digest(), invents=former not in signing_on)
+
+        roster.add_people(hash_of)
         if passwords:
             for line in passwords.unused([*people, *(account.name for account in roster.accounts.values())]):
                 lose("first password of somebody who has a password or is disabled", line)

@@ -173,7 +173,9 @@ def _described_room(line: dict[str, Any]) -> Room:
     name, kind = text(line["Room"]), line.get("Kind", "public")
     if kind not in ("public", "private", "direct"):
         raise ValueError("Kind is public, private or direct")
-    room = Room(name, name, kind, text(line.get("Topic")), _retention(line, cluster=False), has_all_owners=True)
+    room = Room(name, name, kind, text(line.get("Topic")), _retention(line, cluster=False))
+    # A whole export gives each member `Joined`. A file that somebody wrote may just not care who owns a room.
+    room.has_all_owners = any("Joined" in one or "Owner" in one for one in line.get("Members") or ())
     room.retention_by_owner = bool(line.get("RetentionByOwner"))
     return _with_settings(room, line)
 

@@ -6,13 +6,14 @@ from collections.abc import Iterator, Mapping
 
 from raftchat.chat.accounts.account_commands import SessionKind
 from raftchat.chat.state import ChatState
-from raftchat.import_export.model import Loss, text
+from raftchat.import_export.model import IMPORT_ADDRESS, Loss, text
 
 _WHAT = {
     "Trash": "room in the trash: not exported, and its name stays private",
     "Hooks": "hook: not exported, so create it again",
     "Tokens": "API token: not exported, so create a new one",
     "Invites": "invite: not exported, so create a new one",
+    "Audit": "audit log: not exported, so keep a backup",
 }
 
 
@@ -24,11 +25,14 @@ def left_out_of(state: ChatState) -> dict[str, list[str]]:
         for session in accounts.sessions.values()
         if session.kind is SessionKind.API and session.expires_ms > now_ms and not session.account.is_bot
     ]
+    # If an import wrote the newest record, it wrote all, and the next import writes them again.
+    has_records = any(each.address != IMPORT_ADDRESS for each in state.audit.records(limit=1, newest_first=True))
     found = {
         "Trash": [key.decode() for key in state.trash.rooms],
         "Hooks": [f"{hook.room}: {hook.label}".removesuffix(": ") for hook in state.hooks.by_id.values()],
         "Tokens": tokens,
         "Invites": [f"ID {each.id}" for each in state.team.invites.values() if not each.refusal(accounts, now_ms)],
+        "Audit": ["all records"] if has_records else [],
     }
     return {kind: sorted(names) for kind, names in found.items() if names}
 

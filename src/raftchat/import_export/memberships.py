@@ -36,8 +36,9 @@ class Memberships:
         log = self._log
         for id in sorted(accounts):
             # Marks need a session. No token has this digest, and the new directory begins without sessions.
+            # It is a login, because an administrator's API token would be in the audit log.
             digest = id.to_bytes(DIGEST_SIZE_BYTES)
-            session = account_commands.begin_session(id, digest, SessionKind.API, lifetime_ms=_FOR_EVER_MS)
+            session = account_commands.begin_session(id, digest, SessionKind.LOGIN, lifetime_ms=_FOR_EVER_MS)
             self.sessions[id] = id if id in log.state.bots.by_id else log.append(session)
             log.append(set_marks([Mark(id, self.sessions[id], _NO_ROOM, posting=True)]))
             self._older_rooms[id] = len(self._public_keys)
@@ -50,7 +51,10 @@ class Memberships:
             self.listed.setdefault((id, key), member)
 
     def leave_other_rooms(self) -> None:
-        """Call it after the last room and before the messages: whoever leaves a room also leaves its threads."""
+        """Take each account out of the rooms that it would be in by default, but that its export does not give it.
+
+        Call it after the last room and before the messages: whoever leaves a room also leaves its threads.
+        """
         older = ((id, key) for id, count in self._older_rooms.items() for key in self._public_keys[:count])
         unlisted = [each for each in older if each not in self.listed]
         left = [each for each, member in self.listed.items() if not (member.joined or member.by_default)]
@@ -60,7 +64,7 @@ class Memberships:
         self._log.commit(commands.remove_room(_NO_ROOM.encode()))
 
     def add_records(self) -> None:
-        """Call it after the messages, which the records mark as read."""
+        """Write each member's join, star and notifications. Call it after the messages, which it marks as read."""
         log = self._log
         for (id, key), member in self.listed.items():
             if id in self.sessions and not member.by_default:

@@ -16,6 +16,8 @@ DELETED = "it was deleted"
 NAMELESS_BOT = "bot"
 MISSING_FILE = "(file not imported: "
 """Begins the line that stands for a file in a message's text."""
+IMPORT_ADDRESS = "import"
+"""Stands for the client's address in the audit records that an import writes."""
 
 Lose = Callable[[str, str], None]
 """Reports a `Loss`, given its members."""

@@ -112,9 +112,14 @@ class FirstPasswords:
         self._lines[_key(name)].append(_Line(number, name, unicodedata.normalize("NFC", password)))
         return False
 
-    def hash_of(self, name: str, former_name: str, people: Collection[str], seed: bytes) -> str:
-        """`former_name` and `people` are names in the exports. `seed` makes the salt, which must be the same on every
-        node. Raises BadExport."""
+    def hash_of(
+        self, name: str, former_name: str, people: Collection[str], seed: bytes, *, invents: bool = True
+    ) -> str:
+        """The hash of an account's first password. If the file has none, it is random, or empty without `invents`.
+
+        `former_name` and `people` are names in the exports. `seed` makes the salt, which must be the same on every
+        node. Raises BadExport.
+        """
         # Where the exports have both Bob and bob, each line is for the one whose name it has exactly.
         fitting = [
             line
@@ -125,6 +130,8 @@ class FirstPasswords:
         if len({line.password for line in fitting}) > 1:
             raise BadExport(self._naming(sorted(line.number for line in fitting), f"different passwords for {name}"))
         self._used.update(line.number for line in fitting)
+        if not fitting and not invents:
+            return ""
         if not fitting:
             self._new[name] = "-".join(secrets.token_hex(3) for _ in range(4))
         password = fitting[0].password if fitting else self._new[name]

@@ -92,13 +92,14 @@ class PeopleList:
         """Fails now, instead of after hours of reading."""
         os.close(private_opener(self._path, os.O_CREAT | os.O_RDONLY))
 
-    def add(self, account: Account, profile: Profile, role: str) -> str:
-        """Returns the code of the account's link; empty without links."""
+    def add(self, account: Account, profile: Profile, role: str, *, gets_link: bool = True) -> str:
+        """Add a person's line. Returns the code of their link; empty if they have none."""
         code = link = ""
         if self.with_links:
             _, given = self._given.pop(looks(_as_text(account.name)), (0, ""))
-            code = given.rpartition("/")[2] or reset_links.new_import_code(secrets.token_bytes, self._now_ms)
-            link = reset_links.link_url(self._address, code)
+            if gets_link:
+                code = given.rpartition("/")[2] or reset_links.new_import_code(secrets.token_bytes, self._now_ms)
+                link = reset_links.link_url(self._address, code)
             self._changed_links += link != given
         self._rows.append((account.name, profile.display_name, profile.email, role, link))
         return code

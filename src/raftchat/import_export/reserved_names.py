@@ -40,7 +40,7 @@ class ReservedNames:
                 self._lose(f"private name of a deleted room, which is now free: {refusal}", room.name)
 
     def _keep_settings(self, key: bytes, room: Room) -> None:
-        """Only a room can get settings, and only retention removes it and leaves them."""
+        """Give settings to a name without a room: make the room, set them, and remove it as retention would."""
         if room.title or room.announcements:
             post = self._log.append(Command(KIND_POST, key, encode_post("", "")))
             self._log.append(ChangeSettings(fitted_title(room.title), announcements=room.announcements).command(key))

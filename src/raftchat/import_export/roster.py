@@ -39,7 +39,17 @@ from raftchat.import_export.attention import Attention
 from raftchat.import_export.factors import add_factors, add_rule
 from raftchat.import_export.look_alikes import look_alikes
 from raftchat.import_export.memberships import Memberships
-from raftchat.import_export.model import NAMELESS_BOT, BadExport, Lose, Member, Message, Person, Room, Team
+from raftchat.import_export.model import (
+    IMPORT_ADDRESS,
+    NAMELESS_BOT,
+    BadExport,
+    Lose,
+    Member,
+    Message,
+    Person,
+    Room,
+    Team,
+)
 from raftchat.import_export.new_log import NewLog
 from raftchat.import_export.people_list import PeopleList
 from raftchat.import_export.pushes import add_push_policy
@@ -50,13 +60,14 @@ from raftchat.import_export.stand_ins import StandIns
 Ref = tuple[int, str]
 """The number of an export, and a room's `ref`."""
 
-_IMPORT = By(LOCAL_ADMIN, "import")
+_IMPORT = By(LOCAL_ADMIN, IMPORT_ADDRESS)
 _TIME_ZONE = re.compile(r"UTC|[A-Z][A-Za-z]{1,15}(/[\w+-]{1,23}){1,2}", re.ASCII)
 
 
 class Roster:
-    def __init__(self, log: NewLog, staging: Staging, lose: Lose, *, admins_get_links: bool = False) -> None:
-        self._admins_get_links = admins_get_links
+    def __init__(self, log: NewLog, staging: Staging, lose: Lose, *, keeps_admins: bool = False) -> None:
+        """`keeps_admins`: the import hands out links or passwords, so an administrator needs none in the export."""
+        self._keeps_admins = keeps_admins
         self._log, self._state, self._staging, self._lose = log, log.state, staging, lose
         self.accounts: dict[tuple[int, str], Account] = {}
         """By the number of an export and a name in it."""
@@ -200,7 +211,11 @@ class Roster:
         for id in sorted(id for id in self._enabled if not self._state.accounts.by_id[id].is_bot):
             account = self._state.accounts.by_id[id]
             role = Role.EXTERNAL if id in self._externals else account.role
-            code = people.add(account, self._state.profiles.of(id), role)
+            # The provider decides whether such a person still gets in, and with which second factor.
+            only_signs_on = id in self._state.sign_on.identities and not account.password_hash
+            if only_signs_on:
+                self._lose("account with only single sign-on: no link, so set up the same provider", account.name)
+            code = people.add(account, self._state.profiles.of(id), role, gets_link=not only_signs_on)
             if code and self._log.commit(reset_links.import_link(id, code)) is not None:
                 raise BadExport("two people in the list of people have the same link; delete the list")
 
@@ -214,7 +229,7 @@ class Roster:
         if person.bot_commands is None:
             password_hash = person.password_hash or ("" if person.disabled else hash_of(name, person.name))
             # An administrator who cannot log in would close the setup link, and lock everybody out.
-            can_log_in = password_hash or self._admins_get_links
+            can_log_in = password_hash or self._keeps_admins
             role = Role.ADMIN if person.admin and can_log_in and not person.disabled else Role.MEMBER
             registration = account_commands.register(name, password_hash, role, _IMPORT)
         elif person.is_cluster and self._state.health.sender is None:
@@ -362,16 +377,21 @@ class Roster:
         }
 
     def _settle_defaults(self, members: dict[Ref, dict[int, Member]]) -> None:
-        """Decide who is in a room only by default. Where an old export does not say, external people see the fewest."""
+        """Decide who is in a room only by default, where an old export does not say.
+
+        Such people are hidden from external ones. But each needs a record for every older room that they are not in, so
+        it is assumed only in the rooms of external people, and in those that most accounts are in.
+        """
         for in_room in members.values():
             for id, member in in_room.items():
                 if id in self._externals or (member.joined and self._state.bots.options_of(id).invited_only):
                     member.by_default = False
             unknown = [member for member in in_room.values() if member.by_default is None]
-            if unknown and not self._externals.keys().isdisjoint(in_room):
+            has_externals = not self._externals.keys().isdisjoint(in_room)
+            if unknown and has_externals:
                 self._lose("external people see a room's colleagues only after their next visit", unknown[0].room)
             for member in unknown:
-                member.by_default = True
+                member.by_default = has_externals or 2 * len(unknown) >= len(self._state.accounts)
 
     def _add_room(
         self, source: int, room: Room, members: dict[int, Member], *, has_strangers: bool
@@ -418,16 +438,23 @@ class Roster:
             return key, "it is private, and none of its members has an account"
         if room.kind == "direct":
             self._lose("direct messages with a program or a stranger: now a private room", key.decode())
-        return key, self._make_private(key, room, members)
+        return key, self._make_private(source, key, room, members)
 
-    def _make_private(self, key: bytes, room: Room, members: dict[int, Member]) -> str | None:
-        """Returns why it could not be made. In other chats every member may invite, so there one becomes an owner."""
+    def _make_private(self, source: int, key: bytes, room: Room, members: dict[int, Member]) -> str | None:
+        """Make a private room with its members. Returns why that was refused, or None.
+
+        In other chats every member may invite, so one becomes an owner unless the export names all owners.
+        """
         able = [id for id in members if members[id].owner] if room.has_all_owners or room.kind == "direct" else members
         if not able:
             first, refusal = None, self._stand_ins.make_private(key)
         else:
             first = min(able, key=lambda id: (id not in self._enabled, not members[id].owner, id in self._externals))
             refusal = self._log.commit(access_commands.make_private(key, _IMPORT._replace(account=first)))
+            if source in self._own and not (refusal or members[first].owner):
+                self._lose(
+                    "private room that names no owner: a member owns it", f"{members[first].user} in {room.name}"
+                )
         if refusal:
             return refusal
         for id, member in members.items():

@@ -21,7 +21,7 @@ import msgspec
 from raftchat.chat.audit.record import LEVEL, AuditRecord
 from raftchat.chat.audit.rows import Rows
 from raftchat.chat.dead_rows import DeadRows
-from raftchat.chat.events import OF_EVERY_PART, AccountDeleted
+from raftchat.chat.events import OF_EVERY_PART, AccountDeleted, Restored
 from raftchat.chat.journal import Journal
 from raftchat.chat.part import TablePart, on
 from raftchat.chat.remains import Remains
@@ -50,7 +50,7 @@ class Audit(TablePart):
     spaces = range(48, 52)
     # Records outlast what they are about, and hold no secret that a restore would have to end. An export has none,
     # because an import gives every entry another ID.
-    unaffected_by = tuple(event for event in OF_EVERY_PART if event is not AccountDeleted)
+    unaffected_by = tuple(event for event in OF_EVERY_PART if event not in (AccountDeleted, Restored))
 
     def __init__(self, journal: Journal, table: Table, dead: DeadRows) -> None:
         super().__init__(journal, table, dead)
@@ -122,6 +122,15 @@ class Audit(TablePart):
     @on(AccountDeleted)
     def _forget_allowance(self, state: ChatState, deleted: AccountDeleted) -> None:
         self._rows.forget_allowance(deleted.account)
+
+    @on(Restored)
+    def _forget_temporary_accounts(self, state: ChatState, restored: Restored) -> None:
+        """Remove the records of the accounts that an import made and deleted again. It deletes no others."""
+        records = self.records() if restored.is_import else []
+        temporary = {record.of for record in records if record.what == "delete"}
+        for record in records:
+            if (record.of if record.what == "delete" else record.by) in temporary:
+                self._rows.remove(record.id)
 
     def salvage(self, state: ChatState, remains: Remains) -> str:
         before = self._rows.count

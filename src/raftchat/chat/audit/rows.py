@@ -77,12 +77,15 @@ class Rows:
         for row in remains.rows(Space.AUDIT_SURPLUS):
             self._surplus.put(row[:2], row[2:])
 
-    def _drop(self, id: int, counter_id: int) -> None:
-        """Either record may be missing after a salvage."""
+    def remove(self, id: int) -> None:
         chunks = [number for number, _ in self._records.scan(id)]
         for number in chunks:
             self._records.remove(id, number)
         self.count -= bool(chunks)
+
+    def _drop(self, id: int, counter_id: int) -> None:
+        """Remove a surplus record, and count it in another. Either may be missing after a salvage."""
+        self.remove(id)
         for counter in list(self.between(counter_id - 1, counter_id + 1)):
             self._put(counter._replace(dropped=counter.dropped + 1))
 
