@@ -44,6 +44,13 @@ test("a page's placeholder is taken although its message was dropped without one
   assert.deepEqual(window.renew(0, { messages: [PLACEHOLDER], index: 3 }), [PLACEHOLDER]);
 });
 
+test("a first message that is deleted while its page is under way leaves a placeholder", () => {
+  const window = new MessageWindow();
+  window.remove(1);
+  window.replace([{ ...ROOT, Replies: 1, LastReplyID: 2 }], { index: 2 });
+  assert.deepEqual(window.messages, [PLACEHOLDER]);
+});
+
 test("limits and previews are told in plain words", () => {
   assert.equal(retentionText(null), "");
   assert.match(retentionText({ MaxAge: 90 * 60 }), /^Messages are removed after 90 minutes\. Pinning/);

@@ -1,8 +1,8 @@
 // For administrators: who changed what, the newest first. The server filters, so a download has what the page shows.
 
 import { isRefusal } from "../state/rights.js";
-import { CLUSTER_LIMITS, toField } from "../text/policy.js";
-import { countText, sizeText } from "../text/units.js";
+import { ageText } from "../text/retention.js";
+import { sizeText } from "../text/units.js";
 import { errorText } from "../text/words.js";
 import { refusalView, searchField } from "../ui/controls.js";
 import { saveFile } from "../ui/download.js";
@@ -22,12 +22,6 @@ const FORMATS = { MaxAge: ageText, EmptyRoomAge: ageText, MaxBytes: sizeText, Ma
 
 /** @type {Record<string, string>} A room without an age of its own has the cluster's. */
 const WITHOUT_VALUE = { Rooms: "all", Until: "no end", MaxAge: "not set" };
-
-/** @param {number} seconds */
-function ageText(seconds) {
-  const { text, unit } = toField(CLUSTER_LIMITS[0], /** @type {any} */ (seconds));
-  return countText(Number(text), String(unit).slice(0, -1));
-}
 
 /** @param {string} time */
 function timeText(time) {

@@ -141,7 +141,7 @@ export class MessageWindow {
       const { message, index } = this.#changed.get(read.ID);
       if (read.Gone) return message?.Gone && index > readAt ? message : read;
       const isOutdated = message && (index ? index < readAt : message.EditedAt <= read.EditedAt);
-      return isOutdated ? read : message;
+      return isOutdated ? read : (message ?? placeholderOf(read));
     };
     const later = this.#reacted.filter(({ index }) => index > readAt).map(({ difference }) => difference);
     const reacted = (message) => later.filter(({ ID }) => ID === message.ID).reduce(withReaction, message);

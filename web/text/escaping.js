@@ -8,14 +8,16 @@ const OTHER_MARKUP = /[\\`|@]|\]\(|:\/\/|www\.|(?<![\p{L}\p{N}])#|(?<![A-Za-z\d:
 /** @param {string} text */
 const oneLine = (text) => text.replace(BREAKS, " ").trim();
 
-/** @param {string} line */
-function asCode(line) {
-  const code = line.replace(/\](?=\(<?https?:\/\/)/g, "] ").replace(/(`{7})`/g, "$1 ` ");
+/** One line as inline code, between backticks that it does not contain. @param {string} code */
+export function codeSpan(code) {
   const taken = new Set(code.match(/`+/g));
   let ticks = "`";
   while (taken.has(ticks)) ticks += "`";
   return [ticks, code, ticks].join(taken.size ? " " : "");
 }
+
+/** @param {string} line */
+const asCode = (line) => codeSpan(line.replace(/\](?=\(<?https?:\/\/)/g, "] ").replace(/(`{7})`/g, "$1 ` "));
 
 /** Markdown that shows `text` on one line, without a link, a mention, an emoji or a style. @param {string} text */
 export function asText(text) {

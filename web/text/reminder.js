@@ -24,7 +24,7 @@ function noteAround(text, phrase) {
     const isOpen = /(?:^|\s)(?:at|the) +\S+$/i.test(text.slice(0, phrase.end)) && !/\d ?[ap]\.?m\.?$|:\d\d$|noon$/i.test(text.slice(0, phrase.end));
     if (before || isOpen || mayQualify(next) || beginsWithZone(rest) || !/^[\p{Ll}\p{Lo}"“`]/u.test(rest)) return null;
   }
-  return before && rest ? before + link + rest : before.replace(/[,\s]*[,–—-]$/, "") || rest;
+  return before && rest ? before + link + rest : before.replace(/(?<![,\s])[,\s]*[,–—-]$/, "") || rest;
 }
 
 /**

@@ -1,5 +1,7 @@
 // Writes text as Markdown that shows just that text. What it writes is checked with the page's own parser.
+// Unlike text/escaping.js, it keeps the lines and the URLs, because it is for the user's own pasted text.
 
+import { codeSpan } from "../text/escaping.js";
 import { inline } from "../text/markdown-inline.js";
 
 // These would close what a line, or a word, leaves open.
@@ -17,14 +19,6 @@ const shownText = (part) => (typeof part === "string" ? part : (part.text ?? par
 
 /** @param {string} markdown @param {string} text @param {string} after */
 const shows = (markdown, text, after) => shownText({ inline: inline(markdown + after) }) === text + after;
-
-/** @param {string} code One line. */
-export function codeSpan(code) {
-  const taken = new Set(code.match(/`+/g));
-  let ticks = "`";
-  while (taken.has(ticks)) ticks += "`";
-  return taken.size ? `${ticks} ${code} ${ticks}` : ticks + code + ticks;
-}
 
 /** More backticks than the code has in a row. @param {string} code */
 export const fenceFor = (code) => "`".repeat((code.match(/`+/g) ?? []).reduce((most, { length }) => Math.max(most, length + 1), 3));

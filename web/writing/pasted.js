@@ -1,9 +1,10 @@
 // Turns pasted rich text into the Markdown of text/markdown.js.
 
+import { codeSpan } from "../text/escaping.js";
 import { linkTo } from "./edits.js";
 import { mayHaveCodes } from "./emoji-codes.js";
 import { parseHTML } from "./html.js";
-import { checked, codeSpan, escaped, fenceFor, literal } from "./literal.js";
+import { checked, escaped, fenceFor, literal } from "./literal.js";
 import { outlineOf } from "./outline.js";
 
 /** @typedef {import("./outline.js").Line} Line */

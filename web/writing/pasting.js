@@ -1,10 +1,11 @@
 // What a paste does to a draft, as plain values. It is loaded at the first paste.
 
+import { codeSpan } from "../text/escaping.js";
 import { byteLength } from "../text/units.js";
 import { codeAt } from "./code.js";
 import { asBlock, edited, LINE_START } from "./edits.js";
 import { emojiEdit, emojiNames, mayHaveCodes } from "./emoji-codes.js";
-import { codeSpan, fenceFor, literal } from "./literal.js";
+import { fenceFor, literal } from "./literal.js";
 import { MARKDOWN_MAX, pastedMarkdown } from "./pasted.js";
 
 /** @typedef {import("./edits.js").Edit} Edit */
