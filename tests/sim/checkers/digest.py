@@ -60,7 +60,7 @@ def _handling(*events: type) -> set[str]:
 
 _CHANGED_BY = {
     KIND_TRIM: _handling(MessagesRemoved, VacuumMessages),
-    KIND_REMOVE_ROOM: _handling(Discarding, MessagesRemoved, RoomRemoved, VacuumMessages),
+    KIND_REMOVE_ROOM: {"audit", *_handling(Discarding, MessagesRemoved, RoomRemoved, VacuumMessages)},
     KIND_RETENTION: {"policies", "vacuum", *_handling(PolicyChanged)},
     KIND_DELETE: {"changes", *_handling(MessageDeleted)},
     KIND_POST: {"vacuum", *_handling(RoomAppeared, RichPost)},
