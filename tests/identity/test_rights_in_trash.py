@@ -159,3 +159,13 @@ def test_command_line_lists_the_trash_takes_access_away_and_restores(team, monke
     assert "eve" not in run("deleted") + run("members", "vault")
     assert run("restore", "hall") == "hall is back.\n"
     assert team.must("GET", "/rooms", team.bob) == ["hall"]
+
+
+def test_removing_the_last_member_does_not_destroy_a_room_in_the_trash(team):
+    move(team, "trash")
+    team.must("DELETE", "/users/bob", team.ada)
+    assert team.code_of("DELETE", "/rooms/vault/members/eve", team.ada) == "last_owner"
+    team.must("PUT", "/rooms/vault/members/ada", team.ada, {"Role": "owner"})
+    team.must("DELETE", "/rooms/vault/members/eve", team.ada)
+    move(team, "restore")
+    assert [len(team.must("GET", "/rooms/vault", token)) for token in (team.ada, team.eve)] == [1, 0]

@@ -419,14 +419,13 @@ def _change_in_trash(state: ChatState, entry: Entry, members: dict[int, Member])
         if given.role is not RoomRole.OWNER and not has_other_owner:
             return "last_owner"
         members[target.id] = Member(given.role, entry.time_ms if before is None else before.since_ms)
-    elif before is not None and before.role is RoomRole.OWNER and not has_other_owner:
+    # Without its last member the room would be removed for good.
+    elif before is not None and (len(members) == 1 or (before.role is RoomRole.OWNER and not has_other_owner)):
         return "last_owner"
     else:
         members.pop(target.id, None)
     name = accounts.by_id[given.by].name if given.by in accounts.by_id else ""
     state.audit.append(AuditRecord(entry.index, entry.time_ms, name, given.address, *_audit_text(given, key, target)))
-    if not members:
-        state.rooms.remove(state, key)
     state.tell(ReadersChanged(key, members, was_private=True, entry_index=entry.index))
     return None
 
