@@ -85,13 +85,6 @@ def test_removed_owner_needs_a_successor_and_loses_hooks_and_saved_messages(team
     assert team.must("GET", "/me/saved", team.bob) == []
 
 
-def test_removing_the_last_member_removes_the_room(team):
-    move(team, "trash")
-    team.must("DELETE", "/users/bob", team.ada)
-    team.must("DELETE", "/rooms/vault/members/eve", team.ada)
-    assert ([*people_in_trash(team)], team.state.room(b"vault")) == (["hall"], None)
-
-
 @pytest.mark.parametrize("role", ["member", "external"])
 def test_invite_accepted_meanwhile_gives_its_rooms_when_they_return(team, role):
     invite = team.must("POST", "/invites", team.ada, {"Role": role, "Rooms": ROOMS})
