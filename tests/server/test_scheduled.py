@@ -18,7 +18,6 @@ from raftchat.chat.rooms import access_commands
 from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.rooms.trash import TrashRoom
 from raftchat.chat.schedule import schedule
-from raftchat.chat.state import ChatState
 from raftchat.ipc.frames import Refusal
 from raftchat.server.http.problems import Problem
 from raftchat.server.timer.timer import Timer
@@ -72,7 +71,7 @@ class Desk:
 def desk(tmp_path):
     with running_archive(tmp_path) as team:
         yield Desk(team)
-        assert ChatState.decode(team.state.encode()).encode() == team.state.encode()
+        team.worker.check_snapshot()
 
 
 def test_messages_are_posted_in_order_once_and_not_early(desk):

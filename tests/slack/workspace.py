@@ -13,7 +13,6 @@ from slack_sdk import WebClient
 from slack_sdk.errors import SlackApiError
 
 from raftchat.chat.feature_level import raise_level
-from raftchat.chat.state import ChatState
 from raftchat.server.services.link.raft_link import RaftLink
 from raftchat.server.slack import ids
 from tests.support.bots import make_bot
@@ -85,4 +84,4 @@ def running_workspace(directory: Path, level: int = 4, **settings: Any) -> Itera
         workspace = Workspace(worker, level)
         monkeypatch.setattr(RaftLink, "files", workspace.answer)
         yield workspace
-        assert ChatState.decode(workspace.state.encode()).encode() == workspace.state.encode()
+        workspace.worker.check_snapshot()

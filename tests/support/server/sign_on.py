@@ -89,7 +89,7 @@ def opened(directory: Path, **settings: Any) -> Iterator[Office]:
     with contextlib.ExitStack() as stack:
         office = Office(stack, directory, **settings)
         yield office
-        assert ChatState.decode(office.state.encode()).encode() == office.state.encode()
+        office.worker.check_snapshot()
 
 
 def who(browser: httpx2.Client, member: str = "User") -> Any:

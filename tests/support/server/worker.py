@@ -19,6 +19,7 @@ import httpx2
 import uvloop
 
 from raftchat import _log
+from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.server.__main__ import load_state
 from raftchat.server.routes.static import web_directory
@@ -70,6 +71,11 @@ class Worker:
                 self._loop.call_soon_threadsafe(self.server.stop)
             self._thread.join(15)
             assert not self._thread.is_alive(), "the worker did not end"
+
+    def check_snapshot(self) -> None:
+        """The state survives encoding and decoding. It is read in the thread that may still apply entries."""
+        encoded = self.call(self.server._replica.state.encode)
+        assert ChatState.decode(encoded).encode() == encoded
 
     def call(self, function: Callable[[], T]) -> T:
         async def run() -> T:
