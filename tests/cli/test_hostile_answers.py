@@ -38,6 +38,7 @@ STATUS = {
 }
 ONE = [
     "room list",
+    "room deleted",
     "user list",
     "user grants",
     "token list",
@@ -71,7 +72,7 @@ ARGUMENTS = {
     "user revoke": [HOSTILE],
     "user unlink": [HOSTILE],
     "user role": [HOSTILE, "admin"],
-    **{key: [HOSTILE] for key in ["room private", "room public", "room members", "token login"]},
+    **{key: [HOSTILE] for key in ["room private", "room public", "room restore", "room members", "token login"]},
     **{
         key: [HOSTILE]
         for key in [f"user {name}" for name in ("add", "disable", "enable", "delete", "reset", "profile")]

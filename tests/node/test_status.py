@@ -18,6 +18,7 @@ from tests.support.raft.driver import Node, post
 
 def status_with(node: Node, store: Counters, sending: dict[int, tuple[int, int]]) -> dict[str, Any]:
     workers: Any = type("Workers", (), {"__len__": lambda self: 1, "counters": lambda self: {"posts": 7}})()
+    workers.internal_error = dict
     traffic: Any = SimpleNamespace(
         sent_bytes=5, dropped_frames=6, connected=lambda peer: True, sending=sending.get, level=lambda peer: 1
     )

@@ -313,12 +313,12 @@ def test_joining_by_a_request_to_create_the_room_is_an_event_and_brings_nothing_
 
 def test_a_bot_that_greets_a_guest_by_id_mentions_nobody(office: Office) -> None:
     with office.connect() as socket:
-        for name, shown in (("all", r"\@all"), ("ada x", r"\@ada x"), ("x @zoe", r"\@x \@zoe")):
+        for name, shown in (("all", "all"), ("ada x", "ada x"), ("x @zoe", "`x @zoe`")):
             assert office.ask("POST", "/rooms/hall", "", {"User": name, "Message": "hi"}).is_success
             office.slack("chat.postMessage", channel=office.hall, text=f"Hello, <@{event_of(socket.next())['user']}>")
-            assert event_of(socket.next())["text"] == f"Hello, @{name}"
+            assert event_of(socket.next())["text"] == f"Hello, @{shown}"
             (greeting,) = office.ask("GET", "/rooms/hall?limit=1", office.zoe).json()
-            assert (greeting["Message"], greeting.get("Mentions")) == (f"Hello, {shown}", None)
+            assert (greeting["Message"], greeting.get("Mentions")) == (f"Hello, \\@{shown}", None)
 
 
 def test_event_that_raises_is_skipped_and_holds_up_no_later_one(office: Office, monkeypatch) -> None:
