@@ -7,7 +7,7 @@ from datetime import UTC, datetime, timedelta
 import pytest
 
 from tests.support.nodes.clocks import needs_faketime, set_clock, with_settable_clock
-from tests.support.nodes.cluster import raft_chat
+from tests.support.nodes.cluster import raft_chat, with_limits
 from tests.support.nodes.people import ask, asked, register, token_of
 from tests.support.waiting import wait_for
 
@@ -27,7 +27,8 @@ def restart(node, offset):
 
 def test_start_with_a_wrong_clock_and_a_restore_destroy_nothing(new_cluster, tmp_path):
     cluster = new_cluster(1)
-    with_settable_clock(node := cluster[1])
+    with_limits(node := cluster[1], health_interval_ms=50)
+    with_settable_clock(node)
     cluster.start()
     register(node, "ada", Role="admin")
     ada = token_of(node, "ada")
@@ -49,6 +50,7 @@ def test_start_with_a_wrong_clock_and_a_restore_destroy_nothing(new_cluster, tmp
     node.wait_ready()
     assert asked(node, "GET", "/me", eve).status_code == 401
     wait_for("the doubt", lambda: "the wall clock is far ahead of this node's log" in node.output.read_text())
+    time.sleep(1)  # Twenty checks of the health, each of which has a backup to note.
     set_clock(node, "+0")
     assert asked(node, "GET", "/me", eve).status_code == 200
 

@@ -60,6 +60,7 @@ from raftchat.server.services.link.raft_link import Listener, RaftLink
 from raftchat.server.services.read_queue import ReadQueue
 from raftchat.server.services.services import Services
 from raftchat.server.services.signals import Signals
+from raftchat.server.services.trusted_time import wait_until_stamps_are_safe
 from raftchat.server.services.visibility import Visibility
 from raftchat.server.timer.accounts import AccountDuties
 from raftchat.server.timer.answers import AnswerDuties
@@ -92,6 +93,9 @@ _OF_ONE_WORKER: dict[Callable[[Services], _Job], str] = {
     HttpPort: "serving port 80",
 }
 """The background tasks of a node's primary worker, and what each is doing, for `Faults`."""
+_SENDING = "sending hooks and pushes"
+_WRITING_UNASKED = (Purging, Refreshing, HealthWatch, AccountDuties, AnswerDuties, Ordering)
+"""These and the sender wait after a start with a doubted clock. The timer and the trash ask at each step."""
 
 
 class WorkerServer:
@@ -132,6 +136,7 @@ class WorkerServer:
             config, self._loop, clock_s, open_reader, load_state, pending, self._hub, faults, self._fail, self._announce
         )
         self._link = RaftLink(config, self._loop, pending, self._listener())
+        self._counts_downtime = counts_downtime
         if counts_downtime:
             replica.count_downtime(time_ms, lambda: self._link.leads)
         self._signals: Signals = Signals(self._link, replica)
@@ -201,8 +206,11 @@ class WorkerServer:
             "serving port 443": HttpsPort(self._services, self._server).run,
         }
         if self._is_primary:
-            jobs["sending hooks and pushes"] = self._sender.run
+            jobs[_SENDING] = self._sender.run
             jobs |= {doing: job(self._services).run for job, doing in _OF_ONE_WORKER.items()}
+            if self._counts_downtime:
+                for doing in (_SENDING, *(_OF_ONE_WORKER[job] for job in _WRITING_UNASKED)):
+                    jobs[doing] = partial(self._once_stamps_are_safe, jobs[doing])
         if url:
             jobs["logging the setup link"] = partial(announce_setup, self._services, url)
         tasks = [self._loop.create_task(self._keep_running(doing, job)) for doing, job in jobs.items()]
@@ -216,6 +224,10 @@ class WorkerServer:
             self._services.passwords.close()
             self._link.close()
             self._replica.close()
+
+    async def _once_stamps_are_safe(self, job: Callable[[], Awaitable[None]]) -> None:
+        await wait_until_stamps_are_safe(self._services)
+        await job()
 
     def stop(self) -> None:
         """Stop as on SIGTERM."""

@@ -6,10 +6,16 @@ a leader's worker asks here before it removes, sends or ends something because i
 
 from __future__ import annotations
 
+import asyncio
+from contextlib import suppress
+
 import msgspec
 
 from raftchat.server.http.problems import Problem
 from raftchat.server.services.services import Services
+
+_LOOK_S = 0.5
+_AHEAD_MAX_MS = 6 * 3_600_000
 
 
 class TrustedTime(msgspec.Struct, rename="pascal"):
@@ -46,3 +52,24 @@ async def trusted_time(services: Services) -> TrustedTime:
     if status["Clock"] is None:
         raise Problem("no_leader")
     return msgspec.convert(status["Clock"] | {"IsAlone": len(status["Members"]) == 1}, TrustedTime)
+
+
+async def wait_until_stamps_are_safe(services: Services) -> None:
+    """After a start, hold back background work whose first entry would stamp the log with a doubted clock for good.
+
+    It waits only on a sole node whose clock is hours ahead of its log. That ends when the clock is trusted or set
+    right, or when a client has written something.
+    """
+    replica, link, domain = services.replica, services.link, services.config.domain
+    while True:
+        if replica.replayed:
+            if services.time_ms() - replica.state.applied_time_ms <= _AHEAD_MAX_MS:
+                return
+            if domain and replica.state.domain.certificate(domain) is None:
+                return  # As after an import. Without its first certificate, nobody could reach the node.
+            if link.leader.node_id and not link.leads:
+                return
+            with suppress(Problem):
+                if link.leads and not ((time := await trusted_time(services)).is_alone and time.doubted_from_ms):
+                    return
+        await asyncio.sleep(_LOOK_S)
