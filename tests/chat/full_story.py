@@ -274,10 +274,11 @@ class FullStory(Story):
         session = pick((*[(linked, self._one_of(logins))] * 3, (self.account, self.session)))
         token = renewals.Token(self._digest(), state.applied_time_ms + 100)
         tells_admins = state.level >= sign_on.EXTERNALS_LEVEL and pick((True, False))
+        invite = pick([None, *state.team.invites]) if tells_admins else None
         holder = self._one_of(state.renewals.grants)
         grant = holder, state.renewals.grants[holder].revision if holder in state.renewals.grants else 1
         return [
-            sign_on.LogIn(person, sign_on.NewAccount(name, tuple(names.guards(name))), tells_admins).command(),
+            sign_on.LogIn(person, sign_on.NewAccount(name, tuple(names.guards(name))), tells_admins, invite).command(),
             *([sign_on.Bar([self._digest()]).command()] if state.level >= sign_on.EXTERNALS_LEVEL else ()),
             sign_on.Continue(person, False, pick((True, False)), session=session).command(),
             *(renewals.Use(pick((200, 9 * DAY_MS)), each, session=session).command() for each in (None, token, token)),

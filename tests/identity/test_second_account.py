@@ -61,11 +61,14 @@ def test_only_an_invite_for_members_overrules_the_refusal(company, is_barred):
         company.alerts(company.eve)
         company.must("DELETE", "/users/eve/sign-on", company.ada)
     external, member = (
-        company.must("POST", "/invites", company.ada, {"Role": role})["URL"][-32:] for role in ("external", "member")
+        company.must("POST", "/invites", company.ada, {"Role": role, "Uses": 1})["URL"][-32:]
+        for role in ("external", "member")
     )
     for code in (external, "0" * 32):
         assert refusal(company, "1234", body={"Invite": code}, preferred_username="eve") == "sign_on_external"
     assert who(company.office.person("1234", {"Invite": member}, preferred_username="eve")) == "eve-2"
+    assert "account eve-2" in company.alerts(company.ada)[-1]
+    assert refusal(company, "5678", body={"Invite": member}, preferred_username="eve") == "invite_used_up"
 
 
 def test_administrators_are_told_of_a_new_account_that_no_group_vouches_for(company):

@@ -69,10 +69,12 @@ export class OutcomePage {
     const { store, signOn } = this.#app;
     const known = TEXTS.get(code) ?? errorText({ code });
     const text = typeof known === "string" ? known : `Something went wrong. ${SEE_LOG}`;
+    const isExternal = code === "sign_on_external";
+    const way = isExternal ? "Log in with a password" : "Back";
     return html`
       <h2>Signing on did not work</h2>
       <p class="status-line bad" role="alert">${text}</p>
-      ${!store.account && signOn.button(this.#form)}
-      <a class="button" href=${store.account ? "#/" : "#//account"}>${store.account ? "Back to the chat" : "Back"}</a>`;
+      ${!store.account && !isExternal && signOn.button(this.#form)}
+      <a class="button" href=${store.account ? "#/" : "#//account"}>${store.account ? "Back to the chat" : way}</a>`;
   }
 }

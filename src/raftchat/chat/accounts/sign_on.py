@@ -51,7 +51,7 @@ if TYPE_CHECKING:
 KIND_SIGN_ON = 38
 LEVEL = 3
 EXTERNALS_LEVEL = 5
-"""From here on, identities are barred, and administrators can be told of a new account."""
+"""From here on, identities are barred, an invite can overrule that, and administrators can hear of a new account."""
 SUBJECT_MAX_CHARACTERS = 255
 ATTEMPT_MEMORY_MS = 3_600_000
 """A finished attempt is refused for this long, which is well beyond the life of its cookie."""
@@ -92,8 +92,8 @@ class LogIn(Arriving, tag="login"):
     """The account to create if the person has none."""
     tells_admins: bool = False
     """Of that new account, because it may be an external person's second one."""
-    lifts_bar: bool = False
-    """The person was invited as a member, so their identity may be barred."""
+    invite: Omittable[Digest] = None
+    """Of the code of an invite for members. It lets in a person who seems to be external, and that counts as a use."""
 
 
 class Continue(Arriving, tag="continue"):
@@ -266,10 +266,7 @@ class SignOn(Part):
         if isinstance(given, LogIn):
             if known is not None or given.new is None:
                 return known or "sign_on_other_person"
-            if self.is_barred(given.person) and not given.lifts_bar:
-                return "sign_on_external"
-            registration = Register(given.new.user, given.new.guards, "", Role.MEMBER, **requester(None))
-            return accounts.apply(entry, registration) or accounts.by_id[entry.index]
+            return self._register(state, entry, given, given.new) or accounts.by_id[entry.index]
         if isinstance(given, LinkByCode):
             if refusal := state.reset_links.use_refusal(state, given.digest, given.person.login, entry.time_ms):
                 return refusal
@@ -291,6 +288,20 @@ class SignOn(Part):
         if isinstance(given, LinkByCode):
             state.reset_links.spend(state, entry, given.digest, given.person.address)
         return account
+
+    def _register(self, state: ChatState, entry: Entry, given: LogIn, new: NewAccount) -> str | None:
+        """Create a member's account. Returns a refusal code if nothing was changed."""
+        invites, digest = state.team.invites, given.invite
+        if digest is None:
+            refusal = "sign_on_external" if self.is_barred(given.person) else None
+        elif digest not in invites or invites[digest].external:
+            refusal = "sign_on_external"
+        else:
+            refusal = invites[digest].refusal(state.accounts, entry.time_ms)
+        registration = Register(new.user, new.guards, "", Role.MEMBER, **requester(None))
+        if (refusal := refusal or state.accounts.apply(entry, registration)) is None and digest is not None:
+            invites[digest] = invites[digest]._replace(used=invites[digest].used + 1)
+        return refusal
 
     def _remember(self, attempt: str, time_ms: int) -> None:
         for old in list(takewhile(lambda each: self._attempts[each] + ATTEMPT_MEMORY_MS < time_ms, self._attempts)):

@@ -48,8 +48,8 @@ class Attempt(msgspec.Struct, array_like=True, frozen=True):
     """It asks for a refresh token that outlasts the person's session at the provider."""
     proved: bool = False
     """The holder of the reset link has passed its account's second factor."""
-    invited: bool = False
-    """It began with a valid invite for members."""
+    invite: str = ""
+    """The digest of the code of the invite on whose page it began."""
 
     @property
     def redirect_uri(self) -> str:

@@ -13,7 +13,7 @@ from raftchat.server.access.commits import commit_account_change
 from raftchat.server.actions.login import new_login
 from raftchat.server.http.problems import Problem
 from raftchat.server.oidc.attempt import Attempt, Purpose
-from raftchat.server.oidc.externals import may_be_external, require_not_external
+from raftchat.server.oidc.externals import may_be_external, refusal_for_likeness
 from raftchat.server.oidc.failures import Failed
 from raftchat.server.oidc.people import Person
 from raftchat.server.services.services import Services
@@ -57,7 +57,7 @@ async def enter(
         elif attempt.purpose is Purpose.RENEW or services.replica.state.sign_on.account_of(arrival):
             await commit_account_change(services, None, sign_on.LogIn(arrival).command())
         else:
-            is_name_taken = await _register(services, arrival, person, invited=attempt.invited)
+            is_name_taken = await _register(services, arrival, person, attempt.invite)
     except Problem as problem:
         if problem.code == "sign_on_expired":
             raise Failed(problem.code, "the attempt has logged somebody in already") from None
@@ -87,21 +87,21 @@ async def _continue(services: Services, attempt: Attempt, arrival: sign_on.Arriv
     await commit_account_change(services, session, command)
 
 
-async def _register(services: Services, arrival: sign_on.Arrival, person: Person, *, invited: bool) -> bool:
+async def _register(services: Services, arrival: sign_on.Arrival, person: Person, invite: str) -> bool:
     """Returns whether the name got a suffix."""
     state = services.replica.state
-    if not invited:
-        require_not_external(state, person)
-    # Both are false below their feature level.
-    tells_admins = not invited and may_be_external(state, person)
-    lifts_bar = invited and state.sign_on.is_barred(arrival)
+    refusal = refusal_for_likeness(state, person)
+    if refusal is not None and not invite:
+        raise refusal
+    if overrules := bool(invite) and (refusal is not None or state.sign_on.is_barred(arrival)):
+        await services.require_level(sign_on.EXTERNALS_LEVEL)
+    tells_admins = overrules or may_be_external(state, person)
     for tried, name in enumerate(person.account_names()):
         if state.accounts.is_taken(name):
             continue
         try:
-            command = sign_on.LogIn(
-                arrival, sign_on.NewAccount(name, names.guards(name)), tells_admins, lifts_bar
-            ).command()
+            new = sign_on.NewAccount(name, names.guards(name))
+            command = sign_on.LogIn(arrival, new, tells_admins, invite if overrules else None).command()
             await commit_account_change(services, None, command)
         except Problem as problem:
             if problem.code != "name_taken":  # Somebody else was quicker.

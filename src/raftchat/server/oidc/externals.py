@@ -1,8 +1,8 @@
 """Keeps external people from getting a second account, as members, by a first sign-on.
 
 Nothing links a person at the provider to an external account with a password. So a likeness of name or address refuses
-the new account, and administrators are told of each one that may belong to an external person all the same. An
-invite for members overrules the refusal.
+the new account, and administrators are told of each one that may belong to an external person all the same. One
+use of an invite for members overrules the refusal.
 """
 
 from __future__ import annotations
@@ -12,34 +12,23 @@ from collections.abc import Iterator
 from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.accounts.sign_on import EXTERNALS_LEVEL
 from raftchat.chat.state import ChatState
-from raftchat.chat.team.commands import code_digest
 from raftchat.server.oidc.failures import Failed, quoted
 from raftchat.server.oidc.people import Person
-from raftchat.server.services.services import Services
 
 
-def require_not_external(state: ChatState, person: Person) -> None:
-    """Raises Failed `sign_on_external` if the person has the name or the address of an unlinked external account."""
+def refusal_for_likeness(state: ChatState, person: Person) -> Failed | None:
+    """The refusal of a person who has the name or the address of an unlinked external account, or None."""
     named = set(map(state.accounts.resolve, person.wanted_names()))
     for account in _unlinked(state):
         has_address = person.email and person.email.casefold() == state.profiles.of(account.id).email.casefold()
         if has_address or account in named:
-            raise Failed(
+            return Failed(
                 "sign_on_external",
                 f"{quoted(person.email or person.name)} (sub {quoted(person.subject)}) gets no account: the external"
                 f" account {quoted(account.name)} has that {'address' if has_address else 'name'}. If this is another"
                 " person, send them an invite link",
             )
-
-
-async def is_invited_as_member(services: Services, code: str) -> bool:
-    """Whether this is the code of a valid invite for members. A sign-on does not use it up. Raises Problem."""
-    await services.wait_current()
-    state = services.replica.state
-    invite = state.team.invites.get(code_digest(code))
-    return (
-        invite is not None and not invite.external and not invite.refusal(state.accounts, services.replica.log_time_ms)
-    )
+    return None
 
 
 def may_be_external(state: ChatState, person: Person) -> bool:

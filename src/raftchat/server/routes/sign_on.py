@@ -37,7 +37,6 @@ from raftchat.server.http.security import Headers
 from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.oidc.attempt import AGE_S, Attempt, Jar, Purpose, new_secret
 from raftchat.server.oidc.entering import Entered, cookie_age_ms, enter
-from raftchat.server.oidc.externals import is_invited_as_member
 from raftchat.server.oidc.failures import Failed, quoted
 from raftchat.server.oidc.people import Person
 from raftchat.server.oidc.provider import Claims, Provider, refresh_token_in
@@ -75,7 +74,7 @@ class NewSignOn(Shape):
     ] = Purpose.LOGIN
     code: Annotated[str, Rule("For `link`: the end of a reset link.")] = ""
     invite: Annotated[
-        str, Rule("For `login`: the end of an invite link for members. It overrules `sign_on_external`.")
+        str, Rule("For `login`: the end of an invite link for members. One of its uses overrules `sign_on_external`.")
     ] = ""
     factor_code: FactorCode = None
     passkey: OptionalPasskey = None
@@ -173,8 +172,7 @@ class SignOnRoutes:
         is_wanted = _keeps_token(services, wish.purpose) and not services.config.oidc_no_offline_access
         offline = is_wanted and await provider.offers_offline_access()
         attempt = Attempt("", "", "", 0, wish.purpose, address, fragment, login, reset_link, offline, proved)
-        invited = bool(wish.invite) and await is_invited_as_member(services, wish.invite)
-        return await self._start(request, replace(attempt, invited=invited))
+        return await self._start(request, replace(attempt, invite=wish.invite and code_digest(wish.invite)))
 
     async def _start(self, request: Request, attempt: Attempt) -> tuple[str, Headers]:
         """Give the attempt new secrets. Returns the provider's URL, and the attempt's cookie."""
