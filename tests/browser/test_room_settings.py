@@ -187,6 +187,7 @@ def test_a_rooms_own_policy_is_tried_set_and_taken_away_and_the_room_removed(pag
     press(dialog.get_by_role("button", name="Preview"))
     expect(dialog.locator("#room-retention-goes")).to_contain_text("3 messages")
     expect(dialog.locator("#room-retention-goes a")).to_have_text(name)
+    expect(dialog.locator("#room-retention-goes a")).to_be_in_viewport()
     expect(dialog.get_by_role("button", name="Preview")).to_be_focused()
     assert node.get(f"{path}/retention").json()["MaxMessages"] is None
     press(dialog.get_by_role("button", name="Save", exact=True))

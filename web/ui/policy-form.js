@@ -105,7 +105,11 @@ export class PolicyForm {
 
   view() {
     const { form } = this;
-    const dryRun = ({ target }) => this.dryRun().then(() => focusInvalid(target.form));
+    const dryRun = ({ target }) => this.dryRun().then(() => {
+      focusInvalid(target.form);
+      // In a dialog, the result may lie below the edge.
+      if (this.preview) requestAnimationFrame(() => document.getElementById(`${form.id}-goes`)?.scrollIntoView({ block: "nearest" }));
+    });
     return form.view(() => this.save(), html`
       <fieldset class="form limits" id="${form.id}-fields" aria-label="Limits" ?disabled=${!this.loaded}>
         ${this.#options.limits.map((limit) => this.#field(limit))}

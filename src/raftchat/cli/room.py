@@ -193,7 +193,8 @@ def deleted(url: str, as_json: bool) -> None:
     for one in found:
         kind, people = "private" if one["Private"] else "public", [each["User"] for each in one.get("People", ())]
         name = lookalikes.as_shown(one["Name"]) + (f"  ({', '.join(people)})" if people else "")
-        output.echo(f"{one['Messages']:>10}  {kind:<7}  {one['ExpiresAt']:<24}  {name}")
+        until = "no end" if str(one["ExpiresAt"]).startswith("9999-") else one["ExpiresAt"]
+        output.echo(f"{one['Messages']:>10}  {kind:<7}  {until:<24}  {name}")
 
 
 @room.command(epilog=example("raft-chat room restore board"))
