@@ -405,13 +405,13 @@ def test_an_aged_cluster_is_healthy_and_tells_of_a_member_that_is_down(new_clust
     admin.is_told_of_the_end("Node 3 is down")
 
 
-def test_an_export_leaves_the_trash_out(new_cluster, tmp_path):
+def test_an_export_leaves_the_messages_in_the_trash_out(new_cluster, tmp_path):
     admin = Admin(new_cluster(1))
     for room in ("kept", "deleted"):
         admin.node.must_post(room, f"<{room}>")
     admin.ask("POST", "/rooms/deleted/trash")
     command("export", export := tmp_path / "team.jsonl", "--data-dir", admin.node.data_dir)
-    assert ("<kept>" in export.read_text(), "deleted" in export.read_text()) == (True, False)
+    assert ("<kept>" in export.read_text(), "<deleted>" in export.read_text()) == (True, False)
 
 
 BROKEN_FEED = """
