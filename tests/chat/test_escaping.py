@@ -79,7 +79,9 @@ def test_generated_mentions_add_no_other_markup(names):
     check([(f"Hello {as_mention(name)}, *see* this", ["emphasis"], name) for name in others])
 
 
-@pytest.mark.parametrize("name", ["ann", "Ann Lee", "_ann_", "*ann*", "ann@example.org", "renovate[bot]", "C# fan"])
+@pytest.mark.parametrize(
+    "name", ["ann", "Ann Lee", "_ann_", "*ann*", "ann@example.org", "renovate[bot]", "C# fan", "A | B"]
+)
 def test_unusual_names_are_still_mentioned(name):
     assert markup_of(f"Hello {as_mention(name)}!", people=[name]) == [f"mention {name}"]
 

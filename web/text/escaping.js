@@ -28,6 +28,6 @@ export function asText(text) {
 /** `@name`. It is code, and so mentions nobody, if the name has markup that no backslash escapes. @param {string} name */
 export function asMention(name) {
   const line = oneLine(name);
-  const rest = /^[\w.+-]*[A-Za-z\d]@[\w.-]+$/.test(line) ? "" : line.replace(MARK, "!");
+  const rest = /^[\w.+-]*[A-Za-z\d]@[\w.-]+$/.test(line) ? "" : line.replace(MARK, "!").replaceAll("|", "!"); // one line makes no table
   return OTHER_MARKUP.test(rest) || /[:.%][*~_]/.test(line) ? asCode(`@${line}`) : `@${line.replace(MARK, "\\$&")}`;
 }

@@ -58,7 +58,7 @@ class BeginTotp(OfAccount, tag="begin totp"):
 
 
 class ConfirmTotp(OfAccount, tag="totp"):
-    """Replaces the account's TOTP and its recovery codes. From `KEEPING_LEVEL` on, no codes keep the present ones."""
+    """Replaces the account's TOTP and its recovery codes. From `KEEPING_LEVEL` on, an empty list keeps the codes."""
 
     begun: Positive
     """Index of its `BeginTotp`."""

@@ -47,7 +47,7 @@ def as_room(name: str) -> str:
 def as_mention(name: str) -> str:
     """`@name`. It is code, and so mentions nobody, if the name has markup that no backslash escapes."""
     line = _one_line(name)
-    rest = "" if _MAIL.fullmatch(line) else _MARK.sub("!", line)
+    rest = "" if _MAIL.fullmatch(line) else _MARK.sub("!", line).replace("|", "!")  # One line makes no table.
     if _MARKUP.search(rest) or _MARK_IN_PATH.search(line):
         return _as_code(f"@{line}")
     return "@" + _MARK.sub(r"\\\g<0>", line)

@@ -14,7 +14,7 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 _NUMBERS_MAX = 500_000
-"""Of all threads. Beyond it, all is forgotten."""
+"""How many IDs of replies the cache holds for all threads together. Beyond that, it is emptied."""
 _NUMBERS_PER_THREAD = 10
 
 
