@@ -79,7 +79,7 @@ def small_limits(monkeypatch):
     monkeypatch.setattr(rows, "SURPLUS_MAX", 4)
 
 
-def test_flood_of_a_member_is_bounded_and_counted_and_displaces_only_their_own_surplus(small_limits):
+def test_member_over_the_daily_audit_limit_loses_only_their_own_extra_records(small_limits):
     story = at_level(5)
     bob, eve = owner_of(story, "bob"), owner_of(story, "eve")
     do_all(story, notes(bob, b"bob", range(6)))

@@ -153,7 +153,7 @@ def test_levels_stars_and_closed_conversations_stay(tmp_path):
     assert (harvest["kim"], out.report) == ((True, True, "all"), "")
 
 
-def test_report_counts_all_the_rest(tmp_path):
+def test_report_counts_each_field_that_is_not_imported(tmp_path):
     own = {"name": "harvest", "roles": "channel_admin channel_user", "notify_props": {"mobile": "none"}}
     teams = [{"name": "a", "roles": "team_admin team_user", "channels": [own, {"name": "archived"}]}]
     about = {"first_name": "Kim", "nickname": "K", "locale": "de", "theme": "{}", "timezone": "x", "position": ""}

@@ -44,7 +44,7 @@ class Team:
     barred_sign_ons: list[str] = field(default_factory=list)
     """As `SignOn.barred`."""
     push: Any = None
-    """As raft-chat's export has it. It may be malformed."""
+    """The settings of pushes, as the field `Push` of an export has them. They are not checked yet."""
 
 
 @dataclass(slots=True)

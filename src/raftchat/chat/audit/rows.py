@@ -25,7 +25,7 @@ from raftchat.table.table import Table
 DAILY_MAX = 1_000
 """The allowance of one account, for each day in UTC."""
 SURPLUS_MAX = 10_000
-"""Records of one account beyond its allowances."""
+"""How many records beyond the daily allowance are kept for one account. Older ones are dropped."""
 _DAY_MS = 86_400_000
 _CHUNK_BYTES = 255
 """What one field of a row holds."""
