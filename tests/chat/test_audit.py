@@ -105,10 +105,12 @@ def test_records_outlast_their_account_and_a_restore(small_limits):
     eve = owner_of(story, "eve")
     do_all(story, notes(eve, b"eve", range(5)))
     before = story.state.audit.records()
+    limits = Space.AUDIT_ALLOWANCE, Space.AUDIT_SURPLUS
+    assert all(Keyspace(story.state.table, space).count() for space in limits)
     story.done(accounts.delete(eve.account, OPERATOR))
     story.state.tell(Restored(keeps_retention=False))
     assert story.state.audit.records()[:-1] == before
-    assert not any(Keyspace(story.state.table, space).count() for space in (Space.AUDIT_ALLOWANCE, Space.AUDIT_SURPLUS))
+    assert not any(Keyspace(story.state.table, space).count() for space in limits)
 
 
 @pytest.mark.parametrize("level", [4, 5])

@@ -90,6 +90,7 @@ def test_web_client_escapes_as_the_server_does_and_its_composer_converts_no_emoj
     read = on_the_page([f"> {as_text(name)}:\n> hello" for name in names], names)
     assert read["names"] == [[as_text(name), as_mention(name)] for name in names]
     assert [name for name, each in zip(names, read["texts"], strict=True) if each["converts"]] == []
+    assert on_the_page(["> :tada: hello"])["texts"][0]["converts"], "without escaping, it is converted"
 
 
 @pytest.mark.parametrize("name", ["Ann O'Neil-Lee", "deploy_bot", "CI (main)", "2001:db8::1", "田中", "v1.2 [beta]"])

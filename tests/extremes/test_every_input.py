@@ -216,10 +216,13 @@ def try_frames(team, extremes):
         answers = list(itertools.takewhile(lambda text: not text.endswith('"Key":"end"}'), socket))
         return not any(answer.startswith('{"Error"') for answer in answers)
 
-    for shape in (*FROM_CLIENT, *(feed.takes for feed in declared_feeds() if feed.takes)):
-        if shape.name() != "Token":  # A wrong one closes the socket.
-            schema = team.schemas[shape.__name__]
-            extremes.try_all(schema, extremes.usual(schema), accepts)
+    shapes = (*FROM_CLIENT, *(feed.takes for feed in declared_feeds() if feed.takes))
+    # A wrong token closes the socket.
+    schemas = {shape.__name__: team.schemas[shape.__name__] for shape in shapes if shape.name() != "Token"}
+    # First, because the refusal of an extreme value may come late.
+    assert [name for name, schema in schemas.items() if not accepts(extremes.usual(schema))] == []
+    for schema in schemas.values():
+        extremes.try_all(schema, extremes.usual(schema), accepts)
     team.sockets.append(socket)
 
     def opens(given):
@@ -232,22 +235,38 @@ def try_frames(team, extremes):
         return False
 
     (schema,) = (schema for _, path, schema in team.operations() if path == "/ws")
-    extremes.try_all(schema, extremes.usual(schema), opens)
+    assert opens(usual := extremes.usual(schema))
+    extremes.try_all(schema, usual, opens)
 
 
 def try_slack(team, extremes):
-    """The methods have no schemas. Each gets the arguments that its module names."""
+    """Send extreme values to Slack's methods. They have no schemas, so their source tells their numeric arguments."""
     channel = team.slack("conversations.list", {})["channels"][0]["id"]
     ts = team.slack("chat.postMessage", {"channel": channel, "text": "hello"})["ts"]
     usual = {"channel": channel, "ts": ts, "timestamp": ts, "message_ts": ts, "text": "hi", "name": "+1"}
     usual |= {"post_at": list(KINDS)[-1], "filename": "a", "length": 1}
-    numeric = r"\b(?:\w*_?ts|timestamp|post_at|oldest|latest|length|limit)\b"
+    stream = team.slack("chat.startStream", {"channel": channel, "thread_ts": ts})["ts"]
+    (bob,) = (each["id"] for each in team.slack("users.list", {})["members"] if each["name"] == "bob")
+    needs = {"chat.appendStream": {"ts": stream, "markdown_text": "more"}, "chat.postEphemeral": {"user": bob}}
+    # These read their numbers in a shared function, which the search in the handler's source does not see.
+    indirect = {
+        "limit": ("conversations.list", "users.conversations", "conversations.history", "conversations.replies"),
+        "ts": ("chat.update",),
+        "timestamp": ("reactions.add", "reactions.remove", "pins.add", "pins.remove"),
+    }
+    numeric, refusing = r"\b(?:(?:\w+_)?ts|timestamp|post_at|oldest|latest|length|limit)\b", set()
     for name, method in METHODS.items():
-        if name not in ("chat.delete", "conversations.leave"):
-            named = set(re.findall(f'"({numeric})"|(limit)_of|(thread)_', inspect.getsource(method.handler)))
-            arguments = {"thread_ts" if each[2] else each[0] or each[1] for each in named}
-            schema = {"properties": {each: {"type": ["string", "integer"]} for each in sorted(arguments)}}
-            extremes.try_all(schema, usual, lambda given, name=name: team.slack(name, given)["ok"])
+        named = re.findall(f'"({numeric})"|(limit)_of|(thread)_', inspect.getsource(method.handler))
+        arguments = {"thread_ts" if each[2] else each[0] or each[1] for each in named}
+        arguments |= {argument for argument, names in indirect.items() if name in names}
+        if not arguments or name == "chat.delete":  # A deletion would leave the later methods no message.
+            continue
+        own = usual | needs.get(name, {})
+        if not team.slack(name, own)["ok"]:
+            refusing.add(name)
+        schema = {"properties": {each: {"type": ["string", "integer"]} for each in sorted(arguments)}}
+        extremes.try_all(schema, own, lambda given, name=name: team.slack(name, given)["ok"])
+    assert refusing == {"files.completeUploadExternal"}, "only this one needs more: an uploaded file"
 
     def posts(given):
         date, picker = f"<!date^{given['n']}^{{date}}>", {"type": "datetimepicker", "initial_date_time": given["n"]}
@@ -255,6 +274,7 @@ def try_slack(team, extremes):
         attachments = [{"text": date, "ts": given["n"], "footer": "f"}]
         return team.slack("chat.postMessage", {"channel": channel, "blocks": blocks, "attachments": attachments})["ok"]
 
+    assert posts({"n": 1})
     extremes.try_all({"properties": {"n": {"type": "integer"}}}, {}, posts)
 
 

@@ -90,6 +90,7 @@ def test_export_of_0_4_0_gives_only_what_it_cannot_tell_and_reports_that(origina
     gained, _ = original(2).changes_by_import(tmp_path, as_of_0_4_0)
     report = (tmp_path / REPORT).read_text()
     rooms = re.findall(r'^{"Room":"(.+?)"', original(2).export.read_text(), re.MULTILINE)
+    assert rooms
     assert {right.verb for right in gained if right.subject in rooms} == set()
     assert {right.verb for right in gained} == {"posts to", "finds pushes"}
     assert "names of deleted private rooms are free again" in report

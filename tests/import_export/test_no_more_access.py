@@ -93,6 +93,8 @@ def test_export_for_one_reader_tells_nothing_that_only_administrators_see(team):
     team.do(SetPolicy(LOCAL_ADMIN, contact="mailto:secret@example.org").command())
     team.do(set_closed(ADMIN, closed=True))
     team.do(account_commands.set_role(team.ids["cyd"], Role.EXTERNAL, ADMIN, FAR_MS))
+    whole = exported(team.folder / "old").read_text()
+    assert [word for word in ("secret1", "secret2", "secret@example.org", "Until") if word not in whole] == []
     for reader in ("bob", ""):
         text = exported(team.folder / "old", seen_by=reader).read_text()
         assert ("secret" in text, "Until" in text) == (False, False)

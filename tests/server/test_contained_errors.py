@@ -24,7 +24,7 @@ from raftchat.server.health import checks
 from raftchat.server.health.watch import HealthWatch
 from raftchat.server.routes import own_settings
 from raftchat.server.services import faults
-from raftchat.server.services.applying.applied import Slice, Stage
+from raftchat.server.services.applying.applied import Slice
 from raftchat.server.services.applying.replica import Replica
 from raftchat.server.services.fanout.reaction_frames import ReactionFrames
 from raftchat.server.timer import timer
@@ -293,13 +293,14 @@ def test_error_in_each_subscriber_ends_no_worker_and_those_of_rights_close_all_s
         raise Planted
 
     for place, (stage, real, guard) in enumerate(list(subscribers)):
-        if stage is Stage.ANSWERS or isinstance(getattr(real, "__self__", None), Feed):
-            continue
         with team.listening(team.yan, "") as member_, team.listening("", "") as guest:
             subscribers[place] = stage, broken, guard
             team.commit(set_topic(b"hall", str(place)))
             subscribers[place] = stage, real, guard
-            if not team.worker.call(lambda: any(not each.revoked for each in all_logins(team))):
+            if team.worker.call(lambda: any(not each.revoked for each in all_logins(team))):
+                team.assert_served(member_)
+                team.assert_served(guest)
+            else:
                 assert closed(member_) == closed(guest) == INTERNAL_ERROR
                 closing.add(real.__qualname__.partition(".")[0])
     assert closing >= {"Visibility", "SocketLogins", "Audience"}

@@ -71,7 +71,8 @@ def test_dry_run_counts_pins_files_threads_and_only_the_askers_saved_messages(fo
     def counted(method, path, body=None):
         answer = forum.ask(method, f"/rooms/{NAME}{path}?dry_run=true", forum.zoe, body).json()
         counts = {name: answer[name] for name in NOTABLE if name in answer}
-        assert all({name: room[name] for name in NOTABLE if name in room} == counts for room in answer["Rooms"])
+        of_rooms = [{name: room[name] for name in NOTABLE if name in room} for room in answer["Rooms"]]
+        assert of_rooms == ([counts] if answer["Messages"] else [])
         return counts
 
     assert counted("PUT", "/retention", {"MaxMessages": 5}) == {}

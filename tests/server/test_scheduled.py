@@ -405,6 +405,7 @@ def test_a_repeated_reply_may_gain_keep_unread(desk):
     reply, key = {"Message": "hi", "ReplyTo": desk.first, "ThreadOnly": True}, {"Idempotency-Key": "once"}
     answers = [desk.ask("POST", "/rooms/hall", key, **reply, **more).json() for more in ({}, {"KeepUnread": True})]
     assert answers[0] == answers[1]
+    assert [post["ID"] for post in desk.posts() if post["Message"] == "hi"] == [answers[0]["ID"]]
 
 
 def test_the_reply_of_a_persons_assistant_leaves_their_mention_unread(desk):

@@ -127,7 +127,7 @@ function seen(node) {
 }
 
 test("after any paste, readers see the characters that were copied", async () => {
-  let seed = 1;
+  let [seed, skipped] = [1, 0];
   const below = (n) => Math.floor(((seed = (Math.imul(seed, 1664525) + 1013904223) >>> 0) / 2 ** 32) * n);
   const pick = (choices) => choices[below(choices.length)];
   const some = (most, make) => Array.from({ length: 1 + below(most) }, make);
@@ -140,10 +140,13 @@ test("after any paste, readers see the characters that were copied", async () =>
     const lines = some(4, () => put(n % 3 ? pick(PROSE_LINES) : "<p>‸</p>", some(3, span).join("")));
     const plain = lines.join("\n").replace(/<[^>]*>/g, "").replaceAll("&lt;", "<").replaceAll("&gt;", ">").replaceAll("&amp;", "&");
     const ways = [{ html: lines.join("") }, { language: "go" }, { offer: "escape" }, { draft: "`‸`" }, { draft: "```\n‸\n```" }];
-    // No fence is long enough for more backticks.
-    for (const way of seen(plain) && !/`{8}/.test(plain) ? ways : []) {
+    // Blank text shows nothing, and no fence is long enough for eight backticks.
+    const isSkipped = !seen(plain) || /`{8}/.test(plain);
+    skipped += isSkipped;
+    for (const way of isSkipped ? [] : ways) {
       const sent = withClosedFence(await paste(plain, way));
       assert.equal(seen({ blocks: parsed(sent) }), seen(plain), JSON.stringify({ plain, sent, ...way }));
     }
   }
+  assert.ok(skipped < 150, `${skipped} of 1500 samples were skipped`);
 });
