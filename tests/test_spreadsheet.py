@@ -20,7 +20,7 @@ def cells_seen(text):
     yield from re.split("[,;\t\r\n]", text)
 
 
-def test_generated_rows_give_no_formula_and_lose_no_character():
+def test_escaped_csv_cells_start_no_formula_and_lose_no_character():
     chance = random.Random(1)
     for _ in range(3000):
         row = ["".join(chance.choices(PIECES, k=chance.randrange(7))) for _ in range(3)]

@@ -56,7 +56,7 @@ def test_a_clock_that_stands_or_goes_back_does_not_cost_the_new_one(node: DataDi
     assert verify(str(folder / "latest")).last_index == 3
 
 
-def test_backup_dated_in_the_future_rotates_away_and_makes_none_due(node: DataDir, folder: Path) -> None:
+def test_future_dated_backup_is_rotated_out_and_not_taken_for_the_newest(node: DataDir, folder: Path) -> None:
     def add_committed(day: int) -> list[int]:
         (node.path / hard_state.FILE_NAME).write_bytes(hard_state.initial(node.term, node.log.last_index))
         return add(node, folder, day)
@@ -132,7 +132,7 @@ def test_only_the_newest_stale_backup_stays(node: DataDir, folder: Path) -> None
 
 
 @pytest.mark.parametrize("torn", ["empty index", "postings", "hard state"])
-def test_what_a_power_cut_tears_does_not_fail_the_backup(node: DataDir, folder: Path, torn: str) -> None:
+def test_backup_succeeds_with_a_torn_index_or_hard_state(node: DataDir, folder: Path, torn: str) -> None:
     node.post("a", 90)
     node.seal()
     node.post("a")

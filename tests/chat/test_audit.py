@@ -30,7 +30,7 @@ def at_level(level):
 
 
 def do_all(story, commands, time_ms=None):
-    """Faster than `Story.do`, which checks a snapshot after each."""
+    """Apply the commands and return their IDs. Faster than `Story.do`, which checks a snapshot after each."""
     first = story.log.last_index + 1
     ids = [story.log.command(command, time_ms) for command in commands]
     advance(story.state, story.log, first, ids[-1])
@@ -47,7 +47,7 @@ def notes(by, key, numbers):
     return [access.note(key, "set title", str(number), by) for number in numbers]
 
 
-def test_upgrade_carries_over_both_lists_and_no_record_is_forgotten_afterwards():
+def test_upgrade_to_level_5_keeps_all_audit_records_and_lifts_their_limit():
     story = at_level(4)
     bob = owner_of(story, "bob")
     do_all(story, (accounts.record("old", str(number), OPERATOR) for number in range(LISTED_MAX + 5)))
@@ -64,7 +64,7 @@ def test_upgrade_carries_over_both_lists_and_no_record_is_forgotten_afterwards()
     assert not story.state.audit.of_admins
 
 
-def test_node_that_started_from_a_snapshot_carries_over_the_same_records():
+def test_upgrade_gives_the_same_audit_state_after_a_start_from_a_snapshot():
     story = at_level(4)
     owner_of(story, "ada", Role.ADMIN)
     restarted = story.state.copy()
@@ -94,13 +94,13 @@ def test_member_over_the_daily_audit_limit_loses_only_their_own_extra_records(sm
     assert story.state.audit.summary() == len(story.state.audit.records())
 
 
-def test_administrators_have_no_allowance_in_their_own_rooms(small_limits):
+def test_daily_audit_limit_does_not_apply_to_administrators_in_their_own_rooms(small_limits):
     story = at_level(5)
     ids = do_all(story, notes(owner_of(story, "ada", Role.ADMIN), b"ada", range(50)))
     assert [each.id for each in story.state.audit.records(ids[0] - 1)] == ids
 
 
-def test_records_outlast_their_account_and_a_restore(small_limits):
+def test_audit_records_survive_account_deletion_and_restore(small_limits):
     story = at_level(5)
     eve = owner_of(story, "eve")
     do_all(story, notes(eve, b"eve", range(5)))
@@ -114,7 +114,7 @@ def test_records_outlast_their_account_and_a_restore(small_limits):
 
 
 @pytest.mark.parametrize("level", [4, 5])
-def test_pages_and_times_find_the_same_records_in_lists_and_rows(level):
+def test_audit_paging_and_time_search_work_before_and_after_the_upgrade(level):
     story, start_ms = at_level(level), 2_000_000_000_000
     values = LONG if level == 5 else None
     ids = [story.done(accounts.record("x", "", OPERATOR, values), start_ms + second * 1000) for second in (0, 1, 1, 5)]
@@ -127,7 +127,7 @@ def test_pages_and_times_find_the_same_records_in_lists_and_rows(level):
 
 
 @pytest.mark.parametrize("chunk", [0, 2, 5])
-def test_salvage_drops_a_record_that_lost_a_row_and_says_so(tmp_path, chunk):
+def test_salvage_drops_and_reports_an_audit_record_that_lost_a_row(tmp_path, chunk):
     story = at_level(5)
     ids = [story.done(accounts.record("set group", "a" * 120, OPERATOR, LONG)) for _ in range(3)]
     records = Keyspace(story.state.table, Space.AUDIT_RECORD)
@@ -139,6 +139,6 @@ def test_salvage_drops_a_record_that_lost_a_row_and_says_so(tmp_path, chunk):
     assert [(each.id, each.values) for each in story.state.copy().audit.records()] == [(ids[0], LONG), (ids[2], LONG)]
 
 
-def test_very_long_list_is_cut_and_says_how_much_is_missing():
+def test_long_list_in_an_audit_record_is_cut_and_says_how_much_is_missing():
     kept = list_value("ü" * 100 for _ in range(1000))
     assert kept == ["ü" * 100] * 78 + ["… and 922 more"]

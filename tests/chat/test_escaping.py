@@ -27,7 +27,7 @@ CONTEXTS = {
     "> {0}:\n> hello": ["quote"],
     "*a* [{0}] and [{1}] **b**": ["emphasis", "strong"],
 }
-"""With the markup that they have by themselves."""
+"""Texts into which names are put, each with the markup that it has without them."""
 
 
 def on_the_page(texts=(), names=(), people=("ann",), rooms=("ops",)):
@@ -51,7 +51,7 @@ def visible(text):
 
 
 def check(cases):
-    """`cases`: Markdown, the markup that it may have, and a text that it must show."""
+    """Parse each case as the page does. A case is Markdown, its expected markup, and a text that it must show."""
     reads = on_the_page([text for text, _, _ in cases])["texts"]
     for (text, markup, name), read in zip(cases, reads, strict=True):
         assert read["markup"] == markup, text
@@ -67,7 +67,7 @@ def test_generated_errors_add_no_markup_to_a_notice(names):
     check([(f"**Warning:** {as_sentence(name)}\nRun `raft-chat status`.", ["strong"], name) for name in names])
 
 
-def test_generated_rooms_link_only_to_themselves(names):
+def test_escaped_room_name_never_links_to_another_room(names):
     others = [name for name in names if not name.startswith("ops")]
     check([(f"in {as_room(name)}. Then", [], f"#{name}") for name in others])
     assert markup_of(f"in {as_room('ops (old)')}.") == []
@@ -94,7 +94,7 @@ def test_web_client_escapes_as_the_server_does_and_its_composer_converts_no_emoj
 
 
 @pytest.mark.parametrize("name", ["Ann O'Neil-Lee", "deploy_bot", "CI (main)", "2001:db8::1", "田中", "v1.2 [beta]"])
-def test_ordinary_names_stay_as_they_are(name):
+def test_ordinary_names_are_not_escaped(name):
     assert as_text(name) == name
 
 

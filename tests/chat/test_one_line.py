@@ -18,5 +18,5 @@ from raftchat.chat.conversation.markdown import one_line
         ("- a\n- [x] b\n\nc|d\n-|-\n1|2", "• a ☑ b c, d 1, 2"),
     ],
 )
-def test_only_the_marks_are_left_out(message: str, line: str) -> None:
+def test_one_line_removes_markdown_syntax_and_keeps_all_other_characters(message: str, line: str) -> None:
     assert one_line(message) == line

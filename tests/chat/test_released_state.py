@@ -37,7 +37,7 @@ def test_each_entry_gives_the_released_bytes_refusal_and_hash(seeds, tmp_path):
 
 
 @pytest.mark.parametrize("seeds", [15, pytest.param(40, marks=pytest.mark.deep)])
-def test_a_log_that_the_release_wrote_gives_its_refusals_and_hashes(seeds, tmp_path):
+def test_replaying_the_last_releases_log_gives_the_same_refusals_and_state_hashes(seeds, tmp_path):
     applied = set()
     for seed, line in enumerate(printed_by_the_release("print_story", seeds, tmp_path)):
         log, state = MemoryLog(), ChatState()

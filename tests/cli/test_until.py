@@ -26,11 +26,11 @@ def show(until: str) -> None:
         ("2030-03-31 18:30+02:00", "2030-03-31T16:30Z"),
     ],
 )
-def test_a_day_is_included_and_a_time_is_taken_as_typed(typed: str, end: str) -> None:
+def test_until_includes_the_whole_day_and_takes_a_time_as_typed(typed: str, end: str) -> None:
     shown = CliRunner().invoke(show, ["--until", typed]).output
     assert datetime.fromisoformat(shown) == datetime.fromisoformat(end).astimezone()
 
 
 @pytest.mark.parametrize("typed", ["2030-03-31+02:00", "2030-W13", "2030-02-30", "31.3.2030"])
-def test_what_is_no_day_and_no_time_is_refused(typed: str) -> None:
+def test_until_refuses_an_invalid_day_or_time(typed: str) -> None:
     assert CliRunner().invoke(show, ["--until", typed]).exit_code == 2

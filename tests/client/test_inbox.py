@@ -44,7 +44,7 @@ def test_the_inbox_threads_and_quiet_hours_with_their_events(away: Away) -> None
         assert not yan.set_thread("a", reply, following=False).following
 
 
-def test_messages_has_placeholders_on_request(away: Away) -> None:
+def test_client_gets_placeholders_of_deleted_first_messages_on_request(away: Away) -> None:
     with SyncClient(str(away.worker.client.base_url), token=away.zoe) as zoe:
         root = zoe.post("b", "who knows?").id
         zoe.post("b", "I do", reply_to=root)

@@ -109,7 +109,7 @@ class Team:
                 self.bot_heard.append(envelope["payload"].get("event", {}).get("text"))
 
     def move_to(self, node):
-        """Go on with a copy. It has other tokens."""
+        """Send further requests to the node of an imported copy, and log in there."""
         self.node, self.client.base_url = node, node.url
         self.ada = self.bot = token_of(node, "ada")
 
@@ -118,7 +118,7 @@ class Team:
         return self.stack.enter_context(connect(url, additional_headers=bearer(token), max_queue=None, max_size=None))
 
     def ask(self, method, path, body=None, token="", **headers):
-        """Notes a failure of the server. JSON is written with escapes, so that a text may have a lone surrogate."""
+        """Send a request, and note a server error. JSON is written with escapes, so it can hold lone surrogates."""
         headers |= bearer(token or self.ada) | ({} if body is None else {"Content-Type": "application/json"})
         answer = self.client.request(method, path, content=None if body is None else json.dumps(body), headers=headers)
         self.client.cookies.clear()
@@ -186,7 +186,7 @@ def encoded(value):
 
 
 def try_routes(team, extremes, is_chosen):
-    """Returns those that refuse the usual request."""
+    """Send extreme values to the chosen routes. Returns the routes that refuse even the usual request."""
     not_reached = set()
     for method, path, schema in sorted(team.operations(), key=lambda each: (each[0] == "delete", each[1], each[0])):
         if path == "/ws" or not is_chosen(path) or not any(extremes.places(schema)):
@@ -235,8 +235,8 @@ def try_frames(team, extremes):
         return False
 
     (schema,) = (schema for _, path, schema in team.operations() if path == "/ws")
-    assert opens(usual := extremes.usual(schema))
-    extremes.try_all(schema, usual, opens)
+    assert opens(extremes.usual(schema))
+    extremes.try_all(schema, extremes.usual(schema), opens)
 
 
 def try_slack(team, extremes):
@@ -294,7 +294,7 @@ def try_tools(team, extremes):
 
 
 def with_times(export, time):
-    """Put this in place of each time in the export that may lie ahead."""
+    """Replace each time in the export that may lie in the future with `time`."""
     text, count = re.subn(r'(?<!PostedAt":)(?<!EditedAt":)"\d{4}-\d\d-\d\dT[^"]+"', f'"{time}"', export.read_text())
     assert count
     export.write_text(text)

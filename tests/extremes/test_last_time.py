@@ -23,7 +23,7 @@ def team(worker):
     return team
 
 
-def test_any_number_is_formatted_as_a_time():
+def test_rfc3339_clamps_times_to_the_years_1970_to_9999():
     assert {rfc3339(time_ms).decode() for time_ms in (TIME_MAX_MS, TIME_MAX_MS + 1, 2**64)} == {LAST}
     assert {rfc3339(time_ms).decode() for time_ms in (0, -1, -(2**64))} == {"1970-01-01T00:00:00.000Z"}
 
@@ -38,7 +38,7 @@ def test_pause_that_would_round_to_the_year_10000_is_refused_and_not_committed(t
     assert answer.json()["PausedUntil"] == "9999-12-31T23:59:59.000Z"
 
 
-def test_pause_beyond_the_year_9999_that_an_older_node_has_accepted_is_stored_unchanged_and_served(team):
+def test_stored_pause_beyond_the_year_9999_is_served_as_the_latest_valid_time(team):
     bob = team.account("bob")
     with team.socket(team.bob, "?settings=true") as stream:
         team.wait_subscribed(1)
@@ -48,6 +48,6 @@ def test_pause_beyond_the_year_9999_that_an_older_node_has_accepted_is_stored_un
     assert team.state.quiet.of(bob).paused_until_ms == TIME_MAX_MS + 1
 
 
-def test_imported_read_mark_is_cut_to_the_last_time():
+def test_imported_read_mark_is_clamped_to_the_year_9999():
     """The import's staging holds no number above 64 bits."""
     assert [read_ms(time_ms, 0) for time_ms in (-1, 5, 1e300)] == [0, 5, TIME_MAX_MS]

@@ -61,7 +61,7 @@ class Extremes:
         return plain.get(_types(schema)[0], f"x{self._random.randrange(10**9)}")
 
     def places(self, schema: Json, above: Place = ()) -> Iterator[Place]:
-        """Of all numbers and texts in it."""
+        """Yield the path to each number and text in the schema."""
         schema = self._resolved(schema)
         if "properties" in schema:
             for field, inner in schema["properties"].items():

@@ -109,7 +109,7 @@ def company(new_company):
     return new_company(level=5)
 
 
-def test_each_request_records_what_it_set_and_no_secret(company, caplog):
+def test_each_admin_request_is_audited_with_its_values_but_no_secret(company, caplog):
     caplog.set_level(logging.INFO)
     company.account("eve", company.ada)
     company.must("POST", "/rooms/hall", company.bob, {"Message": "hello"})
@@ -132,7 +132,7 @@ def test_each_request_records_what_it_set_and_no_secret(company, caplog):
     assert [act["What"] for act in found] == ["set push contact"]
 
 
-def test_values_are_left_out_while_an_older_node_runs(new_company):
+def test_audit_values_are_left_out_while_an_older_node_runs(new_company):
     company = new_company(level=4)
     company.must("PUT", "/retention", company.ada, {"MaxMessages": 5})
     log = company.worker.raft.log
@@ -147,7 +147,7 @@ def fill(company, count):
     worker.call(worker.raft.commit)
 
 
-def test_pages_filters_and_the_file_reach_records_before_the_last_thousand(company):
+def test_audit_paging_filters_and_csv_reach_records_before_the_last_thousand(company):
     fill(company, 2500)
     whole = ["ada", "bob", *(f"r{number}." for number in range(2500))]
     assert [act["Of"] for act in company.must("GET", "/audit", company.ada)] == whole[-100:]
@@ -161,7 +161,7 @@ def test_pages_filters_and_the_file_reach_records_before_the_last_thousand(compa
     assert [row["Of"] for row in csv.DictReader(io.StringIO(file))] == whole
 
 
-def test_download_breaks_off_when_its_login_ends(company, monkeypatch):
+def test_audit_download_is_aborted_when_its_session_ends(company, monkeypatch):
     fill(company, 300)
 
     async def end_sessions(slices):

@@ -36,7 +36,7 @@ def people_in_trash(team):
     return {room["Name"]: room["People"] for room in team.must("GET", "/team/trash", team.ada)}
 
 
-def test_administrator_sees_and_removes_an_external_persons_rooms(team):
+def test_administrator_sees_and_removes_external_access_to_rooms_in_the_trash(team):
     move(team, "trash")
     shown = team.must("GET", "/users/eve", team.ada)
     assert (shown["Rooms"], shown["RoomsInTrash"]) == ([], [*ROOMS])
@@ -69,7 +69,7 @@ def test_only_administrators_see_or_change_who_gets_a_room_back(team):
     assert team.code_of("DELETE", "/rooms/hall/members/eve", team.ada) == "room_not_found"
 
 
-def test_removed_owner_needs_a_successor_and_loses_hooks_and_saved_messages(team):
+def test_owner_removed_in_the_trash_needs_a_successor_and_loses_hooks_and_saved_messages(team):
     hook = team.must("POST", "/rooms/vault/hooks", team.bob, {})["URL"]
     (message,) = team.must("GET", "/rooms/vault", team.bob)
     team.must("PUT", f"/me/saved/vault/{message['ID']}", team.bob)
@@ -86,7 +86,7 @@ def test_removed_owner_needs_a_successor_and_loses_hooks_and_saved_messages(team
 
 
 @pytest.mark.parametrize("role", ["member", "external"])
-def test_invite_accepted_meanwhile_gives_its_rooms_when_they_return(team, role):
+def test_invite_to_rooms_in_the_trash_gives_access_once_they_are_restored(team, role):
     invite = team.must("POST", "/invites", team.ada, {"Role": role, "Rooms": ROOMS})
     move(team, "trash")
     new = team.account("new", Invite=invite["URL"][-32:])
@@ -105,7 +105,7 @@ def test_invite_gives_no_room_that_became_private_after_it(team):
     assert team.must("GET", "/rooms", new) == []
 
 
-def test_role_changes_and_disabling_hold(team):
+def test_role_changes_and_disabling_apply_to_rooms_restored_from_the_trash(team):
     zoe = team.account("zoe", team.ada)
     move(team, "trash")
     team.must("PUT", "/users/zoe/role", team.ada, EXTERNAL)
@@ -117,7 +117,7 @@ def test_role_changes_and_disabling_hold(team):
     assert team.code_of("GET", "/rooms/vault", team.bob) == "token_invalid"
 
 
-def test_administrator_removes_a_bot_and_a_hook_of_a_public_room(team):
+def test_administrator_removes_a_bot_and_a_hook_from_a_public_room_in_the_trash(team):
     team.must("POST", "/team/bots", team.ada, {"Name": "helper"})
     hook = team.must("POST", "/rooms/hall/hooks", team.bob, {})
     move(team, "trash")
@@ -131,7 +131,7 @@ def test_administrator_removes_a_bot_and_a_hook_of_a_public_room(team):
     assert team.ask("POST", hook["URL"], body={"text": "m"}).status_code == 404
 
 
-def test_removal_is_refused_until_all_nodes_are_upgraded(new_company):
+def test_removing_people_from_a_room_in_the_trash_needs_all_nodes_upgraded(new_company):
     team = furnished(new_company(level=4, leader_wait_max_ms=50))
     move(team, "trash")
     for path in ("/rooms/hall/people/eve", "/rooms/vault/members/eve"):

@@ -55,7 +55,7 @@ def test_a_colleague_with_the_name_of_a_connected_external_person_gets_an_accoun
 
 
 @pytest.mark.parametrize("is_barred", [False, True])
-def test_only_an_invite_for_members_overrules_the_refusal(company, is_barred):
+def test_only_a_member_invite_lets_a_suspected_external_person_sign_up(company, is_barred):
     if is_barred:
         company.office.sign_on(browser_of_eve(company), "1234", {"Purpose": "link"})
         company.alerts(company.eve)
@@ -71,7 +71,7 @@ def test_only_an_invite_for_members_overrules_the_refusal(company, is_barred):
     assert refusal(company, "5678", body={"Invite": member}, preferred_username="eve") == "invite_used_up"
 
 
-def test_administrators_are_told_of_a_new_account_that_no_group_vouches_for(company):
+def test_administrators_are_told_of_a_sign_up_unless_an_allowed_group_is_required(company):
     company.office.person("1234", preferred_username="stranger")
     (told,) = company.alerts(company.ada)
     assert "member's account stranger" in told

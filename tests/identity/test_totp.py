@@ -216,7 +216,7 @@ def test_the_uri_percent_encodes_the_names_of_team_and_person():
     assert "&issuer=Acme%20Corp%2FC%2B%2B&" in uri.query
 
 
-def test_alert_that_raises_holds_up_nobody_elses(company, monkeypatch):
+def test_error_in_one_security_alert_does_not_block_other_alerts(company, monkeypatch):
     ada = company.state.accounts.named("ada").id
     plant(monkeypatch, account_duties, "alert_text", lambda pending: pending.account == ada)
     for token in (company.ada, company.bob):

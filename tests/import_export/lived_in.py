@@ -50,7 +50,7 @@ FAR_MS = 4_000_000_000_000
 
 
 class Team(NewLog):
-    """Its data directory is `folder / "old"`."""
+    """Writes a team's log, command by command, into the data directory `folder / "old"`."""
 
     def __init__(self, folder, level=feature_level.KNOWN):
         (folder / "old/log").mkdir(parents=True)
@@ -62,7 +62,7 @@ class Team(NewLog):
             self.register(name)
 
     def attempt(self, command):
-        """The entry's index, or None if the state refused it."""
+        """Commit a command. Returns its entry's index, or None if the state refused it."""
         self.time_ms += 1
         return self.last_index if self.commit(command) is None else None
 
@@ -75,7 +75,7 @@ class Team(NewLog):
         self.sessions[name] = self.do(accounts.begin_session(id, id.to_bytes(32), SessionKind.LOGIN, lifetime_ms=10**9))
 
     def post(self, name, room=b"a", **members):
-        """Its text is its ID, which an import changes."""
+        """Post a message. Its text is its ID, so that it can be recognised after an import has given it another."""
         return self.do(Command(KIND_POST, room, encode_post(name, str(self.last_index + 1), members)))
 
     def mark(self, name, room, **chosen):

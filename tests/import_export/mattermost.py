@@ -51,7 +51,7 @@ def channel(name, team="a", type="O", **more):
 
 
 def user(name, *channels, team="a", **more):
-    """A channel is its name, or the fields of the membership."""
+    """A user's line of an export. Each of `channels` is a name, or the fields of the membership."""
     listed = [each if isinstance(each, dict) else {"name": each} for each in channels]
     return line("user", **{"username": name, "teams": [{"name": team, "channels": listed}], **more})
 

@@ -9,7 +9,7 @@ from tests.import_export.outcomes import reported, state_of
 from tests.support.storage.exports import Outcome, lines
 
 
-def test_export_and_import_both_say_that_the_audit_log_stays_behind(tmp_path):
+def test_export_and_import_both_report_that_the_audit_log_is_not_exported(tmp_path):
     with closing(Team(tmp_path)) as team:
         team.do(set_closed(ADMIN, closed=True))
         written = export(str(tmp_path / "old"), str(tmp_path / "a.jsonl"), lambda done, total: None)

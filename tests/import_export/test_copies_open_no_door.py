@@ -81,12 +81,12 @@ def test_restore_neither_gives_nor_takes_a_right(original, seed, tmp_path):
         ('"LeftOut"', '"Ignored"', "can restore"),
     ],
 )
-def test_the_comparison_finds_a_planted_bug(original, tmp_path, right, wrong, verb):
+def test_comparison_of_rights_detects_a_falsified_export(original, tmp_path, right, wrong, verb):
     gained, lost = original(2).changes_by_import(tmp_path, lambda text: text.replace(right, wrong))
     assert verb in {each.verb for each in gained | lost}
 
 
-def test_export_of_0_4_0_gives_only_what_it_cannot_tell_and_reports_that(original, tmp_path):
+def test_import_of_a_0_4_0_export_only_frees_deleted_names_and_enables_pushes_and_reports_both(original, tmp_path):
     gained, _ = original(2).changes_by_import(tmp_path, as_of_0_4_0)
     report = (tmp_path / REPORT).read_text()
     rooms = re.findall(r'^{"Room":"(.+?)"', original(2).export.read_text(), re.MULTILINE)

@@ -49,18 +49,18 @@ def assert_refused(folder, path, words, kinds=FORMATS):
 
 
 @pytest.mark.parametrize(("what", "content"), [(what, each) for what, samples in FILES.items() for each in samples])
-def test_file_of_another_kind_is_named(tmp_path, what, content):
+def test_unsupported_file_is_refused_with_its_format_named(tmp_path, what, content):
     (tmp_path / "file").write_bytes(content if type(content) is bytes else json.dumps(content, indent=1).encode())
     assert_refused(tmp_path, tmp_path / "file", f"file is .*{what}.*{CHOICES}")
 
 
 @pytest.mark.parametrize("what", ARCHIVES)
-def test_zip_of_another_kind_is_named(tmp_path, what):
+def test_unsupported_zip_is_refused_with_its_format_named(tmp_path, what):
     assert_refused(tmp_path, write_zip(tmp_path / "a.zip", ARCHIVES[what].items()), f"zip is .*{what}.*{CHOICES}")
 
 
 @pytest.mark.parametrize("kind", FORMATS)
-def test_export_in_another_format_gets_the_right_command(tmp_path, kind):
+def test_wrong_format_argument_is_refused_with_the_right_import_command(tmp_path, kind):
     attached = {"import.jsonl": "\n".join(map(json.dumps, EXPORT)).encode(), "data/f/channels.json": [GENERAL]}
     path = {
         "slack": slack(tmp_path, said(1, "hi"))[1],
@@ -71,17 +71,17 @@ def test_export_in_another_format_gets_the_right_command(tmp_path, kind):
 
 
 @pytest.mark.parametrize("content", [[GENERAL], [USERS[0] | {"profile": {}}], [said(1, "hi")]])
-def test_one_file_of_a_slack_export_asks_for_the_whole(tmp_path, content):
+def test_single_file_of_a_slack_export_is_refused_with_advice_to_import_all(tmp_path, content):
     assert_refused(tmp_path, lines(tmp_path / "channels.json", content), "part of an export of Slack. Import the whole")
 
 
-def test_backup_gets_the_command_that_restores_it(tmp_path):
+def test_import_of_a_backup_is_refused_with_the_restore_command(tmp_path):
     imported(tmp_path / "backups" / "monday", bulk(tmp_path, *EXPORT))
     for path in ("backups", "backups/monday"):
         assert_refused(tmp_path, tmp_path / path, "is a backup .* `raft-chat restore`")
 
 
-def test_export_inside_something_else_is_pointed_to(tmp_path):
+def test_error_points_to_an_export_inside_an_archive_or_folder(tmp_path):
     (tmp_path / "a.jsonl.gz").write_bytes(gzip.compress(b'{"Export":1}'))
     assert_refused(tmp_path, tmp_path / "a.jsonl.gz", "no ZIP. Unpack it")
     (tmp_path / "x").mkdir()

@@ -30,7 +30,7 @@ def test_reply_that_is_dated_before_its_first_message_is_reported(tmp_path):
     assert len(reported(out, "dated after a reply")) == 1
 
 
-def test_export_of_0_4_0_costs_no_record_for_each_account_and_room(tmp_path):
+def test_import_of_a_0_4_0_export_stores_room_records_only_for_members(tmp_path):
     names = [f"user{number}" for number in range(30)]
     rooms = ({"Room": name, "Members": [{"User": name, "Joined": True}]} for name in names)
     imported_lines(tmp_path, *({"Account": name} for name in names), *rooms)

@@ -13,7 +13,7 @@ ORCHARD = [team(), channel("harvest"), user("zoe", "harvest"), posted(1, "prices
 
 @pytest.mark.parametrize("teams", [None, [], member("deleted", "harvest")])
 @pytest.mark.parametrize("roles", ["system_user", "system_guest"])
-def test_person_in_no_team_is_disabled_and_named(tmp_path, teams, roles):
+def test_person_in_no_team_is_disabled_and_reported(tmp_path, teams, roles):
     out = Outcome(tmp_path, bulk(tmp_path, user("rolf", teams=teams, roles=roles, delete_at=0), *ORCHARD))
     assert readable(tmp_path, out) == {"zoe": {"prices"}}
     assert (reported(out, "in no team"), out.rooms["harvest"]["Kind"]) == (["rolf"], "public")
@@ -34,7 +34,7 @@ def test_older_export_does_not_let_a_removed_person_back_in(tmp_path, step):
     assert (readable(tmp_path, out), reported(out, "disabled in one")) == ({"zoe": {"prices"}}, ["rolf"])
 
 
-def test_own_export_decides_who_is_disabled(tmp_path):
+def test_raft_chat_export_overrides_mattermost_on_who_is_disabled(tmp_path):
     own = lines(tmp_path / "own.jsonl", {"Export": 1}, {"Account": "zoe", "Disabled": True}, {"Account": "yan"})
     out = Outcome(tmp_path, bulk(tmp_path, *ORCHARD, user("yan", delete_at=1)), ("jsonl", own))
     assert list(readable(tmp_path, out)) == ["yan"]
@@ -67,13 +67,13 @@ def role(name, *permissions):
     ],
     ids=["without a line", "by invitation", "nobody may join teams"],
 )
-def test_team_that_others_could_not_join_keeps_its_channels(tmp_path, board):
+def test_channels_of_a_closed_team_stay_hidden_from_other_teams(tmp_path, board):
     export = [*ORCHARD, *board, channel("pay", "b"), user("kim", team="b"), posted(2, "salaries", "pay", "b")]
     out = Outcome(tmp_path, bulk(tmp_path, *export))
     assert readable(tmp_path, out) == {"zoe": {"prices"}, "kim": {"salaries"}}
 
 
-def test_schemes_keep_channels_closed_and_read_only(tmp_path):
+def test_permission_schemes_make_imported_channels_private_or_read_only(tmp_path):
     export = [
         line("scheme", name="walls", default_team_user_role=role("x", "view_team")),
         line("scheme", name="quiet", default_channel_user_role=role("y", "add_reaction")),

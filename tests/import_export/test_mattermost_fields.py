@@ -13,7 +13,7 @@ START_MS = 1_600_000_000_000
 ORCHARD = [team(), channel("harvest"), *(user(name, "harvest") for name in ("zoe", "omar", "yuki"))]
 
 
-def test_reply_is_only_in_its_thread_which_exactly_the_listed_people_follow(tmp_path):
+def test_imported_reply_is_thread_only_and_the_thread_keeps_its_listed_followers(tmp_path):
     listed = [{"user": "zoe"}, {"user": "yuki"}]
     thread = posted(1, "Which row?", replies=[post(2, "The pears", user="omar")], thread_followers=listed)
     out = Outcome(tmp_path, bulk(tmp_path, *ORCHARD, thread))
@@ -21,7 +21,7 @@ def test_reply_is_only_in_its_thread_which_exactly_the_listed_people_follow(tmp_
     assert (out.report, unread(tmp_path, out, "yuki")) == ("", [])
 
 
-def test_thread_without_a_list_is_followed_by_its_authors_and_whom_they_mention(tmp_path):
+def test_thread_without_listed_followers_is_followed_by_authors_and_mentioned_people(tmp_path):
     out = Outcome(tmp_path, bulk(tmp_path, *ORCHARD, posted(1, "@yuki?", replies=[post(2, "Pears", user="omar")])))
     assert followers(tmp_path, out.messages[0]) == ["omar", "yuki", "zoe"]
 
@@ -34,7 +34,7 @@ def test_followers_survive_a_first_message_that_is_left_out(tmp_path):
     assert (out.column("Message"), followers(tmp_path, out.messages[0])) == (["a", "b"], ["yuki"])
 
 
-def test_unreadable_reply_costs_only_itself(tmp_path):
+def test_unreadable_reply_is_reported_and_the_rest_of_its_thread_is_imported(tmp_path):
     out = Outcome(tmp_path, bulk(tmp_path, *ORCHARD, posted(1, "root", replies=[{"user": "omar"}, post(3, "kept")])))
     assert out.column("Message") == ["root", "kept"]
     assert reported(out, "unreadable") == ["import.jsonl, line 6, reply 1: 'create_at' is missing"]
@@ -62,7 +62,7 @@ def test_unread_messages_stay_unread(tmp_path):
     assert unread(tmp_path, out, "zoe") == unread(tmp_path, out, "omar") == []
 
 
-def test_merged_exports_count_as_read_and_say_so(tmp_path):
+def test_merging_exports_marks_all_messages_read_and_reports_that(tmp_path):
     out = Outcome(tmp_path, with_read_marks(tmp_path), with_read_marks(tmp_path, "again.jsonl"))
     assert (unread(tmp_path, out, "kim"), reported(out, "unread messages")) == ([], ["kim"])
     assert followers(tmp_path, out.messages[0]) == ["kim"]
@@ -135,7 +135,7 @@ def test_hook_keeps_its_icon_and_the_markdown_of_its_attachments(tmp_path):
     assert out.messages[0]["Message"] == "> *slow* and **down**\n> **Host:** *db*"
 
 
-def test_levels_stars_and_closed_conversations_stay(tmp_path):
+def test_notification_levels_stars_and_closed_conversations_are_imported(tmp_path):
     usual = {"name": "harvest", "favorite": True, "notify_props": {"desktop": "default", "mobile": "default"}}
     participants = [{"username": "kim", "notify_props": {"mark_unread": "mention"}}, {"username": "zoe"}]
     export = [
@@ -189,12 +189,12 @@ def test_report_counts_each_field_that_is_not_imported(tmp_path):
     }
 
 
-def test_later_format_is_refused(tmp_path):
+def test_newer_mattermost_format_version_is_refused(tmp_path):
     with pytest.raises(BadExport, match="format 2 cannot be imported"):
         Outcome(tmp_path, bulk(tmp_path, {"type": "version", "version": 2}, *ORCHARD))
 
 
-def test_numbers_of_a_converter_are_understood_or_reported(tmp_path):
+def test_numbers_as_strings_or_floats_are_accepted_and_times_in_seconds_reported(tmp_path):
     export = [team(), channel("harvest", deleted_at="0"), user("zoe", delete_at="0"), posted(1, "a", create_at=16e8)]
     out = Outcome(tmp_path, bulk(tmp_path, {"type": "version", "version": 1.0}, *export))
     assert (out.accounts["zoe"].get("Disabled"), out.rooms["harvest"].get("Archived")) == (None, None)

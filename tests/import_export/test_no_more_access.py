@@ -60,7 +60,7 @@ def test_external_person_sees_nobody_who_is_in_her_room_only_by_default(team, mo
     assert ("only after their next visit\ta\n" in out.report) == ("ada" not in seen)
 
 
-def test_defaults_cost_no_record_for_each_later_room(team):
+def test_default_memberships_are_imported_without_a_record_per_room(team):
     for number in range(20):
         team.post("ada", b"%d" % (19 - number))
         if number % 5 == 4 and number < 15:
@@ -70,7 +70,7 @@ def test_defaults_cost_no_record_for_each_later_room(team):
     assert (joined, [len(list(state.my_rooms.of(id))) for id in state.accounts.by_id]) == ([5, 10, 15], [1, 1, 1])
 
 
-def test_name_of_a_deleted_private_room_stays_private_and_can_be_taken_again(team):
+def test_name_of_a_deleted_private_room_stays_private_after_an_import(team):
     for room in (b"removed", b"trashed"):
         team.private(room, "ada")
         team.do(set_topic(room, "secret topic"))
@@ -109,7 +109,7 @@ def test_public_room_of_another_export_never_gets_a_private_name(team, tmp_path,
     assert (out.column("RoomName"), list(imported_state(tmp_path).access.rooms)) == (["general-2"], [b"general"])
 
 
-def test_room_that_retention_removed_keeps_its_policy_and_stays_for_announcements(team):
+def test_import_keeps_policy_and_settings_of_a_room_that_retention_removed(team):
     last_id = team.post("ada")
     team.do(ChangeSettings("News", announcements=True).command(b"a"))
     team.do(set_retention(b"a", Policy(max_age_ms=DAY_MS)))
@@ -139,7 +139,7 @@ def test_direct_rooms_with_deleted_people_stay_direct_and_apart(team):
     assert (out.column("RoomName"), list(out.accounts), out.report) == (["dm-1", "dm-2"], ["ada"], NO_AUDIT_LOG)
 
 
-def test_owners_policy_stays_bounded_by_the_clusters_and_an_old_export_reports_it(team):
+def test_owners_retention_stays_capped_by_the_clusters_or_the_import_reports_it(team):
     team.private(b"a", "ada")
     team.do(set_retention(b"", Policy(max_age_ms=DAY_MS)))
     team.do(set_retention(b"a", Policy(max_age_ms=9 * DAY_MS, by_owner=True)))
@@ -160,7 +160,7 @@ def test_messages_that_are_being_purged_are_not_exported(team):
 
 
 @pytest.mark.parametrize("move", [Team.moved, moved_by_0_4_0])
-def test_only_a_failure_that_is_news_is_announced(team, move):
+def test_import_announces_only_new_failures_of_scheduled_messages(team, move):
     for room in (b"a", b"trashed"):
         team.post("ada", room)
     told = team.do(Add(team.ids["ada"], FAR_MS, Content("told")).command(b"a"))
@@ -174,14 +174,14 @@ def test_only_a_failure_that_is_news_is_announced(team, move):
     assert "its writer is told\ttrashed, " in out.report
 
 
-def test_failure_counts_as_told_only_from_feature_level_5(tmp_path):
+def test_told_flag_of_a_failed_scheduled_message_is_ignored_below_level_5(tmp_path):
     with closing(Team(tmp_path, level=4)) as team:
         id = team.do(Add(team.ids["ada"], FAR_MS, Content("hi")).command(b"a"))
         team.do(Fail(id, 0, "too_late", told=True).command())
         assert not team.state.schedule.rows.get(id).is_told
 
 
-def test_export_and_import_both_name_what_stays_behind(team, monkeypatch):
+def test_export_and_import_both_list_the_omitted_hooks_tokens_and_invites(team, monkeypatch):
     monkeypatch.setattr(output, "setup_logging", lambda name: None)
     team.do(account_commands.set_role(ada := team.ids["ada"], Role.ADMIN, ADMIN))
     team.do(create_hook(b"a", ada, "alerts", "0" * 64))
@@ -194,13 +194,13 @@ def test_export_and_import_both_name_what_stays_behind(team, monkeypatch):
 
 
 @pytest.mark.parametrize("damage", [{"Retention": {"MaxAge": "soon"}}, {"ReservedNames": [{"Kind": "private"}]}])
-def test_damaged_head_stops_the_import_instead_of_opening_the_team(tmp_path, damage):
+def test_damaged_first_line_stops_the_import_instead_of_opening_the_team(tmp_path, damage):
     path = lines(tmp_path / "a.jsonl", {"Export": 1, "Closed": True, **damage}, {"Account": "ada"})
     with pytest.raises(BadExport, match="line 1: the team cannot be read"):
         Outcome(tmp_path, ("jsonl", path))
 
 
-def test_invalid_settings_of_pushes_turn_them_off(tmp_path):
+def test_invalid_push_settings_in_an_export_turn_pushes_off(tmp_path):
     path = lines(tmp_path / "a.jsonl", {"Export": 1, "Push": {"On": True, "Allowed": ["anywhere"]}})
     assert "pushes are off" in Outcome(tmp_path, ("jsonl", path)).report
     assert not imported_state(tmp_path).push.is_on

@@ -37,7 +37,7 @@ def with_provider(folder):
     return "jsonl", lines(folder / "team.jsonl", {"Export": 1}, *accounts)
 
 
-def test_account_that_could_only_sign_on_gets_no_link(tmp_path):
+def test_import_gives_a_sign_on_only_account_no_password_link(tmp_path):
     people = tmp_path / "people.csv"
     out = Outcome(tmp_path, with_provider(tmp_path), people=str(people), address="https://chat.example.org")
     rows = csv.DictReader(people.read_text("utf-8-sig").splitlines())
@@ -45,7 +45,7 @@ def test_account_that_could_only_sign_on_gets_no_link(tmp_path):
     assert (reported(out, "only single sign-on"), out.made.admins, out.made.without_password) == (["ann", "bob"], 1, 1)
 
 
-def test_account_that_could_only_sign_on_gets_a_first_password_only_if_the_file_has_one(tmp_path):
+def test_import_gives_a_sign_on_only_account_a_password_only_from_the_passwords_file(tmp_path):
     (passwords := tmp_path / "first.csv").write_text("bob,correct horse\n")
     out = Outcome(tmp_path, with_provider(tmp_path), passwords=str(passwords))
     assert [name for name, line in out.accounts.items() if "PasswordHash" in line] == ["bob", "cyd", "dan"]

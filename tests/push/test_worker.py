@@ -285,7 +285,7 @@ def test_a_subscription_whose_login_ends_behind_its_entry_is_refused(away: Away)
 
 
 @pytest.mark.parametrize(("owner", "name"), [(backlog.rule, "should_ring"), (devices.notification, "of_message")])
-def test_message_that_raises_is_not_pushed_and_holds_up_no_later_one(away: Away, monkeypatch, owner, name) -> None:
+def test_error_in_one_push_skips_it_and_does_not_block_later_ones(away: Away, monkeypatch, owner, name) -> None:
     plant(monkeypatch, owner, name, lambda *arguments: b"poison" in arguments)
     away.write(away.zoe, "@yan first", "poison")
     assert away.texts_until_last() == []

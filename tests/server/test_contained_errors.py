@@ -145,7 +145,7 @@ def test_frame_that_cannot_be_rendered_spares_other_people_with_the_same_feed(te
     assert [code for code, _ in team.problems()] == ["internal_error"]
 
 
-def test_error_for_one_account_does_not_hold_up_the_next_in_the_same_slice(team, monkeypatch):
+def test_feed_error_for_one_account_does_not_block_frames_for_the_next(team, monkeypatch):
     plant(monkeypatch, settings_feed, "settings_json", lambda _, account: account == team.account("zoe"))
     with team.listening(team.zoe) as concerned, team.listening(team.bob, "?settings=true") as other:
         team.commit(*(SetQuiet(team.account(name), "19:00").command() for name in ("zoe", "bob")))
@@ -175,7 +175,7 @@ def test_error_in_a_sockets_post_refuses_only_that_post(team, monkeypatch):
     team.assert_told("checking a post")
 
 
-def test_profile_that_cannot_be_rendered_costs_nobody_the_list_of_people(team, monkeypatch):
+def test_people_are_still_listed_when_one_profile_cannot_be_rendered(team, monkeypatch):
     plant(monkeypatch, directory, "row_of", lambda _, account: account.name == "yan")
     with team.listening(team.bob) as other:
         for token in (team.yan, team.zoe):
@@ -187,7 +187,7 @@ def test_profile_that_cannot_be_rendered_costs_nobody_the_list_of_people(team, m
     team.assert_told("listing a person")
 
 
-def test_name_that_cannot_be_compared_costs_nobody_the_list_of_people(team, monkeypatch):
+def test_people_are_still_listed_when_the_check_for_lookalike_names_fails(team, monkeypatch):
     plant(monkeypatch, directory, "mistakable", lambda shown, _: shown["yan"])
     with team.listening(team.bob) as other:
         assert team.ask("PUT", "/me/profile", team.yan, {"DisplayName": "Yan Li"}).is_success
@@ -211,7 +211,7 @@ def avatars(team):
     return team.ask("GET", "/team/pictures", team.bob).json()["Avatars"]
 
 
-def test_avatar_that_cannot_be_listed_costs_nobody_the_others(team):
+def test_other_avatars_are_still_listed_when_one_is_broken(team):
     with team.listening(team.bob) as other:
         set_avatars(team, {team.account("yan"): (), team.account("zoe"): ("a" * 64, 1)})
         team.assert_served(other)
@@ -236,7 +236,7 @@ def test_thread_whose_followers_cannot_be_read_spares_people_outside_its_room(te
     team.assert_told("sending the frames of threads=true")
 
 
-def test_message_that_cannot_be_rendered_closes_its_readers_who_then_resume_past_it(team, monkeypatch):
+def test_unrenderable_message_closes_its_readers_sockets_and_is_skipped_on_resume(team, monkeypatch):
     with team.listening(team.yan) as reader, team.listening(team.bob) as other:
         since = team.state.applied_index
         plant(monkeypatch, team.services.replica, "messages", lambda key, _: key == NAME.encode())
@@ -286,7 +286,7 @@ def test_socket_whose_login_cannot_be_checked_is_closed(team, monkeypatch):
     team.assert_told("checking the login of a socket")
 
 
-def test_error_in_each_subscriber_ends_no_worker_and_those_of_rights_close_all_sockets(team, monkeypatch):
+def test_log_subscriber_error_ends_no_worker_but_closes_all_sockets_if_rights_are_at_stake(team, monkeypatch):
     subscribers, closing = team.services.replica._subscribers, set()
 
     def broken(applied: Slice):
@@ -313,7 +313,7 @@ def all_logins(team):
     return *logins._open, *logins._guests
 
 
-def test_cache_that_has_missed_an_edit_is_emptied(team, monkeypatch):
+def test_page_cache_is_cleared_when_its_update_raises(team, monkeypatch):
     assert team.texts(team.bob, "hall") == ["hello"]
     plant(monkeypatch, Pages.of(team.services)._cache, "changed")
     assert team.ask("PATCH", f"/rooms/hall/messages/{team.first}", team.bob, {"Message": "edited"}).is_success
@@ -321,7 +321,7 @@ def test_cache_that_has_missed_an_edit_is_emptied(team, monkeypatch):
     team.assert_told("following new entries")
 
 
-def test_damage_that_a_subscriber_meets_still_ends_the_worker(team):
+def test_corrupt_table_in_a_log_subscriber_still_ends_the_worker(team):
     def damaged(applied):
         raise CorruptLog("1.table", 4096, "the checksum of a page does not match")
 
@@ -407,7 +407,7 @@ def test_check_of_health_that_raises_hides_no_other_problem(team, monkeypatch):
     assert [code for code, _ in team.problems()] == ["disk_full", "internal_error"]
 
 
-def test_problem_ends_after_an_hour_without_errors(team):
+def test_internal_error_leaves_the_health_report_after_an_hour(team):
     team.worker.raft.member |= {"Version": "1", "InternalError": {"Summary": "KeyError while testing", "AgoMs": 0}}
     assert team.problems() == [("internal_error", "Node 1 had an internal error: KeyError while testing.")]
     team.worker.raft.member["InternalError"]["AgoMs"] = 3_600_000

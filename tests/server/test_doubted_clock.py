@@ -46,7 +46,7 @@ class Desk(Office):
         assert self.ask("POST", "/rooms/old/trash", self.ada).status_code == 204
 
     def on_day(self, number, **clock):
-        """An entry gets that time, and the leader's tasks look once."""
+        """Commit an entry dated on that day, and run the leader's tasks for the trash, timer and access once."""
 
         def set_time():
             self.raft.time_ms, self.raft.clock = day(number), clock
@@ -67,7 +67,7 @@ class Desk(Office):
         return [room["Name"] for room in self.ask("GET", "/team/trash", self.ada).json()]
 
     def restored(self, *, keeps_retention=True):
-        """What a restore does to the trash. The rest would end the logins."""
+        """Apply a restore to the trash alone, since a whole one would end the logins. Returns the printed lines."""
         trash = self.state.trash
         self.worker.call(lambda: trash.handlers[Restored](trash, self.state, Restored(keeps_retention)))
         return list(kept_in_trash(self.state))
@@ -106,7 +106,7 @@ def test_removal_from_the_trash_by_retention_is_audited(desk):
 
 
 @pytest.mark.parametrize("desk", [4, 5], indirect=True)
-def test_restored_room_gets_seven_days_from_when_the_clock_is_trusted(desk):
+def test_trash_of_a_restored_backup_is_kept_seven_days_from_when_the_clock_is_trusted(desk):
     assert desk.restored()[0] == "in the trash: old (1 messages), kept until 7 days after the new cluster starts"
     desk.on_day(9, NowMs=day(0), DoubtedFromMs=day(9))
     (shown,) = desk.ask("GET", "/team/trash", desk.ada).json()
@@ -128,7 +128,7 @@ def test_nothing_leaves_the_trash_before_all_nodes_are_upgraded(desk):
     assert desk.in_trash() == ["old"]
 
 
-def test_restore_without_retention_keeps_the_trash_without_an_end(desk):
+def test_restore_without_retention_keeps_the_trash_indefinitely(desk):
     assert desk.restored(keeps_retention=False)[0].endswith("kept without an end")
     desk.on_day(20)
     assert desk.ask("GET", "/team/trash", desk.ada).json()[0]["ExpiresAt"] == "9999-12-31T23:59:59.999Z"
@@ -153,7 +153,7 @@ def test_schedule_and_status_outlast_a_start_with_a_clock_that_was_ahead(desk):
     assert (desk.posted()[-1], bool(desk.state.clock)) == ("last", False)
 
 
-def test_sole_node_writes_no_end_of_access_by_a_doubted_clock(desk):
+def test_single_node_with_a_doubted_clock_refuses_expired_access_but_disables_no_account(desk):
     desk.on_day(0, DoubtedFromMs=day(9))
     assert desk.ask("PUT", "/team/profile", desk.ada, {"Closed": True}).is_success
     assert desk.ask("PUT", "/users/bob/role", desk.ada, {"Role": "external", "Until": text_of(2)}).is_success
@@ -165,13 +165,13 @@ def test_sole_node_writes_no_end_of_access_by_a_doubted_clock(desk):
     assert desk.state.accounts.named("bob").disabled, "the log's time has passed the end"
 
 
-def test_doubt_holds_back_no_message_that_comes_due_after_the_start(desk):
+def test_doubted_clock_delays_no_scheduled_message_that_is_due_after_the_start(desk):
     desk.schedule("soon", 1.001)
     desk.on_day(1.001, NowMs=day(0), DoubtedFromMs=day(1))
     assert desk.posted() == ["soon"]
 
 
 @pytest.mark.parametrize("desk", [4], indirect=True)
-def test_limit_of_a_tick_has_no_effect_below_its_level(desk):
+def test_time_limit_in_a_tick_entry_is_ignored_below_level_5(desk):
     desk.commit(Tick(day(0)).command())
     assert not desk.state.clock

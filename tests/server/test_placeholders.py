@@ -77,7 +77,7 @@ def test_placeholders_stay_within_their_room_and_its_readers(forum):
     assert [list(each) for each in forum.page().json()] == [["ID", "PostedAt", "User", "Message"]]
 
 
-def test_reply_that_raced_a_purge_brings_the_placeholder(forum):
+def test_reply_committed_after_its_first_messages_deletion_gets_a_placeholder(forum):
     last = forum.say("a", *["spam"] * 120)
     forum.commit(*(delete_message(b"a", number, LOOPBACK) for number in range(last - 119, last + 1)))
     assert forum.page().json() == []

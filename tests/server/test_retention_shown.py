@@ -18,7 +18,7 @@ def limits(forum, token):
     return {room["Name"]: room.get("Retention") for room in forum.ask("GET", "/rooms?details=true", token).json()}
 
 
-def test_readers_get_the_limits_in_force_but_no_value_that_counts_other_rooms(forum):
+def test_readers_see_a_rooms_retention_limits_but_no_cluster_wide_totals(forum):
     forum.write(forum.zoe, "hello")
     forum.commit(set_retention(b"", Policy(empty_room_age_ms=5)))
     assert limits(forum, forum.yan) == {"a": None, NAME: None}

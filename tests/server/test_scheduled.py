@@ -400,7 +400,7 @@ def test_a_reply_marks_its_thread_as_read_unless_it_has_keep_unread(desk, keeps)
     assert (answer.status_code, is_unread()) == (201, keeps)
 
 
-def test_a_repeated_reply_may_gain_keep_unread(desk):
+def test_retry_that_adds_keep_unread_posts_the_reply_only_once(desk):
     mentioned_in_thread(desk)
     reply, key = {"Message": "hi", "ReplyTo": desk.first, "ThreadOnly": True}, {"Idempotency-Key": "once"}
     answers = [desk.ask("POST", "/rooms/hall", key, **reply, **more).json() for more in ({}, {"KeepUnread": True})]

@@ -149,7 +149,7 @@ def test_message_whose_request_cannot_be_built_is_skipped_and_reported(tower: To
     assert len(tower.worker.raft.faults) == 1
 
 
-def test_receiver_that_raises_holds_up_no_other(tower: Tower, monkeypatch) -> None:
+def test_error_for_one_receiver_does_not_block_the_others(tower: Tower, monkeypatch) -> None:
     bells = tower.bells
     bells.origins = [tower.receiver.url]
     broken, other = bells.add(tower.receiver), bells.add(tower.receiver)

@@ -321,7 +321,7 @@ def test_a_bot_that_greets_a_guest_by_id_mentions_nobody(office: Office) -> None
             assert (greeting["Message"], greeting.get("Mentions")) == (f"Hello, \\@{shown}", None)
 
 
-def test_event_that_raises_is_skipped_and_holds_up_no_later_one(office: Office, monkeypatch) -> None:
+def test_error_in_one_bot_event_skips_it_and_does_not_block_later_ones(office: Office, monkeypatch) -> None:
     plant(monkeypatch, events.Events, "_new_message", lambda _, room, served: served["Message"] == "poison")
     with office.connect() as socket:
         for text in ("poison", "next"):

@@ -36,7 +36,7 @@ test("superscripts and subscripts keep their meaning", () => assertPastes([
   ["<pre>a = 10<sup>6</sup>\nb</pre>", "```\na = 10⁶\nb\n```"],
 ]));
 
-test("formulas and the fonts for symbols become characters, or TeX", () => assertPastes([
+test("pasted formulas and symbol fonts become Unicode characters or TeX", () => assertPastes([
   ["5 <span style='font-family:Symbol'>m</span>g <font face=Symbol>\uf0b3</font> 2 &mu;g <span style='font-family:Wingdings'>J</span>", "5 μg ≥ 2 μg 🙂"],
   ['So <img class="mwe-math-fallback-image-inline" alt="{\\displaystyle E=mc^{2}}">.', "So `E=mc^{2}`."], // Wikipedia
   ['<span class="sfrac"><span style="display:block">1</span><span class="sr-only">/</span><span style="display:block">2</span></span> cup', "1/2 cup"],
@@ -48,7 +48,7 @@ test("formulas and the fonts for symbols become characters, or TeX", () => asser
     </m:sSup></m:oMath><![endif]--><![if !msEquation]><img src="file:///clip.png"><![endif]> b`, "a (x+1)² b"], // Word
 ]));
 
-test("the address of a mail or phone link stays, once", () => assertPastes([
+test("a pasted mail or phone link keeps its address, without repeating it", () => assertPastes([
   ['Write to <a href="mailto:it%40harbour.example?subject=Hi">the help desk</a>.', "Write to the help desk (it@harbour.example)."],
   ['<a href="tel:+49301234">Call us</a> or <a href="tel:+49-30-99">+49 30 99</a>', "Call us (+49301234) or +49 30 99"],
   ['<a href="mailto:a@b.example">A@b.example</a> <a href="mailto:@all">us</a>', "A@b.example us"],
@@ -105,7 +105,7 @@ test("text that is pasted into code stays inside it", async () => {
   }
 });
 
-test("plain text stays Markdown, and the hint offers to keep its characters", async () => {
+test("pasted plain text is read as Markdown, and a hint offers to escape it", async () => {
   assert.equal(await paste("**a**\n- b"), "**a**\n- b");
   assert.equal(await paste("**a**\n- b", { offer: "escape" }), "\\*\\*a\\*\\*\n\\- b");
   assert.equal(await paste("- b", { offer: "escape", draft: "a ‸" }), "a - b");

@@ -16,7 +16,7 @@ function windowOf(message) {
   return window;
 }
 
-test("a deletion leaves a placeholder also if the stream never told the first message's count", () => {
+test("a deleted first message leaves a placeholder even if no frame gave its reply count", () => {
   const window = windowOf(ROOT);
   assert.deepEqual([window.countReply(1, 2), window.countReply(1, 2)], [true, false]);
   window.remove(1);
@@ -24,7 +24,7 @@ test("a deletion leaves a placeholder also if the stream never told the first me
   assert.deepEqual(window.messages, [PLACEHOLDER]);
 });
 
-test("a page that was read earlier brings back neither the text nor an old count", () => {
+test("an outdated page restores neither a deleted message's text nor its old reply count", () => {
   const window = windowOf({ ...ROOT, Replies: 1, LastReplyID: 2 });
   window.remove(1);
   window.renew(0, { messages: [ROOT], index: 2 });
@@ -38,7 +38,7 @@ test("a page that was read earlier brings back neither the text nor an old count
   assert.deepEqual(window.messages, []);
 });
 
-test("a page's placeholder is taken although its message was dropped without one", () => {
+test("a placeholder from the server is shown even if its message was already removed here", () => {
   const window = windowOf(ROOT);
   window.remove(1);
   assert.deepEqual(window.renew(0, { messages: [PLACEHOLDER], index: 3 }), [PLACEHOLDER]);
@@ -51,7 +51,7 @@ test("a first message that is deleted while its page is under way leaves a place
   assert.deepEqual(window.messages, [PLACEHOLDER]);
 });
 
-test("limits and previews are told in plain words", () => {
+test("retention limits and previews are told in plain words", () => {
   assert.equal(retentionText(null), "");
   assert.match(retentionText({ MaxAge: 90 * 60 }), /^Messages are removed after 90 minutes\. Pinning/);
   assert.equal(retentionText({ Shared: ["files"] }), "The oldest files are removed when the team's space for files is full.");

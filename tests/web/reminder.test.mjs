@@ -12,7 +12,7 @@ const SATURDAY = new Date("2027-03-27T18:00+01:00");
 const rows = (table) => table.trim().split(/\s*\n\s*/).map((row) => row.split(/ *\| */));
 const offered = (typed, now) => fieldValue(parseReminder(typed, now).at);
 
-test("the usual English forms are understood, and leave the note", () => {
+test("usual English reminders are split into a note and a time", () => {
   for (const [typed, note, time] of rows(`
     me to pay on 1 April at 9am | pay | 2027-04-01T09:00
     me to pay on April 1st, 2028 at 9:15 p.m. | pay | 2028-04-01T21:15
@@ -106,7 +106,7 @@ test("a note without a time is not called unclear", () => {
   for (const note of ["melons", "watch the sun", "upgrade to 3.11.2", ""]) assert.deepEqual(parseReminder(note, SATURDAY), { note, isUnclear: false });
 });
 
-test("next Friday has no time while this week still has a Friday", () => {
+test("'next Friday' is ambiguous, so no time is offered, while this week still has a Friday", () => {
   const monday = new Date("2027-03-29T10:00+02:00");
   const times = ["next Friday", "Friday", "Friday next week", "next Monday"].map((typed) => offered(typed, monday));
   assert.deepEqual(times, ["", "2027-04-02T09:00", "2027-04-09T09:00", "2027-04-05T09:00"]);

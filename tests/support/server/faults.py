@@ -16,7 +16,7 @@ class Planted(Exception):
 
 
 def strict_faults() -> Faults:
-    """Any error that would be contained fails the test."""
+    """Return a `Faults` that fails the test at any error that it would contain."""
     return Faults(Counters(), lambda: 0.0, pytest.fail)
 
 
