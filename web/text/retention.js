@@ -12,13 +12,13 @@ const SHARED = {
   rooms: "The least active rooms are removed when the team has too many.",
 };
 
-/** In the largest unit that is exact. @param {number} seconds */
+/** An age in words, in the largest unit that is exact. @param {number} seconds */
 export function ageText(seconds) {
   const [unit, size] = Object.entries(SECONDS).find(([, each]) => seconds % each === 0) ?? ["second", 1];
   return countText(seconds / size, unit);
 }
 
-/** Empty without limits. @param {Limits | null | undefined} limits A room's `Retention`. */
+/** Sentences that tell a room's limits. Empty if it has none. @param {Limits | null | undefined} limits A room's `Retention`. */
 export function retentionText(limits) {
   const { MaxAge, MaxMessages, MaxBytes, MaxFileBytes, Shared = [] } = limits ?? {};
   return [

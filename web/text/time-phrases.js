@@ -42,7 +42,7 @@ const numberOf = (text) => NUMBERS.get(text.trim()) ?? Number(text);
 /** @param {Date} from @param {number} days */
 const daysAfter = (from, days) => new Date(from.getFullYear(), from.getMonth(), from.getDate() + days, 12);
 
-/** An invalid date if the month has no such day. @param {number} year @param {number} month From 0. @param {number} day */
+/** Noon of that day, or an invalid date if there is no such day. @param {number} year @param {number} month From 0. @param {number} day */
 function dayOf(year, month, day) {
   const date = new Date(year, month, day, 12);
   return date.getDate() === day && year >= 1000 ? date : NOWHEN;
@@ -119,7 +119,7 @@ const FORMS = [
 // A part is whole words: not the start of "9:30:15", "Monday's" or "9am-ish".
 const PARTS = FORMS.map(([form, read]) => ({ pattern: new RegExp(String.raw`(?:${form.replaceAll(/ (?!\?)/g, " +")})(?=[,.!?:;]*(?:\s|$))`, "y"), read }));
 
-/** In the order of the text. @param {string} text @param {Date} now @returns {Phrase[]} */
+/** The phrases for a time, in the order of the text. @param {string} text @param {Date} now @returns {Phrase[]} */
 export function phrasesIn(text, now) {
   // Both keep the length.
   const lower = text.replace(/[A-Z]/g, (letter) => letter.toLowerCase()).replace(/\s/g, " ");
@@ -143,7 +143,7 @@ export function phrasesIn(text, now) {
   return phrases;
 }
 
-/** Undefined if no day is named. Weeks begin on Monday. @param {Said} said @param {Date} now */
+/** The day that is named, or undefined. Weeks begin on Monday. @param {Said} said @param {Date} now */
 function dayIn({ day, weekday, which, week }, now) {
   if (day) return week === undefined && (weekday ?? day.getDay()) === day.getDay() ? day : NOWHEN;
   const sinceMonday = (/** @type {number} */ number) => (number + 6) % 7;
@@ -155,7 +155,7 @@ function dayIn({ day, weekday, which, week }, now) {
   return daysAfter(now, inThisWeek > 0 || (!inThisWeek && which === "this") ? inThisWeek : inThisWeek + 7);
 }
 
-/** From 0 to 24, or NaN. @param {Said} said */
+/** The hour that is meant, from 0 to 24. NaN if it is impossible or ambiguous. @param {Said} said */
 function hourIn({ clock, period }) {
   const [usual, first, last] = period ? PERIODS[period] : [MORNING_HOUR, 0, 24];
   if (!clock) return usual;

@@ -20,10 +20,10 @@ const shownText = (part) => (typeof part === "string" ? part : (part.text ?? par
 /** @param {string} markdown @param {string} text @param {string} after */
 const shows = (markdown, text, after) => shownText({ inline: inline(markdown + after) }) === text + after;
 
-/** More backticks than the code has in a row. @param {string} code */
+/** A fence with more backticks than the code has in a row. @param {string} code */
 export const fenceFor = (code) => "`".repeat((code.match(/`+/g) ?? []).reduce((most, { length }) => Math.max(most, length + 1), 3));
 
-/** With backslashes before its marks. A word that cannot be written so, such as `\*a*`, becomes code. @param {string} text */
+/** The text with backslashes before its marks. A word that cannot be written so, such as `\*a*`, becomes code. @param {string} text */
 export const escaped = (text) =>
   text.replace(/\S+/g, (word) => {
     if (!/[*_~`[\]\\<]/.test(word)) return word;

@@ -73,7 +73,7 @@ function isHidden(element, style) {
   return element.attributes.has("hidden") || style.get("display") === "none" || style.get("opacity") === "0";
 }
 
-/** The tag counts more than its style: many pages set it on the baseline, and then move it. @param {Tag} element @param {Map<string, string>} style */
+/** Whether an element is a superscript or subscript. Its tag overrules its style, which many pages reset. @param {Tag} element @param {Map<string, string>} style */
 function scriptOf({ tag }, style) {
   const place = tag === "sup" ? "super" : tag === "sub" ? tag : (style.get("font-variant-position") ?? "").replace("normal", "") || style.get("vertical-align");
   return (place === "super" || place === "sub") && !BLOCK.test(tag) ? place : null;

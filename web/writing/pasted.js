@@ -175,7 +175,7 @@ const looksOf = ({ bold, italic, struck, code }) => [bold, italic, struck, code]
 /** @param {string} text */
 const countLetters = (text) => text.replace(/\s/g, "").length;
 
-/** One line stays plain if Markdown would leave it alone. @param {string} code @param {string} language @param {boolean} beginsLine */
+/** Pasted code as Markdown. One line stays plain if Markdown would leave it alone. @param {string} code @param {string} language @param {boolean} beginsLine */
 function pastedCode(code, language, beginsLine) {
   const line = code.trim();
   if (/[\r\n]/.test(line)) return { text: fenced(code, /^[\w+#-]{1,20}$/.test(language) ? language : "").join("\n"), isBlock: true };

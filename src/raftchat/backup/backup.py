@@ -164,8 +164,8 @@ class _Copy:
         return made
 
     def _drop_damaged_indexes(self, live: list[SegmentFile]) -> list[str]:
-        """Remove them from the copy, and return their paths in the source. Indexes are not flushed, so a power cut
-        may have torn one."""
+        """Remove damaged segment indexes from the copy, and return their paths in the source. Indexes are not flushed,
+        so a power cut may have torn one."""
         damaged = []
         for segment in live:
             if (name := f"log/{segment.name.removesuffix('.log')}.idx") in self._finished:

@@ -46,7 +46,7 @@ def ended_by_restore(state: ChatState) -> Iterator[str]:
 
 
 def kept_in_trash(state: ChatState) -> Iterator[str]:
-    """Lines for the user. `state` is the restored one."""
+    """Yield lines that tell the user which rooms the restored `state` has in its trash, and for how long."""
     for key, trashed in state.trash.rooms.items():
         messages, days = message_count(state, key), KEPT_MS // 86_400_000
         until = "without an end" if trashed.until_ms == NO_END_MS else f"until {days} days after the new cluster starts"

@@ -44,11 +44,11 @@ class Attention:
         self._unread_threads.append((account, thread, id))
 
     def note_followers(self, thread: Thread, accounts: Iterable[int], *, are_all: bool) -> None:
-        """`are_all`: nobody else follows the thread, not even the authors of its replies."""
+        """Note who follows a thread. With `are_all` nobody else does, not even the authors of its replies."""
         self._followers[thread] = set(accounts), are_all
 
     def add_followers(self) -> None:
-        """Call it after the last message, because a reply makes its author follow."""
+        """Write each thread's followers. Call it after the last message, because a reply makes its author follow."""
         log = self._log
         for (key, root), (accounts, are_all) in self._followers.items():
             log.commit(BeginThread(root, sorted(accounts)).command(key))
@@ -57,7 +57,7 @@ class Attention:
                     log.append(mark_thread(key, root, account, False, None))
 
     def add_unread(self, sessions: Mapping[int, int]) -> None:
-        """Call it after all other marks. `sessions`: the ID of a session, by account."""
+        """Mark the noted messages as unread. Call it after all other marks. `sessions`: a session's ID, by account."""
         log = self._log
         accounts = sorted({account for account, *_ in (*self._unread_rooms, *self._unread_threads)})
         for account in accounts:

@@ -100,7 +100,7 @@ def _described(archive: Archive, kinds: list[str]) -> str:
 
 
 def _importable_formats(archive: Archive) -> list[str]:
-    """A folder may hold exports in several formats."""
+    """Return the formats in which the archive can be imported. A folder may hold exports in several."""
     lists, of_lines = list_names(archive) if len(archive.names) > 1 else [], None
     with suppress(BadExport):
         name = archive.lines_name()

@@ -44,7 +44,7 @@ class History:
     def add_all(
         self, messages: Iterable[tuple[int, Message]], gone: Iterable[tuple[int, GoneMessage]], *, may_overlap: bool
     ) -> None:
-        """Messages must come in order of time. Each of both kinds comes with the number of its export."""
+        """Write the messages, which must be in order of time. Each, also in `gone`, comes with its export's number."""
         # Another export may have what is gone from this one. Only the replies can tell (`_thread`).
         waiting = deque(() if may_overlap else sorted(gone, key=lambda found: found[1].time_ms))
         for copies in distinct(messages, self._place) if may_overlap else ([one] for one in messages):

@@ -59,7 +59,7 @@ def user(given: dict[str, Any], teams: Teams) -> Iterator[Item]:
 
 
 def bot(given: dict[str, Any]) -> Iterator[Item]:
-    """The export does not say which channels a bot was in, so it is in none."""
+    """Read a bot's line. The export does not say which channels the bot was in, so it is in none."""
     name = text(given["username"])
     person = Person(name, disabled=is_time(given.get("delete_at")), bot_commands=[], bot_options={"InvitedOnly": True})
     person.avatar = file_at(given["profile_image"]) if given.get("profile_image") else None
@@ -116,7 +116,7 @@ def direct_ref(users: list[str]) -> str:
 
 
 def direct_channel(given: dict[str, Any], where: str) -> Iterator[Item]:
-    """Older exports have only `members`, which are names. Newer ones have `participants`."""
+    """Read a direct channel and its people. Older exports name them in `members`, newer ones in `participants`."""
     people: dict[str, dict[str, Any]] = {text(name): {} for name in given.get("members") or ()}
     people |= {text(one["username"]): one for one in given.get("participants") or ()}
     if not people:
@@ -141,7 +141,7 @@ def _with_settings(member: Member, given: dict[str, Any], record: str, default_l
 
 
 def read_ms(last_viewed_ms: Any, unread_mentions: Any) -> int:
-    """As `Member.read_ms`. What a person has never opened counts as read, unless a mention waits there."""
+    """Return until when a room or thread was read; 0: all of it. One never opened is read, unless it has a mention."""
     return max(min(int(last_viewed_ms or 0), TIME_MAX_MS), 1 if unread_mentions else 0)
 
 

@@ -21,7 +21,7 @@ _PLAIN = ("", "me", "slack_attachment")
 
 
 def thread(room: str, first: dict[str, Any], number: int, where: str) -> Iterator[Item]:
-    """`number`: of the line. The export has no IDs, so it identifies the thread."""
+    """Read a post and its replies. The export has no IDs, so the line's `number` identifies the thread."""
     items = checked(_post(room, first, f"{number}.0", "post", where), where)
     for place, reply in enumerate(first.get("replies") or (), 1):
         at = f"{where}, reply {place}"

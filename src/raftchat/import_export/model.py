@@ -118,7 +118,7 @@ class Member:
     read_ms: int = 0
     """The room's later messages are unread. 0: all are read."""
     by_default: bool | None = False
-    """The person has never used the public room, so its external people do not see them. None: perhaps."""
+    """The person has never used the public room, so its external people do not see them. None: unknown."""
 
 
 @dataclass(slots=True)

@@ -21,7 +21,7 @@ class _Policy(msgspec.Struct, rename="pascal"):
 
 
 def add_push_policy(log: NewLog, given: Iterable[Any], lose: Lose) -> None:
-    """Of several exports, the first gives the contact and the services. If any has pushes off, they stay off."""
+    """Write the push settings. The first export gives contact and services. If any has pushes off, they stay off."""
     try:
         if not (policies := [msgspec.convert(each, _Policy) for each in given if each]):
             return

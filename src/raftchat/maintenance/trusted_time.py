@@ -16,7 +16,7 @@ from raftchat.maintenance.interfaces import Clock
 
 class Trust(NamedTuple):
     now_ms: int
-    """What is over by this time is over by all clocks."""
+    """The trusted time: whatever has expired by then has expired by all clocks."""
     doubt: Doubt | None
     settling: tuple[int, int] | None
     """For a doubt that ends by itself: its beginning and its end, by the wall clock."""
@@ -47,7 +47,7 @@ class TrustedTime:
             self._rules.stop_leading()
 
     def read(self, log_time_ms: int) -> Trust:
-        """Only as the leader. `log_time_ms`: of the last entry."""
+        """Return the trusted time and any doubt about it. Only for the leader. `log_time_ms`: of the last entry."""
         with self._lock:
             wall_ms, boot_ms = self._clocks()
             now_ms, doubt = self._rules.read(wall_ms, boot_ms, log_time_ms)
@@ -57,7 +57,7 @@ class TrustedTime:
         return Trust(now_ms, doubt, (wall_ms + began_ms - boot_ms, wall_ms + ends_ms - boot_ms))
 
     def as_status(self, log_time_ms: int) -> dict[str, Any]:
-        """`read`, for the workers."""
+        """Return the result of `read` as the field `Clock` of the status that the workers ask for."""
         now_ms, doubt, settling = self.read(log_time_ms)
         is_log_ahead = doubt in (Doubt.LEAPT_BACK, Doubt.LOG_AHEAD) and log_time_ms > now_ms
         return {"NowMs": now_ms, "DoubtedFromMs": settling[0] if settling else 0, "IsLogAhead": is_log_ahead}

@@ -30,7 +30,7 @@ _LABEL_MAX = 300
 _NO_HEADING = re.compile(r"^(?=# )", re.MULTILINE)
 _MARK = re.compile(rf"{URL}|(`|(?<!\s)\*|\*(?!\s)|~(?=~)|(?<!\w)_(?=\S))")
 _LABEL_END = re.compile(r"\](?=\(<?(?:https?://|$))")
-"""Gets a space. A backslash would not do: the web client keeps the one in `C:\\[`."""
+"""The `]` of a link, which gets a space after it. A backslash would not do: the web client keeps the one in `C:\\[`."""
 _AT = re.compile(rf"{URL}|(?<![^\W_\u0e00-\U0010ffff])(@+)(?=\S)")
 _AT_EVERYBODY = re.compile(rf"{_AT.pattern}(?=(?i:all|here|channel|everyone)(?![A-Za-z0-9]))")
 """Not in an email address. From Thai on, there are scripts that put no space before a name."""
@@ -113,7 +113,7 @@ def joined(texts: Iterable[str], between: str = "\n") -> str:
 
 
 def side_by_side(texts: Iterable[str]) -> str:
-    """With a space only where the end of one and the beginning of the next would make code or a link."""
+    """Join the texts, with a space only where two neighbours would together make code or a link."""
 
     def clash(one: str, two: str) -> bool:
         is_link = one.endswith("]") and _LABEL_END.match(f"]{two}") is not None

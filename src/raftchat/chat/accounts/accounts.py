@@ -471,7 +471,7 @@ class Accounts(Part):
         return AuditRecord(entry.index, entry.time_ms, name, given.address, what, of, _values_of(given, entry))
 
     def _audit_own_token(self, entry: Entry, given: BeginSession) -> None:
-        """An administrator's own API token needs no right, but it can administer."""
+        """Audit an API token that an administrator makes for themselves. That needs no right, but it can administer."""
         if given.by is None and given.session_kind is SessionKind.API and self._by_id[given.account].is_admin:
             self._audit.append(self._audit_record(entry, given, given.account))
 

@@ -37,7 +37,7 @@ class Alert(StrEnum):
     WRONG_CODES = "guess codes"
     SIGN_ON_LINKED = "link sign-on"
     SIGNED_UP = "sign up"
-    """For the administrators instead of the account. From feature level 5 on."""
+    """Single sign-on created the account. Only administrators get this alert. From feature level 5 on."""
 
 
 class Alerting(NamedTuple):

@@ -60,7 +60,7 @@ class Purge(NamedTuple):
     """ID and room of the account's incoming hooks. What they posted is deleted too."""
 
     def covers(self, message_id: int, fields: Mapping[str, Any]) -> bool:
-        """Whether it orders the deletion of a message that was there when it began."""
+        """Whether this purge deletes the message: the account or its hook posted it before the purge began."""
         return self.account < message_id < self.id and (self.is_by_account(fields) or self.is_by_hook(fields))
 
     def is_by_account(self, fields: Mapping[str, Any]) -> bool:

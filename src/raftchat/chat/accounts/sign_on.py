@@ -91,9 +91,9 @@ class LogIn(Arriving, tag="login"):
     new: Omittable[NewAccount] = None
     """The account to create if the person has none."""
     tells_admins: bool = False
-    """Of that new account, because it may be an external person's second one."""
+    """Whether to tell the administrators of the new account, which may be an external person's second one."""
     invite: Omittable[Digest] = None
-    """Of the code of an invite for members. It lets in a person who seems to be external, and that counts as a use."""
+    """The digest of a member invite's code. One use of the invite lets in a person who seems to be external."""
 
 
 class Continue(Arriving, tag="continue"):
@@ -123,7 +123,7 @@ class Import(SignOnAct, tag="import"):
 
 
 class Bar(SignOnAct, tag="bar"):
-    """An import brings `SignOn.barred` along."""
+    """Bars identities from getting a new account. An import writes it to carry over `SignOn.barred`."""
 
     digests: list[Digest]
 

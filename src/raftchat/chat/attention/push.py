@@ -262,7 +262,7 @@ class Push(Part):
 
     @on(TeamExported)
     def _export(self, state: ChatState, exported: TeamExported) -> None:
-        """Only what an administrator has set. Subscriptions belong to logins and to this cluster's key."""
+        """Export the administrator's push settings. Not the subscriptions, which belong to this cluster's key."""
         if exported.is_whole and (not self.is_on or self.contact or self._allowed is not None):
             exported.line["Push"] = {"On": self.is_on, "Contact": self.contact, "Allowed": self._allowed}
 

@@ -56,7 +56,7 @@ class Audit(TablePart):
         super().__init__(journal, table, dead)
         self.of_admins: deque[AuditRecord] = deque(maxlen=LISTED_MAX)
         self.of_members: deque[AuditRecord] = deque(maxlen=LISTED_MAX)
-        """Of owners, and of people on their own second factors. They cannot push out those of administrators."""
+        """Records of room owners, and of changes to one's own second factors. They push out none of `of_admins`."""
         self._rows = Rows(table)
 
     def __bool__(self) -> bool:
@@ -67,7 +67,7 @@ class Audit(TablePart):
         (self.of_admins if is_of_admin else self.of_members).append(record)
 
     def join(self, record: AuditRecord) -> None:
-        """Like `append`, if the entry may have a record already. An entry has only one, so the two are joined."""
+        """Add a record, or merge it into the one that its entry already has: an entry has only one."""
         if self.of_admins and self.of_admins[-1].id == record.id:
             record = self.pop().joined(record)
         self.append(record)
@@ -77,7 +77,7 @@ class Audit(TablePart):
         return self.of_admins.pop()
 
     def end_entry(self, state: ChatState, index: int) -> None:
-        """Called after each command."""
+        """After each command, announce its records in the journal, and from level 5 on move all to the table."""
         if not (self.of_admins or self.of_members):
             return
         for records in (self.of_admins, self.of_members):

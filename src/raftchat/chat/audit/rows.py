@@ -34,7 +34,7 @@ _CHUNK_BYTES = 255
 class Rows:
     def __init__(self, table: Table) -> None:
         self.count = 0
-        """Of the records."""
+        """The number of records."""
         self._records = Keyspace(table, Space.AUDIT_RECORD)
         self._allowances = Keyspace(table, Space.AUDIT_ALLOWANCE)
         self._surplus = Keyspace(table, Space.AUDIT_SURPLUS)
@@ -63,7 +63,7 @@ class Rows:
         self._surplus.put((account, surplus % SURPLUS_MAX), (record.id, last_id))
 
     def forget_allowance(self, account: int) -> None:
-        """The account's records stay."""
+        """Forget how much of its allowance an account has used. Its records stay."""
         if self._allowances.remove(account):
             self._surplus.cut(account)
 
@@ -90,14 +90,14 @@ class Rows:
             self._put(counter._replace(dropped=counter.dropped + 1))
 
     def _put(self, record: AuditRecord) -> None:
-        """A record that is written again never gets shorter, so no old chunk is left over."""
+        """Write a record in chunks. One that is written again never gets shorter, so no old chunk is left over."""
         encoded = orjson.dumps((*record.old_fields()[1:], dict(record.values), record.dropped))
         for number, start in enumerate(range(0, len(encoded), _CHUNK_BYTES)):
             self._records.put((record.id, number), (encoded[start : start + _CHUNK_BYTES],))
 
 
 def _records_in(rows: Iterable[tuple[Any, ...]]) -> Iterator[AuditRecord]:
-    """Skips a record that lacks a chunk, which only a damaged table has."""
+    """Decode the records in these rows. Skip one that lacks a chunk, which happens only in a damaged table."""
     for id, group in groupby(rows, itemgetter(0)):
         chunks = sorted(group)
         if chunks[-1][1] != len(chunks) - 1:

@@ -10,7 +10,7 @@ from __future__ import annotations
 import re
 
 _BREAKS = re.compile(r"[\s\x00-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069\ufeff]+")
-"""With the characters that would reverse what follows."""
+"""White space, control characters, and the bidirectional controls that would reverse what follows."""
 _MARK = re.compile(r"[*~]|(?<![^\W_])_|_(?![^\W_])")
 _MARKUP = re.compile(
     rf"{_MARK.pattern}|[\\`|@]|\]\(|://|www\.|(?<![^\W_])#|(?<![A-Za-z0-9:]):[a-z0-9_+'-]+(?::|$)"
@@ -19,7 +19,7 @@ _MARKUP = re.compile(
 _LINK_TARGET = re.compile(r"\](?=\(<?https?://)")
 _TICKS = re.compile("`+")
 _TICKS_MAX = 8
-"""The web client counts no more."""
+"""The longest run of backticks that the web client takes as the delimiter of code."""
 _WORD = r"\w+(?:[.-]+\w+)*"
 _ROOM_LINK = re.compile(rf"{_WORD}(?:[ &+',:]{{1,3}}{_WORD}){{0,7}}")
 """The names that `#` links as a whole (web/text/room-names.js)."""

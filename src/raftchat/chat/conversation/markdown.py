@@ -115,7 +115,7 @@ def _cells_of(line: str) -> list[str]:
 
 
 def _cells(rows: list[list[str]]) -> Iterator[str]:
-    """Short rows are filled up."""
+    """Yield a table's cells, with commas and line breaks between them. Short rows are padded with empty cells."""
     width, comma = max(map(len, rows)), _Literal(", ")
     for first, *others in rows:
         yield from (_NEW_LINE, first)
@@ -156,7 +156,7 @@ class _Blocks:
         yield "\n".join(text)
 
     def _inside(self, containers: Iterable[tuple[str, list[str]]]) -> Iterator[str]:
-        """Each container is what stands before it, and its lines."""
+        """Yield the paragraphs in quotes or list items. Each is given as its label, such as a bullet, and its lines."""
         for label, lines in containers:
             if self._wanted in "".join(lines):
                 yield _Literal(f"\n{label} ")

@@ -163,7 +163,7 @@ class Trash(Part):
 
     @on(LevelRaised)
     def _keep_after_upgrade(self, state: ChatState, raised: LevelRaised) -> None:
-        """A state of a lower level does not tell whether it was just restored."""
+        """Restart each room's time in the trash, since a state below level 5 cannot tell if it was just restored."""
         if raised.before < CHANGES_LEVEL <= state.level:
             self._keep_all(UNDATED)
 

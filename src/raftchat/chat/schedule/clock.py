@@ -43,7 +43,7 @@ class Clock(Part):
     def __init__(self, journal: Journal) -> None:
         super().__init__(journal)
         self.limit_ms = 0
-        """That of the last `Tick`. 0: the log's time is right."""
+        """The leader's time in the last `Tick`, if the log's time was ahead of it. 0: the log's time is right."""
 
     def __bool__(self) -> bool:
         return self.limit_ms > 0

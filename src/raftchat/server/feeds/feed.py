@@ -171,7 +171,7 @@ class Feed(Feature, abstract=True):
         return self._services.faults.contained(self.doing, lambda: _fail(concerned))
 
     def serving_room(self, key: bytes) -> AbstractContextManager[None]:
-        """`serving` the sockets that watch the room and may see it."""
+        """A context in which an error closes only the sockets that watch the room and may see it."""
         sees = self._services.visibility.would_see
         return self.serving(each for each in self._attached if each.watches(key) and sees(each.login.session, key))
 
@@ -348,7 +348,7 @@ class AccountFeed(Feed, abstract=True):
                 del self._by_account[account]
 
     def serving_account(self, account: int) -> AbstractContextManager[None]:
-        """`serving` the sockets of this account."""
+        """A context in which an error closes only this account's sockets."""
         return self.serving(self._by_account.get(account, ()))
 
     def send(self, account: int, frame: Frame, *, room: bytes | None) -> None:

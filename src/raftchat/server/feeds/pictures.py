@@ -71,7 +71,7 @@ class PictureFeed(DirectoryFeed):
         return self._encoded(self._avatars_of(owners[:FRAME_AVATARS_MAX]))
 
     def _avatars_of(self, owners: Iterable[int]) -> dict[str, str]:
-        """Hashes by name. One that raises is left out, or it would cost everybody the list."""
+        """Return the avatars' hashes by account name. One that raises is left out, so that the others are listed."""
         accounts, pictures = self._replica.state.accounts.by_id, self._replica.state.files.pictures
         avatars, guard = {}, self._services.faults.contained("listing an avatar")
         for owner in owners:

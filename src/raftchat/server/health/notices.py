@@ -20,7 +20,7 @@ _MORE = "The Cluster settings and `raft-chat status` show the rest."
 def notice_text(
     assessment: Assessment, new: Sequence[Finding], lasting: Sequence[Finding], ended: Sequence[OpenProblem]
 ) -> str:
-    """Its beginning is what a phone shows. A detail may quote a room's name, or the error of another server."""
+    """Write a notice, whose beginning is what a phone shows. Details are escaped: they may quote names and errors."""
 
     def described(label: str, finding: Finding) -> str:
         return f"**{label}:** {as_sentence(finding.detail)}\n{finding.remedy}"

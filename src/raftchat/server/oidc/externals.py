@@ -37,5 +37,5 @@ def may_be_external(state: ChatState, person: Person) -> bool:
 
 
 def _unlinked(state: ChatState) -> Iterator[Account]:
-    """Also disabled ones: their people must not come back as members."""
+    """The external accounts without single sign-on. Also disabled ones, whose people must not return as members."""
     return (state.accounts.by_id[id] for id in state.externals.rooms if id not in state.sign_on.identities)

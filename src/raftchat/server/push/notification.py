@@ -20,7 +20,7 @@ from raftchat.server.views.directory import Directory
 _BODY_MAX = 300
 """Characters. No phone shows more."""
 _one_line = lru_cache(maxsize=16)(one_line)
-"""A message is pushed to many devices."""
+"""`one_line` with a cache, because one message is pushed to many devices."""
 _INTERNAL = (".local", ".localhost", ".internal", ".lan", ".test", ".invalid", ".home.arpa")
 _NOBODY = "mailto:raft-chat@example.org"
 

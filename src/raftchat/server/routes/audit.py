@@ -188,7 +188,7 @@ def _searched(act: Act) -> Iterator[str]:
 
 
 async def _csv(batches: AsyncIterator[list[Act]]) -> AsyncIterator[bytes]:
-    """An error breaks the connection, so that no client takes a part of the file for the whole."""
+    """Stream the records as CSV. An error breaks the connection, so that no client takes a part for the whole file."""
     yield _lines([_COLUMNS]).encode("utf-8-sig")  # Excel needs the BOM to read UTF-8.
     async for acts in batches:
         if acts:

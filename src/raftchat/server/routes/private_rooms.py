@@ -259,7 +259,7 @@ async def _remove_room_member(services: Services, request: Request) -> Response:
 
 
 def _members(services: Services, key: bytes) -> Mapping[int, Member]:
-    """Those of a private room. For one in the trash, those who get it back."""
+    """Return a private room's members. For a room in the trash, those who get it back when it is restored."""
     state = services.replica.state
     room = state.trash.rooms.get(key) or state.access.rooms.get(key)
     return (room and room.members) or {}

@@ -208,7 +208,7 @@ async def _remove_person(services: Services, request: Request) -> Response:
 async def _person_and_public_room(
     services: Services, request: Request, *, in_trash_too: bool = False
 ) -> tuple[Session, bytes, Account]:
-    """`in_trash_too`: only for administrators. Raises Problem."""
+    """Return the session, and the path's room and account. `in_trash_too` is for administrators. Raises Problem."""
     session, caller, key = own_session(request), caller_of(request.scope), room_of(services, request)
     admit(services, caller)
     state = services.replica.state

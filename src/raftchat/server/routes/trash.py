@@ -138,7 +138,7 @@ def _shown(services: Services, key: bytes, trashed: Trashed) -> TrashedRoom:
 
 
 def _end_ms(services: Services, trashed: Trashed) -> int:
-    """For a room that is yet to be dated, the end that it would get now."""
+    """Return when a room leaves the trash. If that is not fixed yet, the time that it would get now."""
     now_ms = max(services.time_ms(), services.replica.state.applied_time_ms)
     waits_for_upgrade = services.replica.state.level < CHANGES_LEVEL and trashed.expires_ms <= now_ms
     return now_ms + KEPT_MS if trashed.until_ms == UNDATED or waits_for_upgrade else trashed.expires_ms

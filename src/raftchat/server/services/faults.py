@@ -47,12 +47,15 @@ def _unexpected(error: BaseException) -> BaseException | None:
 
 
 class Faults:
-    """`doing` is always a fixed text such as "sending pushes". Administrators read it, so it must quote no user."""
+    """Counts, logs and reports a worker's unexpected errors.
+
+    `doing` is always a fixed text such as "sending pushes". Administrators read it, so it must quote no user.
+    """
 
     def __init__(self, counters: Counters, clock_s: Callable[[], float], report: Callable[[str], None]) -> None:
         """`report(summary)` tells the Raft process."""
         self.close_all_sockets: Recovery = carry_on
-        """For when it is unknown which sockets are out of date, or have rights that they should have lost."""
+        """Closes every socket, when it is unknown which are out of date or have rights that they should have lost."""
         self._counters = counters
         self._clock_s = clock_s
         self._report = report
@@ -123,7 +126,7 @@ class Faults:
 
 
 class _Contained:
-    """A class, because `contextmanager` costs several times as much, and batches of posts pass here."""
+    """The context of `Faults.contained`. Posts pass here, and `contextmanager` would cost several times as much."""
 
     __slots__ = ("_doing", "_faults", "_then")
 

@@ -20,7 +20,7 @@ _AHEAD_MAX_MS = 6 * 3_600_000
 
 class TrustedTime(msgspec.Struct, rename="pascal"):
     now_ms: int
-    """What is over by this time is over by all clocks."""
+    """The trusted time: whatever has expired by then has expired by all clocks."""
     doubted_from_ms: int = 0
     """The wall clock's time when this node began to lead far ahead of its log, as long as that is doubted."""
     is_log_ahead: bool = False
@@ -44,7 +44,7 @@ class TrustedTime(msgspec.Struct, rename="pascal"):
 
 
 async def trusted_time(services: Services) -> TrustedTime:
-    """For the leader. Raises Problem."""
+    """Ask the Raft process for the time that it trusts. Raises Problem, also if this node is not the leader."""
     try:
         status = await services.link.status(services.config.status_timeout_ms)
     except (TimeoutError, ConnectionError):

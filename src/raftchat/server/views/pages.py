@@ -62,7 +62,7 @@ class Pages(Feature):
         services.replica.subscribe(self._notice_new_placeholders, Stage.FIRST, recover=forget)
 
     def _notice_new_placeholders(self, applied: Slice) -> None:
-        """A first reply can be applied after its message's deletion. Pages may have learnt to skip that message."""
+        """Forget which messages pages skip, if a deleted one has just got its first reply and needs a placeholder."""
         state = self._services.replica.state
         for changed in applied.events(Changed):
             if state.changes.deleted_in(changed.key) and state.changes.is_deleted(changed.id):

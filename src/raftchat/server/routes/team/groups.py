@@ -109,7 +109,7 @@ async def _delete_group(services: Services, request: Request) -> Response:
 
 
 def _names(services: Services, ids: set[int]) -> list[str]:
-    """For the audit log."""
+    """Return the accounts' names, sorted, as a value for the audit log."""
     return list_value(sorted(services.replica.state.accounts.by_id[id].name for id in ids))
 
 
