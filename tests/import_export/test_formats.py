@@ -83,7 +83,7 @@ def test_import_of_a_backup_is_refused_with_the_restore_command(tmp_path):
 
 def test_error_points_to_an_export_inside_an_archive_or_folder(tmp_path):
     (tmp_path / "a.jsonl.gz").write_bytes(gzip.compress(b'{"Export":1}'))
-    assert_refused(tmp_path, tmp_path / "a.jsonl.gz", "no ZIP. Unpack it")
+    assert_refused(tmp_path, tmp_path / "a.jsonl.gz", "not a ZIP. Unpack it")
     (tmp_path / "x").mkdir()
     slack(tmp_path / "x")
     assert_refused(tmp_path, tmp_path / "x", "holds slack.zip. Import that file")

@@ -180,12 +180,12 @@ def test_report_counts_each_field_that_is_not_imported(tmp_path):
         "line of the type playbook": 1,
         "membership in a channel that the export lacks": 1,
         "nickname of a person who has a full name": 1,
-        "permissions of a role, but for who may join and post": 1,
+        "permissions of a role: only who may join and post is imported": 1,
         "post of the type custom_poll: only its text is kept": 1,
         "role system_manager": 1,
         "role team_admin": 1,
         "settings of Mattermost's apps": 1,
-        "settings of notifications, but for their level": 1,
+        "notification settings other than the level": 1,
     }
 
 

@@ -57,7 +57,7 @@ def test_external_person_sees_nobody_who_is_in_her_room_only_by_default(team, mo
     out, state = move(team)
     assert {state.accounts.by_id[id].name for id in people_seen_by(state, state.accounts.named("eve").id)} == seen
     assert all(state.my_rooms.record(id, b"a").joined for id in state.accounts.by_id)
-    assert ("only after their next visit\ta\n" in out.report) == ("ada" not in seen)
+    assert ("only once that one uses the room\ta\n" in out.report) == ("ada" not in seen)
 
 
 def test_default_memberships_are_imported_without_a_record_per_room(team):
@@ -196,7 +196,7 @@ def test_export_and_import_both_list_the_omitted_hooks_tokens_and_invites(team, 
 @pytest.mark.parametrize("damage", [{"Retention": {"MaxAge": "soon"}}, {"ReservedNames": [{"Kind": "private"}]}])
 def test_damaged_first_line_stops_the_import_instead_of_opening_the_team(tmp_path, damage):
     path = lines(tmp_path / "a.jsonl", {"Export": 1, "Closed": True, **damage}, {"Account": "ada"})
-    with pytest.raises(BadExport, match="line 1: the team cannot be read"):
+    with pytest.raises(BadExport, match="line 1: the team's settings cannot be read"):
         Outcome(tmp_path, ("jsonl", path))
 
 
@@ -215,7 +215,7 @@ def test_external_person_reads_no_room_of_another_export_and_keeps_the_earliest_
     sources = own("a.jsonl", None, "general", "launch"), own("b.jsonl", "2090-01-01", "launch")
     out = Outcome(tmp_path, *sources, slack(tmp_path, said(1, "not for eve")))
     assert list(imported_state(tmp_path).externals.rooms.values()) == [{b"launch"}]
-    assert "another export's messages too\teve in general\n" in out.report
+    assert "also has another export's messages\teve in general\n" in out.report
     assert out.accounts["eve"]["Until"].startswith("2090")
 
 
@@ -224,7 +224,7 @@ def test_older_export_makes_nobody_an_administrator_again(tmp_path):
         return "jsonl", lines(tmp_path / name, {"Export": 1}, {"Account": "ada", "Role": role, "PasswordHash": "hash"})
 
     out = Outcome(tmp_path, own("older.jsonl", "admin"), own("newer.jsonl", "member"))
-    assert (out.accounts["ada"]["Role"], "role of an administrator who is none" in out.report) == ("member", True)
+    assert (out.accounts["ada"]["Role"], "administrator role: not given" in out.report) == ("member", True)
 
 
 def test_follower_outside_the_room_keeps_following(team):

@@ -129,7 +129,7 @@ def test_nothing_leaves_the_trash_before_all_nodes_are_upgraded(desk):
 
 
 def test_restore_without_retention_keeps_the_trash_indefinitely(desk):
-    assert desk.restored(keeps_retention=False)[0].endswith("kept without an end")
+    assert desk.restored(keeps_retention=False)[0].endswith("kept indefinitely")
     desk.on_day(20)
     assert desk.ask("GET", "/team/trash", desk.ada).json()[0]["ExpiresAt"] == "9999-12-31T23:59:59.999Z"
 

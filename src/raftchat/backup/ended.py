@@ -49,7 +49,7 @@ def kept_in_trash(state: ChatState) -> Iterator[str]:
     """Yield lines that tell the user which rooms the restored `state` has in its trash, and for how long."""
     for key, trashed in state.trash.rooms.items():
         messages, days = message_count(state, key), KEPT_MS // 86_400_000
-        until = "without an end" if trashed.until_ms == NO_END_MS else f"until {days} days after the new cluster starts"
+        until = "indefinitely" if trashed.until_ms == NO_END_MS else f"until {days} days after the new cluster starts"
         yield f"in the trash: {key.decode()} ({messages} messages), kept {until}"
     if state.trash:
         yield "bring a room back from the trash with `raft-chat room restore NAME`"

@@ -133,7 +133,7 @@ class BackupRun:
             made = make_backup(self.source, destination, on_progress, previous)
         found_damage.report(self.source, made.damaged_indexes)
         for path in made.damaged_indexes:
-            self.say(f"{path}: this index is damaged, and left out. No message is lost: a node makes it again")
+            self.say(f"{path}: damaged index, left out of the backup. No message is lost: a node rebuilds it")
         return made
 
     def _verify(self, copy: str) -> list[Finding]:

@@ -63,7 +63,11 @@ _CHATS_BY_TEXT = {
 }
 _FILES_BY_BYTES = (
     (rb"%PDF-", "a PDF document", IMPORTABLE),
-    (rb"\x1f\x8b|BZh\d|\xfd7zXZ|\x28\xb5\x2f\xfd|7z\xbc\xaf|Rar!|(?s:.{257})ustar", "an archive, but no ZIP", _UNPACK),
+    (
+        rb"\x1f\x8b|BZh\d|\xfd7zXZ|\x28\xb5\x2f\xfd|7z\xbc\xaf|Rar!|(?s:.{257})ustar",
+        "an archive, but not a ZIP",
+        _UNPACK,
+    ),
     (rb"!BDN", "a mailbox of Outlook, as Microsoft Teams exports it", IMPORTABLE),
     (rb"SQLite format 3\0", "an SQLite database", IMPORTABLE),
     (rb"PGDMP|(?:--\s+)+(?:PostgreSQL database|MySQL|MariaDB) dump", "a dump of a database", IMPORTABLE),
@@ -138,7 +142,7 @@ def _guesses(archive: Archive) -> Iterator[Found]:
             return  # Only the reader sees a whole long line. Of several exports, it asks which one is meant.
     for name, text in texts.items():
         if _format_of_lines(text):
-            yield Found(f"no export itself, but holds {as_text(name)}", "Import that file.")
+            yield Found(f"not an export itself, but holds {as_text(name)}", "Import that file.")
     paths = "\n".join((os.path.basename(archive.path.rstrip("/")), *names))
     chats = [chat for text in texts.values() for chat in _chats_in(text)]
     chats += [chat for chat, path in _CHATS_BY_PATH.items() if re.search(f"(?:^|/)(?:{path})", paths, re.MULTILINE)]
@@ -148,7 +152,7 @@ def _guesses(archive: Archive) -> Iterator[Found]:
     if len(names) == 1:
         yield from _kinds_of_file(beginnings[names[0]], texts[names[0]])
     for name in (name for name in beginnings if name.lower().endswith(".zip")):
-        yield Found(f"no export itself, but holds {as_text(name)}", "Import that file.")
+        yield Found(f"not an export itself, but holds {as_text(name)}", "Import that file.")
 
 
 def _chats_in(text: str) -> Iterator[str]:

@@ -187,7 +187,10 @@ class History:
             )
         for source, copy in copies:
             if (ref := (source, copy.room, copy.ref)) in self._gone:
-                self._lose("first message of a thread: dated after a reply, which stays apart", _where(key, copy))
+                self._lose(
+                    "first message of a thread is dated after a reply: that reply is not linked to it",
+                    _where(key, copy),
+                )
             if ref in self._parents:
                 self._threads[ref] = {"ReplyTo": id, "Thread": first}
                 self._ids[ref] = id

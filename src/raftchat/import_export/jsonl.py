@@ -51,8 +51,8 @@ _READ_HERE = frozenset(
     )
 )
 _NOT_IN_OLD_EXPORTS = [
-    Loss(f"export of 0.4.0 or older: {what}", "export again with this version to keep that as it was")
-    for what in ("names of deleted private rooms are free again", "pushes are on, to the usual services")
+    Loss(f"export of 0.4.0 or older: {what}", "to avoid this, export again with this version")
+    for what in ("names of deleted private rooms are free again", "pushes are on, with the default push services")
 ]
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 
@@ -80,7 +80,7 @@ class JsonlReader:
             try:
                 yield from _head(line)
             except MALFORMED as error:  # Without this line, a closed team would be open.
-                raise BadExport(f"{self._name}, line {number}: the team cannot be read: {error}") from None
+                raise BadExport(f"{self._name}, line {number}: the team's settings cannot be read: {error}") from None
         elif "Account" in line:
             person = Person(text(line["Account"]), line.get("Role") == "admin", bool(line.get("Disabled")))
             person.external = line.get("Role") == "external"

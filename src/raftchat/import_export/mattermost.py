@@ -65,7 +65,7 @@ class MattermostReader:
             case "version" if float(given) != VERSION:
                 raise BadExport(f"{where}: Mattermost's format {given} cannot be imported, only its format {VERSION}")
             case "role" | "scheme":
-                yield Loss(f"permissions of a {kind}, but for who may join and post", text(given["name"]))
+                yield Loss(f"permissions of a {kind}: only who may join and post is imported", text(given["name"]))
             case "team":
                 yield from self._teams.team(given, where)
             case "channel":

@@ -69,7 +69,7 @@ def unused_fields(record: str, given: Mapping[str, Any] | None, where: str) -> I
     # Nearly everybody has several of these, and a line for each would bury the rest of the report.
     is_settings = record == "user.notify_props"
     if settings := [name for name in names if is_settings or (record.startswith("user") and name in _PREFERENCES)]:
-        what = "settings of notifications, but for their level" if is_settings else "settings of Mattermost's apps"
+        what = "notification settings other than the level" if is_settings else "settings of Mattermost's apps"
         yield Loss(what, f"{where}: {', '.join(settings)}")
     yield from (unused_field(f"{record}.{name}", where) for name in names if name not in settings)
 

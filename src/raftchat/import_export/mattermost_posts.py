@@ -54,7 +54,7 @@ def _post(room: str, post: dict[str, Any], ref: str, record: str, where: str) ->
         yield Loss("notice of the old server, such as who joined", where)
         return
     if kind == "burn_on_read":
-        yield Loss("message that was to vanish when it is read", where)
+        yield Loss("burn-on-read message: not imported", where)
         return
     if kind not in _PLAIN:
         yield Loss(f"post of the type {kind}: only its text is kept", where)

@@ -110,7 +110,9 @@ class Roster:
         by_name: dict[str, Account] = {}
         for source, person in people:
             if person.admin and person.name in no_admins:
-                self._lose("role of an administrator who is none in an export of raft-chat", person.name)
+                self._lose(
+                    "administrator role: not given, because a raft-chat export has the person without it", person.name
+                )
                 person.admin = False
             person.disabled = person.name not in enabled
             if person.name in by_name and (source, person.name) not in self.accounts:
@@ -170,7 +172,7 @@ class Roster:
                 self._log.append(externals.AddToRoom(id, *_IMPORT).command(key))
             else:
                 where = f"{self._state.accounts.by_id[id].name} in {key.decode()}"
-                self._lose("external person: not in a room with another export's messages too", where)
+                self._lose("external person: left out of a room that also has another export's messages", where)
 
     def _add_quiet_hours(self, account: Account, begin: str, end: str) -> None:
         known = self._state.quiet.of(account.id)
@@ -214,7 +216,9 @@ class Roster:
             # The provider decides whether such a person still gets in, and with which second factor.
             only_signs_on = id in self._state.sign_on.identities and not account.password_hash
             if only_signs_on:
-                self._lose("account with only single sign-on: no link, so set up the same provider", account.name)
+                self._lose(
+                    "account with only single sign-on: gets no password link, so set up the same provider", account.name
+                )
             code = people.add(account, self._state.profiles.of(id), role, gets_link=not only_signs_on)
             if code and self._log.commit(reset_links.import_link(id, code)) is not None:
                 raise BadExport("two people in the list of people have the same link; delete the list")
@@ -368,7 +372,7 @@ class Roster:
         for source, team in self._staging.items(Team):
             for number, teams, account in active if team.is_open else ():
                 if number == source and team.ref not in teams:
-                    what = "person outside a team that all could join: reads its public channels"
+                    what = "person outside a team that all could join: can now read its public channels"
                     self._lose(what, f"{account.name}, {team.ref}")
         return {
             (source, team.ref): [account for number, teams, account in active if number == source and team.ref in teams]
@@ -389,7 +393,10 @@ class Roster:
             unknown = [member for member in in_room.values() if member.by_default is None]
             has_externals = not self._externals.keys().isdisjoint(in_room)
             if unknown and has_externals:
-                self._lose("external people see a room's colleagues only after their next visit", unknown[0].room)
+                self._lose(
+                    "room with external people: they see each colleague only once that one uses the room",
+                    unknown[0].room,
+                )
             for member in unknown:
                 member.by_default = has_externals or 2 * len(unknown) >= len(self._state.accounts)
 
@@ -538,7 +545,9 @@ class Roster:
             self._log.append(commands.set_retention(key, policy))
             cluster_ms = cluster_ms if key else policy.max_age_ms
             if by_owner is None and cluster_ms and (policy.max_age_ms or 0) > cluster_ms:
-                self._lose("policy beyond the cluster's: in force, even if an owner set it", key.decode())
+                self._lose(
+                    "room retention longer than the cluster's: now applies, even if an owner set it", key.decode()
+                )
 
 
 def _readable(name: str) -> str:

@@ -168,7 +168,7 @@ def _act(record: AuditRecord) -> Act:
     if record.what.startswith("register by invite"):
         act.detail = f"{record.of} created the account, with an invite of {record.by or 'an administrator'}."
     if record.dropped:
-        dropped = f"{record.by} did {record.dropped:,} more on this day, which only the nodes' logs still have."
+        dropped = f"{record.by} took {record.dropped:,} more actions on this day. Only the nodes' logs have those."
         act.detail = f"{act.detail} {dropped}" if act.detail else dropped
     if record.values:
         act.values = dict(record.values)

@@ -33,7 +33,7 @@ _TEXTS = {
 _ADVICE = "If you did not expect this, change your password, check Settings › Two-step login and tell an administrator."
 _SIGNED_UP = (
     "🔐 Single sign-on created the member's account {} for {}. If that is one of your external people, delete it, and"
-    " ask them to choose Connect in their external account. With `--oidc-allowed-groups`, these messages end."
+    " ask them to choose Connect in their external account. To stop these notices, set `--oidc-allowed-groups`."
 )
 
 
