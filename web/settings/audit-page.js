@@ -127,7 +127,8 @@ export class AuditPage {
       <div class="section-head">
         <div>
           <h2>What administrators and owners did</h2>
-          <p class="help">An action is recorded before it runs, so it may have been refused. Records are kept for good.</p>
+          <p class="help">An action is recorded before it runs, so it may have been refused.
+            Records are kept for good, up to 1,000 a day for each account that is no administrator.</p>
         </div>
         <button id="audit-download" type="button" aria-disabled=${form.busy} @click=${() => form.run(download)}>
           ${icon("download")}Download CSV</button>
