@@ -153,6 +153,7 @@ def test_a_team_signs_on_through_a_real_provider(
             eve = sign_on(company.visit(), "eve")
             expect(eve.locator("#sign-on-page")).to_contain_text("you are not admitted")
             assert "the claim groups has []" in company.cluster[2].output.read_text()
+            refusals_of_an_external_person(company, eve)
             company.know("eve", groups=["staff"], preferred_username="eve")
             eve = sign_on(company.visit())
             eve.get_by_label("Who", exact=True).wait_for()
@@ -201,6 +202,24 @@ def linking(company: Company, phone: Page) -> None:
     expect(root.locator("#own-sign-on")).to_contain_text("This account is connected to Acme ID")
     looks_right(root)
     assert (me(root)["Session"]["ID"], again(root)["User"]) == (session, "root")
+
+
+def refusals_of_an_external_person(company: Company, page: Page) -> None:
+    """The page says what is wrong with an invite, and leads to the password instead of the provider."""
+    for code, text in (
+        ("invite_used_up", "is used up"),
+        ("invite_expired", "has expired"),
+        ("invite_invalid", "revoked"),
+    ):
+        page.goto(f"{company.url}#//sign-on/{code}")
+        expect(page.locator("#sign-on-page").get_by_role("alert")).to_contain_text(text)
+        # Another try from here would be without the invite.
+        expect(page.get_by_role("button", name="Continue with Acme ID")).to_be_hidden()
+    page.goto(f"{company.url}#//sign-on/sign_on_external")
+    expect(page.locator("#sign-on-page")).to_contain_text("You seem to be an external person")
+    expect(page.get_by_role("button", name="Continue with Acme ID")).to_be_hidden()
+    page.get_by_role("link", name="Log in with a password").click()
+    expect(page.locator("#login-password")).to_be_visible()
 
 
 def renewal(company: Company, ann: Page) -> None:

@@ -15,6 +15,9 @@ const TEXTS = new Map(Object.entries({
   sign_on_not_admitted: "Your login provider knows you, but you are not admitted to this chat. Ask an administrator.",
   sign_on_external: "You seem to be an external person in this chat, so log in with your password. If you have none, or you belong to the team, ask an administrator for an invite.",
   sign_on_return_invalid: "The link that you followed leads away from this chat.",
+  invite_invalid: "Your invite link was revoked. Ask an administrator for a new one.",
+  invite_expired: "Your invite link has expired. Ask an administrator for a new one.",
+  invite_used_up: "Your invite link is used up. Ask an administrator for a new one.",
   reset_link_invalid: "Your link was used or revoked meanwhile. Ask an administrator for a new one.",
   reset_link_expired: "Your link has expired. Ask an administrator for a new one.",
 }));
@@ -70,11 +73,12 @@ export class OutcomePage {
     const known = TEXTS.get(code) ?? errorText({ code });
     const text = typeof known === "string" ? known : `Something went wrong. ${SEE_LOG}`;
     const isExternal = code === "sign_on_external";
+    const mayRetry = !isExternal && !code.startsWith("invite_"); // without a new invite, they would be refused again
     const way = isExternal ? "Log in with a password" : "Back";
     return html`
       <h2>Signing on did not work</h2>
       <p class="status-line bad" role="alert">${text}</p>
-      ${!store.account && !isExternal && signOn.button(this.#form)}
+      ${!store.account && mayRetry && signOn.button(this.#form)}
       <a class="button" href=${store.account ? "#/" : "#//account"}>${store.account ? "Back to the chat" : way}</a>`;
   }
 }
