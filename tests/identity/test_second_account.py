@@ -78,3 +78,6 @@ def test_administrators_are_told_of_a_sign_up_unless_an_allowed_group_is_require
     object.__setattr__(company.worker.config, "oidc_allowed_groups", ("staff",))
     company.office.person("5678", groups=["staff"])
     assert company.alerts(company.ada) == [told]
+    invite = {"Invite": company.must("POST", "/invites", company.ada, {"Role": "member"})["URL"][-32:]}
+    company.office.person("9012", invite, groups=["staff"], preferred_username="eve")
+    assert "account eve-2" in company.alerts(company.ada)[-1]
