@@ -50,7 +50,9 @@ def test_start_with_a_wrong_clock_and_a_restore_destroy_nothing(new_cluster, tmp
     node.wait_ready()
     assert asked(node, "GET", "/me", eve).status_code == 401
     wait_for("the doubt", lambda: "the wall clock is far ahead of this node's log" in node.output.read_text())
-    time.sleep(1)  # Twenty checks of the health, each of which has a backup to note.
+    # Its first check would note the backup, and so stamp the log with the wrong time.
+    held = "Waiting until the clock is trusted or somebody writes: checking the cluster's health"
+    wait_for("the health watch is held back", lambda: held in node.output.read_text())
     set_clock(node, "+0")
     assert asked(node, "GET", "/me", eve).status_code == 200
 

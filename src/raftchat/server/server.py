@@ -210,7 +210,7 @@ class WorkerServer:
             jobs |= {doing: job(self._services).run for job, doing in _OF_ONE_WORKER.items()}
             if self._counts_downtime:
                 for doing in (_SENDING, *(_OF_ONE_WORKER[job] for job in _WRITING_UNASKED)):
-                    jobs[doing] = partial(self._once_stamps_are_safe, jobs[doing])
+                    jobs[doing] = partial(self._once_stamps_are_safe, doing, jobs[doing])
         if url:
             jobs["logging the setup link"] = partial(announce_setup, self._services, url)
         tasks = [self._loop.create_task(self._keep_running(doing, job)) for doing, job in jobs.items()]
@@ -225,8 +225,8 @@ class WorkerServer:
             self._link.close()
             self._replica.close()
 
-    async def _once_stamps_are_safe(self, job: Callable[[], Awaitable[None]]) -> None:
-        await wait_until_stamps_are_safe(self._services)
+    async def _once_stamps_are_safe(self, doing: str, job: Callable[[], Awaitable[None]]) -> None:
+        await wait_until_stamps_are_safe(self._services, doing)
         await job()
 
     def stop(self) -> None:

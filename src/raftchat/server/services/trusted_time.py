@@ -7,12 +7,15 @@ a leader's worker asks here before it removes, sends or ends something because i
 from __future__ import annotations
 
 import asyncio
+import logging
 from contextlib import suppress
 
 import msgspec
 
 from raftchat.server.http.problems import Problem
 from raftchat.server.services.services import Services
+
+log = logging.getLogger(__name__)
 
 _LOOK_S = 0.5
 _AHEAD_MAX_MS = 6 * 3_600_000
@@ -54,13 +57,14 @@ async def trusted_time(services: Services) -> TrustedTime:
     return msgspec.convert(status["Clock"] | {"IsAlone": len(status["Members"]) == 1}, TrustedTime)
 
 
-async def wait_until_stamps_are_safe(services: Services) -> None:
+async def wait_until_stamps_are_safe(services: Services, doing: str) -> None:
     """After a start, hold back background work whose first entry would stamp the log with a doubted clock for good.
 
     It waits only on a sole node whose clock is hours ahead of its log. That ends when the clock is trusted or set
-    right, or when a client has written something.
+    right, or when a client has written something. `doing` names the work in the node's log.
     """
     replica, link, domain = services.replica, services.link, services.config.domain
+    is_logged = False
     while True:
         if replica.replayed:
             if services.time_ms() - replica.state.applied_time_ms <= _AHEAD_MAX_MS:
@@ -70,6 +74,11 @@ async def wait_until_stamps_are_safe(services: Services) -> None:
             if link.leader.node_id and not link.leads:
                 return
             with suppress(Problem):
-                if link.leads and not ((time := await trusted_time(services)).is_alone and time.doubted_from_ms):
-                    return
+                if link.leads:
+                    time = await trusted_time(services)
+                    if not (time.is_alone and time.doubted_from_ms):
+                        return
+                    if not is_logged:
+                        log.info("Waiting until the clock is trusted or somebody writes: %s", doing)
+                        is_logged = True
         await asyncio.sleep(_LOOK_S)
