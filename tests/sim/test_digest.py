@@ -43,7 +43,7 @@ from raftchat.chat.rooms.my_rooms import Mark, create_room, set_marks
 from raftchat.chat.rooms.rooms import RichPost
 from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.rooms.topics import set_topic
-from raftchat.chat.rooms.trash import TrashRoom
+from raftchat.chat.rooms.trash import Trashed, TrashRoom
 from raftchat.chat.schedule.commands import Add, Content
 from raftchat.chat.state import ChatState
 from raftchat.chat.team import commands as team
@@ -55,7 +55,7 @@ from raftchat.table.keyspace import Keyspace
 from tests.reference_log.log import Entry
 
 from .checkers.chat_state import run_of
-from .checkers.digest import REST, differences, digest
+from .checkers.digest import REST, differences, digest, plain
 
 COMMANDS = (
     Command(KIND_POST, b"kept", b'"User":"u","Message":"1 "'),
@@ -277,3 +277,10 @@ def test_digest_differs_when_a_role_differs() -> None:
     document["Private"]["Rooms"][0][3][0][1] = "owner"
     found = decoded(document, state)
     assert differences(digest(found), digest(state)) == ["accounts", "access"]
+
+
+def test_a_digest_stays_as_it_was_when_a_room_in_the_trash_later_loses_a_member() -> None:
+    members: dict[int, Any] = {1: ("owner", 5), 2: ("member", 6)}
+    before = plain({b"board": Trashed(7, 1, members)})
+    del members[2]
+    assert before != plain({b"board": Trashed(7, 1, members)})

@@ -31,7 +31,7 @@ _OWN = frozenset(
 or says again, with what has gone, what the sessions, or the changes, say."""
 
 
-_PLAIN = (int, str, bytes, tuple, type(None))
+_PLAIN = (int, str, bytes, type(None))
 _LISTS = (deque, array, list)
 _IN_TABLE = (Keyspace, Rows, Table)
 """`Digest.rows` covers what these hold."""
@@ -125,6 +125,9 @@ def plain(value: Any) -> Any:
     """An object with all that it holds, as dicts and lists."""
     if isinstance(value, _PLAIN):
         return value
+    if isinstance(value, tuple):
+        # A dictionary in it, such as the members of a room in the trash, may be changed in place later.
+        return tuple([plain(each) for each in value]) if dict in map(type, value) else value
     if isinstance(value, dict):
         # How many messages of a room are deleted: none is the same as nothing.
         return {key: plain(each) for key, each in value.items() if each != 0}
