@@ -26,7 +26,7 @@ def ended_by_restore(state: ChatState) -> Iterator[str]:
         ("API tokens", sessions[SessionKind.API], "replace them with `raft-chat token create`"),
         ("bots' tokens", sessions["bot"], "replace them with `raft-chat bot new-tokens`"),
         ("invites", invites, "replace them with `raft-chat invite create`"),
-        ("reset links", links, "replace them on the page Users"),
+        ("reset links", links, "replace them under Team settings › Users"),
         ("join tokens", joins, "replace them with `raft-chat member invite`"),
         ("push subscriptions", len(state.push.devices), "each returns at its device's next login"),
     ):
@@ -40,7 +40,7 @@ def ended_by_restore(state: ChatState) -> Iterator[str]:
     if state.hooks.by_id:
         yield f"turned off: hooks ({len(state.hooks.by_id)}); `raft-chat hook outgoing --on` also starts incoming ones"
     if state.push.is_on and state.push.key:
-        yield "turned off: pushes; turn them on under Pushes in the web client's menu"
+        yield "turned off: pushes; turn them on in the web client, under Team settings › Push services"
     if state.domain:
         yield "paused: orders of certificates; resume them with `raft-chat certificate order`"
 

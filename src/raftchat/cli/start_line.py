@@ -15,4 +15,4 @@ def tell_start(node_id: int, cluster: list[str], data_dir: str, *, is_closed: bo
         output.echo("the team is closed: only accounts get in, on every node")
     else:
         output.echo("the team is not closed: any node without --auth required lets strangers in", is_bad=True)
-        output.echo("  to close it on all nodes, open Team in the web client's menu")
+        output.echo("  to close it on all nodes, open Team settings › Team in the web client")

@@ -212,7 +212,7 @@ def _internal_error(facts: Facts, member: Member) -> Iterator[Finding]:
 
 def _disk(facts: Facts, member: Member) -> Iterator[Finding]:
     config, disk = facts.config, member.disk
-    remedy = "Enlarge the disk, delete old backups on it, or keep less history (Cluster settings, “Message history”)."
+    remedy = "Enlarge the disk, delete old backups on it, or keep less history (Team settings › Retention)."
     if member.disk_full:
         yield Finding("disk_full", member.id, f"The disk of node {member.id} has no space for posts.", remedy, True)
     if disk is None or not disk.size_bytes:
@@ -363,8 +363,8 @@ def _pushes(facts: Facts) -> Iterator[Finding]:
             "pushes_failing",
             0,
             f"Pushes fail: {_listed(failing)}",
-            "Check that all nodes can reach that address, through `--outgoing-proxy` if need be. The Pushes settings "
-            "show each service. This ends with the next push that arrives.",
+            "Check that all nodes can reach that address, through `--outgoing-proxy` if need be. "
+            "Team settings › Push services shows each service. This ends with the next push that arrives.",
         )
 
 
