@@ -93,6 +93,13 @@ def test_every_route_answers_a_guest_as_with_auth_required(
     assert expected["get", "/search"] == expected["post", "/files"] == (401, "login_required")
 
 
+@pytest.mark.parametrize(("method", "body"), [("GET", None), ("POST", POST)])
+def test_guest_of_a_closed_team_is_told_why_and_how_to_log_in(team: Team, method: str, body: Any) -> None:
+    detail = team.set_up(Closed=True).ask(method, "/rooms/a", body=body).json()["detail"]
+    for part in ("closed to guests", "POST /login", "User", "Password", "Authorization: Bearer"):
+        assert part in detail
+
+
 def test_setup_without_the_member_leaves_the_team_open(team: Team) -> None:
     team.set_up()
     assert team.ask("GET", "/team/profile").json() == {"Name": "", "Logo": None, "Closed": False}

@@ -30,7 +30,7 @@ from raftchat.server.access.identity import (
 )
 from raftchat.server.access.origins import SAFE_METHODS, preflight_headers, require_origin, with_cors
 from raftchat.server.access.respond import api_headers, respond, text_headers
-from raftchat.server.access.rights import login_required, require_writable, settle_guest
+from raftchat.server.access.rights import closed_to_guests, require_writable, settle_guest
 from raftchat.server.http.api import Access
 from raftchat.server.http.body import ClientGone
 from raftchat.server.http.paths import ROOM_PREFIX, is_room, with_adjusted_links, without_extra_slashes
@@ -149,7 +149,7 @@ class App:
         """Raises Problem `login_required`."""
         services = self._services
         if services.auth == "required" and not administers_as_guest(services, caller_of(scope), scope["raw_path"]):
-            raise login_required()
+            raise closed_to_guests()
 
     def _recheck_guest_after_body(self, scope: Scope, receive: Receive) -> Receive:
         """Wrap `receive` to refuse a guest, if the team was closed while a slow body arrived."""

@@ -10,6 +10,12 @@ from raftchat.server.services.services import Services
 from raftchat.server.services.visibility import is_external
 from raftchat.server.services.web_sessions import login_of
 
+_HOW_TO_LOG_IN = (
+    "POST /login with your account's User and Password as JSON, then send the answer's Token in the header "
+    "Authorization: Bearer TOKEN."
+)
+"""It follows the first colon of a detail, where the command line puts its own advice instead."""
+
 
 def is_api_token(session: Session | None) -> bool:
     """Page tokens count too: all sessions but a login with a password."""
@@ -45,7 +51,7 @@ def require_writable(session: Session | None) -> None:
 def require_login(services: Services, session: Session | None) -> None:
     """Raises Problem `login_required` for a guest under `--auth required`, or in a closed team."""
     if session is None and services.auth == "required":
-        raise login_required()
+        raise closed_to_guests()
 
 
 async def settle_guest(services: Services) -> None:
@@ -64,7 +70,12 @@ def auth_open() -> Problem:
 def login_required(whose: str = "") -> Problem:
     """`whose`: the end of "This needs a token …", if not every account's token is enough."""
     token = f"a token {whose}" if whose else "a token"
-    return Problem("login_required", f"This needs {token}: Authorization: Bearer …, which POST /login gives.")
+    return Problem("login_required", f"This needs {token}: {_HOW_TO_LOG_IN}")
+
+
+def closed_to_guests() -> Problem:
+    """`login_required` for a request that a guest could make if the team were open."""
+    return Problem("login_required", f"This chat is closed to guests, so this needs a token: {_HOW_TO_LOG_IN}")
 
 
 def require_room(session: Session | None, key: bytes) -> None:
