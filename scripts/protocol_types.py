@@ -1,4 +1,4 @@
-"""Writes web/protocol.d.ts: the TypeScript types of the WebSocket's frames, from their shapes on the server.
+"""Writes web/protocol.d.ts: the TypeScript types of the WebSocket's frames and of REST's answers, from OpenAPI.
 
 The usual generators need TypeScript's JavaScript API, which the pinned version 7 no longer has.
 """
@@ -8,6 +8,7 @@ from __future__ import annotations
 import json
 import re
 import textwrap
+from collections.abc import Iterable
 from pathlib import Path
 from typing import Any
 
@@ -17,7 +18,10 @@ from raftchat.server.openapi import document
 from raftchat.server.websocket.frames import FROM_NODE
 
 PATH = Path(__file__).resolve().parents[1] / "web" / "protocol.d.ts"
-_HEAD = "// The frames of the WebSocket. `make reference` writes this file from the server's declarations.\n"
+_HEAD = (
+    "// The WebSocket's frames and REST's answers. `make reference` writes this file from the server's declarations.\n"
+)
+_ANSWERS = "/** By method, and by path with `{}` for each parameter. `null`: the answer has no body. */"
 _SIMPLE = {"string": "string", "integer": "number", "number": "number", "boolean": "boolean", "null": "null"}
 
 Json = dict[str, Any]
@@ -29,40 +33,72 @@ def _type_of(schema: Json) -> str:
         return str(schema["$ref"].rpartition("/")[2])
     if "enum" in schema or "const" in schema:
         return " | ".join(map(json.dumps, schema.get("enum") or [schema["const"]]))
-    if "anyOf" in schema:
-        return " | ".join(map(_type_of, schema["anyOf"]))
+    if choices := schema.get("anyOf") or schema.get("oneOf"):
+        return _union(map(_type_of, choices))
     kind = schema["type"]
     if isinstance(kind, list):
-        return " | ".join(_type_of(schema | {"type": each}) for each in kind)
+        return _union(_type_of(schema | {"type": each}) for each in kind)
     if kind == "array":
         item = _type_of(schema["items"])
         return f"({item})[]" if " | " in item else f"{item}[]"
     if kind != "object":
         return _SIMPLE[kind]
     if "properties" not in schema:
-        return f"Record<string, {_type_of(schema['additionalProperties'])}>"
+        values = schema.get("additionalProperties")
+        return f"Record<string, {_type_of(values) if values else 'unknown'}>"
     required = schema.get("required", ())
     return _object({name + "?" * (name not in required): _type_of(each) for name, each in schema["properties"].items()})
+
+
+def _union(types: Iterable[str]) -> str:
+    return " | ".join(dict.fromkeys(types))
 
 
 def _object(fields: dict[str, str]) -> str:
     return "{\n" + textwrap.indent("".join(f"{name}: {kind};\n" for name, kind in fields.items()), "  ") + "}"
 
 
+def _referred(schema: object) -> list[str]:
+    return re.findall(r'"#/components/schemas/(\w+)"', json.dumps(schema))
+
+
+def _answers(paths: Json) -> dict[str, dict[str, Json]]:
+    """Return the schema of each route's successful answers, by method and path. Routes without JSON are left out."""
+    by_method: dict[str, dict[str, Json]] = {}
+    for path, item in sorted(paths.items()):
+        for method in sorted(item.keys() - {"parameters"}):
+            bodies = [each.get("content") for status, each in item[method]["responses"].items() if status[0] == "2"]
+            choices = [body["application/json"]["schema"] for body in bodies if body and "application/json" in body]
+            if not all(bodies):
+                choices.append({"type": "null"})
+            if choices:
+                by_method.setdefault(method.upper(), {})[re.sub(r"{\w+}", "{}", path[1:])] = {"anyOf": choices}
+    return dict(sorted(by_method.items()))
+
+
 def render() -> str:
-    schemas = document(Config())["components"]["schemas"]
+    api = document(Config())
+    schemas, answers = api["components"]["schemas"], _answers(api["paths"])
     by_flag: dict[str, dict[str, list[str]]] = {}
     names = [frame.__name__ for frame in FROM_NODE]
     for feed in declared_feeds():
         for frame in feed.frames:
             by_flag.setdefault(feed.flag, {}).setdefault(frame.name(), []).append(frame.__name__)
             names.append(frame.__name__)
+    names = list(dict.fromkeys(names + _referred(answers)))
     for name in names:  # It grows by the schemas that these refer to.
-        referred = re.findall(r'"#/components/schemas/(\w+)"', json.dumps(schemas[name]))
-        names += [each for each in dict.fromkeys(referred) if each not in names]
+        names += [each for each in dict.fromkeys(_referred(schemas[name])) if each not in names]
     feeds = {flag: _object({name: " | ".join(each) for name, each in of.items()}) for flag, of in by_flag.items()}
+    routes = {
+        method: _object({json.dumps(path): _type_of(schema) for path, schema in of.items()})
+        for method, of in answers.items()
+    }
+    tables = [
+        f"/** By flag of `/ws`, and by name. */\nexport type Feeds = {_object(feeds)};\n",
+        f"{_ANSWERS}\nexport type Answers = {_object(routes)};\n",
+    ]
     types = [f"export type {name} = {_type_of(schemas[name])};\n" for name in sorted(names)]
-    return "\n".join([_HEAD, f"/** By flag of `/ws`, and by name. */\nexport type Feeds = {_object(feeds)};\n", *types])
+    return "\n".join([_HEAD, *tables, *types])
 
 
 if __name__ == "__main__":

@@ -1,29 +1,8 @@
-// The types that checked modules share: the client with its events, and the `app` that main.js composes.
+// The `app` that main.js composes, as checked modules see it.
 
-import type * as frames from "./protocol.js";
-import type { RaftChat } from "./raftchat.js";
+import type { Chat } from "./client.js";
 
-/** The arguments of each event of `RaftChat.on` that checked modules use. A new feed needs no event. */
-type Events = {
-  message: [room: string, message: frames.Message];
-  edited: [room: string, message: frames.Message];
-  deleted: [room: string, id: number];
-  myroom: [record: frames.MyRoom, index: number];
-  hello: [hello: frames.StreamStart];
-  reset: [reset: frames.StreamGap];
-  login: [];
-};
-
-type Unsubscribe = () => void;
-
-export type Chat = Omit<RaftChat, "on" | "onFrame"> & {
-  on<Event extends keyof Events>(event: Event, listener: (...details: Events[Event]) => unknown): Unsubscribe;
-  onFrame<Flag extends keyof frames.Feeds, Name extends keyof frames.Feeds[Flag]>(
-    flag: Flag,
-    name: Name,
-    listener: (frame: frames.Feeds[Flag][Name]) => unknown,
-  ): Unsubscribe;
-};
+export type { Chat };
 
 /** Add a part here when a checked module first uses it. */
 export type App = {

@@ -1,4 +1,4 @@
-// The frames of the WebSocket. `make reference` writes this file from the server's declarations.
+// The WebSocket's frames and REST's answers. `make reference` writes this file from the server's declarations.
 
 /** By flag of `/ws`, and by name. */
 export type Feeds = {
@@ -81,8 +81,255 @@ export type Feeds = {
   };
 };
 
+/** By method, and by path with `{}` for each parameter. `null`: the answer has no body. */
+export type Answers = {
+  DELETE: {
+    "invites/{}": null;
+    "me/avatar": null;
+    "me/devices/{}": null;
+    "me/passkeys/{}": null;
+    "me/saved/{}/{}": null;
+    "me/scheduled/{}": null;
+    "me/sessions": null;
+    "me/sessions/{}": null;
+    "me/totp": null;
+    "raft/{}": null;
+    "retention": DryRun | null;
+    "rooms/{}": DryRun | null;
+    "rooms/{}/hooks/{}": null;
+    "rooms/{}/members/{}": null;
+    "rooms/{}/messages/{}": null;
+    "rooms/{}/messages/{}/reactions/{}": null;
+    "rooms/{}/people/{}": null;
+    "rooms/{}/pins/{}": null;
+    "rooms/{}/retention": DryRun | null;
+    "team/bots/{}": null;
+    "team/emoji/{}": null;
+    "team/grants/{}": null;
+    "team/groups/{}": null;
+    "team/logo": null;
+    "users/{}": null;
+    "users/{}/avatar": null;
+    "users/{}/factors": null;
+    "users/{}/messages": null;
+    "users/{}/sessions": null;
+    "users/{}/sessions/{}": null;
+    "users/{}/sign-on": null;
+  };
+  GET: {
+    "audit": Act[];
+    "hooks/outgoing": HookPolicy;
+    "invites": Invite[];
+    "livez": Record<string, unknown>;
+    "me": Me;
+    "me/devices": Device[];
+    "me/factors": MyFactors;
+    "me/grants": Grant[];
+    "me/inbox": InboxItem[];
+    "me/inbox/count": InboxCount;
+    "me/mentions": Found[];
+    "me/people": Profile[];
+    "me/presence": Person[];
+    "me/profile": Profile;
+    "me/rooms": MyRoom[];
+    "me/saved": Found[];
+    "me/saved/{}": number[];
+    "me/scheduled": Scheduled[];
+    "me/sessions": ListedSession[];
+    "me/settings": OwnSettings;
+    "me/sign-on": OwnSignOn;
+    "me/threads/{}": MyThread[];
+    "openapi.json": Record<string, unknown>;
+    "raft": Status;
+    "raft/{}": Member;
+    "readyz": Ready;
+    "retention": Retention;
+    "rooms": Room[] | string[];
+    "rooms/{}": Message[];
+    "rooms/{}/at": {
+      ID: number | null;
+    };
+    "rooms/{}/commands": SlashCommand[];
+    "rooms/{}/files": Message[];
+    "rooms/{}/hooks": Hook[];
+    "rooms/{}/members": RoomMember[];
+    "rooms/{}/members/{}": RoomMember;
+    "rooms/{}/messages/{}": Message;
+    "rooms/{}/people": RoomPeople;
+    "rooms/{}/pins": Message[];
+    "rooms/{}/retention": RoomRetention;
+    "rooms/{}/settings": RoomSettings;
+    "rooms/{}/topic": Topic;
+    "search": Found[];
+    "team/bots": Bot[];
+    "team/bots/{}/status": BotStatus;
+    "team/calls": CallService;
+    "team/certificates": Certificates;
+    "team/emoji": Emoji[];
+    "team/factors": FactorRuleStatus;
+    "team/groups": Group[];
+    "team/health": ClusterHealth;
+    "team/nodes": string[];
+    "team/people": {
+      Version: string;
+      People: Profile[];
+    };
+    "team/pictures": Pictures;
+    "team/profile": Team;
+    "team/push": TeamPush;
+    "team/trash": TrashedRoom[];
+    "users": AccountWithSessions[];
+    "users/{}": AccountWithSessions;
+    "users/{}/grants": Grant[];
+    "users/{}/hooks": AccountHook[];
+    "users/{}/sessions": ListedSession[];
+    "users/{}/sole-rooms": SoleRoom[];
+  };
+  PATCH: {
+    "me/scheduled/{}": null;
+    "rooms/{}/messages/{}": Edited;
+    "team/bots/{}": Bot;
+  };
+  POST: {
+    "direct": DirectRoom;
+    "files": {
+      File: File;
+    };
+    "invites": NewInvite;
+    "login": Login;
+    "login/oidc": ProviderAddress;
+    "login/passkey": Login;
+    "login/passkey/options": PasskeyOptions;
+    "login/reset": Login;
+    "login/reset/check": ResetFacts;
+    "login/shared": null;
+    "logout": null;
+    "mcp": Record<string, unknown> | Record<string, unknown>[] | null;
+    "me/bots/{}/home": null;
+    "me/bots/{}/shortcuts": null;
+    "me/bots/{}/threads": AssistantThread;
+    "me/devices": Device;
+    "me/devices/{}/test": PushTest;
+    "me/login-code": LoginCode;
+    "me/notifications": Notification;
+    "me/offers": OfferResult;
+    "me/page-token": PageToken;
+    "me/passkeys": AddedPasskey;
+    "me/passkeys/options": PasskeyOptions;
+    "me/read": null;
+    "me/recovery-codes": RecoveryCodes;
+    "me/reminders": {
+      ID: number;
+    };
+    "me/renew": null;
+    "me/scheduled": {
+      ID: number;
+    };
+    "me/tokens": NewToken;
+    "me/totp": TotpSecret;
+    "raft/join-tokens": NewJoinToken;
+    "raft/transfer": null;
+    "raft/{}": null;
+    "raft/{}/demote": null;
+    "raft/{}/promote": null;
+    "rooms/{}": Posted;
+    "rooms/{}/answers": Posted;
+    "rooms/{}/answers/{}": null;
+    "rooms/{}/calls": StartedCall;
+    "rooms/{}/commands": null;
+    "rooms/{}/hints": null;
+    "rooms/{}/hooks": Hook;
+    "rooms/{}/hooks/{}/retry": null;
+    "rooms/{}/messages/{}/clicks": null;
+    "rooms/{}/restore": null;
+    "rooms/{}/trash": null;
+    "rooms/{}/typing": null;
+    "team/bots": BotWithTokens;
+    "team/bots/{}/tokens": BotWithTokens;
+    "team/certificates/order": null;
+    "team/check": LinkFacts;
+    "team/setup": null;
+    "users": Account;
+    "users/{}/disable": null;
+    "users/{}/enable": null;
+    "users/{}/hooks/{}/take-over": null;
+    "users/{}/reset-link": ResetLink;
+    "users/{}/tokens": NewToken;
+  };
+  PUT: {
+    "hooks/outgoing": HookPolicy;
+    "me/activity": null;
+    "me/avatar": {
+      Hash: string;
+    };
+    "me/password": null;
+    "me/profile": Profile;
+    "me/rooms/{}": MyRoom;
+    "me/saved/{}/{}": null;
+    "me/settings": OwnSettings;
+    "me/threads/{}/{}": MyThread;
+    "me/totp": ConfirmedTotp;
+    "retention": Retention | DryRun;
+    "rooms/{}": RoomPrivacy;
+    "rooms/{}/members/{}": RoomMember;
+    "rooms/{}/messages/{}/reactions/{}": null;
+    "rooms/{}/people/{}": null;
+    "rooms/{}/pins/{}": null;
+    "rooms/{}/retention": RoomRetention | DryRun;
+    "rooms/{}/settings": RoomSettings;
+    "rooms/{}/topic": Topic;
+    "team/calls": CallService;
+    "team/emoji/{}": Emoji;
+    "team/factors": FactorRuleStatus;
+    "team/groups/{}": Group;
+    "team/logo": {
+      Hash: string;
+    };
+    "team/profile": Team;
+    "team/push": TeamPush;
+    "users/{}/password": null;
+    "users/{}/profile": Profile;
+    "users/{}/role": null;
+  };
+};
+
+export type Account = {
+  ID: number;
+  User: string;
+  Role: "admin" | "external" | "member";
+  Disabled: boolean;
+  CreatedAt: string;
+};
+
 export type AccountFrame = {
   Account: Me;
+};
+
+export type AccountHook = {
+  ID: number;
+  RoomName: string;
+  Label: string;
+  Target: string | null;
+  MayTake: boolean;
+};
+
+export type AccountWithSessions = {
+  ID: number;
+  User: string;
+  Role: "admin" | "external" | "member";
+  Disabled: boolean;
+  CreatedAt: string;
+  Sessions: number;
+  DisplayName?: string;
+  Title?: string;
+  Status?: string;
+  Email?: string;
+  Bot?: boolean;
+  DeletingMessages?: boolean;
+  Until?: string;
+  Rooms?: string[];
+  RoomsInTrash?: string[];
+  SecondFactor?: boolean;
 };
 
 export type AckFrame = {
@@ -91,12 +338,47 @@ export type AckFrame = {
   PostedAt: string;
 };
 
+export type Act = {
+  ID: number;
+  At: string;
+  By: string;
+  From: string;
+  What: string;
+  Of: string;
+  Detail?: string;
+  Values?: Record<string, string | number | boolean | string[] | null>;
+};
+
+export type AddedPasskey = {
+  ID: number;
+  RecoveryCodes?: string[];
+};
+
 export type AllReadFrame = {
   AllRead: AllReadMark;
 };
 
 export type AllReadMark = {
   UpTo: number;
+};
+
+export type AssistantThread = {
+  RoomName: string;
+  ID: number;
+};
+
+export type Bot = {
+  ID: number;
+  Name: string;
+  Commands: string[];
+  Disabled: boolean;
+  HasTokens: boolean;
+  CreatedAt: string;
+  InvitedOnly: boolean;
+  ReadsEmails: boolean;
+  Home: boolean;
+  Assistant: boolean;
+  Shortcuts: BotShortcut[];
 };
 
 export type BotOffers = {
@@ -113,8 +395,35 @@ export type BotShortcut = {
   OnMessage?: boolean;
 };
 
+export type BotStatus = {
+  Connected: boolean;
+  Waiting: number;
+  Unacknowledged: number;
+  Refused: RefusedCall[];
+};
+
+export type BotWithTokens = {
+  ID: number;
+  Name: string;
+  Commands: string[];
+  Disabled: boolean;
+  HasTokens: boolean;
+  CreatedAt: string;
+  InvitedOnly: boolean;
+  ReadsEmails: boolean;
+  Home: boolean;
+  Assistant: boolean;
+  Shortcuts: BotShortcut[];
+  Token: string;
+  AppToken: string;
+};
+
 export type BotsFrame = {
   Bots: BotOffers[];
+};
+
+export type CallService = {
+  URL: string;
 };
 
 export type CallsFrame = {
@@ -123,6 +432,11 @@ export type CallsFrame = {
 
 export type CallsState = {
   On: boolean;
+};
+
+export type Certificates = {
+  Paused: boolean;
+  Names: NamedCertificate[];
 };
 
 export type ChangedFrame = {
@@ -149,6 +463,19 @@ export type ClickFrame = {
   Click: Click;
 };
 
+export type ClusterHealth = {
+  Verdict: "critical" | "ok" | "warning";
+  Survives: number;
+  Problems: HealthProblem[];
+  Hints: HealthHint[];
+  Backups: LastBackup[];
+};
+
+export type ConfirmedTotp = {
+  RecoveryCodes: string[];
+  EndedRecoveryCodes: number;
+};
+
 export type Decision = {
   ID: number;
   Notify: boolean | null;
@@ -164,10 +491,65 @@ export type DeletedMessage = {
   ID: number;
 };
 
+export type Delivery = {
+  MessageID: number;
+  TriedAt: string;
+  Attempts: number;
+  Status: number | null;
+  Error: string | null;
+};
+
+export type Device = {
+  ID: number;
+  Service: string;
+  Login: string;
+  Current: boolean;
+  CreatedAt: string;
+  TriedAt: string | null;
+  Error: string;
+};
+
+export type DirectRoom = {
+  Name: string;
+  Direct: string[];
+};
+
+export type DryRun = {
+  Messages: number;
+  Bytes: number;
+  Rooms: {
+    Name: string;
+    Messages: number;
+    Bytes: number;
+    Removed: boolean;
+    Pinned?: number;
+    ThreadStarts?: number;
+    WithFiles?: number;
+    SavedByYou?: number;
+  }[];
+  Truncated: boolean;
+  Pinned?: number;
+  ThreadStarts?: number;
+  WithFiles?: number;
+  SavedByYou?: number;
+  FileBytes?: number;
+  RemovalHeldBack?: RemovalHeldBack;
+};
+
+export type Edited = {
+  ID: number;
+  EditedAt: string;
+};
+
 export type EditedFrame = {
   RoomName: string;
   Edited: Message;
   Index: number;
+};
+
+export type Emoji = {
+  Name: string;
+  Hash: string;
 };
 
 export type EphemeralFrame = {
@@ -196,6 +578,11 @@ export type ExpiredFrame = {
   Expired: number;
 };
 
+export type FactorRuleStatus = {
+  Required: "administrators" | "everybody" | "nobody";
+  Missing: string[];
+};
+
 export type File = {
   Hash: string;
   Name: string;
@@ -208,11 +595,32 @@ export type File = {
   PreviewSize?: number;
 };
 
+export type Found = {
+  RoomName: string;
+  Post: Message;
+  Marks: number[][];
+  RemindAt?: string;
+};
+
 export type FrameProblem = {
   status: number;
   code: string;
   detail: string;
   retryable: boolean;
+};
+
+export type Grant = {
+  ID: string;
+  Kind: "account" | "bot" | "hook" | "invite" | "passkey" | "reset-link" | "sign-on" | "token";
+  Description: string;
+  CreatedAt: string;
+  StoppedBy: ("delete" | "demote" | "disable" | "reset")[];
+  Orphaned: boolean;
+};
+
+export type Group = {
+  Name: string;
+  Users: string[];
 };
 
 export type GroupsFrame = {
@@ -228,6 +636,20 @@ export type Growth = {
 
 export type GrowthFrame = {
   Growth: Growth;
+};
+
+export type HealthHint = {
+  Code: string;
+  Detail: string;
+  Remedy: string;
+};
+
+export type HealthProblem = {
+  Code: string;
+  Node: number | null;
+  Since: string;
+  Detail: string;
+  Remedy: string;
 };
 
 export type HeartbeatFrame = {
@@ -250,6 +672,55 @@ export type Hint = {
 
 export type HintFrame = {
   Hint: Hint;
+};
+
+export type Hook = {
+  ID: number;
+  Label: string;
+  CreatedBy: string | null;
+  CreatedAt: string;
+  Status: "active" | "suspended" | "off" | "not_allowed" | "stopped";
+  URL?: string;
+  Secret?: string;
+  Target?: string;
+  Word?: string;
+  Deliveries?: Delivery[];
+  WaitsFor?: number;
+};
+
+export type HookPolicy = {
+  Allowed: string[];
+  Enabled: boolean;
+};
+
+export type InboxCount = {
+  Unread: number;
+};
+
+export type InboxItem = {
+  RoomName: string;
+  Post: Message;
+  Reason: "direct" | "mention" | "reply";
+  Read: boolean;
+};
+
+export type Invite = {
+  ID: number;
+  By: string;
+  CreatedAt: string;
+  ExpiresAt: string;
+  Uses: number | null;
+  Used: number;
+  Rooms: string[];
+  State: "valid" | "expired" | "used up" | "void";
+  Role?: "external" | "member";
+  Until?: string;
+};
+
+export type LastBackup = {
+  Node: number;
+  Time: string;
+  Index: number;
 };
 
 export type Layout = LayoutBlock[];
@@ -297,8 +768,44 @@ export type LayoutQuestion = {
   No?: string;
 };
 
+export type LinkFacts = {
+  InvitedBy: string;
+  Rooms: string[];
+  MayClose?: boolean;
+  External?: boolean;
+  Until?: string;
+};
+
 export type ListVersion = {
   Version: string;
+};
+
+export type ListedSession = {
+  ID: number;
+  Kind: "api" | "login";
+  Label: string;
+  Rooms: string[] | null;
+  CreatedAt: string;
+  ExpiresAt: string;
+  Current: boolean;
+  ReadOnly: boolean;
+  CreatedBy?: string;
+};
+
+export type Login = {
+  ID: number;
+  User: string;
+  Role: "admin" | "external" | "member";
+  Disabled: boolean;
+  CreatedAt: string;
+  Token: string;
+  ExpiresAt: string;
+  FactorRequired?: boolean;
+};
+
+export type LoginCode = {
+  Code: string;
+  ExpiresAt: string;
 };
 
 export type LoginFrame = {
@@ -318,6 +825,76 @@ export type Me = {
   Session: Session;
   Until?: string;
   FactorRequired?: boolean;
+};
+
+export type Member = {
+  ID: number;
+  URL?: string;
+  Role: "voter" | "learner";
+  Promoting?: boolean;
+  Leader?: boolean;
+  Connected?: boolean;
+  MatchIndex?: number;
+  Lag?: number;
+  LastContactMs?: number | null;
+  CaughtUp?: boolean;
+  Rounds?: number;
+  Recovering?: boolean;
+  Files?: {
+    Count?: number;
+    Bytes?: number;
+    Missing?: number | null;
+    Gone?: number;
+    CompleteIndex?: number;
+    Unused?: number;
+    CheckedIndex?: number;
+    FetchedBytes?: number;
+  };
+  Options?: {
+    Auth?: string;
+    Cluster?: string;
+    SignOn?: string;
+    Domain?: string;
+  };
+  Version?: string;
+  TimeMs?: number;
+  Disk?: MemberDisk;
+  Damage?: MemberDamage;
+  Stuck?: string;
+  Backup?: MemberBackup;
+  Certificates?: Record<string, number>;
+  InternalError?: {
+    Summary?: string;
+    AgoMs?: number;
+  };
+  DiskFull?: boolean;
+  Waiting?: string;
+  Contradicts?: string;
+  RemovalHeldBack?: RemovalHeldBack;
+  Snapshot?: {
+    SentBytes?: number;
+    TotalBytes?: number;
+  };
+};
+
+export type MemberBackup = {
+  TimeMs?: number;
+  Index?: number;
+  FailedMs?: number;
+  Error?: string;
+  Stale?: boolean;
+  Incomplete?: boolean;
+};
+
+export type MemberDamage = {
+  Files?: number;
+  Reason?: string;
+};
+
+export type MemberDisk = {
+  FreeBytes: number;
+  SizeBytes: number;
+  BytesPerDay: number;
 };
 
 export type Message = {
@@ -371,6 +948,14 @@ export type MissedFrame = {
   Missed: Missed;
 };
 
+export type MyFactors = {
+  TOTP: boolean;
+  Passkeys: Passkey[];
+  RecoveryCodesLeft: number;
+  Required: boolean;
+  HasPassword: boolean;
+};
+
 export type MyRoom = {
   Name: string;
   Messages: number;
@@ -404,12 +989,72 @@ export type MyRoomFrame = {
   Index: number;
 };
 
+export type MyThread = {
+  RoomName: string;
+  ID: number;
+  Following: boolean;
+  ReadID: number;
+  Unread: number;
+  Replies: number;
+  LastReplyAt: string | null;
+  People: string[];
+};
+
 export type MyThreadFrame = {
   MyThread: ThreadCursor;
 };
 
+export type NamedCertificate = {
+  Name: string;
+  ExpiresAt: string | null;
+  NextAttemptAt: string | null;
+  Error: string;
+};
+
+export type NewInvite = {
+  ID: number;
+  By: string;
+  CreatedAt: string;
+  ExpiresAt: string;
+  Uses: number | null;
+  Used: number;
+  Rooms: string[];
+  State: "valid" | "expired" | "used up" | "void";
+  Role?: "external" | "member";
+  Until?: string;
+  URL: string;
+  QR?: string[];
+};
+
+export type NewJoinToken = {
+  Token: string;
+  ExpiresAt: string;
+  LocalOnly: boolean;
+};
+
+export type NewToken = {
+  ID: number;
+  Kind: "api" | "login";
+  Label: string;
+  Rooms: string[] | null;
+  CreatedAt: string;
+  ExpiresAt: string;
+  Current: boolean;
+  ReadOnly: boolean;
+  Token: string;
+};
+
 export type NodesFrame = {
   Nodes: string[];
+};
+
+export type Notification = {
+  Show: boolean;
+};
+
+export type OfferResult = {
+  Mistakes: Record<string, string>;
+  Closes: "" | "all" | "form";
 };
 
 export type OwnSettings = {
@@ -424,6 +1069,31 @@ export type OwnSettingsFrame = {
   Settings: OwnSettings;
 };
 
+export type OwnSignOn = {
+  Linked: boolean;
+  HasPassword: boolean;
+  RenewIn: number | null;
+  ExpiresIn: number;
+  NotRenewed: number | null;
+};
+
+export type PageToken = {
+  Token: string;
+  ExpiresAt: string;
+};
+
+export type Passkey = {
+  ID: number;
+  Label: string;
+  Site: string;
+  CreatedAt: string;
+  UsedAt: string;
+};
+
+export type PasskeyOptions = {
+  Options: Record<string, unknown>;
+};
+
 export type PeopleChanges = {
   Version: string;
   AsOf: number;
@@ -434,6 +1104,10 @@ export type PeopleChanges = {
 
 export type PeopleFrame = {
   People: PeopleChanges;
+};
+
+export type Person = {
+  User: string;
 };
 
 export type PictureChanges = {
@@ -458,6 +1132,11 @@ export type PicturesFrame = {
 export type PostFrame = {
   RoomName: string;
   Post: Message;
+};
+
+export type Posted = {
+  ID: number;
+  PostedAt: string;
 };
 
 export type PresenceChange = {
@@ -498,9 +1177,26 @@ export type Prompt = {
   Text: string;
 };
 
+export type ProviderAddress = {
+  URL: string;
+};
+
 export type PublicFrame = {
   RoomName: string;
   Private: boolean;
+};
+
+export type PushService = {
+  Origin: string;
+  Devices: number;
+  Failing: number;
+  Error: string;
+  FailedAt: string | null;
+};
+
+export type PushTest = {
+  Status: number;
+  Error: string;
 };
 
 export type ReactedFrame = {
@@ -521,13 +1217,60 @@ export type ReadMark = {
   ID: number;
 };
 
+export type Ready = {
+  Ready: true;
+  Leader: number;
+  Term: number;
+  CommitIndex: number;
+  AppliedIndex: number;
+  DiskFull: boolean;
+};
+
+export type RecoveryCodes = {
+  RecoveryCodes: string[];
+};
+
+export type RefusedCall = {
+  At: string;
+  Call: string;
+  Error: string;
+  Detail: string;
+};
+
+export type RemovalHeldBack = {
+  Reason: string;
+  Until: string | null;
+};
+
 export type RemovedFrame = {
   RoomName: string;
   Removed: boolean;
 };
 
+export type ResetFacts = {
+  User: string;
+  DisplayName: string;
+  MayUsePassword: boolean;
+  SecondFactor?: boolean;
+};
+
 export type ResetFrame = {
   Reset: StreamGap;
+};
+
+export type ResetLink = {
+  URL: string;
+  ExpiresAt: string;
+};
+
+export type Retention = {
+  MaxAge: number | null;
+  MaxMessages: number | null;
+  MaxBytes: number | null;
+  MaxRooms: number | null;
+  EmptyRoomAge: number | null;
+  MaxFileBytes?: number;
+  RemovalHeldBack?: RemovalHeldBack;
 };
 
 export type RetentionFrame = {
@@ -540,12 +1283,65 @@ export type RoleFrame = {
   Role: "member" | "owner" | null;
 };
 
+export type Room = {
+  Name: string;
+  Messages: number;
+  Bytes: number;
+  FirstID: number;
+  LastID: number;
+  LastPostedAt: string;
+  Title?: string;
+  Archived?: boolean;
+  Announcements?: boolean;
+  External?: boolean;
+  Retention?: RoomLimits;
+  Notes?: boolean;
+  New?: boolean;
+  Invited?: boolean;
+  Closed?: boolean;
+  Topic?: string;
+  Direct?: string[] | null;
+  Private?: boolean;
+  Role?: "owner" | "member" | null;
+};
+
 export type RoomLimits = {
   MaxAge?: number;
   MaxMessages?: number;
   MaxBytes?: number;
   MaxFileBytes?: number;
   Shared?: ("messages" | "files" | "rooms")[];
+};
+
+export type RoomMember = {
+  User: string;
+  Role: "member" | "owner";
+  Since: string;
+};
+
+export type RoomPeople = {
+  Count: number;
+  Users: string[];
+};
+
+export type RoomPrivacy = {
+  Name: string;
+  Private: boolean;
+  Role?: "member" | "owner";
+};
+
+export type RoomRetention = {
+  MaxAge: number | null;
+  MaxMessages: number | null;
+  MaxBytes: number | null;
+  Effective: {
+    MaxAge: number | null;
+    MaxMessages: number | null;
+    MaxBytes: number | null;
+    MaxFileBytes?: number;
+  };
+  MaxFileBytes?: number;
+  RemovalHeldBack?: RemovalHeldBack;
 };
 
 export type RoomSettings = {
@@ -577,6 +1373,23 @@ export type ScheduleFrame = {
   Schedule: ScheduleChange;
 };
 
+export type Scheduled = {
+  ID: number;
+  Kind: "message" | "reminder";
+  At: string;
+  Message: string;
+  RoomName?: string;
+  SavedID?: number;
+  ReplyTo?: number;
+  ThreadOnly?: boolean;
+  Files?: File[];
+  Layout?: Layout;
+  Fallback?: boolean;
+  Source?: string;
+  Error?: string;
+  ErrorDetail?: string;
+};
+
 export type Session = {
   ID: number;
   Kind: "api" | "login";
@@ -586,6 +1399,71 @@ export type Session = {
   ExpiresAt: string;
   Current: boolean;
   ReadOnly: boolean;
+};
+
+export type SlashCommand = {
+  Command: string;
+  Bot: string;
+};
+
+export type SoleRoom = {
+  RoomName: string;
+  Messages: number;
+  Direct: boolean;
+};
+
+export type StartedCall = {
+  ID: number;
+  URL: string;
+};
+
+export type Status = {
+  ID: number;
+  Role: "follower" | "precandidate" | "candidate" | "leader" | "learner";
+  Term: number;
+  Leader: number;
+  CommitIndex: number;
+  LeaderContactMs?: number | null;
+  ProgressFrom?: number | null;
+  DiskFull?: boolean;
+  Members: Member[];
+  Closed?: boolean;
+  ClusterID?: string;
+  Incarnation?: string;
+  Recovery?: {
+    Reason?: string;
+    Waiting?: string;
+  } | null;
+  Log?: {
+    Segments?: number;
+    Bytes?: number;
+  };
+  Files?: {
+    Count?: number;
+    Bytes?: number;
+    Missing?: number | null;
+    Gone?: number;
+    CompleteIndex?: number;
+    Unused?: number;
+    CheckedIndex?: number;
+    FetchedBytes?: number;
+  };
+  CatchUp?: {
+    From?: number;
+    ReceivedBytes?: number;
+    TotalBytes?: number;
+  } | null;
+  Store?: {
+    SnapshotIndex?: number;
+    AppliedIndex?: number;
+    Lag?: number;
+    SearchLag?: number;
+    LiveBytes?: number;
+    TableBytes?: number;
+    VacuumBacklog?: number;
+    DamagedFiles?: number;
+    RetiredBytes?: number;
+  };
 };
 
 export type StreamGap = {
@@ -604,12 +1482,26 @@ export type StreamStart = {
   Claims?: boolean;
 };
 
+export type Team = {
+  Name: string;
+  Logo: string | null;
+  Closed: boolean;
+};
+
 export type TeamEmojiFrame = {
   TeamEmoji: ListVersion;
 };
 
 export type TeamFrame = {
   Team: TeamState;
+};
+
+export type TeamPush = {
+  Key: string;
+  On: boolean;
+  Contact?: string;
+  Allowed?: string[];
+  Services?: PushService[];
 };
 
 export type TeamState = {
@@ -625,9 +1517,36 @@ export type ThreadCursor = {
   Back?: boolean;
 };
 
+export type Topic = {
+  Topic: string;
+};
+
 export type TopicFrame = {
   RoomName: string;
   Topic: string;
+};
+
+export type TotpSecret = {
+  Secret: string;
+  URI: string;
+  QR: string[];
+};
+
+export type TrashedRoom = {
+  Name: string;
+  Private: boolean;
+  Messages: number;
+  DeletedAt: string;
+  DeletedBy: string | null;
+  ExpiresAt: string;
+  People: TrashedRoomPerson[];
+};
+
+export type TrashedRoomPerson = {
+  User: string;
+  Owner?: boolean;
+  External?: boolean;
+  Bot?: boolean;
 };
 
 export type TypingFrame = {

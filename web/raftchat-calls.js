@@ -1,74 +1,77 @@
 // The calls of raftchat.js that are one request each and need none of the client's state. `RaftChat` inherits them.
 // They are named as in the Python client, resolve to the API's JSON, and throw Problem.
+// tsc finds the type of each answer by the call's method and path, in `Answers` of protocol.d.ts.
 
 import { Problem, randomKey } from "./raftchat-request.js";
 import { pageQuery, resultPage } from "./raftchat-search.js";
 
+/** @typedef {import("./protocol.js").Answers} Answers */
+/**
+ * @template {keyof Answers["GET"]} Path
+ * @typedef {{ results: Answers["GET"][Path], next: number | null }} ResultPage
+ */
 /** @typedef {{ room: string, id: number }} MessageKey */
-/**
- * @typedef {{ RoomName: string, ID: number, Following: boolean, ReadID: number, Unread: number, Replies: number,
- *   LastReplyAt: string | null, People: string[] }} MyThread
- */
-/**
- * @typedef {{ ID: number, Name: string, Commands: string[], Disabled: boolean, HasTokens: boolean, InvitedOnly?: boolean,
- *   ReadsEmails?: boolean, Home?: boolean, Assistant?: boolean, Shortcuts?: import("./protocol.js").BotShortcut[] }} Bot
- */
 /**
  * @typedef {{ commands?: string[], invitedOnly?: boolean, readsEmails?: boolean, home?: boolean, assistant?: boolean,
  *   shortcuts?: import("./protocol.js").BotShortcut[], manifest?: object }} BotSettings `manifest`: of a Slack app.
  */
 /**
- * @typedef {{ Connected: boolean, Waiting: number, Unacknowledged: number,
- *   Refused: { At: string, Call: string, Error: string, Detail: string }[] }} BotStatus
- */
-/**
  * @typedef {{ block?: string, control?: string, values?: string[], state?: Record<string, Record<string, string[]>>,
  *   trigger?: string }} ControlUse
- */
-/** @typedef {{ Token: string, AppToken: string }} BotTokens */
-/**
- * @typedef {{ ID: number, Kind: "message" | "reminder", At: string, Message: string, RoomName?: string, SavedID?: number,
- *   ReplyTo?: number, ThreadOnly?: boolean, Files?: { Name: string }[], Error?: string, ErrorDetail?: string }} Scheduled
- */
-/**
- * @typedef {{ TOTP: boolean, RecoveryCodesLeft: number, Required: boolean, HasPassword: boolean,
- *   Passkeys: { ID: number, Label: string, Site: string, CreatedAt: string, UsedAt: string | null }[] }} Factors
  */
 /** @typedef {{ contains?: string, by?: string, since?: string, until?: string, before?: number }} AuditFilters */
 /** @typedef {Record<string, string | number | boolean | undefined>} Query */
 
-const part = encodeURIComponent;
-const indexOf = (/** @type {Response} */ response) => Number(response.headers.get("X-Raft-Index"));
-const roomPath = (/** @type {string} */ room) => `rooms/${part(room)}`;
-const userPath = (/** @type {string} */ user) => `users/${part(user)}`;
-const botPath = (/** @type {string} */ name) => `team/bots/${part(name)}`;
+// For tsc, a parameter of a path is "{}", as in `Answers`.
+const part = /** @type {(value: string | number) => "{}"} */ (encodeURIComponent);
+const numeric = /** @type {(id: number) => "{}"} */ (/** @type {unknown} */ (Number));
+const indexOf = (/** @type {{ headers: Headers }} */ response) => Number(response.headers.get("X-Raft-Index"));
+/** @type {(room: string) => "rooms/{}"} */
+const roomPath = (room) => `rooms/${part(room)}`;
+/** @type {(user: string) => "users/{}"} */
+const userPath = (user) => `users/${part(user)}`;
+/** @type {(name: string) => "team/bots/{}"} */
+const botPath = (name) => `team/bots/${part(name)}`;
 const botBody = (/** @type {BotSettings} */ { commands, invitedOnly, readsEmails, home, assistant, shortcuts, manifest }) =>
   ({ Commands: commands, InvitedOnly: invitedOnly, ReadsEmails: readsEmails, Home: home, Assistant: assistant, Shortcuts: shortcuts, Manifest: manifest });
 const useBody = (/** @type {ControlUse} */ { block, control, values, state, trigger }) =>
   ({ Block: block, Control: control, Values: values, State: state, Trigger: trigger });
 const accountPath = (/** @type {string | undefined} */ user) => (user === undefined ? "me" : userPath(user));
-const retentionPath = (/** @type {string | undefined} */ room) =>
-  room === undefined ? "retention" : `${roomPath(room)}/retention`;
+/** @type {(room?: string) => "retention" | "rooms/{}/retention"} */
+const retentionPath = (room) => (room === undefined ? "retention" : `${roomPath(room)}/retention`);
 
 export class Calls {
   /**
-   * @param {string} method
-   * @param {string} path
+   * @template {keyof Answers} Method
+   * @template {keyof Answers[Method]} Path
+   * @param {Method} method
+   * @param {Path} path
    * @param {object | string} [body] A string is sent as it is.
    * @param {Query} [query]
+   * @returns {Promise<Answers[Method][Path]>}
    */
   async #call(method, path, body, query) {
     return (await this.#response(method, path, body, query)).json();
   }
 
-  /** @type {(method: string, path: string, body?: object | string, query?: Query) => Promise<any>} */
+  /**
+   * @template {keyof Answers} Method
+   * @template {keyof Answers[Method]} Path
+   * @param {Method} method @param {Path} path @param {object | string} [body] @param {Query} [query]
+   * @returns {Promise<{ headers: Headers, json(): Promise<Answers[Method][Path]> }>}
+   */
   #response(method, path, body, query = {}) {
     const given = Object.fromEntries(Object.entries(query).filter(([, value]) => value !== undefined));
     const options = { method, body: typeof body === "string" ? body : JSON.stringify(body) };
     return /** @type {any} */ (this).request(path, given, options);
   }
 
-  /** Safe to repeat with the same key. @param {string} path @param {string} key @param {object} [body] */
+  /**
+   * Safe to repeat with the same key.
+   * @template {keyof Answers["POST"]} Path
+   * @param {Path} path @param {string} key @param {object} [body]
+   * @returns {Promise<Answers["POST"][Path]>}
+   */
   async #postOnce(path, key, body) {
     const options = { method: "POST", body: JSON.stringify(body), headers: { "Idempotency-Key": key } };
     return (await /** @type {any} */ (this).request(path, {}, options)).json();
@@ -79,21 +82,20 @@ export class Calls {
   /**
    * @param {{ room: string, text: string, at: Date | string, replyTo?: number, threadOnly?: boolean, files?: object[],
    *   key?: string }} message
-   * @returns {Promise<{ ID: number }>}
    */
   schedule({ room, text, at, replyTo, threadOnly, files, key = randomKey() }) {
     const body = { RoomName: room, Message: text, At: at, ReplyTo: replyTo, ThreadOnly: threadOnly, Files: files };
     return this.#postOnce("me/scheduled", key, body);
   }
 
-  /** @param {{ text: string, at: Date | string, key?: string }} note @returns {Promise<{ ID: number }>} */
+  /** @param {{ text: string, at: Date | string, key?: string }} note */
   remind({ text, at, key = randomKey() }) {
     return this.#postOnce("me/reminders", key, { Message: text, At: at });
   }
 
   /** All that wait or have failed. */
   async scheduled() {
-    /** @type {Scheduled[]} */
+    /** @type {import("./protocol.js").Scheduled[]} */
     const found = [];
     for (let hasMore = true; hasMore; ) {
       const response = await this.#response("GET", "me/scheduled", undefined, { after: found.at(-1)?.ID });
@@ -115,7 +117,6 @@ export class Calls {
 
   // ---- groups, the team's emoji, and calls
 
-  /** @returns {Promise<{ Name: string, Users: string[] }[]>} */
   groups() {
     return this.#call("GET", "team/groups");
   }
@@ -125,12 +126,10 @@ export class Calls {
     return this.#call(users ? "PUT" : "DELETE", `team/groups/${part(name)}`, users ? { Users: users } : undefined);
   }
 
-  /** @returns {Promise<{ Name: string, Hash: string }[]>} */
   emoji() {
     return this.#call("GET", "team/emoji");
   }
 
-  /** @returns {Promise<{ URL: string }>} */
   callService() {
     return this.#call("GET", "team/calls");
   }
@@ -140,14 +139,14 @@ export class Calls {
     return this.#call("PUT", "team/calls", { URL: url });
   }
 
-  /** @param {string} room @returns {Promise<{ ID: number, URL: string }>} */
+  /** @param {string} room */
   startCall(room) {
     return this.#postOnce(`${roomPath(room)}/calls`, randomKey());
   }
 
   // ---- slash commands
 
-  /** @param {string} room @returns {Promise<{ Command: string, Bot: string }[]>} */
+  /** @param {string} room */
   commands(room) {
     return this.#call("GET", `${roomPath(room)}/commands`);
   }
@@ -170,7 +169,6 @@ export class Calls {
   /**
    * In a form, a home or an ephemeral message.
    * @param {{ offer: string, operation?: "click" | "submit" | "close" } & ControlUse} use
-   * @returns {Promise<{ Mistakes: Record<string, string>, Closes: "" | "form" | "all" }>}
    */
   useOffer({ offer, operation, ...use }) {
     return this.#call("POST", "me/offers", { Offer: offer, Operation: operation, ...useBody(use) });
@@ -186,17 +184,14 @@ export class Calls {
     return this.#call("POST", `me/bots/${part(bot)}/home`);
   }
 
-  /** @param {{ bot: string, context?: string, thread?: number }} visit @returns {Promise<{ RoomName: string, ID: number }>} */
+  /** @param {{ bot: string, context?: string, thread?: number }} visit */
   openAssistantThread({ bot, context, thread }) {
     return this.#call("POST", `me/bots/${part(bot)}/threads`, { Context: context, Thread: thread });
   }
 
   // ---- for bots: answers that grow
 
-  /**
-   * @param {{ room: string, text?: string, replyTo?: number, threadOnly?: boolean, key?: string }} answer
-   * @returns {Promise<{ ID: number }>}
-   */
+  /** @param {{ room: string, text?: string, replyTo?: number, threadOnly?: boolean, key?: string }} answer */
   startAnswer({ room, text, replyTo, threadOnly, key = randomKey() }) {
     return this.#postOnce(`${roomPath(room)}/answers`, key, { Text: text, ReplyTo: replyTo, ThreadOnly: threadOnly });
   }
@@ -226,12 +221,13 @@ export class Calls {
   /**
    * Like `search`, for the messages that the account has saved.
    * @param {{ limit?: number, before?: number | null }} [page]
+   * @returns {Promise<ResultPage<"me/saved">>}
    */
   async saved({ limit, before } = {}) {
     return resultPage(await this.#response("GET", "me/saved", undefined, pageQuery({ limit, before })));
   }
 
-  /** @param {string} room @returns {Promise<number[]>} The IDs that the account has saved there, ascending. */
+  /** The IDs that the account has saved there, ascending. @param {string} room */
   savedIn(room) {
     return this.#call("GET", `me/saved/${part(room)}`);
   }
@@ -241,6 +237,7 @@ export class Calls {
   /**
    * { results: [{ RoomName, Post, Reason, Read }], next, index }, newest first. `next` is the next page's `before`.
    * @param {{ unread?: boolean, limit?: number, before?: number | null }} [page]
+   * @returns {Promise<ResultPage<"me/inbox"> & { index: number }>}
    */
   async inbox({ unread, limit, before } = {}) {
     const query = { unread: unread || undefined, ...pageQuery({ limit, before }) };
@@ -248,7 +245,7 @@ export class Calls {
     return { ...(await resultPage(response)), index: indexOf(response) };
   }
 
-  /** @returns {Promise<number>} The unread messages of the inbox; at most 100. */
+  /** The unread messages of the inbox; at most 100. */
   async inboxCount() {
     return (await this.#call("GET", "me/inbox/count")).Unread;
   }
@@ -258,10 +255,7 @@ export class Calls {
     return this.#call("POST", "me/read", undefined, { up_to: upTo });
   }
 
-  /**
-   * @param {string} room @param {number[]} ids Of first messages; at most 100. @param {Query} [query] consistency
-   * @returns {Promise<{ threads: MyThread[], index: number }>}
-   */
+  /** @param {string} room @param {number[]} ids Of first messages; at most 100. @param {Query} [query] consistency */
   async myThreads(room, ids, query = {}) {
     const response = await this.#response("GET", `me/threads/${part(room)}`, undefined, { ids: ids.join(), ...query });
     return { threads: await response.json(), index: indexOf(response) };
@@ -270,7 +264,6 @@ export class Calls {
   /**
    * Follows or leaves the thread of a message, or marks its replies as read.
    * @param {MessageKey & { following?: boolean, readId?: number, back?: boolean }} change `back`: a lower mark.
-   * @returns {Promise<{ thread: MyThread, index: number }>}
    */
   async setThread({ room, id, following, readId, back }) {
     const body = { Following: following, ReadID: readId };
@@ -280,7 +273,7 @@ export class Calls {
 
   // ---- rooms
 
-  /** @param {string} room @returns {Promise<string>} Empty if the room has none. */
+  /** Empty if the room has none. @param {string} room */
   async topic(room) {
     return (await this.#call("GET", `${roomPath(room)}/topic`)).Topic;
   }
@@ -289,12 +282,13 @@ export class Calls {
    * { results, next }: the messages of a room that have `Files`, newest first. `next` is the `before` of the next page.
    * @param {string} room
    * @param {{ limit?: number, before?: number | null }} [page]
+   * @returns {Promise<ResultPage<"rooms/{}/files">>}
    */
   async roomFiles(room, { limit, before } = {}) {
     return resultPage(await this.#response("GET", `${roomPath(room)}/files`, undefined, pageQuery({ limit, before })));
   }
 
-  /** @param {string} room @returns {Promise<{ Title: string, Archived: boolean, Announcements: boolean }>} */
+  /** @param {string} room */
   roomSettings(room) {
     return this.#call("GET", `${roomPath(room)}/settings`);
   }
@@ -310,7 +304,6 @@ export class Calls {
   /**
    * One page of those who joined a public room, or are in a private one.
    * @param {string} room @param {{ limit?: number, after?: string }} [page]
-   * @returns {Promise<{ Count: number, Users: string[] }>}
    */
   roomPeople(room, { limit, after } = {}) {
     return this.#call("GET", `${roomPath(room)}/people`, undefined, { limit, after });
@@ -455,7 +448,7 @@ export class Calls {
 
   /** @param {{ id: number, user?: string }} session */
   revokeSession({ id, user }) {
-    return this.#call("DELETE", `${accountPath(user)}/sessions/${Number(id)}`);
+    return this.#call("DELETE", `${accountPath(user)}/sessions/${numeric(id)}`);
   }
 
   /** Without `user`, the current login stays. @param {{ user?: string }} [whose] */
@@ -480,12 +473,12 @@ export class Calls {
 
   /** @param {number} id */
   removeDevice(id) {
-    return this.#call("DELETE", `me/devices/${Number(id)}`);
+    return this.#call("DELETE", `me/devices/${numeric(id)}`);
   }
 
   /** Pushes a test. { Status, Error } tell what the device's service answered. @param {number} id */
   testDevice(id) {
-    return this.#call("POST", `me/devices/${Number(id)}/test`);
+    return this.#call("POST", `me/devices/${numeric(id)}/test`);
   }
 
   /**
@@ -562,7 +555,7 @@ export class Calls {
 
   /** @param {{ user: string, id: number }} hook One of `userHooks`. */
   takeOverHook({ user, id }) {
-    return this.#call("POST", `${userPath(user)}/hooks/${Number(id)}/take-over`);
+    return this.#call("POST", `${userPath(user)}/hooks/${numeric(id)}/take-over`);
   }
 
   /** @param {string} user */
@@ -606,12 +599,12 @@ export class Calls {
 
   // ---- bots
 
-  /** @returns {Promise<Bot[]>} In order of name. */
+  /** In order of name. */
   bots() {
     return this.#call("GET", "team/bots");
   }
 
-  /** @param {{ name: string } & BotSettings} bot @returns {Promise<Bot & BotTokens>} */
+  /** @param {{ name: string } & BotSettings} bot */
   createBot({ name, ...settings }) {
     return this.#call("POST", "team/bots", { Name: name, ...botBody(settings) });
   }
@@ -621,12 +614,12 @@ export class Calls {
     return this.#call("PATCH", botPath(name), { ...botBody(settings), Disabled: disabled });
   }
 
-  /** @param {string} name @returns {Promise<BotStatus>} */
+  /** @param {string} name */
   botStatus(name) {
     return this.#call("GET", `${botPath(name)}/status`);
   }
 
-  /** The old tokens end at once. @param {string} name @returns {Promise<Bot & BotTokens>} */
+  /** The old tokens end at once. @param {string} name */
   renewBotTokens(name) {
     return this.#call("POST", `${botPath(name)}/tokens`);
   }
@@ -717,7 +710,6 @@ export class Calls {
 
   // ---- second factors
 
-  /** @returns {Promise<Factors>} */
   factors() {
     return this.#call("GET", "me/factors");
   }

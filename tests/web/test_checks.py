@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import shutil
 import subprocess
 import sys
@@ -17,6 +18,25 @@ TYPES = [sys.executable, "scripts/js_types.py"]
 
 LISTENER = """/** @param {import("./app.js").App} app */
 export const follow = (app) => app.chat.onFrame("saved", "Saved", (frame) => frame.Saved.ID);
+"""
+READER = """/** @param {import("./app.js").Chat} chat */
+export const read = async (chat) => [
+  (await chat.health()).Verdict,
+  (await chat.saved()).results[0].Post.Message,
+  (await chat.team.invites())[0].ExpiresAt,
+];
+"""
+CALLS = (ROOT / "web/raftchat-calls.js").read_text()
+# tsc names each call of the client that resolves to `any`, as a new one in an exempt file does.
+ALL_TYPED = """import type { Chat } from "./client.js";
+
+type Untyped<Calls> = {
+  [Name in keyof Calls]: Calls[Name] extends (...given: any) => Promise<infer Result>
+    ? 0 extends 1 & Result ? Name : never
+    : never;
+}[keyof Calls];
+type None<Names extends never> = Names;
+export type Checked = None<Untyped<Omit<Chat, "request">> | Untyped<Chat["team"]> | Untyped<Chat["hooks"]>>;
 """
 GOOD = """import { RaftChat } from "./raftchat.js";
 
@@ -37,38 +57,50 @@ def project(tmp_path: Path) -> Path:
     return tmp_path
 
 
-def check(project: Path, command: list[str], name: str, text: str) -> subprocess.CompletedProcess[str]:
-    (project / name).write_text(text)
+def check(project: Path, command: list[str], files: dict[str, str]) -> subprocess.CompletedProcess[str]:
+    for name, text in files.items():
+        (project / name).write_text(text)
     return subprocess.run(command, cwd=project, capture_output=True, text=True, timeout=120)
 
 
 @pytest.mark.parametrize("command", [LINT, TYPES], ids=["lint", "types"])
 def test_a_correct_new_file_passes_although_it_imports_an_exempt_one(project: Path, command: list[str]) -> None:
-    done = check(project, command, "web/new.js", GOOD + LISTENER)
+    done = check(project, command, {"web/new.js": GOOD + LISTENER + READER, "web/typed.d.ts": ALL_TYPED})
     assert done.returncode == 0, done.stdout + done.stderr
 
 
+# By the name of a new file: its text, and a part of the error that it gets.
+LINT_MISTAKES = {
+    "web/unknown-name.js": ("export const home = process.env.HOME;", "no-undef"),
+    "tests/web/unused-name.test.mjs": ("const unused = 1;", "no-unused-vars"),
+}
+TYPE_MISTAKES = {
+    "web/ui/wrong-type.js": ('/** @type {number} */\nexport const count = "one";', "TS2322"),
+    "web/no-annotation.js": ("export const same = (untyped) => untyped;", "TS7006"),
+    "web/misspelt-frame.js": (LISTENER.replace("frame.Saved.ID", "frame.Saved.Id"), "'Id' does not exist"),
+    "web/wrong-flag.js": (LISTENER.replace('"saved"', '"threads"'), "TS2345"),
+    "web/misspelt-answer.js": (READER.replace("Verdict", "Verdikt"), "'Verdikt' does not exist"),
+    "web/misspelt-page.js": (READER.replace("Post.Message", "Post.Text"), "'Text' does not exist"),
+    "web/misspelt-in-exempt-call.js": (READER.replace("ExpiresAt", "EndsAt"), "'EndsAt' does not exist"),
+    "web/unknown-route.js": (CALLS.replace('"team/health"', '"team/helth"'), '"team/helth"'),
+}
+
+
 @pytest.mark.parametrize(
-    ("command", "name", "text", "error"),
-    [
-        (LINT, "web/new.js", "export const home = process.env.HOME;", "no-undef"),
-        (LINT, "tests/web/new.test.mjs", "const unused = 1;", "no-unused-vars"),
-        (TYPES, "web/ui/new.js", '/** @type {number} */\nexport const count = "one";', "TS2322"),
-        (TYPES, "web/new.js", "export const same = (untyped) => untyped;", "TS7006"),
-        (TYPES, "web/new.js", LISTENER.replace("frame.Saved.ID", "frame.Saved.Id"), "'Id' does not exist"),
-        (TYPES, "web/new.js", LISTENER.replace('"saved"', '"threads"'), "TS2345"),
-    ],
-    ids=["unknown name", "unused name in a test", "wrong type", "no annotation", "misspelt field", "wrong flag"],
+    ("command", "mistakes"), [(LINT, LINT_MISTAKES), (TYPES, TYPE_MISTAKES)], ids=["lint", "types"]
 )
-def test_a_mistake_in_a_new_file_fails(project: Path, command: list[str], name: str, text: str, error: str) -> None:
-    done = check(project, command, name, text)
+def test_each_mistake_in_a_new_file_is_reported(project: Path, command: list[str], mistakes: dict) -> None:
+    """One run finds them all, because each run takes seconds."""
+    done = check(project, command, {name: text for name, (text, _) in mistakes.items()})
     assert done.returncode == 1
-    assert name in done.stdout
-    assert error in done.stdout
+    # In both tools, a report begins with the file's name, and its further lines are indented.
+    reports = re.findall(r"^\S.*(?:\n .*)*", done.stdout, re.M)
+    for name, (_, error) in mistakes.items():
+        assert any(name in report and error in report for report in reports), f"{name}:\n{done.stdout}"
 
 
 def test_a_broken_tsconfig_fails(project: Path) -> None:
-    assert check(project, TYPES, "tsconfig.json", '{"compilerOptions": {"strikt": true}}').returncode == 1
+    assert check(project, TYPES, {"tsconfig.json": '{"compilerOptions": {"strikt": true}}'}).returncode == 1
 
 
 def test_only_existing_files_from_before_the_checks_are_exempt() -> None:

@@ -12,8 +12,8 @@ import { icon } from "../ui/icons.js";
 import { html, keyed } from "../ui/render.js";
 import { BotStatuses } from "./status.js";
 
-/** @typedef {import("../raftchat-calls.js").Bot} Bot */
-/** @typedef {Bot & import("../raftchat-calls.js").BotTokens} BotWithTokens */
+/** @typedef {import("../protocol.js").Bot} Bot */
+/** @typedef {import("../protocol.js").BotWithTokens} BotWithTokens */
 /** @typedef {Record<string, string>} Values */
 /** @typedef {import("../app.js").App} App */
 

@@ -5,7 +5,7 @@ import { errorText } from "../text/words.js";
 import { fullText } from "../ui/element.js";
 import { html } from "../ui/render.js";
 
-/** @typedef {import("../raftchat-calls.js").BotStatus} BotStatus */
+/** @typedef {import("../protocol.js").BotStatus} BotStatus */
 
 const PAUSE_MS = 4000;
 const LISTED_MAX = 30; // further bots are asked for only in their dialog

@@ -8,7 +8,7 @@ import { html, keyed } from "../ui/render.js";
 import { FactorDialogs } from "./dialogs.js";
 import { whyNoPasskeys } from "./support.js";
 
-/** @typedef {import("../raftchat-calls.js").Factors} Factors */
+/** @typedef {import("../protocol.js").MyFactors} Factors */
 
 const FEW_CODES = 3;
 

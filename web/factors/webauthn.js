@@ -24,6 +24,7 @@ async function answerOf(asked, fields) {
 
 /** Resolves to { ID, RecoveryCodes }. @param {Chat} chat @param {{ password: string, label: string }} given */
 export async function addPasskey(chat, { password, label }) {
+  /** @type {{ Options: any }} WebAuthn defines these, not the API. */
   const { Options: options } = await chat.beginPasskey(password);
   const publicKey = {
     ...options,
@@ -37,6 +38,7 @@ export async function addPasskey(chat, { password, label }) {
 
 /** Lets a passkey sign a new challenge. The result is good for one login. @param {Chat} chat */
 export async function askPasskey(chat) {
+  /** @type {{ Options: any }} WebAuthn defines these, not the API. */
   const { Options: options } = await chat.beginPasskeyLogin();
   const publicKey = { ...options, challenge: bytesOf(options.challenge) };
   return answerOf(navigator.credentials.get({ publicKey }), ["clientDataJSON", "authenticatorData", "signature"]);

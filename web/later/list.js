@@ -20,7 +20,7 @@ import { askWhen, NOW } from "./when.js";
 
 const SHOWN_MAX = 200;
 
-/** @typedef {import("../raftchat-calls.js").Scheduled} Item */
+/** @typedef {import("../protocol.js").Scheduled} Item */
 
 /** @type {import("../app.js").App} */
 let app;

@@ -8,8 +8,8 @@ import { Form } from "../ui/form.js";
 import { html } from "../ui/render.js";
 import { obstacle, OBSTACLES } from "./support.js";
 
-/** @typedef {{ Origin: string, Devices: number, Failing: number, Error: string, FailedAt: string | null }} Service */
-/** @typedef {{ On: boolean, Contact: string, Allowed: string[], Services: Service[] }} Settings */
+/** @typedef {import("../protocol.js").PushService} Service */
+/** @typedef {import("../protocol.js").TeamPush} Settings */
 
 const NOT_YOURS = { detail: "Your account is not an administrator's." };
 const CONTACT = {
@@ -86,7 +86,7 @@ export class PushesPage {
     const form = this.#form;
     if (this.#refusal) return refusalView("pushes", this.#refusal);
     if (!this.#settings) return form.status();
-    const { On, Contact, Allowed, Services } = this.#settings;
+    const { On, Contact, Allowed, Services } = /** @type {Required<Settings>} */ (this.#settings);
     return html`
       <h2>Push services</h2>
       <p class="help">The leader sends each push, encrypted, to the service of the person's browser.</p>

@@ -24,7 +24,7 @@ export async function findUsers(chat, text, limit, signal) {
   // Older nodes ignore `contains`, so the pages are filtered here too.
   const users = matching(page.users, text);
   while (page.more && users.length < limit && !signal?.aborted) {
-    page = await chat.users({ ...query, after: page.users.at(-1).User });
+    page = await chat.users({ ...query, after: page.users.at(-1)?.User });
     users.push(...matching(page.users, text));
   }
   // Only the server knows which account a name in look-alike letters collides with.

@@ -13,7 +13,7 @@ const RETRY_MS = 5000;
 
 /**
  * @typedef {{ ID: number, User: string, PostedAt: string, Thread?: number, ThreadOnly?: boolean, Replies?: number }} Message
- * @typedef {import("../raftchat-calls.js").MyThread} MyThread
+ * @typedef {import("../protocol.js").MyThread} MyThread
  * @typedef {{ following?: boolean, readID: number, isBack?: boolean }} Place `isBack`: it may lie below "all read".
  * @typedef {object} Known What the cluster said of a thread at a log index.
  * @property {MyThread} thread
