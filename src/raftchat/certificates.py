@@ -216,7 +216,7 @@ def _time(der: bytes, at: int) -> datetime:
 def _inside(der: bytes, at: int, tag: int) -> tuple[int, int]:
     """Start and end of the content of the DER value at offset `at` (X.690, 8.1)."""
     if der[at] != tag:
-        raise ValueError(f"type {der[at]:#x} where {tag:#x} belongs")
+        raise ValueError(f"expected DER tag {tag:#x}, found {der[at]:#x}")
     size = der[at + 1]
     start = at + 2
     if size >= 0x80:

@@ -51,5 +51,5 @@ def test_a_registration_inside_a_team_command_needs_its_act():
     assert isinstance(TeamAct.parse(command), AcceptInvite)
     value = orjson.loads(command.value)
     del value["Register"]["Act"]
-    with pytest.raises(ValueError, match="member Act"):
+    with pytest.raises(ValueError, match="field Act"):
         TeamAct.parse(command._replace(value=orjson.dumps(value)))

@@ -55,7 +55,7 @@ def test_session_that_expired_during_downtime_is_revoked_at_once_unless_the_node
     assert store.state.accounts.sessions == {}
 
 
-def test_a_leap_of_the_clock_ends_none(tmp_path: Path) -> None:
+def test_clock_jump_expires_no_session(tmp_path: Path) -> None:
     store = with_sessions(tmp_path, HOUR_MS)
     store.clock.wall_offset_ms += 5 * HOUR_MS
     store.rounds(5, ms=1000)

@@ -43,7 +43,7 @@ def test_only_an_administrators_login_creates_a_link_and_it_expires(office: Offi
     assert code_of(client.post("/login/reset", json={"Code": code, "Password": NEW})) == "reset_link_expired"
 
 
-def test_taken_name_tells_the_way_in(office: Office) -> None:
+def test_name_taken_error_says_how_to_log_in(office: Office) -> None:
     root = member(office.worker, "root", Role="admin")
     invite = office.worker.client.post("/invites", json={}, headers=bearer(root)).json()["URL"][-32:]
     office.commit(accounts.register("ann", ""))

@@ -78,7 +78,7 @@ class Extent:
 
 
 def in_copy(copy: Copy, found: Contents) -> Extent | None:
-    """None: no state can be restored from the copy. Raises OSError."""
+    """Find how far the copy reaches, and what it lacks. Return None if it has no restorable state. Raises OSError."""
     candidate = next((candidate for candidate in copy.candidates() if _has_its_records(candidate, found)), None)
     if candidate is None:
         return None

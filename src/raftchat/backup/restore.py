@@ -186,7 +186,7 @@ class _Attempts:
         raise self._failure(f"; {_ADVICE}" if self._rejections or copy.has_damaged_table else "")
 
     def _up_to(self, view: CopyView, copy: Copy, index: int, because: str) -> Restored | None:
-        """None: no candidate can end at this entry."""
+        """Restore the copy only up to entry `index`. Return None if no candidate can end there."""
         for candidate in copy.candidates():
             short = None if candidate.lost else shortened(copy, candidate, index, because)
             if short is not None and (restored := self._try(view, copy, short)) is not None:
@@ -216,7 +216,7 @@ class _Attempts:
     def _try(
         self, view: CopyView, copy: Copy, candidate: RecoveryCandidate, *, incomplete: bool = False
     ) -> Restored | None:
-        """None: the candidate was rejected."""
+        """Write the new directory from one candidate. Return None if the candidate was rejected."""
         restored, _ = beside_failures(
             lambda failed: self._write(view, copy, candidate, sorted({*self._without, *failed}), incomplete=incomplete),
             self._tolerated,

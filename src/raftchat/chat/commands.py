@@ -103,7 +103,7 @@ def parse_change(kind: int, key: bytes, value: bytes) -> MessageChange:
         new_bots = convert(given.pop("NewBots", ()), tuple[int, ...])
         members |= {name: MEMBERS[name] for name in members_of(given)} | {"User": str, "Message": str}
     if {name: type(member) for name, member in given.items()} != members or given["ID"] < 1 or given["By"] < 0:
-        raise ValueError(f"a change of a message has the members {', '.join(members)}")
+        raise ValueError(f"a change of a message must have the fields {', '.join(members)}")
     about = given["ID"], given["By"], given.get("User", ""), given.get("Message")
     return MessageChange(*about, "Streaming" in given, new_bots)
 
@@ -149,7 +149,7 @@ def parse_trims(key: bytes, value: bytes) -> list[RoomTrim]:
             and min(trim.messages, trim.bytes) > 0
             and trim.first_id in (0, trim.floor)
         ):
-            raise ValueError("a trim raises the floor to the first message that stays")
+            raise ValueError("a trim must raise the floor to the first message that stays")
     return trims
 
 
@@ -160,7 +160,7 @@ def parse_remove(key: bytes, value: bytes) -> int | None:
         return None
     given = _object(value)
     if given.keys() != {"IfLastID"} or type(last_id := given["IfLastID"]) is not int or last_id < 1:
-        raise ValueError("a conditional removal has the member IfLastID alone, an ID")
+        raise ValueError("a conditional removal must have only the field IfLastID, with an ID")
     return last_id
 
 
@@ -172,9 +172,9 @@ def parse_retention(key: bytes, value: bytes) -> RetentionChange:
     given = _object(value)
     if_unset, by_owner = given.pop("IfUnset", False), given.pop("ByOwner", False)
     if type(if_unset) is not bool or (key and if_unset):
-        raise ValueError("IfUnset is true or false, and for the cluster's policy alone")
+        raise ValueError("IfUnset must be true or false, and is only for the cluster's policy")
     if type(by_owner) is not bool or (by_owner and not key):
-        raise ValueError("ByOwner is true or false, and for a room's policy alone")
+        raise ValueError("ByOwner must be true or false, and is only for a room's policy")
     return RetentionChange(replace(Policy.from_json(given, cluster=not key), by_owner=by_owner), if_unset)
 
 

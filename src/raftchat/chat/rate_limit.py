@@ -13,7 +13,7 @@ class RateLimit:
 
     def __init__(self, rate_per_s: float, burst: float, keys_max: int = 100_000) -> None:
         if rate_per_s <= 0 or burst < 1 or keys_max < 1:
-            raise ValueError("a rate above 0, a burst of at least 1, and room for at least one key")
+            raise ValueError("expected a rate above 0, a burst of at least 1, and room for at least one key")
         self._rate_per_s = rate_per_s
         self._burst = burst
         self._keys_max = keys_max

@@ -178,7 +178,10 @@ def _check(options: dict[str, Any]) -> None:
 
 
 def _join(token: JoinToken, peer_url: str | None, data_dir: str, *, dry_run: bool) -> Join | None:
-    """None: this token has installed the node already. Checks first all that could fail after the token is used."""
+    """Prepare to join with `token`. Return None if it has installed the node already.
+
+    Whatever could fail after the token is used up is checked first.
+    """
     if dry_run:
         raise click.UsageError("--dry-run cannot show the files without using up the token")
     _require_installable()

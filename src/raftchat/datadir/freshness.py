@@ -39,7 +39,7 @@ def is_fresh(data_dir: str) -> bool | None:
 
 
 def _ask(data_dir: str) -> bool | None:
-    """None: there is no node to ask."""
+    """Ask the directory's running node whether it is up to date. Return None if there is no node to ask."""
     with socket.socket(socket.AF_UNIX) as sock:
         sock.settimeout(WAIT_S)
         try:

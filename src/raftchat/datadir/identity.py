@@ -153,7 +153,7 @@ def store(directory: str, identity: Identity) -> None:
 
 
 def load(directory: str) -> Identity | None:
-    """None: the directory has never been a node's. Raises CorruptFile, StorageError, OSError."""
+    """Read the directory's identity, or None if no node has used it. Raises CorruptFile, StorageError, OSError."""
     path = os.path.join(directory, FILE_NAME)
     try:
         with open(path, "rb") as file:

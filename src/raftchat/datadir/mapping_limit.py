@@ -27,7 +27,7 @@ _REMEDY = (
 
 
 def limit(proc: str = PROC) -> int:
-    """0: unknown."""
+    """Return how many memory mappings the kernel allows a process, or 0 if that is unknown."""
     try:
         with open(os.path.join(proc, "sys/vm/max_map_count"), "rb") as file:
             return int(file.read())

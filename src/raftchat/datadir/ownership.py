@@ -37,7 +37,7 @@ def hard_state_path(data_dir: str) -> str:
 
 
 def _ask_nobody(url: str) -> ClusterView:
-    raise ConnectionError(f"{url} is not asked")
+    raise ConnectionError(f"cannot query {url}: no peer client was given")
 
 
 def examine(data_dir: str, node_id: int, urls: Sequence[str], ask: Ask = _ask_nobody) -> Identity | None:

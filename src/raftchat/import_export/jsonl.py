@@ -70,7 +70,7 @@ class JsonlReader:
         return self._archive.open(os.path.join(os.path.dirname(self._name), path))
 
     def unused(self, opened: Iterable[str]) -> Iterable[str]:
-        """None: the lines may be anybody's, in a folder with other things."""
+        """Report no file as unused, because the export may lie in a folder with unrelated files."""
         return ()
 
     def _line(self, line: dict[str, Any], number: int) -> Iterator[Item]:

@@ -73,12 +73,13 @@ def decode_result(data: bytes | memoryview) -> ChangeResult:
     """Raises ValueError for malformed data."""
     fields = _fields(data, {"Code", "Detail"})
     if not all(isinstance(value, str) for value in fields.values()):
-        raise ValueError("code and detail are texts")
+        raise ValueError("Code and Detail must be strings")
     return ChangeResult(str(fields["Code"]), str(fields["Detail"]))
 
 
 def _fields(data: bytes | memoryview, names: set[str]) -> dict[str, object]:
     fields = orjson.loads(data)
     if not isinstance(fields, dict) or fields.keys() != names:
-        raise ValueError(f"an object of {', '.join(sorted(names))}")
+        *others, last = sorted(names)
+        raise ValueError(f"expected a JSON object with the fields {', '.join(others)} and {last}")
     return fields

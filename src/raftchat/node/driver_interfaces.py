@@ -42,7 +42,7 @@ class Network(Protocol):
     """The connections to the other members. Sending never blocks, and delivery is not guaranteed."""
 
     def send(self, to: int, message: AnyMessage) -> bool:
-        """False: it was not sent and will not be."""
+        """Send a message to node `to`. Return False if it was not sent and will not be."""
 
     def connected(self, peer: int) -> bool: ...
     def flush(self) -> None: ...

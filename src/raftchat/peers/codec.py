@@ -373,7 +373,7 @@ def _check_membership(data: bytes | memoryview) -> None:
     for url in membership.members.values():
         parts = urlsplit(url)
         if parts.scheme not in ("http", "https") or not parts.hostname or parts.port == 0:
-            raise ValueError(f"a member at {url[:100]!r}")
+            raise ValueError(f"a member has an invalid URL: {url[:100]!r}")
 
 
 def _request_vote(sender: int, f: Fields, _: memoryview) -> PeerMessage:

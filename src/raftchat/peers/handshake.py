@@ -273,7 +273,10 @@ class Accepted:
         self._wants_body = True
 
     def feed(self, data: bytes) -> Welcome | Refused | Answered | Continue | None:
-        """None: more is needed. Raises HandshakeFailed when the connection ended without a request."""
+        """Take received bytes, and return the handshake's next step, or None if more bytes are needed.
+
+        Raises HandshakeFailed when the connection ended without a request.
+        """
         try:
             return self._feed(data)
         except HandshakeFailed:
@@ -314,7 +317,7 @@ class Accepted:
     # Authentication
 
     def _authenticate(self, request: h11.Request, target: str) -> Continue | Refused | None:
-        """None: the peer has proved the key, or neither side has one."""
+        """Challenge or refuse the peer. Return None if it has proved the cluster key, or neither side has one."""
         headers = fields(request)
         if self._keys is None:
             if NONCE not in headers:

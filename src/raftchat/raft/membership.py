@@ -95,7 +95,7 @@ class Membership:
         """Inverse of `encode`. Raises ValueError for anything else."""
         fields = orjson.loads(data)
         if not isinstance(fields, dict) or fields.keys() - {"Promoting"} != {"Voters", "Learners"}:
-            raise ValueError("a membership has Voters and Learners, and may have Promoting")
+            raise ValueError("a membership must have Voters and Learners, and may have Promoting")
         promoting = _ascending(fields["Promoting"]) if "Promoting" in fields else frozenset[int]()
         return cls(_by_number(fields["Voters"]), _by_number(fields["Learners"]), promoting)
 
@@ -115,13 +115,13 @@ def _by_text(nodes: Mapping[int, str]) -> dict[str, str]:
 
 def _by_number(nodes: object) -> dict[int, str]:
     if not isinstance(nodes, dict) or not all(isinstance(url, str) for url in nodes.values()):
-        raise ValueError("members are an object of node id to URL")
+        raise ValueError("expected a JSON object that maps node ids to URLs")
     return {int(node): url for node, url in nodes.items()}
 
 
 def _ascending(nodes: object) -> frozenset[int]:
     if not isinstance(nodes, list) or not nodes or not all(type(node) is int for node in nodes):
-        raise ValueError("Promoting is a list of node ids, and left out if there is none")
+        raise ValueError("Promoting must be a list of node ids, or left out if there is none")
     if nodes != sorted(set(nodes)):
         raise ValueError("Promoting must be ascending")
     return frozenset(nodes)

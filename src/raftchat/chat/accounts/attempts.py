@@ -31,7 +31,7 @@ class Window:
 
     def __init__(self, limit: int, window_s: float, keys_max: int = KEYS_MAX) -> None:
         if limit < 1 or window_s <= 0 or keys_max < 1:
-            raise ValueError("a limit of at least 1, a time, and room for at least one key")
+            raise ValueError("expected a limit of at least 1, a window above 0 s, and room for at least one key")
         self._limit = limit
         self._window_s = window_s
         self._keys_max = keys_max

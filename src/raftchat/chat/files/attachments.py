@@ -117,9 +117,9 @@ def sizes_of(attachments: list[Any]) -> dict[str, int]:
     sizes = {}
     for each in attachments:
         if type(each) is not dict:
-            raise ValueError("a file is an object")
+            raise ValueError("each file must be a JSON object")
         for digest, size in [("Hash", "Size"), *([("Preview", "PreviewSize")] if "Preview" in each else [])]:
             if not is_digest(each.get(digest)) or not is_size(each.get(size)):
-                raise ValueError(f"a file has {digest} and {size}")
+                raise ValueError(f"each file must have a valid {digest} and {size}")
             sizes[each[digest]] = each[size]
     return sizes

@@ -38,7 +38,7 @@ class SetPicture(Requested):
 
     def __post_init__(self) -> None:
         if (self.hash is None) != (self.size is None):
-            raise ValueError("a picture has both Hash and Size, or neither")
+            raise ValueError("a picture must have both Hash and Size, or neither")
 
     @property
     def file(self) -> tuple[str, int] | None:

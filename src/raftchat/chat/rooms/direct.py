@@ -64,7 +64,7 @@ def open_direct(key: bytes, accounts: Iterable[int]) -> Command:
 
 def _people(given: Any) -> People:
     if type(given) is not list or any(type(id) is not int for id in given) or given != sorted(set(given)):
-        raise ValueError("the people of a direct room are account IDs, ascending")
+        raise ValueError("the people of a direct room must be account IDs in ascending order")
     if not PEOPLE_MIN <= len(given) <= PEOPLE_MAX:
         raise ValueError(f"a direct room has {PEOPLE_MIN} to {PEOPLE_MAX} people")
     return tuple(given)

@@ -30,7 +30,7 @@ class TeamAct(Requested, tag_field="Act"):
         given = super().parse(entry)
         # msgspec lets a nested class leave out its tag. Older nodes halt at that.
         if isinstance(given, SetUp | AcceptInvite) and "Act" not in orjson.loads(entry.value)["Register"]:
-            raise ValueError("a registration has the member Act")
+            raise ValueError("a registration must have the field Act")
         return given
 
 

@@ -178,7 +178,10 @@ class _Repair:
     # 1. Gaps
 
     def _fill_gaps(self) -> bool:
-        """False: the others have compacted entries that a start replays. Raises CorruptLog for a lost segment."""
+        """Replace damaged records with those of the other members.
+
+        Return False if the others have compacted entries that a start replays. Raises CorruptLog for a lost segment.
+        """
         live, snapshot_index = closed_log.live_segments(self._log_directory), max(self._snapshot_indexes(), default=0)
         for file, following in zip(live, [*live[1:], None], strict=False):
             is_replayed = following is None or following.base_index > snapshot_index + 1
@@ -311,7 +314,7 @@ class _Repair:
         raise Unrepaired(f"no member has sent a snapshot from entry {index} on")
 
     def _receive(self, peer: int, index: int) -> Manifest | None:
-        """None: the transfer has stopped making progress."""
+        """Fetch a snapshot from `peer`. Return None if the transfer has failed or stopped making progress."""
         manifests: list[Manifest] = []
         own, url = self._own, self._urls[peer]
         receiver = SnapshotReceiver(

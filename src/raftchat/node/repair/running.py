@@ -209,7 +209,7 @@ class Repairer:
         return ""
 
     def _survey(self, path: str, on_bytes: OnBytes = lambda count: None, *, from_disk: bool) -> Survey | None:
-        """None: the segment is not live any more."""
+        """Check a segment for damage. Return None if it is no longer part of the log."""
         committed = self._node.committed()
         segment = next((each for each in committed.segments if each.path == path), None)
         if segment is None:
@@ -264,7 +264,7 @@ class Repairer:
         return False
 
     def _repair_segment(self, path: str) -> bool:
-        """True: the gaps were filled in place. False: compaction is to replace the segment."""
+        """Repair a segment. Return True if its gaps were filled in place, and False if compaction is to replace it."""
         repairs = self._node.repairs
         if path in repairs.rewrites or (found := self._gaps(path)) is None:
             return False

@@ -55,7 +55,7 @@ class Examination:
         self._decode(piece, is_last=False)
 
     def result(self, digest: str) -> Checksums | None:
-        """None: the pieces are not those of this file."""
+        """Return the pieces' checksums, or None if the pieces together do not have the hash `digest`."""
         self._decode(b"", is_last=True)
         return Checksums(bytes(self._checksums), self._is_utf8) if self._hash.hexdigest() == digest else None
 

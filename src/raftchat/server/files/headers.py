@@ -51,7 +51,10 @@ def has_tag(if_none_match: bytes | None, tag: bytes) -> bool:
 
 
 def wanted_range(header: bytes | None, size_bytes: int) -> range | None:
-    """None: the whole file, as for several ranges or a malformed one (RFC 9110, 14.2). Raises Problem."""
+    """Return the bytes that a `Range` header asks for. Raises Problem.
+
+    None means the whole file, as for several ranges or a malformed one (RFC 9110, 14.2).
+    """
     found = _RANGE.fullmatch((header or b"").strip())
     first, last = found.groups() if found else (b"", b"")
     if not (first or last) or (first and last and int(first) > int(last)):

@@ -102,7 +102,7 @@ class FileReader:
         return data
 
     async def _own_piece(self, number: int, accepts: Callable[[bytes], bool]) -> bytes | None:
-        """None: this node's copy is missing or damaged."""
+        """Read one piece from this node's copy of the file. Return None if that copy is missing or damaged."""
         damaged = self._damaged = self._known.damaged_copy(self._digest) or self._damaged
         stamp, data = await asyncio.to_thread(self._read_copy, self._part(number), accepts, damaged)
         if data is None and stamp and stamp not in (damaged, self._known.damaged_copy(self._digest)):

@@ -39,7 +39,7 @@ def without_bom(body: bytes) -> bytes:
 
 
 def why_not_utf8(body: bytes) -> str | None:
-    """None: it is UTF-8."""
+    """Explain to the client why its body is not UTF-8. Return None if it is."""
     if b"\0" in body[:2] or body.startswith((BOM_UTF16_LE, BOM_UTF16_BE)):
         return "The body is UTF-16; save it, or send it, as UTF-8"
     if body.startswith(b"\x1f\x8b"):

@@ -35,7 +35,7 @@ class Person:
 
     @property
     def role(self) -> Role | None:
-        """None: the provider has no say in it."""
+        """Return the role that the person's groups give, or None without `--oidc-admin-group`."""
         if not self._config.oidc_admin_group:
             return None
         return Role.ADMIN if self._config.oidc_admin_group in self._groups else Role.MEMBER

@@ -18,7 +18,7 @@ Until = Annotated[
 
 
 async def checked_end_ms(services: Services, session: Session | None, role: Role, until: str | None = None) -> int:
-    """0: no end. Also waits until all nodes know the role. Raises Problem."""
+    """Return when the access ends, or 0 for never. Waits until all nodes know the role. Raises Problem."""
     if role is Role.EXTERNAL:
         await services.require_level(externals.LEVEL)
     if until is None:

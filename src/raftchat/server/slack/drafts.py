@@ -124,7 +124,10 @@ def linked_files(call: Call, room: bytes, draft: Draft, *, is_keyed: bool = Fals
 
 
 def _name(linked: str, upload: Json) -> str:
-    """The same bytes may have been uploaded under several names."""
+    """Return the file name from the link, or the upload's name if that one is invalid.
+
+    The link comes first, because the same bytes may have been uploaded under several names.
+    """
     try:
         return checked_name(linked.rstrip(".,;:!*~"))
     except Refused:

@@ -278,7 +278,7 @@ def is_token(payload: str | bytes) -> bool:
 
 
 def token_of(payload: str | bytes) -> bytes | None:
-    """None: the frame is something else. Raises Problem as `parsed`."""
+    """Return the token of a `Token` frame, or None for any other frame. Raises Problem as `parsed` does."""
     if not is_token(payload):
         return None
     body = parsed(payload)

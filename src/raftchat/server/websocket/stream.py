@@ -328,7 +328,7 @@ def _feed_takes(subscription: Subscription, takers: dict[str, Feed], payload: st
 
 
 async def _next_frame(receive: Receive) -> str | bytes | None:
-    """None: the socket has closed."""
+    """Wait for the client's next frame. Return None if the socket has closed."""
     message = await receive()
     if message["type"] == "websocket.disconnect":
         return None
