@@ -2,7 +2,7 @@
 
 const ANSWER_MS = 5_000; // a node may hold a mark for a second
 
-/** @typedef {{ room: { Name: string, ReadID: number }, index: number }} Answer */
+/** @typedef {{ room: import("./protocol.js").MyRoom, index: number }} Answer */
 /** @typedef {{ room: string, id: number, end: (answer: Answer | null) => void }} Waiting */
 
 export class SocketMarks {
@@ -46,7 +46,7 @@ export class SocketMarks {
     for (const mark of this.#waiting) if (mark.room === Name && mark.id <= ReadID) mark.end(answer);
   }
 
-  /** @param {{ RoomName: string, ID: number }} read */
+  /** @param {import("./protocol.js").ReadMark} read */
   refused({ RoomName, ID }) {
     for (const mark of this.#waiting) if (mark.room === RoomName && mark.id <= ID) mark.end(null);
   }

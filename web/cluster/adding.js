@@ -8,7 +8,7 @@ export class AddingSection {
   #app;
   #draw;
   #form;
-  /** @type {{ Token: string, ExpiresAt: string, LocalOnly: boolean } | null} */
+  /** @type {import("../protocol.js").NewJoinToken | null} */
   #made = null;
   #resets = 0;
 

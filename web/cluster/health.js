@@ -3,11 +3,8 @@
 import { momentText } from "../ui/element.js";
 import { html } from "../ui/render.js";
 
-/** @typedef {{ Code: string, Detail: string, Remedy: string, Node?: number | null, Since?: string }} Problem */
-/**
- * @typedef {{ Verdict: "ok" | "warning" | "critical", Survives: number, Problems: Problem[], Hints: Problem[],
- *   Backups: { Node: number, Time: string }[] }} Health
- */
+/** @typedef {import("../protocol.js").HealthHint & Partial<import("../protocol.js").HealthProblem>} Problem */
+/** @typedef {import("../protocol.js").ClusterHealth} Health */
 
 /** @param {Health} health */
 function verdictText({ Verdict, Survives }) {

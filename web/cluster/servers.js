@@ -6,7 +6,7 @@ import { icon } from "../ui/icons.js";
 import { html } from "../ui/render.js";
 
 /** @typedef {import("./health.js").Health} Health */
-/** @typedef {{ ID: number, URL: string, Disk?: { FreeBytes: number, SizeBytes: number } }} Member */
+/** @typedef {import("../protocol.js").Member} Member */
 
 /** @param {Member} member */
 function diskView({ ID, Disk }) {

@@ -5,16 +5,8 @@ import { momentText } from "../ui/element.js";
 import { Form } from "../ui/form.js";
 import { html, keyed } from "../ui/render.js";
 
-/** @typedef {{ User: string, Owner?: boolean, External?: boolean, Bot?: boolean }} Person */
-/**
- * @typedef {object} Room
- * @property {string} Name
- * @property {boolean} Private
- * @property {number} Messages
- * @property {string | null} DeletedBy
- * @property {string} ExpiresAt
- * @property {Person[]} [People]
- */
+/** @typedef {import("../protocol.js").TrashedRoomPerson} Person */
+/** @typedef {import("../protocol.js").TrashedRoom} Room */
 
 const NO_END = "9999-";
 

@@ -96,7 +96,7 @@ export class FactorDialogs {
     });
   }
 
-  /** @param {{ ID: number, Label: string }} passkey */
+  /** @param {import("../protocol.js").Passkey} passkey */
   removePasskey({ ID, Label }) {
     this.#confirm({
       title: "Remove this passkey?",

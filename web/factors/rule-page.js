@@ -11,7 +11,7 @@ const NAMES_MAX = 200;
 export class LoginRulesPage {
   #chat;
   #form;
-  /** @type {{ Required: string, Missing: string[] } | null} */
+  /** @type {import("../protocol.js").FactorRuleStatus | null} */
   #rule = null;
   /** @type {any} */
   #refusal = null;

@@ -10,7 +10,7 @@ import { addDialog } from "./parts.js";
 
 const LOOK_MS = 60_000;
 
-/** @typedef {{ RoomName: string, Post: { ID: number }, parts?: unknown }} Result */
+/** @typedef {import("../protocol.js").Found & { parts?: unknown }} Result */
 /** @typedef {import("../app.js").App} App */
 
 export class SavedDialog {

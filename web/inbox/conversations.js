@@ -7,7 +7,7 @@ const SHOWN_WHEN_READ = 3; // items
 
 /**
  * @typedef {import("../protocol.js").Message} Message
- * @typedef {{ RoomName: string, Post: Message, Reason: "direct" | "mention" | "reply", Read: boolean }} Item
+ * @typedef {import("../protocol.js").InboxItem} Item
  * @typedef {{ key: string, room: string, thread: number, items: Item[] }} Conversation Its items are ascending.
  */
 

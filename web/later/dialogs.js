@@ -67,7 +67,7 @@ export function remindOfNote(app, typed, done) {
   askWhen({ title: "Remind me", yes: "Remind me", about, text: { label: "Note", value: note }, at: understood, focus, save, failed: app.notice });
 }
 
-/** @param {App} app @param {string} room @param {{ ID: number, Message: string }} message */
+/** @param {App} app @param {string} room @param {Pick<import("../protocol.js").Message, "ID" | "Message">} message */
 export function remindOfMessage(app, room, message) {
   const save = async (/** @type {Date} */ remindAt) => {
     await app.chat.save({ room, id: message.ID, remindAt });

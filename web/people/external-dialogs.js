@@ -50,7 +50,6 @@ const deletedView = (rooms) => rooms.length > 0 && html`<fieldset class="invite-
 
 /** @param {App} app @param {string} user @param {string[]} rooms in the trash */
 async function takeDeletedAway({ chat }, user, rooms) {
-  /** @type {{ Name: string, Private: boolean }[]} */
   const trash = rooms.length ? await chat.trash() : [];
   for (const room of rooms) {
     const isPrivate = trash.some(({ Name, Private }) => Name === room && Private);
@@ -101,7 +100,7 @@ export function inviteExternal(app, created) {
 
 /**
  * Makes an account external, or changes an external one.
- * @param {App} app @param {{ User: string, Role: string, Until?: string, Rooms?: string[], RoomsInTrash?: string[] }} account
+ * @param {App} app @param {import("../protocol.js").AccountWithSessions} account
  * @param {() => void} changed
  */
 export function editExternal(app, { User: user, Role, Until, Rooms = [], RoomsInTrash = [] }, changed) {

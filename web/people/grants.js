@@ -5,10 +5,7 @@ import { momentText } from "../ui/element.js";
 import { Form } from "../ui/form.js";
 import { html, keyed } from "../ui/render.js";
 
-/**
- * @typedef {{ ID: string, Kind: string, Description: string, CreatedAt: string | null, StoppedBy: string[],
- *   Orphaned: boolean }} Grant
- */
+/** @typedef {import("../protocol.js").Grant} Grant */
 /** @typedef {import("../app.js").App} App */
 
 const ABOUT = "Revoke what a thief or a leaver may still use. For a bot that you need, create new tokens instead.";
@@ -26,7 +23,7 @@ export const lossView = (title, lines) => lines.length > 0 && html`<div class="l
 
 /**
  * Call it before a change. `notice` belongs into the question, and `after()` shows what still works, if anything does.
- * @param {App} app @param {string} user @param {string} change As in `StoppedBy`.
+ * @param {App} app @param {string} user @param {Grant["StoppedBy"][number]} change
  */
 export async function foresee(app, user, change, title = "This also stops:") {
   /** @type {Grant[] | null} An older node cannot list them, and the change must work all the same. */
@@ -53,7 +50,7 @@ export async function showGrants(app, user, change = "", before = []) {
   const now = await (change ? listing.catch(() => []) : listing);
   const all = new Map(now.map((grant) => [grant.ID, grant]));
   for (const grant of before) if (!all.has(grant.ID)) all.set(grant.ID, grant);
-  const left = [...all.values()].filter(({ StoppedBy }) => !StoppedBy.includes(change));
+  const left = [...all.values()].filter(({ StoppedBy }) => !(/** @type {string[]} */ (StoppedBy).includes(change)));
   if (!change || left.length) (dialog ??= new GrantsDialog(app)).show(user, left, Boolean(change));
 }
 

@@ -7,7 +7,7 @@ import { lossView } from "./grants.js";
 
 const KEEPS_URL = "A hook that you take over keeps its secret URL, which they may still know.";
 
-/** @typedef {{ ID: number, RoomName: string, Label: string, Target: string | null, MayTake: boolean }} Hook */
+/** @typedef {import("../protocol.js").AccountHook} Hook */
 
 /** @param {Hook} hook */
 function hookView({ ID, RoomName, Label, Target, MayTake }) {
@@ -41,7 +41,7 @@ async function hookChoice(chat, user) {
  */
 export async function deleting(chat, user, remove) {
   const hooks = await hookChoice(chat, user);
-  /** @type {{ RoomName: string, Messages: number, Direct: boolean }[] | null} */
+  /** @type {import("../protocol.js").SoleRoom[] | null} */
   const rooms = await chat.soleRooms(user).catch(() => null);
   const names = rooms?.map(({ RoomName, Messages, Direct }) =>
     `${Direct ? "Notes or direct messages" : `#${RoomName}`} (${countText(Messages, "message")})`);

@@ -8,15 +8,7 @@ import { html, keyed } from "../ui/render.js";
 import { LOSSES } from "./loss.js";
 import { obstacle, OBSTACLES } from "./support.js";
 
-/**
- * @typedef {object} Listed
- * @property {number} ID
- * @property {string} Service
- * @property {string} Login
- * @property {boolean} Current
- * @property {string | null} TriedAt
- * @property {string} Error
- */
+/** @typedef {import("../protocol.js").Device} Listed */
 
 const DAYS = ["monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday"];
 const REMOVED = "Removed. It comes back when the chat is opened there. To prevent that, revoke its login under Account.";

@@ -14,8 +14,8 @@ import { html, keyed } from "../ui/render.js";
 const PAGE_SIZE = 100;
 const NO_FILTERS = { contains: "", by: "", first: "", last: "" };
 
-/** @typedef {{ ID: number, At: string, By: string, From: string, What: string, Of: string, Detail?: string, Values?: Values }} Act */
-/** @typedef {Record<string, string | number | boolean | string[] | null>} Values */
+/** @typedef {import("../protocol.js").Act} Act */
+/** @typedef {NonNullable<Act["Values"]>} Values */
 
 /** @type {Record<string, (value: any) => string>} By the names of the values that have a unit. */
 const FORMATS = { MaxAge: ageText, EmptyRoomAge: ageText, MaxBytes: sizeText, MaxFileBytes: sizeText, Until: timeText, ExpiresAt: timeText };

@@ -9,7 +9,7 @@ import { html } from "../ui/render.js";
 
 /** @type {Dialog | undefined} */
 let dialog;
-/** @type {{ user: string, URL: string, ExpiresAt: string, notice: unknown, after: () => unknown } | null} */
+/** @type {import("../protocol.js").ResetLink & { user: string, notice: unknown, after: () => unknown } | null} */
 let link = null;
 
 function view() {

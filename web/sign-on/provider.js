@@ -45,7 +45,7 @@ export class SignOn {
     return /** @type {Response} */ (response).json();
   }
 
-  /** { Linked, HasPassword, RenewIn, ExpiresIn, NotRenewed }, or null without a login. Throws Problem. */
+  /** Null without a login. Throws Problem. @returns {Promise<import("../protocol.js").OwnSignOn | null>} */
   own() {
     return this.#ask("me/sign-on").catch((problem) => (problem.status === 401 ? null : Promise.reject(problem)));
   }

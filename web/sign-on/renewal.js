@@ -7,7 +7,7 @@ export class Renewal {
   #ask;
   #now;
 
-  /** @param {() => Promise<{ RenewIn: number | null, ExpiresIn: number } | null>} ask Null: there is no login. */
+  /** @param {() => Promise<import("../protocol.js").OwnSignOn | null>} ask Null: there is no login. */
   constructor(ask, now = () => Date.now()) {
     this.#ask = ask;
     this.#now = now;

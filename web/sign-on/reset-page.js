@@ -22,7 +22,7 @@ export class ResetPage {
   #signOn;
   /** @type {string | null} */
   #code = null;
-  /** @type {{ User: string, DisplayName: string, MayUsePassword: boolean, SecondFactor?: boolean } | null} */
+  /** @type {import("../protocol.js").ResetFacts | null} */
   #facts = null;
   /** @type {Problem | null} */
   #problem = null;

@@ -9,7 +9,7 @@ const KEPT_MAX = 50;
 const SHOWN_MAX = 8;
 export const CALL = /^(\/[\p{L}\p{N}_-]+)(?:\s+([^]*))?$/u;
 
-/** @typedef {{ Command: string, Bot: string }} Command */
+/** @typedef {import("../protocol.js").SlashCommand} Command */
 /**
  * @typedef {object} Ephemeral
  * @property {string} key

@@ -232,7 +232,7 @@ export class Inbox {
     this.#deleted = null;
     if (turn !== this.#turn || (!page && this.#isSupported)) return;
     /** @type {Item[]} */
-    const listed = (page?.results ?? []).map((/** @type {any} */ { RoomName, Post, Reason }) => (
+    const listed = (page?.results ?? []).map(({ RoomName, Post, Reason }) => (
       { room: RoomName, message: Post, isFollowed: Reason === "reply" || Boolean(Post.ThreadOnly) }
     ));
     for (const { room } of listed) store.changed("shown", room);

@@ -7,7 +7,7 @@ const RETRY_MS = 5000;
 const FRESH_MS = 5 * 60_000; // no frame tells that retention has removed a message
 
 /** @typedef {import("../text/links.js").Place} Place */
-/** @typedef {Place & { message: any, dueAt: number }} Entry `dueAt`: from then on, it is read again. */
+/** @typedef {Place & { message: import("../protocol.js").Message | null, dueAt: number }} Entry `dueAt`: from then on, it is read again. */
 
 const keyOf = (/** @type {Place} */ { room, id }) => `${id} ${room}`;
 
@@ -31,7 +31,7 @@ export class LinkedMessages {
     });
     store.on("lost", (/** @type {string} */ room) => this.#forget(room));
     store.on("rights", (/** @type {string} */ room) => this.#forget(room));
-    store.on("amended", (/** @type {Place & { message: any }} */ change) => {
+    store.on("amended", (/** @type {Place & { message: import("../protocol.js").Message }} */ change) => {
       if (!this.#known.has(keyOf(change))) return;
       this.#known.set(keyOf(change), { ...change, dueAt: now() + FRESH_MS });
       store.changed("linked");

@@ -5,20 +5,7 @@
 
 import { byName, initials, lookalikeKey } from "../text/names.js";
 
-/**
- * @typedef {object} Person As `GET /team/people` has it.
- * @property {number} ID
- * @property {string} User
- * @property {string} [DisplayName]
- * @property {string} [Title]
- * @property {string} [Status]
- * @property {string} [StatusUntil]
- * @property {string} [TimeZone]
- * @property {string} [Role]
- * @property {boolean} [Disabled]
- * @property {boolean} [Bot]
- * @property {boolean} [Ambiguous] The name could be mistaken for somebody else's.
- */
+/** @typedef {import("../protocol.js").Profile} Person */
 /** @typedef {{ User: string, ID?: number, Hook?: object, Guest?: boolean }} Signed A message, perhaps an unsent one. */
 /** @typedef {{ person: Person, keys: string[], initials: string, hue: number }} Row */
 

@@ -5,7 +5,7 @@ import { coalesced } from "./coalesce.js";
 
 const PAUSE_MS = 500; // a purge deletes many messages in a row
 
-/** @typedef {{ ID: number, PostedAt: string, Gone?: string, Replies?: number, LastReplyID?: number }} Message */
+/** @typedef {import("../protocol.js").Message} Message */
 
 /** What remains of a deleted message, if anything. @param {Message | null | undefined} message */
 export function placeholderOf(message) {

@@ -1,6 +1,6 @@
 // Applies the stream's differences of reactions to a message.
 
-/** @typedef {{ Emoji: string, Count: number, Users: string[] }} Reaction */
+/** @typedef {NonNullable<import("../protocol.js").Message["Reactions"]>[number]} Reaction */
 /** @typedef {import("../protocol.js").ReactionChange} Difference */
 
 /**

@@ -4,7 +4,7 @@
 const ROOMS_MAX = 30;
 const MESSAGES_MAX = 100;
 
-/** @typedef {{ ID: number, Thread?: number }} Message */
+/** @typedef {import("../protocol.js").Message} Message */
 
 export class RecentRooms {
   #store;

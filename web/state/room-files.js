@@ -4,7 +4,7 @@ import { errorText } from "../text/words.js";
 
 const PAGE = 30;
 
-/** @typedef {{ ID: number, Files?: object[] }} Message */
+/** @typedef {import("../protocol.js").Message} Message */
 
 export class RoomFiles {
   #read;
@@ -53,7 +53,7 @@ export class RoomFiles {
     this.loading = true;
     this.#told.clear();
     this.#changed();
-    /** @type {{ results?: any[], next?: number | null, problem?: any }} */
+    /** @type {{ results?: Message[], next?: number | null, problem?: any }} */
     const { results = [], next = null, problem } = await this.#read().catch((problem) => ({ problem }));
     if (generation !== this.#generation) return;
     this.loading = false;

@@ -3,7 +3,7 @@
 
 const SKIP = 500; // messages in each further request
 
-/** @typedef {{ ID: number, Thread?: number, ThreadOnly?: boolean }} Message */
+/** @typedef {import("../protocol.js").Message} Message */
 /** @typedef {{ messages: Message[], hasOlder: boolean, hasNewer: boolean, index: number }} Page */
 /** @typedef {{ before?: number, after?: number, around?: number }} Cursor */
 /** @typedef {(cursor: Cursor, limit: number) => Promise<Page>} Read */

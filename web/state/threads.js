@@ -12,7 +12,7 @@ const MARK_PAUSE_MS = 1000;
 const RETRY_MS = 5000;
 
 /**
- * @typedef {{ ID: number, User: string, PostedAt: string, Thread?: number, ThreadOnly?: boolean, Replies?: number }} Message
+ * @typedef {import("../protocol.js").Message} Message
  * @typedef {import("../protocol.js").MyThread} MyThread
  * @typedef {{ following?: boolean, readID: number, isBack?: boolean }} Place `isBack`: it may lie below "all read".
  * @typedef {object} Known What the cluster said of a thread at a log index.
@@ -224,7 +224,7 @@ export class Threads {
     this.#store.changed("threads");
   }
 
-  /** Null if it fails. @param {string} room @param {{ ID: number, Replies?: number }[]} firsts */
+  /** Null if it fails. @param {string} room @param {Pick<Message, "ID" | "Replies">[]} firsts */
   async #ask(room, firsts) {
     const [turn, isSettled] = [this.#turn, this.#isRoomRead];
     const query = this.#store.ready ? {} : { consistency: "local" };

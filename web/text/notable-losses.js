@@ -6,7 +6,7 @@ const list = new Intl.ListFormat("en");
 
 /**
  * Sentences that follow those about all messages, each with a space before it.
- * @param {{ Pinned?: number, WithFiles?: number, SavedByYou?: number, ThreadStarts?: number }} preview
+ * @param {import("../protocol.js").DryRun} preview
  */
 export function notableText({ Pinned, WithFiles, SavedByYou, ThreadStarts }) {
   const kinds = [

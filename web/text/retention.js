@@ -2,7 +2,7 @@
 
 import { countText, messagesText, sizeText } from "./units.js";
 
-/** @typedef {{ MaxAge?: number, MaxMessages?: number, MaxBytes?: number, MaxFileBytes?: number, Shared?: string[] }} Limits */
+/** @typedef {import("../protocol.js").RoomLimits} Limits */
 
 const SECONDS = { day: 86_400, hour: 3600, minute: 60 };
 /** @type {Record<string, string>} */

@@ -42,7 +42,7 @@ export class Outsiders {
     const joined = async (/** @type {string} */ name) =>
       (await chat.roomPeople(room, { after: [...name].slice(0, -1).join(""), limit: JOINED_MAX })).Users.map((User) => ({ User }));
     const load = () => (isPrivate ? chat.members(room) : Promise.all(named.map(joined)).then((pages) => pages.flat()));
-    /** @type {{ User: string }[] | null} */
+    /** @type {import("../protocol.js").Person[] | null} */
     const members = named.length ? await load().catch(() => null) : null;
     if (!members) return;
     this.#writer = writer;
