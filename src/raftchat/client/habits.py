@@ -1,4 +1,7 @@
-"""The client's calls about the team's groups, its emoji, and calls."""
+"""The client's calls about the team's groups, its emoji, and calls.
+
+The module and its class keep their names because a release has them, and programs may import them.
+"""
 
 from __future__ import annotations
 

@@ -31,8 +31,8 @@ from raftchat.datadir.file_store import FileStore
 from raftchat.datadir.files import make_directory_durably
 from raftchat.datadir.segment_files import new_segment_id
 from raftchat.import_export.archive import DAMAGED, IMPORTABLE, Archive
+from raftchat.import_export.extras import Extras
 from raftchat.import_export.formats import require_format
-from raftchat.import_export.habits import Habits
 from raftchat.import_export.history import WITHOUT_ROOM, History
 from raftchat.import_export.jsonl import JsonlReader
 from raftchat.import_export.mattermost import MattermostReader
@@ -251,7 +251,7 @@ def _write_log(
         history = History(new, roster, staging.parents(), lose)
         with step("Merging messages by time") as on_progress:
             history.add_all(_messages(staging, on_progress), staging.items(GoneMessage), may_overlap=not is_single)
-        Habits(new, staging, roster, history, lose).add_all()
+        Extras(new, staging, roster, history, lose).add_all()
         roster.finish(retention=is_single, closed=plan.closed)
     identity.store(str(work), identity.bootstrap(1, plan.urls, new.digest.hexdigest()))
     return losses

@@ -23,7 +23,7 @@ _NO_MESSAGE = 1
 """The first entry is never a post. A reply to it stays a reply, and is not posted to the whole room."""
 
 
-class Habits:
+class Extras:
     def __init__(self, log: NewLog, staging: Staging, roster: Roster, history: History, lose: Lose) -> None:
         self._log, self._staging, self._roster, self._history, self._lose = log, staging, roster, history, lose
 

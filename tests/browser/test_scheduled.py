@@ -1,4 +1,4 @@
-"""Send later, reminders, groups, the team's emoji, calls, and a status that ends."""
+"""Scheduled messages, reminders, and a status that ends, in the web client."""
 
 import re
 from datetime import UTC, datetime, timedelta
@@ -8,21 +8,10 @@ from playwright.sync_api import expect
 
 from tests.browser.looks import assert_accessible
 from tests.browser.messages import Colleague, as_ada, choose, row
-from tests.support.browser.page import create_room, log_in, open_main_menu, open_page, open_room, visit
-from tests.support.nodes.people import device, register
-from tests.support.waiting import wait_for
+from tests.support.browser.page import create_room, open_main_menu, open_page, visit
+from tests.support.nodes.people import device
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
-
-DOT = bytes.fromhex(
-    "47494638396101000100800000ff000000000021f90400000000002c00000000010001000002024401003b"
-)  # a GIF of one pixel
-
-
-def as_root(page, node):
-    register(node, "root", Role="admin")
-    log_in(page, node, "root")
-    return device(node, "root")
 
 
 def scheduled(ada):
@@ -153,100 +142,6 @@ def test_reminders_of_a_note_and_of_a_message_reach_the_inbox(page, node):
     expect(page.locator("#inbox .linked-text")).to_have_text("Can you sign this?")
     expect(page.locator("#inbox")).to_contain_text("water the plants")
     assert node.texts("general") == ["Can you sign this?"]
-
-
-def test_a_group_is_made_offered_and_marked_and_its_outsiders_are_named(page, node):
-    for name in ("Bob", "Cy"):
-        register(node, name)
-    as_root(page, node)
-    open_page(page, "groups")
-    page.click("#add-group")
-    page.keyboard.type("bob\n")
-    expect(page.locator("#group .form-error")).to_contain_text("The account Bob has this name")
-    page.fill("#group-group", "design")
-    for name in ("Bob", "root"):
-        page.locator("#group").get_by_label(name).check()
-    assert_accessible(page)
-    page.locator("#group").get_by_role("button", name="Save").click()
-    expect(page.locator("#groups li")).to_contain_text("Bob, root")
-    create_room(page, "board", private=True)
-    page.locator("#message").press_sequentially("@des")
-    expect(page.get_by_role("option")).to_contain_text("Group of 2")
-    page.keyboard.press("Tab")
-    page.keyboard.type("look\n")
-    expect(page.locator("#log [data-id] .mention.me")).to_have_text("@design")
-    expect(page.locator("#hint")).to_contain_text("Bob cannot read this room")
-
-
-def test_the_teams_emoji_are_pictures_until_they_are_removed(page, node):
-    root = as_root(page, node)
-    open_page(page, "emoji")
-    files = {"Ship It.gif": DOT, "lol.gif": DOT, "tada.gif": DOT, "minutes.gif": b"text"}
-    with page.expect_file_chooser() as chooser:
-        page.click("#add-emoji")
-    chooser.value.set_files([{"name": name, "mimeType": "image/gif", "buffer": data} for name, data in files.items()])
-    expect(page.locator("#emoji-list-status")).to_have_text("2 of 4 added.")
-    expect(page.locator("#emoji-page [role=alert]")).to_contain_text(["is the standard emoji", "not a PNG"])
-    expect(page.locator(".emoji-list img")).to_have_count(2)
-    assert_accessible(page)
-    open_room(page, "general")
-    page.locator("#message").press_sequentially("`:lol:` 1:lol:2 :lol: :ship-")
-    page.keyboard.press("Tab")
-    page.keyboard.press("Enter")
-    message = page.locator("#log [data-id]")
-    expect(message.locator(".text img")).to_have_count(2)
-    page.wait_for_function("() => document.querySelector('#log .team-emoji').naturalWidth === 1")
-    choose(message, "Add reaction")
-    page.keyboard.type("ship-it\n")
-    expect(message.locator(".reaction img")).to_have_attribute("alt", ":ship-it:")
-    assert_accessible(page)
-    root("DELETE", "/team/emoji/ship-it")
-    expect(message.locator(".reaction")).to_have_text(":ship-it: 1")
-    expect(message.locator(".text")).to_contain_text(":ship-it:")
-
-
-def test_a_call_posts_a_card_and_rings_in_a_direct_room_unless_it_is_quiet(new_context, page, node):
-    context = new_context()
-    context.add_init_script(
-        "window.AudioContext = class extends AudioContext { constructor() { super(); window.rang = this; } }"
-    )
-    ada = as_ada(context.pages[0], node)
-    root = as_root(page, node)
-    expect(ada.locator("#to-call")).to_be_hidden()
-    open_page(page, "calls")
-    page.locator("#calls-url").press_sequentially("http://meet.example.org/{id}\n")
-    expect(page.locator("#calls .form-error")).to_contain_text("must begin with https://")
-    page.fill("#calls-url", "https://meet.example.org/{id}")
-    page.keyboard.press("Enter")
-    ada.evaluate("() => { window.open = (url) => { window.opened = url; }; }")
-    ada.click("#to-call")
-    ada.get_by_role("button", name="Start the call").click()
-    link = ada.locator("#log .call a")
-    expect(link).to_have_attribute("href", wait_for("the meeting", lambda: ada.evaluate("window.opened")))
-
-    room, banner = root("POST", "/direct", Users=["Ada"]).json()["Name"], ada.locator("#ringing")
-    root("POST", "/rooms/general/calls")
-    expect(link).to_have_count(2)
-    expect(banner).to_be_empty()
-    url = root("POST", f"/rooms/{room}/calls").json()["URL"]
-    expect(banner).to_contain_text("root is calling")
-    expect(banner.get_by_role("link", name="Join")).to_have_attribute("href", url)
-    ada.wait_for_function("() => window.rang")
-    assert_accessible(ada)
-    banner.get_by_role("button", name="Dismiss").click()
-    ada.wait_for_function("() => window.rang.state === 'closed'")
-
-    open_page(ada, "notifications")
-    expect(ada.locator(".quiet-days input")).to_have_count(7)
-    for box in ada.locator(".quiet-days input").all():
-        box.check()
-    ada.locator("#quiet").get_by_role("button", name="Save").click()
-    expect(ada.locator(".foot .quiet")).to_have_text("Quiet today")
-    call = root("POST", f"/rooms/{room}/calls").json()
-    expect(banner).to_contain_text("root is calling")
-    root("DELETE", f"/rooms/{room}/messages/{call['ID']}")
-    expect(banner).to_be_empty()
-    assert ada.evaluate("window.rang.state") == "closed"
 
 
 def test_a_status_and_a_pause_have_an_end(new_context, node):
