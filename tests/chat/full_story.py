@@ -130,7 +130,7 @@ class FullStory(Story):
         grouped = [id for group in state.groups.all() for id in group.accounts]
         return [
             *linked,
-            *state.renewals.grants,
+            *state.renewals.by_account,
             *state.bot_places.by_bot,
             *state.push.of,
             *sender,
@@ -275,18 +275,18 @@ class FullStory(Story):
         token = renewals.Token(self._digest(), state.applied_time_ms + 100)
         tells_admins = state.level >= sign_on.EXTERNALS_LEVEL and pick((True, False))
         invite = pick([None, *state.team.invites]) if tells_admins else None
-        holder = self._one_of(state.renewals.grants)
-        grant = holder, state.renewals.grants[holder].revision if holder in state.renewals.grants else 1
+        holder = self._one_of(state.renewals.by_account)
+        renewal = holder, state.renewals.by_account[holder].revision if holder in state.renewals.by_account else 1
         return [
             sign_on.LogIn(person, sign_on.NewAccount(name, tuple(names.guards(name))), tells_admins, invite).command(),
             *([sign_on.Bar([self._digest()]).command()] if state.level >= sign_on.EXTERNALS_LEVEL else ()),
             sign_on.Continue(person, False, pick((True, False)), session=session).command(),
             *(renewals.Use(pick((200, 9 * DAY_MS)), each, session=session).command() for each in (None, token, token)),
-            renewals.Rotate(*grant, token).command(),
+            renewals.Rotate(*renewal, token).command(),
             renewals.Confirm(
-                *grant, state.applied_time_ms + 2 * DAY_MS, pick(("", name)), "a@example.org", role
+                *renewal, state.applied_time_ms + 2 * DAY_MS, pick(("", name)), "a@example.org", role
             ).command(),
-            renewals.Drop(*grant).command(),
+            renewals.Drop(*renewal).command(),
         ]
 
     def _push(self):

@@ -94,7 +94,7 @@ def test_abandoned_sign_on_ends_and_its_token_is_dropped(new_office: NewOffice) 
         used.post("/me/renew")
     assert (who(used), who(abandoned)) == ("ann", None)
     go_by(office, 20, times=3)
-    assert (who(used), office.state.renewals.grants) == (None, {})
+    assert (who(used), office.state.renewals.by_account) == (None, {})
 
 
 LEAVING: dict[str, Callable[[Any], object]] = {
@@ -164,7 +164,7 @@ def test_token_is_used_before_it_expires(office: Office) -> None:
 
 def test_late_commands_leave_a_newer_token_alone(office: Office) -> None:
     account = who(ann := staff(office, "ann"), "ID")
-    old = office.state.renewals.grants[account]
+    old = office.state.renewals.by_account[account]
     late = renewals.Drop(account, old.revision), renewals.Rotate(account, old.revision, old.token)
     go_by(office, 1)
     for act in late:

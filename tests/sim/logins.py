@@ -17,12 +17,12 @@ def about_logins(random: Random, state: ChatState, session: tuple[int, int]) -> 
         return []
     token = renewals.Token(random.randbytes(8).hex(), state.applied_time_ms)
     if state.renewals and random.random() < 0.6:
-        account, grant = random.choice(sorted(state.renewals.grants.items()))
+        account, renewal = random.choice(sorted(state.renewals.by_account.items()))
         until_ms, role = state.applied_time_ms + 30_000, random.choice((None, Role.ADMIN, Role.MEMBER))
         commands = (
-            renewals.Rotate(account, grant.revision, token).command(),
-            renewals.Confirm(account, grant.revision, until_ms, "Ann", "", role).command(),
-            renewals.Drop(account, grant.revision).command(),
+            renewals.Rotate(account, renewal.revision, token).command(),
+            renewals.Confirm(account, renewal.revision, until_ms, "Ann", "", role).command(),
+            renewals.Drop(account, renewal.revision).command(),
             sign_on.unlink(account, By(LOCAL_ADMIN, "::1")),
         )
         return random.choices(commands, (3, 4, 1, 1))

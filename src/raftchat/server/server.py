@@ -87,7 +87,7 @@ _OF_ONE_WORKER: dict[Callable[[Services], _Job], str] = {
     HealthWatch: "checking the cluster's health",
     TrashExpiry: "emptying the trash",
     Timer: "posting what is scheduled",
-    AccountDuties: "ending access and posting alerts",
+    AccountDuties: "ending access and posting security alerts",
     AnswerDuties: "ending abandoned answers",
     Ordering: "ordering certificates",
     HttpPort: "serving port 80",

@@ -53,17 +53,17 @@ class Use(RenewalAct, tag="use"):
     """From a sign-on. It replaces the account's token."""
 
 
-class OfGrant(RenewalAct):
+class OfRenewal(RenewalAct):
     account: Positive
     revision: Positive
     """The command has no effect if a sign-on or another leader has replaced the token since."""
 
 
-class Rotate(OfGrant, tag="rotate"):
+class Rotate(OfRenewal, tag="rotate"):
     token: Token
 
 
-class Confirm(OfGrant, tag="confirm"):
+class Confirm(OfRenewal, tag="confirm"):
     """The provider has vouched for the person again. The other fields are those of `sign_on.Arrival`."""
 
     until_ms: int
@@ -72,11 +72,11 @@ class Confirm(OfGrant, tag="confirm"):
     role: Omittable[Role] = None
 
 
-class Drop(OfGrant, tag="drop"):
-    """The grant's logins last until they expire."""
+class Drop(OfRenewal, tag="drop"):
+    """The renewal's logins last until they expire."""
 
 
-class Grant(NamedTuple):
+class Renewal(NamedTuple):
     """A refresh token, and the logins that it renews."""
 
     revision: int
@@ -90,31 +90,30 @@ class Grant(NamedTuple):
 
 class Renewals(Part):
     member = "Renewals"
-    # Grants belong to logins, so no export has them.
+    # Renewals belong to logins, so no export has them.
     unaffected_by = (ReadersChanged, MessageDeleted, MessagesRemoved, RoomRemoved, Exported)
 
     def __init__(self, journal: Journal) -> None:
         super().__init__(journal)
-        self.grants: dict[int, Grant] = {}
-        """By account."""
+        self.by_account: dict[int, Renewal] = {}
 
     def __bool__(self) -> bool:
-        return bool(self.grants)
+        return bool(self.by_account)
 
     def live_logins(self, state: ChatState, account: int, time_ms: int) -> dict[int, int]:
-        """Those of `Grant.logins` that have not ended, and still belong to the account's sign-on."""
-        grant, identity = self.grants.get(account), state.sign_on.identities.get(account)
-        if grant is None or identity is None:
+        """Those of `Renewal.logins` that have not ended, and still belong to the account's sign-on."""
+        renewal, identity = self.by_account.get(account), state.sign_on.identities.get(account)
+        if renewal is None or identity is None:
             return {}
         live = (id for id in identity.logins if not state.accounts.session_ended((account, id), time_ms))
-        return {id: grant.logins[id] for id in live if id in grant.logins}
+        return {id: renewal.logins[id] for id in live if id in renewal.logins}
 
     def abandoned_ms(self, state: ChatState, login: Session) -> int | None:
         """The time that a use of the login puts off. None: only a sign-on can extend it."""
         if not state.sign_on.has_login(login):
             return login.expires_ms
-        grant = self.grants.get(login.account.id)
-        return None if grant is None else grant.logins.get(login.id)
+        renewal = self.by_account.get(login.account.id)
+        return None if renewal is None else renewal.logins.get(login.id)
 
     @command(KIND_RENEWAL, since_level=LEVEL)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
@@ -124,16 +123,16 @@ class Renewals(Part):
                 return "token_invalid"
             self._use(state, entry, given, state.accounts.by_id[given.session[0]].sessions[given.session[1]])
             return None
-        assert isinstance(given, OfGrant)
-        grant = self.grants.get(given.account)
-        if grant is None or grant.revision != given.revision:
+        assert isinstance(given, OfRenewal)
+        renewal = self.by_account.get(given.account)
+        if renewal is None or renewal.revision != given.revision:
             return None
         if isinstance(given, Drop) or not self.live_logins(state, given.account, entry.time_ms):
-            del self.grants[given.account]
+            del self.by_account[given.account]
         elif isinstance(given, Rotate):
-            self.grants[given.account] = grant._replace(revision=entry.index, token=given.token)
+            self.by_account[given.account] = renewal._replace(revision=entry.index, token=given.token)
         elif isinstance(given, Confirm):
-            self.grants[given.account] = grant._replace(until_ms=given.until_ms)
+            self.by_account[given.account] = renewal._replace(until_ms=given.until_ms)
             self._extend(state, entry, given.account)
             state.sign_on.update(state, entry, given.account, given.name, given.email, given.role)
         return None
@@ -144,29 +143,29 @@ class Renewals(Part):
             state.accounts.set_expiry(login, abandoned_ms)
         elif given.token is not None:
             logins = self.live_logins(state, account, entry.time_ms) | {login.id: abandoned_ms}
-            self.grants[account] = Grant(entry.index, given.token, login.expires_ms, logins)
-        elif (grant := self.grants.get(account)) and login.id in grant.logins:
-            self.grants[account] = grant._replace(logins=grant.logins | {login.id: abandoned_ms})
+            self.by_account[account] = Renewal(entry.index, given.token, login.expires_ms, logins)
+        elif (renewal := self.by_account.get(account)) and login.id in renewal.logins:
+            self.by_account[account] = renewal._replace(logins=renewal.logins | {login.id: abandoned_ms})
             self._extend(state, entry, account)
 
     def _extend(self, state: ChatState, entry: Entry, account: int) -> None:
         for id, abandoned_ms in self.live_logins(state, account, entry.time_ms).items():
             login = state.accounts.by_id[account].sessions[id]
-            if (expires_ms := min(self.grants[account].until_ms, abandoned_ms)) > login.expires_ms:
+            if (expires_ms := min(self.by_account[account].until_ms, abandoned_ms)) > login.expires_ms:
                 state.accounts.set_expiry(login, expires_ms)
 
     @on(AccountDeleted)
     def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:
-        self.grants.pop(deleted.account, None)
+        self.by_account.pop(deleted.account, None)
 
     @on(Restored)
     def _forget_all(self, state: ChatState, restored: Restored) -> None:
-        self.grants.clear()
+        self.by_account.clear()
 
     def to_json(self) -> Any:
-        return ((id, msgspec.to_builtins(self.grants[id], str_keys=True)) for id in in_order(self.grants))
+        return ((id, msgspec.to_builtins(self.by_account[id], str_keys=True)) for id in in_order(self.by_account))
 
     def load(self, value: Any, state: ChatState) -> None:
-        self.grants = dict(msgspec.convert(row, tuple[int, Grant], str_keys=True) for row in value)
-        if not self.grants.keys() <= state.accounts.by_id.keys():
+        self.by_account = dict(msgspec.convert(row, tuple[int, Renewal], str_keys=True) for row in value)
+        if not self.by_account.keys() <= state.accounts.by_id.keys():
             raise ValueError("corrupt snapshot: refresh token of an unknown account")

@@ -8,7 +8,7 @@ from __future__ import annotations
 import asyncio
 import logging
 
-from raftchat.chat.accounts.renewals import Confirm, Drop, OfGrant, Rotate, Token
+from raftchat.chat.accounts.renewals import Confirm, Drop, OfRenewal, Rotate, Token
 from raftchat.chat.rate_limit import RateLimit
 from raftchat.server.access.commits import commit_change
 from raftchat.server.http.problems import Problem
@@ -49,8 +49,8 @@ class Refreshing:
             return
         replica, now_s = self._services.replica, self._services.clock_s()
         self._retry_s = {account: at_s for account, at_s in self._retry_s.items() if at_s > now_s}
-        grants, now_ms = replica.state.renewals.grants, replica.log_time_ms
-        due = [id for id, grant in grants.items() if grant.token.due_ms <= now_ms and id not in self._retry_s]
+        renewals, now_ms = replica.state.renewals.by_account, replica.log_time_ms
+        due = [id for id, renewal in renewals.items() if renewal.token.due_ms <= now_ms and id not in self._retry_s]
         due = [id for id in due if id not in self._postponed]
 
         async def work() -> None:
@@ -71,12 +71,12 @@ class Refreshing:
             # A leader that is cut off must not spend a token whose successor it cannot store.
             await services.wait_current()
             state, now_ms = services.replica.state, int(services.replica.log_time_ms)
-            if (grant := state.renewals.grants.get(account)) is None:
+            if (renewal := state.renewals.by_account.get(account)) is None:
                 return
             if not state.renewals.live_logins(state, account, now_ms):
-                await self._commit(Drop(account, grant.revision))
+                await self._commit(Drop(account, renewal.revision))
             elif self._leads:
-                await self._refresh(account, grant.revision, grant.token)
+                await self._refresh(account, renewal.revision, renewal.token)
         except Problem as problem:
             self._retry_s[account] = services.clock_s() + min(_RETRY_S, services.config.oidc_login_age_ms / 10_000)
             known = services.replica.state.accounts.by_id.get(account)
@@ -113,7 +113,7 @@ class Refreshing:
         person.require_admitted()
         return person
 
-    async def _commit(self, act: OfGrant) -> int:
+    async def _commit(self, act: OfRenewal) -> int:
         """Returns the entry's index. It keeps trying, also through another leader: nobody else has a new token."""
         while True:
             try:

@@ -347,8 +347,10 @@ def _not_renewed(services: Services) -> int:
     """The people with a live sign-on that has no refresh token, or one that has failed for half of a login's age."""
     state, now_ms, count = services.replica.state, int(services.replica.log_time_ms), 0
     for account, identity in state.sign_on.identities.items():
-        grant = state.renewals.grants.get(account)
-        renewed = grant.logins if grant and grant.until_ms - now_ms > services.config.oidc_login_age_ms // 2 else {}
+        renewal = state.renewals.by_account.get(account)
+        renewed = (
+            renewal.logins if renewal and renewal.until_ms - now_ms > services.config.oidc_login_age_ms // 2 else {}
+        )
         others = (id for id in identity.logins if id not in renewed)
         count += any(not state.accounts.session_ended((account, id), now_ms) for id in others)
     return count

@@ -38,7 +38,7 @@ _TICKET_BYTES = 8
 _LIFETIME_MS = 3_600_000
 
 
-class _Grant(NamedTuple):
+class _SignedUpload(NamedTuple):
     account: int
     session: int
     expires_ms: int
@@ -62,8 +62,10 @@ def new_file_id(services: Services) -> str:
 
 
 def upload_path(services: Services, session: Session, file_id: str, name: str, alt: str) -> str:
-    grant = _Grant(session.account.id, session.id, int(services.replica.log_time_ms) + _LIFETIME_MS, file_id, name, alt)
-    encoded = urlsafe_b64encode(msgspec.msgpack.encode(grant)).decode().rstrip("=")
+    signed = _SignedUpload(
+        session.account.id, session.id, int(services.replica.log_time_ms) + _LIFETIME_MS, file_id, name, alt
+    )
+    encoded = urlsafe_b64encode(msgspec.msgpack.encode(signed)).decode().rstrip("=")
     return f"/slack/upload/{encoded}.{_signature(session, encoded)}"
 
 
@@ -71,30 +73,30 @@ async def receive(services: Services, request: Request, secret: str) -> Response
     """Raises Problem. Slack's clients look only at the status."""
     scope = request.scope
     await services.wait_current()
-    if (found := _granted(services, secret)) is None:
+    if (found := _verified(services, secret)) is None:
         raise Problem("not_found", "This upload URL is wrong, or has expired.", headers=closing_headers(scope))
-    session, grant = found
+    session, signed = found
     scope[SESSION] = session
     writer = admit(services, caller_of(scope))
-    file = await upload(services, writer, declared_size(scope), one_file(services, scope, request.receive, grant.name))
+    file = await upload(services, writer, declared_size(scope), one_file(services, scope, request.receive, signed.name))
     await commit_account_change(
-        services, session, NoteTicket(grant.file_id, file["Hash"], grant.name, grant.alt).command()
+        services, session, NoteTicket(signed.file_id, file["Hash"], signed.name, signed.alt).command()
     )
     return Response(f"OK - {file['Size']}", media_type="text/plain", headers=text_headers(api_headers(services)))
 
 
-def _granted(services: Services, secret: str) -> tuple[Session, _Grant] | None:
+def _verified(services: Services, secret: str) -> tuple[Session, _SignedUpload] | None:
     encoded, _, signature = secret.partition(".")
     try:
-        grant = msgspec.msgpack.decode(urlsafe_b64decode(encoded + "=="), type=_Grant)
+        signed = msgspec.msgpack.decode(urlsafe_b64decode(encoded + "=="), type=_SignedUpload)
     except (ValueError, msgspec.DecodeError):
         return None
-    account = services.replica.state.accounts.by_id.get(grant.account)
-    session = None if account is None else account.sessions.get(grant.session)
+    account = services.replica.state.accounts.by_id.get(signed.account)
+    session = None if account is None else account.sessions.get(signed.session)
     if session is None or not hmac.compare_digest(signature.encode(), _signature(session, encoded).encode()):
         return None
-    is_alive = is_current(services, session) and grant.expires_ms > services.replica.log_time_ms
-    return (session, grant) if is_alive and grant.is_valid() else None
+    is_alive = is_current(services, session) and signed.expires_ms > services.replica.log_time_ms
+    return (session, signed) if is_alive and signed.is_valid() else None
 
 
 def _signature(session: Session, encoded: str) -> str:
