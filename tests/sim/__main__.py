@@ -18,6 +18,7 @@ import sys
 import time
 from collections import Counter
 from collections.abc import Iterable, Iterator
+from pathlib import Path
 from typing import NamedTuple
 
 from .coverage import EXPECTED
@@ -32,8 +33,10 @@ COVERAGE_FROM_SEEDS = 2000
 FAILURES_MAX = 20
 """The run stops after this many failed seeds."""
 
-
 PROGRESS_INTERVAL_S = 30
+"""Progress is shown only on a terminal."""
+
+COUNTERS = Path("test-output/sim.counters.txt")
 
 
 class Job(NamedTuple):
@@ -64,6 +67,9 @@ def main() -> int:
     parser.add_argument("--within", type=int, default=WITHIN, help="with --mutants: maximum seeds from each start")
     parser.add_argument("--mutant", choices=MUTANTS, help="plant this bug")
     parser.add_argument("--outside", action="store_true", help="run only the checkers that ignore disk state")
+    parser.add_argument(
+        "--counters", type=Path, default=COUNTERS, help=f"where to write how often each case occurred ({COUNTERS})"
+    )
     options = parser.parse_args()
     if options.mutants:
         names = [options.mutant] if options.mutant else [name for name in MUTANTS if name not in RARE]
@@ -117,7 +123,7 @@ def _many(options: argparse.Namespace) -> int:
     for result in _results(options, first):
         seeds += 1
         now = time.monotonic()
-        if now - told > PROGRESS_INTERVAL_S:
+        if now - told > PROGRESS_INTERVAL_S and sys.stderr.isatty():
             told = now
             rate = 60 * seeds / (now - began)
             print(f"{seeds} seeds, {rate:.0f} a minute, {len(failed)} failed", file=sys.stderr, flush=True)
@@ -136,9 +142,12 @@ def _many(options: argparse.Namespace) -> int:
         print(f"{options.mutant}: {'found' if failed else 'not found'} after {seeds} seeds")
         return 0 if failed else 1
     missed = [name for name in EXPECTED if not reached[name]]
-    for name in sorted({*reached, *EXPECTED}):
-        print(f"{reached[name]:10,}  {name}")
-    print(f"{seeds} seeds from {first} in {seconds:.0f} s, {60 * seeds / seconds:.0f} a minute; {len(failed)} failed")
+    rate = 60 * seeds / seconds
+    summary = f"{seeds} seeds from {first} in {seconds:.0f} s, {rate:.0f} a minute; {len(failed)} failed"
+    counters = [f"{reached[name]:10,}  {name}" for name in sorted({*reached, *EXPECTED})]
+    options.counters.parent.mkdir(parents=True, exist_ok=True)
+    options.counters.write_text("\n".join([summary, *counters, ""]))
+    print(f"simulator: {summary}\n  counters: {options.counters}")
     if missed and seeds >= COVERAGE_FROM_SEEDS:
         print(f"never reached: {', '.join(missed)}")
         return 1
