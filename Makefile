@@ -24,15 +24,17 @@ ASAN := build/asan
 # With pinned versions, a new release of a package cannot change a test's result.
 PIP_INSTALL := $(BIN)/pip install -q --disable-pip-version-check -c constraints.txt
 LANES := MAKE="$(MAKE)" sh scripts/lanes
-PYTEST := $(BIN)/python -m pytest -q -ra --durations=10
+PYTEST := $(BIN)/python -m pytest -q -ra
+# One line of progress. Times and figures go to files that are named after the target.
+LANE = $(PYTEST) --no-header -o console_output_style=classic -p tests.lanes.plugin --lane=test-output/$@
 # Its requests are made while it is collected, for seconds, and its plugin takes one to load: only in the lanes that
 # send them.
 NO_SCHEMA := --ignore=tests/faults/test_schema.py -p no:schemathesis
 
 .DEFAULT_GOAL := help
-.PHONY: help install run test test-ci test-deep prerequisites lint types unit smoke process nodes browser released
+.PHONY: help install run test test-ci test-deep test-tools prerequisites lint types unit smoke process nodes browser released
 .PHONY: wheel-test deep deep-nodes deep-browser fresh package-test wheels wheels-test full sim mutants soak fuzz
-.PHONY: bench bench-team bench-sizing bench-released bench-peers trace reference pins clean
+.PHONY: bench bench-team bench-sizing bench-released bench-peers trace times reference pins clean
 
 help:
 	@echo "make install         builds raft-chat into the virtual environment $(VENV)"
@@ -50,6 +52,7 @@ help:
 	@echo "make soak            real nodes under faults, with a report (MINUTES=60)"
 	@echo "make fuzz            C beside Python, under AddressSanitizer (MINUTES=20)"
 	@echo "make full            tests at full size, for hours (FULL=\"walk logins\")"
+	@echo "make times           the dearest tests of the last run (TIMES_ARGS=\"--by cpu\")"
 	@echo
 	@echo "make bench           benchmarks and bounds on speed, as one table"
 	@echo "make bench-team      a team's day, for 200 and 2,000 people, beside the release"
@@ -93,7 +96,8 @@ $(VENV)/.build-tools: $(VENV)/.created pyproject.toml constraints.txt
 # are shown only with an error.
 $(VENV)/.compiled: $(VENV)/.build-tools $(SOURCES)
 	@echo "compiling the C modules"
-	@$(BIN)/python setup.py -q build_ext --inplace 2>$(VENV)/compiler.log || { cat $(VENV)/compiler.log >&2; exit 1; }
+	@$(BIN)/python setup.py -q build_ext --inplace $(if $(QUIET),>/dev/null) 2>$(VENV)/compiler.log \
+		|| { cat $(VENV)/compiler.log >&2; exit 1; }
 	@touch $@
 
 # Apart from raft-chat, so that pip, which takes one core, can work while the modules are compiled.
@@ -155,15 +159,20 @@ types: $(TOOLS)
 	$(BIN)/mypy
 	$(BIN)/python scripts/js_types.py
 
+# Without a line for each compiled module, the first `make test` fits on a screen too.
+test-tools: $(VENV)/.created
+	@$(MAKE) -s -j3 QUIET=1 $(VENV)/.compiled $(VENV)/.packages-test node_modules/.installed
+
 # What anybody runs before a commit.
-test: $(VENV)/.created
-	@$(MAKE) -s -j3 $(VENV)/.compiled $(VENV)/.packages-test node_modules/.installed
+test: test-tools
 	@$(LANES) "-j2 -O lint types" unit "-j2 -O smoke sim SEEDS=$(SEEDS_QUICK) PLAIN=1"
 
 # What a change must pass. It asks only whether the code is right: seeds and versions are fixed, and speed is left to
-# `make bench`.
-test-ci:
-	@$(LANES) "test SEEDS_QUICK=$(SEEDS_CI)" "-j2 -O wheel-test released" nodes browser
+# `make bench`. The simulator has no real timers, so it can take what time the tests with real nodes leave idle. It gets
+# one process: where Linux shares the cores by session (autogroup), `nice` does not make it yield to nodes.
+test-ci: test-tools
+	@$(LANES) "-j2 -O lint types" unit smoke "-j2 -O wheel-test released" \
+		"-j2 nodes sim SEEDS=$(SEEDS_CI) PLAIN=1 SIM_ARGS=--jobs=1" browser
 
 # The tests that take long or need more programs. With FRESH set, tests draw new seeds and builds take the newest tools.
 test-deep: $(TOOLS) prerequisites
@@ -174,49 +183,49 @@ prerequisites:
 	@sh scripts/prerequisites test
 
 unit: $(TOOLS)
-	$(PYTEST) -n $(MORE_WORKERS) --dist worksteal -m "not process and not packaging and not deep" $(NO_SCHEMA)
+	@$(LANE) -n $(MORE_WORKERS) --dist worksteal -m "not process and not packaging and not deep" $(NO_SCHEMA)
 
 smoke: $(VENV)/.installed-test
-	$(PYTEST) -n $(WORKERS) --dist worksteal -m smoke $(NO_SCHEMA)
+	@$(LANE) -n $(WORKERS) --dist worksteal -m smoke $(NO_SCHEMA)
 
 process: smoke nodes browser
 
 nodes: $(VENV)/.installed-test
-	$(PYTEST) -n $(MORE_WORKERS) --dist worksteal -m "process and not browser and not smoke and not deep"
+	@$(LANE) -n $(MORE_WORKERS) --dist worksteal -m "process and not browser and not smoke and not deep"
 
 # Not beside tests that make networks: Chromium aborts its requests whenever the machine gains or loses an address.
 browser: $(TOOLS)
-	$(PYTEST) -n $(WORKERS) --dist worksteal -m "browser and not smoke and not deep" $(NO_SCHEMA)
+	@$(LANE) -n $(WORKERS) --dist worksteal -m "browser and not smoke and not deep" $(NO_SCHEMA)
 
 # The tests would build it too, but while others wait for timers.
 released: $(VENV)/.installed-test
-	$(BIN)/python -c 'from tests.released import LATEST; LATEST.build()'
+	@$(BIN)/python -c 'from tests.released import LATEST; LATEST.build()'
 
 wheel-test: $(VENV)/.installed-test
-	$(PYTEST) -m "packaging and not deep and not wheels" $(NO_SCHEMA)
+	@$(LANE) -m "packaging and not deep and not wheels" $(NO_SCHEMA)
 
 deep: $(VENV)/.installed-test
-	$(PYTEST) -n $(WORKERS) --dist worksteal -m "deep and not process and not packaging"
+	@$(LANE) -n $(WORKERS) --dist worksteal -m "deep and not process and not packaging"
 
 deep-nodes: $(VENV)/.installed-test
-	$(PYTEST) -n $(MORE_WORKERS) --dist worksteal -m "deep and process and not browser"
+	@$(LANE) -n $(MORE_WORKERS) --dist worksteal -m "deep and process and not browser"
 
 deep-browser: $(TOOLS)
-	$(PYTEST) -n $(WORKERS) --dist worksteal -m "browser and deep"
+	@$(LANE) -n $(WORKERS) --dist worksteal -m "browser and deep"
 
 fresh: $(VENV)/.installed-test
-	FRESH=1 $(PYTEST) -m "hypothesis and not process and not deep" $(NO_SCHEMA)
+	@FRESH=1 $(LANE) -m "hypothesis and not process and not deep" $(NO_SCHEMA)
 
 package-test: $(VENV)/.installed-test
 	@sh scripts/prerequisites package
-	FRESH=1 $(PYTEST) -n $(WORKERS) --dist worksteal -m "packaging and deep"
+	@FRESH=1 $(LANE) -n $(WORKERS) --dist worksteal -m "packaging and deep"
 
 wheels: $(VENV)/.installed-wheels
 	$(BIN)/python scripts/wheels.py $(PYTHONS)
 
 wheels-test: wheels $(VENV)/.installed-test
 	@sh scripts/prerequisites wheels
-	$(PYTEST) -m "packaging and wheels"
+	@$(LANE) -m "packaging and wheels"
 
 full: $(VENV)/.installed-test
 	@sh scripts/prerequisites test
@@ -228,7 +237,11 @@ $(SIM)/.compiled: $(VENV)/.installed-test $(shell find src -name "*.py") tests/s
 
 # Nice, because it runs beside tests that wait for timers.
 sim: $(VENV)/.installed-test $(if $(SEEDS),$(if $(PLAIN),,$(SIM)/.compiled))
-	$(if $(SEEDS),$(if $(PLAIN),,PYTHONPATH=$(SIM))) nice $(BIN)/python -m tests.sim $(if $(SEEDS),--seeds $(SEEDS)) $(SIM_ARGS)
+	@$(if $(SEEDS),$(if $(PLAIN),,PYTHONPATH=$(SIM))) nice $(BIN)/python -m tests.sim \
+		$(if $(SEEDS),--seeds $(SEEDS)) --counters test-output/sim-$(or $(SEEDS),fresh).counters.txt $(SIM_ARGS)
+
+times: $(VENV)/.installed-test
+	@$(BIN)/python -m tests.lanes $(TIMES_ARGS)
 
 mutants: $(VENV)/.installed-test
 	$(BIN)/python -m tests.sim --mutants $(SIM_ARGS)
@@ -247,7 +260,7 @@ fuzz: $(VENV)/.installed-test
 bench: $(TOOLS) $(VENV)/.installed-bench
 	@sh scripts/prerequisites bench
 	@mkdir -p build
-	$(PYTEST) bench --ignore=bench/bench_released.py --benchmark-only --benchmark-quiet --benchmark-json=build/bench.json
+	$(PYTEST) --durations=10 bench --ignore=bench/bench_released.py --benchmark-only --benchmark-quiet --benchmark-json=build/bench.json
 	@$(BIN)/python -m bench.report build/bench.json
 	@$(BIN)/python -m bench.bench_files
 
@@ -259,7 +272,7 @@ bench-sizing: $(VENV)/.installed-test
 
 bench-released: $(VENV)/.installed-test
 	@scripts/prerequisites bench
-	$(PYTEST) -s bench/bench_released.py --benchmark-only --benchmark-quiet
+	$(PYTEST) --durations=10 -s bench/bench_released.py --benchmark-only --benchmark-quiet
 
 trace: $(VENV)/.installed-test
 	@scripts/prerequisites bench

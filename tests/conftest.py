@@ -55,11 +55,13 @@ def one_certificate_authority() -> Iterator[None]:
 
 @pytest.fixture
 def figure(record_property: Callable[[str, object], None]) -> Callable[[str], None]:
-    """Say what was measured: shown at the end of the run, passed or failed."""
+    """Say what was measured: shown at the end of the run, passed or failed. A lane writes it to a file instead."""
     return lambda text: record_property("figure", text)
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
+    if terminalreporter.config.getoption("lane", None):
+        return
     figures = [
         value
         for outcome in ("passed", "failed")

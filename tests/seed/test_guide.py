@@ -18,6 +18,7 @@ import pytest
 from tests.seed.reader import Reader
 from tests.support.documents import PAGE
 from tests.support.nodes.cluster import free_port
+from tests.support.nodes.starts import start_node
 from tests.support.nodes.terminal import Terminal
 from tests.support.waiting import wait_for
 
@@ -109,7 +110,7 @@ class Machine:
         self._posted = ""
         """The ID of the last post, which `export ID=…` stands for."""
         with self._output.open("wb") as output:
-            self.node = subprocess.Popen(
+            self.node = start_node(
                 ["bash", "-c", f"exec {self._here(start)}"],
                 cwd=directory,
                 env=self._environment,

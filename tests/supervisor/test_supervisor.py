@@ -20,6 +20,7 @@ import pytest
 
 from raftchat.config import Config
 from tests.support.nodes.cluster import Cluster, free_port, raft_chat
+from tests.support.nodes.starts import start_node
 from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.process
@@ -32,7 +33,7 @@ class Running:
     def __init__(self, directory: Path, command: list[str], environment: dict[str, str]) -> None:
         self.out, self.err = directory / "out", directory / "err"
         with self.out.open("ab") as out, self.err.open("ab") as err:
-            self.process = subprocess.Popen(
+            self.process = start_node(
                 command,
                 cwd=directory,
                 stdin=subprocess.DEVNULL,
@@ -113,7 +114,7 @@ def test_no_other_line_gets_into_the_ready_line(tmp_path: Path) -> None:
     command = [*raft_chat(), "--cluster", f"http://127.0.0.1:{free_port()}", "--port", str(free_port())]
     with (tmp_path / "err").open("wb") as err:
         environment = {**os.environ, "PYTHONUNBUFFERED": "1"}
-        node = subprocess.Popen(command, cwd=tmp_path, stdout=write, stderr=err, env=environment)
+        node = start_node(command, cwd=tmp_path, stdout=write, stderr=err, env=environment)
     os.close(write)
     try:
         assert select.select([read], [], [], 60)[0], "nothing was said"

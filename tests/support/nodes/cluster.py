@@ -26,6 +26,7 @@ from typing import IO, Any
 import httpx2
 import psutil
 
+from tests.support.nodes.starts import start_node
 from tests.support.plain import NO_TLS
 from tests.support.waiting import wait_for
 
@@ -130,7 +131,7 @@ class Node:
         with self.output.open("ab") as output:
             output.write(f"--- start {self.starts}\n".encode())
             output.flush()
-            self.process = subprocess.Popen(
+            self.process = start_node(
                 [*prefix, *self.command],
                 cwd=self.directory,
                 stdin=subprocess.DEVNULL,

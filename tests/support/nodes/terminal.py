@@ -18,6 +18,7 @@ import psutil
 import pytest
 
 from tests.support.nodes.namespaces import own_loopback
+from tests.support.nodes.starts import start_node
 from tests.support.waiting import wait_for
 
 
@@ -38,7 +39,7 @@ class Terminal:
         port = command.split("--port ")[1].split()[0]
         output = self.directory / f"output-{len(self.nodes)}"
         with output.open("wb") as file:
-            node = subprocess.Popen(
+            node = start_node(
                 [*self.network, "bash", "-c", f"exec {command}"],
                 cwd=self.directory,
                 env=self.environment,
