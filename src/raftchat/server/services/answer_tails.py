@@ -1,4 +1,4 @@
-"""The *tail* of each open answer: its text that is not in the log yet. A majority of the voters has it in memory.
+"""Keeps *answer tails*: an open answer's text that is not in the log yet, in the memory of a majority of the voters.
 
 An entry for each piece would cost the log twenty times a model's text. A buffer in one worker would lose acknowledged
 pieces with its node, and the next piece may reach any worker. So a tail is a replicated register, changed as in

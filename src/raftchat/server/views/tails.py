@@ -1,4 +1,4 @@
-"""Keeps the *tail* of a room: for each of its newest messages, who wrote it and whom it mentions.
+"""Keeps *room tails*: for each of a room's newest messages, who wrote it and whom it mentions.
 
 A tail belongs to no account, so everybody who counts in a room shares one reading of the log. It is read at the
 positions that the room's postings give, only as far back as somebody asks, and never while posts are applied. It is a
