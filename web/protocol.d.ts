@@ -613,7 +613,7 @@ export type Grant = {
   ID: string;
   Kind: "account" | "bot" | "hook" | "invite" | "passkey" | "reset-link" | "sign-on" | "token";
   Description: string;
-  CreatedAt: string;
+  CreatedAt: string | null;
   StoppedBy: ("delete" | "demote" | "disable" | "reset")[];
   Orphaned: boolean;
 };
@@ -834,6 +834,9 @@ export type Member = {
   Promoting?: boolean;
   Leader?: boolean;
   Connected?: boolean;
+  FeatureLevel?: number | null;
+  State?: string;
+  InflightBytes?: number;
   MatchIndex?: number;
   Lag?: number;
   LastContactMs?: number | null;
@@ -1087,7 +1090,7 @@ export type Passkey = {
   Label: string;
   Site: string;
   CreatedAt: string;
-  UsedAt: string;
+  UsedAt: string | null;
 };
 
 export type PasskeyOptions = {
@@ -1423,6 +1426,12 @@ export type Status = {
   Term: number;
   Leader: number;
   CommitIndex: number;
+  FirstIndex?: number;
+  LastIndex?: number;
+  DurableIndex?: number;
+  MembersAt?: number;
+  Epoch?: number;
+  FeatureLevel?: number;
   LeaderContactMs?: number | null;
   ProgressFrom?: number | null;
   DiskFull?: boolean;

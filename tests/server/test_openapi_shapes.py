@@ -4,8 +4,14 @@ from __future__ import annotations
 
 import json
 import re
+from types import NoneType, UnionType
+from typing import Annotated, Union, get_args, get_origin
+
+import jsonschema_rs
+import msgspec
 
 from raftchat.config import Config
+from raftchat.server.http import api
 from raftchat.server.openapi import document
 from tests.support.rest import bearer
 from tests.support.server.people import member
@@ -43,3 +49,24 @@ def test_a_whole_number_is_one_however_it_is_written(worker: Worker) -> None:
 
 def test_every_schema_that_the_document_refers_to_is_in_it() -> None:
     assert set(re.findall(r"#/components/schemas/(\w+)", json.dumps(document(Config())))) == SHAPES.keys()
+
+
+def takes_none(annotation) -> bool:
+    if get_origin(annotation) is Annotated:
+        return takes_none(get_args(annotation)[0])
+    return get_origin(annotation) in (Union, UnionType) and any(
+        each is NoneType or takes_none(each) for each in get_args(annotation)
+    )
+
+
+def test_schema_allows_null_in_every_member_that_may_be_none() -> None:
+    nullable = {
+        f"{name}.{field.encode_name}": SHAPES[name]["properties"][field.encode_name]
+        for name, shapes in api.SHAPES.items()
+        for shape in shapes
+        for field in msgspec.structs.fields(shape)
+        if takes_none(field.type)
+    }
+    assert "Passkey.UsedAt" in nullable
+    named = {"components": {"schemas": SHAPES}}
+    assert [name for name, schema in nullable.items() if not jsonschema_rs.is_valid(schema | named, None)] == []

@@ -155,7 +155,7 @@ def room_shape(config: Config) -> Json:
 
 
 Id = Annotated[int, Meta(ge=1), Rule(ID["description"])]
-Time = Annotated[str, Rule(schema=TIME)]
+Time = Annotated[str, Rule(schema={"format": "date-time"})]  # No `type`: it would replace that of `Time | None`.
 Label = Annotated[
     str,
     Rule(

@@ -311,6 +311,12 @@ def _member_shape() -> Json:
             "Promoting": yes_no | {"description": "A learner that becomes a voter by itself."},
             "Leader": yes_no,
             "Connected": yes_no | {"description": "Whether it is connected to the node that answers."},
+            "FeatureLevel": {
+                "type": ["integer", "null"],
+                "description": "The highest feature level that its version supports; null: unknown.",
+            },
+            "State": text | {"description": "How the leader replicates to it, such as `probe` or `replicate`."},
+            "InflightBytes": number | {"description": "Sent to it and not acknowledged yet; known to the leader."},
             "MatchIndex": number | {"description": "Last entry on the member's disk; known to the leader."},
             "Lag": number | {"description": "Entries behind the leader; known to the leader."},
             "LastContactMs": {
@@ -382,6 +388,12 @@ def _status_shape() -> Json:
             "Term": number,
             "Leader": number | {"description": "0: none known."},
             "CommitIndex": number,
+            "FirstIndex": number | {"description": "First entry of this node's log."},
+            "LastIndex": number | {"description": "Last entry of this node's log."},
+            "DurableIndex": number | {"description": "Last entry that is synced to this node's disk."},
+            "MembersAt": number | {"description": "The entry that last changed the members; 0: none has."},
+            "Epoch": number | {"description": "The cluster's generation, which a restore raises."},
+            "FeatureLevel": number | {"description": "The feature level that the cluster has reached."},
             "LeaderContactMs": (
                 maybe | {"description": "Time since this node heard from its leader; null: it leads, or knows none."}
             ),
