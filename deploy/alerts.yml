@@ -23,7 +23,7 @@ groups:
         expr: |
           max by (job, code) (
             raftchat_health_problems{
-              code=~"backup_.*|.*_differs?|clocks_apart|two_voters|hooks_failing|.*_stuck|damage|internal_error"
+              code=~"backup_.*|.*_differs?|clocks_apart|.*_ahead|two_voters|hooks_failing|.*_stuck|damage|internal_error"
             }
           ) > 0
         for: 30m

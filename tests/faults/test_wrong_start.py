@@ -60,6 +60,7 @@ def test_start_with_a_wrong_clock_and_a_restore_destroy_nothing(new_cluster, tmp
     restart(node, "+10d")
     ask(node, ada, "POST", "/rooms/hall", {"Message": "from the future"})
     restart(node, "+0")
+    assert "log_time_ahead" in [each["Code"] for each in ask(node, ada, "GET", "/team/health")["Problems"]]
     soon = {"RoomName": "hall", "Message": "soon"}
     wait_for(
         "scheduling", lambda: asked(node, "POST", "/me/scheduled", ada, soon | {"At": in_time(seconds=6)}).is_success

@@ -171,6 +171,24 @@ def test_a_problem_is_told_once_then_daily_then_at_its_end(team):
     assert team.check(2 * DAY_MS / 1000) == team.notices(team.zoe) == []
 
 
+def test_log_time_ahead_of_the_clocks_is_a_problem(team):
+    for ahead_ms, problems in ((60_000, []), (10 * DAY_MS, [("log_time_ahead", None)]), (0, [])):
+        team.reports = {node: {"TimeMs": team.state.applied_time_ms - ahead_ms} for node in team.reports}
+        assert team.problems() == problems
+    team.reports[3] = {"TimeMs": team.state.applied_time_ms - DAY_MS}
+    assert team.problems() == [("clocks_apart", 3)]
+
+
+def test_reminder_comes_once_a_day_although_the_timestamps_of_the_log_stand_still(team):
+    team.reports[3] = None
+    team.announce()
+    for days in (1, 2):
+        time_passes(team.worker, DAY_MS / 1000)
+        for _ in range(3):
+            asyncio.run_coroutine_threadsafe(team.watch.check(), team.worker._loop).result(30)
+        assert len(team.notices()) == 1 + days
+
+
 def test_a_short_problem_writes_nothing_and_does_not_count_towards_a_later_one(team):
     index, services = team.state.applied_index, team.worker.server._services
     team.reports[3] = None

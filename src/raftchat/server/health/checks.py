@@ -49,6 +49,7 @@ CODES = {
     "hooks_failing": "Outgoing hooks cannot deliver.",
     "schedule_stuck": "Scheduled messages or reminders are overdue.",
     "clocks_apart": "A member's clock differs from the others'.",
+    "log_time_ahead": "A wrong clock has dated the log ahead, so new messages carry a time in the future.",
     "versions_differ": "The members run different versions.",
     "auth_differs": "A member's `--auth` is weaker than another's.",
     "sign_on_differs": "The members' options for single sign-on differ.",
@@ -68,6 +69,7 @@ _DELIVERY_AGE_MAX_MS = 600_000
 """A hook repeats a delivery at least twice as often. So the message of an older one was deleted."""
 _OVERDUE_MS = 60_000
 _ERROR_AGE_MAX_MS = 3_600_000
+_LOG_AHEAD_MAX_MS = 600_000
 _LISTED_MAX = 3
 _READ_LOG = "read its log (`journalctl -u raft-chat`)"
 
@@ -421,6 +423,20 @@ def _clocks(facts: Facts) -> Iterator[Finding]:
             )
 
 
+def _log_time(facts: Facts) -> Iterator[Finding]:
+    """Report a log whose time is ahead of every member's clock. A single wrong clock is `clocks_apart`."""
+    latest_ms = max((member.time_ms for member in facts.status.reporting), default=facts.now_ms)
+    if (log_ms := facts.state.applied_time_ms) > latest_ms + _LOG_AHEAD_MAX_MS:
+        yield Finding(
+            "log_time_ahead",
+            0,
+            f"New messages are dated {format_time(log_ms)}, which is in the future by the servers' clocks.",
+            "Check the clocks with `timedatectl`. If they are right, one was ahead before, and may have ended logins, "
+            "invites and external people's access. Wait until that date, or restore a backup from before the wrong "
+            "clock: see “Clocks” in docs/troubleshooting.md.",
+        )
+
+
 def _versions(facts: Facts) -> Iterator[Finding]:
     members = facts.status.members
     versions = {each.id: "an older version" for each in members if 0 < (each.feature_level or 0) < FEATURE_LEVEL}
@@ -469,6 +485,7 @@ _OF_CLUSTER = (
     _hooks,
     _schedule,
     _clocks,
+    _log_time,
     _versions,
     _options,
     _domains,

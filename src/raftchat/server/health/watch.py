@@ -32,6 +32,8 @@ class HealthWatch:
         self._services = services
         self._missed: Counter[ProblemID] = Counter()
         """For each announced problem, the checks in a row that did not find it."""
+        self._reminded_ms = 0.0
+        """The estimated log time of this worker's last reminder. Timestamps stand still while the log is ahead."""
 
     async def run(self) -> None:
         """For one worker of each node."""
@@ -99,7 +101,8 @@ class HealthWatch:
             for finding in self._lasting(assessment)
             if finding.id not in health.open or finding.is_critical > health.open[finding.id].is_critical
         ]
-        is_reminder_due = services.replica.log_time_ms >= health.reminded_ms + services.config.health_reminder_ms
+        now_ms = services.replica.log_time_ms
+        is_reminder_due = now_ms >= max(health.reminded_ms, self._reminded_ms) + services.config.health_reminder_ms
         known = [finding for finding in assessment.findings if finding.id in health.open and finding not in new]
         reminded = known if is_reminder_due else []
         ended = self._ended(assessment)
@@ -112,6 +115,8 @@ class HealthWatch:
         text = notices.notice_text(assessment, new, reminded, ended)
         announcement = Announce(health.notice.id, text, [*older, *told.values()], reminds=bool(reminded) or not older)
         await commit_change(services, announcement.command())
+        if announcement.reminds:
+            self._reminded_ms = now_ms
         for finding in new:
             log.warning("Telling the administrators: %s", finding.detail, extra={"problem": finding.code})
 
