@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { keepAlive } from "../../web/sign-on/keep-alive.js";
+import { keepAlive } from "../../web/state/keep-alive.js";
 import { Renewal } from "../../web/sign-on/renewal.js";
 
 const HOUR_MS = 3_600_000;

@@ -1,12 +1,12 @@
 // Who has joined a public room, and adding others to it.
 
-import { externalTag, isExternal } from "../people/external.js";
 import { people } from "../state/people.js";
 import { roomLabel } from "../state/room-settings.js";
 import { byName } from "../text/names.js";
 import { errorText } from "../text/words.js";
 import { avatar } from "../ui/avatar.js";
 import { searchField } from "../ui/controls.js";
+import { externalTag, isExternal } from "../ui/external.js";
 import { nameView } from "../ui/person-name.js";
 import { html, keyed } from "../ui/render.js";
 import { AddingPeople } from "./adding-people.js";

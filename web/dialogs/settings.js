@@ -1,7 +1,7 @@
 // A room's settings: its title and topic, who can see it and write in it, how long it keeps messages, and its end.
 // A person sees only the buttons that they may use (`rights.js`).
 
-import { isExternal } from "../people/external.js";
+import { isExternal } from "../ui/external.js";
 import { retentionCalls } from "../state/lookups.js";
 import { aboutText, loadRoomAccess, rights } from "../state/rights.js";
 import { roomLabel } from "../state/room-settings.js";

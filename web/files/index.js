@@ -1,11 +1,12 @@
 // Files on the page (`app.files`), and the pictures of people.
 
+import { DRAFT_FILES } from "../state/draft-marks.js";
 import { storedAs } from "../state/storage.js";
 import { StoredBlobs } from "./blobs.js";
 import { mountDescribe } from "./describe.js";
 import { defineFileList } from "./list.js";
 import { examine } from "./previews.js";
-import { DRAFT_FILES, UnsentFiles } from "./unsent.js";
+import { UnsentFiles } from "./unsent.js";
 import { Viewer } from "./viewer.js";
 
 // One rule for each person reaches every avatar without a redraw. The browser loads only the pictures that it shows.

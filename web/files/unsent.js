@@ -3,10 +3,10 @@
 // An unsent file is { Local: its ID in this browser, Name, Type, Size, Alt, KeepsLocation }. An outbox entry has them as
 // `local`, and is `waiting` until its `files` have hashes. The store's topic "uploads" tells of every change. No DOM.
 
+import { DRAFT_FILES } from "../state/draft-marks.js";
 import { names, read, write } from "../state/storage.js";
 import { Upload } from "./upload.js";
 
-export const DRAFT_FILES = "attached.";
 const UPLOADS_AT_ONCE = 2; // browsers allow six connections to a server, and the chat needs some
 const YOUNG_MS = 60_000; // another tab's draft may not be visible here yet
 

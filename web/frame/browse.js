@@ -1,6 +1,6 @@
 // The dialog that lists all rooms, to open, join or leave them.
 
-import { isExternal } from "../people/external.js";
+import { isExternal } from "../ui/external.js";
 import { closeButton } from "../dialogs/closing.js";
 import { noteRoomsSeen, unseenRooms } from "../state/room-settings.js";
 import { cleanName, lookalikeKey } from "../text/names.js";

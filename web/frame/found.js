@@ -1,6 +1,6 @@
 // The options of the search dialog: rooms, people and messages. Each is { key, view, run }, perhaps with a label.
 
-import { isByProgram } from "../bots/tag.js";
+import { isByProgram } from "../ui/bot-tag.js";
 import { fileLabel, fileSign } from "../files/cards.js";
 import { shownName } from "../state/people.js";
 import { cleanName, lookalikeKey } from "../text/names.js";

@@ -1,7 +1,7 @@
 // The header above a room or page, and the title of the tab.
 
 import { PAGES } from "../pages/index.js";
-import { externalRoomTag, isForeign } from "../people/external.js";
+import { externalRoomTag, isForeign } from "../ui/external.js";
 import { partnerView } from "../people/partner.js";
 import { filesButton } from "../room/files.js";
 import { pinsButton } from "../room/pins.js";

@@ -1,7 +1,7 @@
 // Everything around the room or page that is shown: sidebar, header, their dialogs, notifications and focus.
 
 import { mountCalls } from "../calls/index.js";
-import { followOwnRole } from "../people/external.js";
+import { followOwnRole } from "../people/own-role.js";
 import { mountProfileForm } from "../people/profile-form.js";
 import { mountWelcome } from "../people/welcome.js";
 import { mountZoneOffer } from "../people/zone-offer.js";

@@ -1,7 +1,7 @@
 // The dialog that tells how others get in: the address of this page, and how accounts are made here.
 
 import { closeButton } from "../dialogs/closing.js";
-import { mayAdminister } from "../settings/navigation.js";
+import { mayAdminister } from "./settings-navigation.js";
 import { localAdvice, LOOPBACK, NewInvite } from "../team/new-invite.js";
 import { copy } from "../ui/copy.js";
 import { html, render } from "../ui/render.js";

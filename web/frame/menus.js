@@ -1,10 +1,10 @@
 // The menu of a room, and the main menu at the foot of the sidebar.
 
-import { isExternal } from "../people/external.js";
+import { isExternal } from "../ui/external.js";
 import { later } from "../later/index.js";
 import { logOut } from "../pages/account.js";
 import { PAGES } from "../pages/index.js";
-import { pagesIn, PLACES } from "../settings/navigation.js";
+import { pagesIn, PLACES } from "./settings-navigation.js";
 import { byName } from "../text/names.js";
 import { errorText } from "../text/words.js";
 import { showMenu } from "../ui/menu.js";

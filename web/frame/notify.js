@@ -1,7 +1,7 @@
 // Notifications about messages that nobody is looking at. One tab of one device notifies. For an account, the page only
 // picks candidates, and the cluster's rule decides.
 
-import { isByProgram } from "../bots/tag.js";
+import { isByProgram } from "../ui/bot-tag.js";
 import { attention } from "../state/attention.js";
 import { claims } from "../state/claims.js";
 import { coalesced } from "../state/coalesce.js";

@@ -1,6 +1,6 @@
 // How rooms are grouped, sorted, ranked and described. Does not know the document.
 
-import { isForeign } from "../people/external.js";
+import { isForeign } from "../ui/external.js";
 import { shownName } from "../state/people.js";
 import { isDirect, roomLabel } from "../state/room-settings.js";
 import { byName, lookalikeKey, sortedNames } from "../text/names.js";

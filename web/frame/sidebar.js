@@ -1,7 +1,7 @@
 // The sidebar: the rooms in their sections, and the row with the account. The rooms are one tab stop: Up, Down, Home
 // and End move among them, and Right opens a room's menu. Alt+Up and Alt+Down change rooms, with Shift to unread ones.
 
-import { isExternal } from "../people/external.js";
+import { isExternal } from "../ui/external.js";
 import { later } from "../later/index.js";
 import { roomsWithDraft } from "../state/draft-marks.js";
 import { people } from "../state/people.js";

@@ -1,6 +1,6 @@
 // Ctrl+K: one field that finds rooms, people and messages. It also lists the user's mentions.
 
-import { isExternal } from "../people/external.js";
+import { isExternal } from "../ui/external.js";
 import { Finder, HERE, MENTIONS } from "../state/finder.js";
 import { people } from "../state/people.js";
 import { withOtherForms } from "../text/word-forms.js";

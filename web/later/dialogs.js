@@ -1,13 +1,13 @@
 // What the dialog of when.js is asked for. `index.js` loads this file.
 
+import { askWhen } from "../dialogs/when.js";
+import { showStatus } from "../people/status.js";
 import { randomKey } from "../raftchat-request.js";
 import { excerpt } from "../text/excerpt.js";
 import { parseReminder } from "../text/reminder.js";
 import { whenText } from "../text/when-text.js";
 import { hideSnackbar, snackbar } from "../ui/snackbar.js";
 import { showList } from "./list.js";
-import { showStatus } from "./status.js";
-import { askWhen } from "./when.js";
 
 export const showScheduled = showList;
 export const editStatus = showStatus;

@@ -1,6 +1,7 @@
 // The dialog that lists the account's scheduled messages and reminders, to change or delete them.
 
 import { Dialog } from "../dialogs/dialog.js";
+import { askWhen, NOW } from "../dialogs/when.js";
 import { shownName } from "../files/kinds.js";
 import { roomIcon } from "../frame/parts.js";
 import { roomOf, titleOf } from "../frame/rooms.js";
@@ -16,7 +17,6 @@ import { permalink, soon } from "../ui/element.js";
 import { Form } from "../ui/form.js";
 import { icon } from "../ui/icons.js";
 import { html, keyed } from "../ui/render.js";
-import { askWhen, NOW } from "./when.js";
 
 const SHOWN_MAX = 200;
 

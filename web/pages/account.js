@@ -1,6 +1,6 @@
 // One's own account. Guests log in or register here; others change their password and manage logins and tokens.
 
-import { untilText } from "../people/external.js";
+import { untilText } from "../ui/external.js";
 import { FormDialog } from "../dialogs/form-dialog.js";
 import { NewToken } from "../dialogs/token.js";
 import { askPasskey, CODE, passkeyButton } from "../factors/login.js";

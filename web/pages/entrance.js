@@ -1,6 +1,6 @@
 // The pages behind links: #//setup/CODE creates the first administrator, #//invite/CODE a member.
 
-import { untilText } from "../people/external.js";
+import { untilText } from "../ui/external.js";
 import { OR } from "../sign-on/provider.js";
 import { cleanName } from "../text/names.js";
 import { errorText } from "../text/words.js";

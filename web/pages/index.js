@@ -4,7 +4,7 @@
 // template. `enter()` and `leave()` are called when it appears and disappears, and both when the account changes.
 
 import { PeoplePage } from "../people/page.js";
-import { navigationView } from "../settings/navigation.js";
+import { navigationView } from "../frame/settings-navigation.js";
 import { ProfilePage } from "../settings/profile-page.js";
 import { lazyPage } from "../ui/lazy-page.js";
 import { html, render } from "../ui/render.js";
@@ -15,7 +15,7 @@ import { TeamPage } from "./team.js";
 
 const loadInbox = async () => (await import("../inbox/page.js")).InboxPage;
 const InboxPage = lazyPage(loadInbox);
-const ResetPage = lazyPage(async () => (await import("../sign-on/reset-page.js")).ResetPage);
+const ResetPage = lazyPage(async () => (await import("./reset.js")).ResetPage);
 const OutcomePage = lazyPage(async () => (await import("../sign-on/outcome-page.js")).OutcomePage);
 const NotificationsPage = lazyPage(async () => (await import("../push/settings-page.js")).NotificationsPage);
 const PushesPage = lazyPage(async () => (await import("../push/admin-page.js")).PushesPage);
@@ -23,7 +23,7 @@ const BotsPage = lazyPage(async () => (await import("../bots/page.js")).BotsPage
 const AppearancePage = lazyPage(async () => (await import("../settings/appearance-page.js")).AppearancePage);
 const GroupsPage = lazyPage(async () => (await import("../settings/groups-page.js")).GroupsPage);
 const EmojiPage = lazyPage(async () => (await import("../settings/emoji-page.js")).EmojiPage);
-const CallsPage = lazyPage(async () => (await import("../settings/calls-page.js")).CallsPage);
+const CallsPage = lazyPage(async () => (await import("../calls/page.js")).CallsPage);
 const TwoStepPage = lazyPage(async () => (await import("../factors/page.js")).TwoStepPage);
 const LoginRulesPage = lazyPage(async () => (await import("../factors/rule-page.js")).LoginRulesPage);
 const UsersPage = lazyPage(async () => (await import("./users.js")).UsersPage);

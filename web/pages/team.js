@@ -1,6 +1,6 @@
 // The administrators' page of the team: its name, its logo, who gets in, and the invite links.
 
-import { untilText } from "../people/external.js";
+import { untilText } from "../ui/external.js";
 import { pictureButtons } from "../files/picture-buttons.js";
 import { isRefusal } from "../state/rights.js";
 import { sortedNames } from "../text/names.js";

@@ -1,6 +1,6 @@
 // All accounts, for administrators: find and add people, and change their roles, passwords and logins.
 
-import { untilText } from "../people/external.js";
+import { untilText } from "../ui/external.js";
 import { Dialog } from "../dialogs/dialog.js";
 import { FormDialog } from "../dialogs/form-dialog.js";
 import { notRenewedView } from "../sign-on/not-renewed.js";
@@ -200,10 +200,10 @@ export class UsersPage {
     };
     const changes = [password, { admin: demote, external: admit }[Role] ?? promote, Disabled ? enable : disable, remove];
     if (SecondFactor && User !== this.#app.store.account?.User) changes.splice(1, 0, factors);
-    const edit = async () => (await import("../people/external-dialogs.js")).editExternal(this.#app, user, () => this.#load());
+    const edit = async () => (await import("../team/external-dialogs.js")).editExternal(this.#app, user, () => this.#load());
     const access = { label: Role === "external" ? "Rooms and last day" : "Make external", run: () => this.#form.run(edit) };
     if (this.#app.signOn.isOn) changes.splice(1, 0, unlink);
-    const showLink = async () => (await import("../sign-on/link-dialog.js")).showResetLink(this.#app, User);
+    const showLink = async () => (await import("../people/reset-link.js")).showResetLink(this.#app, User);
     const link = Disabled ? [] : [{ label: "Create reset link", run: () => this.#form.run(showLink) }];
     const grants = { label: "Access given", run: () => this.#form.run(() => showGrants(this.#app, User)) };
     return [{ label: "Logins and tokens", run: showSessions }, grants, ...link, ...(Role === "admin" ? [] : [access]), ...changes.map(item)];

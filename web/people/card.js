@@ -1,14 +1,14 @@
 // A person's card: picture, names, title, local time and status, and what one can do with them.
 // Like a menu, it is a modal dialog beside what opened it, or a bottom sheet on phones.
 
-import { externalTag } from "./external.js";
-import { botTag } from "../bots/tag.js";
 import { presenceAvatar } from "../frame/parts.js";
 import { partnerOf, roomOf } from "../frame/rooms.js";
 import { people } from "../state/people.js";
 import { localTime, statusEnd } from "../text/profile.js";
 import { authorAvatar } from "../ui/avatar.js";
+import { botTag } from "../ui/bot-tag.js";
 import { element } from "../ui/element.js";
+import { externalTag } from "../ui/external.js";
 import { place } from "../ui/menu.js";
 import { html, render } from "../ui/render.js";
 

@@ -1,12 +1,12 @@
 // Everybody in the team, for everybody: found by name or title. A click opens the person's card.
 
-import { externalTag } from "./external.js";
-import { botTag } from "../bots/tag.js";
 import { presenceAvatar } from "../frame/parts.js";
 import { people } from "../state/people.js";
 import { numberText } from "../text/units.js";
+import { botTag } from "../ui/bot-tag.js";
 import { searchField } from "../ui/controls.js";
 import { soon } from "../ui/element.js";
+import { externalTag } from "../ui/external.js";
 import { nameView } from "../ui/person-name.js";
 import { html, keyed } from "../ui/render.js";
 import { showCard } from "./card.js";

@@ -1,11 +1,11 @@
 // The page on which people choose when and where they are notified: this browser, quiet hours, and their devices.
 
-import { pageNotificationsView } from "../settings/page-notifications.js";
 import { deviceText, errorText } from "../text/words.js";
 import { momentText } from "../ui/element.js";
 import { Form } from "../ui/form.js";
 import { html, keyed } from "../ui/render.js";
 import { LOSSES } from "./loss.js";
+import { pageNotificationsView } from "./page-notifications.js";
 import { obstacle, OBSTACLES } from "./support.js";
 
 /** @typedef {import("../protocol.js").Device} Listed */

@@ -19,7 +19,7 @@ import { html, render } from "../ui/render.js";
 import { mayPost, needsCheck, withNarrowMentions } from "../writing/before-sending.js";
 import { withClosedFence } from "../writing/code.js";
 import { Outsiders } from "../writing/outsiders.js";
-import { Toolbar } from "../writing/toolbar.js";
+import { Toolbar } from "./toolbar.js";
 import { TEXT_MAX_BYTES, Writing } from "../writing/writing.js";
 import { Completion } from "./completion.js";
 import { quoted } from "./conversation.js";

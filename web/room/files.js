@@ -1,7 +1,7 @@
 // The header's button for a room's files, and their list, which is loaded when it is first opened.
 
-import { isForeign } from "../people/external.js";
 import { iconButton } from "../ui/controls.js";
+import { isForeign } from "../ui/external.js";
 
 /** @param {import("../app.js").App} app */
 export function filesButton({ store, beside }) {

@@ -1,6 +1,6 @@
 // The page of the open room: its messages, the composer, and the view beside them (`app.beside`).
 
-import { isExternal, isForeign } from "../people/external.js";
+import { isExternal, isForeign } from "../ui/external.js";
 import { acceptDrops } from "../files/drop.js";
 import { titleOf } from "../frame/rooms.js";
 import { people } from "../state/people.js";

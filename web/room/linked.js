@@ -1,12 +1,12 @@
 // The quotes below a message that links to other messages.
 
-import { botTag } from "../bots/tag.js";
 import { roomOf, titleOf } from "../frame/rooms.js";
 import { people } from "../state/people.js";
 import { excerpt } from "../text/excerpt.js";
 import { hrefsIn } from "../text/links.js";
 import { blocks } from "../text/markdown.js";
 import { authorAvatar } from "../ui/avatar.js";
+import { botTag } from "../ui/bot-tag.js";
 import { briefText, permalink } from "../ui/element.js";
 import { guestTag } from "../ui/guest-tag.js";
 import { authorView } from "../ui/person-name.js";

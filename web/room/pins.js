@@ -1,6 +1,6 @@
 // The list of the open room's pinned messages, and the header's button for it.
 
-import { isForeign } from "../people/external.js";
+import { isForeign } from "../ui/external.js";
 import { Pins } from "../state/pins.js";
 import { iconButton } from "../ui/controls.js";
 import { briefText, element, fullText } from "../ui/element.js";

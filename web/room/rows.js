@@ -1,7 +1,7 @@
 // Templates for the days and rows that layout.js produces. A row keeps its elements when its message changes.
 
 import { streamingView } from "../bots/hints.js";
-import { botTag, isByProgram } from "../bots/tag.js";
+import { botTag, isByProgram } from "../ui/bot-tag.js";
 import { callOf, callView } from "../calls/card.js";
 import { filesView } from "../files/list.js";
 import { authorName, people, shownName } from "../state/people.js";

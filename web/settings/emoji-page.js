@@ -1,13 +1,13 @@
 // For administrators: the team's own emoji.
 
 import { chooseFiles } from "../files/choose.js";
+import { mayAdminister } from "../frame/settings-navigation.js";
 import { emojiView } from "../room/team-emoji.js";
 import { teamLists } from "../state/team-lists.js";
 import { errorText } from "../text/words.js";
 import { iconButton, refusalView, searchField } from "../ui/controls.js";
 import { Form } from "../ui/form.js";
 import { html, keyed } from "../ui/render.js";
-import { mayAdminister } from "./navigation.js";
 
 const SHOWN_MAX = 300;
 

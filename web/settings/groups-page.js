@@ -1,6 +1,7 @@
 // For administrators: the groups that one @name mentions.
 
 import { Dialog } from "../dialogs/dialog.js";
+import { mayAdminister } from "../frame/settings-navigation.js";
 import { people, shownName } from "../state/people.js";
 import { teamLists } from "../state/team-lists.js";
 import { cleanName } from "../text/names.js";
@@ -9,7 +10,6 @@ import { refusalView, rowMenu, searchField } from "../ui/controls.js";
 import { Form } from "../ui/form.js";
 import { nameView } from "../ui/person-name.js";
 import { html, keyed } from "../ui/render.js";
-import { mayAdminister } from "./navigation.js";
 
 const NAMED_MAX = 8;
 const OFFERED_MAX = 30;

@@ -1,6 +1,5 @@
 // For administrators: how long messages are kept, and the deleted rooms that can still be restored.
 
-import { TrashSection } from "../cluster/trash.js";
 import { retentionCalls } from "../state/lookups.js";
 import { isRefusal } from "../state/rights.js";
 import { CLUSTER_LIMITS } from "../text/policy.js";
@@ -8,6 +7,7 @@ import { errorText } from "../text/words.js";
 import { refusalView } from "../ui/controls.js";
 import { PolicyForm } from "../ui/policy-form.js";
 import { html } from "../ui/render.js";
+import { TrashSection } from "./trash.js";
 
 const RETRY_MS = 2000;
 

@@ -2,10 +2,10 @@
 // It also keeps a login of either kind alive.
 
 import { attention } from "../state/attention.js";
+import { keepAlive } from "../state/keep-alive.js";
 import { read } from "../state/storage.js";
 import { permalink } from "../ui/element.js";
 import { html } from "../ui/render.js";
-import { keepAlive } from "./keep-alive.js";
 
 /** @typedef {import("../app.js").App} App */
 /** @typedef {{ purpose?: "login" | "link", code?: string, invite?: string, password?: string, factor?: () => Promise<Factor> }} Wish `code`: of a reset link. */

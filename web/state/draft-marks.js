@@ -1,8 +1,10 @@
 // Which rooms and threads have unsent text or files, also from another tab.
 
-import { DRAFT_FILES } from "../files/unsent.js";
 import { readDraft } from "./drafts.js";
 import { names, read } from "./storage.js";
+
+/** The start of the storage keys under which the files of drafts are listed. */
+export const DRAFT_FILES = "attached.";
 
 /** @typedef {{ place: string, room: string, thread: number, text: string, files: any[] }} Draft */
 

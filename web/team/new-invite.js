@@ -42,7 +42,7 @@ export class NewInvite {
       store.changed("invites");
     };
     const inviteExternal = () => this.#request.form.run(async () => {
-      const dialogs = await import("../people/external-dialogs.js");
+      const dialogs = await import("./external-dialogs.js");
       this.#request.dialog.close();
       dialogs.inviteExternal(app, created);
     });

@@ -1,8 +1,8 @@
 // A person's name in a line that may be cut off. The name is shortened first, so the `@User` beside it stays in sight.
 
-import { externalTag } from "../people/external.js";
 import { people } from "../state/people.js";
 import { statusEmoji } from "../text/profile.js";
+import { externalTag } from "./external.js";
 import { html } from "./render.js";
 
 /** @typedef {import("../state/people.js").Person} Person */

@@ -1,11 +1,11 @@
 // Tells the writer of a message that it mentions people who cannot read it, or bots that are not in its room, and offers
 // to add them.
 
-import { isExternal } from "../people/external.js";
 import { people, shownName } from "../state/people.js";
 import { teamLists } from "../state/team-lists.js";
 import { errorText } from "../text/words.js";
 import { iconButton } from "../ui/controls.js";
+import { isExternal } from "../ui/external.js";
 import { html } from "../ui/render.js";
 import { mentionedIn } from "./before-sending.js";
 

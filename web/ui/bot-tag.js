@@ -1,7 +1,7 @@
 // Marks what a program posted, through a hook or with a bot's account.
 
 import { people } from "../state/people.js";
-import { html } from "../ui/render.js";
+import { html } from "./render.js";
 
 /** @param {import("../state/people.js").Signed} message Or just { User }. */
 export const isByProgram = (message) => Boolean(message.Hook || people.authorOf(message)?.Bot);

@@ -1,7 +1,7 @@
-// What every page needs about external people: their tag, a room's, and one's own role.
+// What every page needs about external people: who is one, their tag, and a room's.
 
-import { dateText, momentText, permalink } from "../ui/element.js";
-import { html } from "../ui/render.js";
+import { dateText, momentText } from "./element.js";
+import { html } from "./render.js";
 
 /** @typedef {{ Role?: string } | null | undefined} Somebody */
 
@@ -28,20 +28,3 @@ export const externalTag = (person) =>
 export const externalRoomTag = ({ external }) =>
   external && html`<span class="external-tag" id="room-external" title="People from outside the team can read this room">
     external<span class="wide-only"> people here</span></span>`;
-
-/** @param {import("../app.js").App} app */
-export function followOwnRole({ store }) {
-  let before = store.account;
-  store.on("account", () => {
-    const [was, now] = [before, (before = store.account ?? before)];
-    // The page holds rooms, people and messages that an external person must not keep, or lacks those of a member.
-    if (was && isExternal(was) !== isExternal(now) && (was.ID === now?.ID || isExternal(now))) location.reload();
-  });
-  // The room that everybody else begins in may not be theirs.
-  const leaveDefaultRoom = () => {
-    const [first] = [...store.rooms].filter(([, { direct }]) => !direct).map(([name]) => name);
-    const isLost = store.page === "room" && store.room === "general" && !store.rooms.has("general");
-    if (isExternal(store.account) && isLost && first) location.replace(permalink(first));
-  };
-  for (const topic of ["rooms", "room"]) store.on(topic, leaveDefaultRoom);
-}

@@ -1,13 +1,13 @@
 // The dialog in which people set their status, and when it ends.
 
 import { Dialog } from "../dialogs/dialog.js";
+import { skippedTime, timeField } from "../dialogs/when.js";
 import { people } from "../state/people.js";
 import { cleanName } from "../text/names.js";
 import { inDays, inMinutes, nextMonday } from "../text/times.js";
 import { Form } from "../ui/form.js";
 import { html } from "../ui/render.js";
 import { withEmoji } from "../writing/emoji-codes.js";
-import { skippedTime, timeField } from "./when.js";
 
 /** @type {[string, () => Date][]} */
 const CHOICES = [

@@ -3,13 +3,13 @@
 import { askPasskey, CODE } from "../factors/login.js";
 import { whyNoPasskeys } from "../factors/support.js";
 import { showGrants } from "../people/grants.js";
+import { OR } from "../sign-on/provider.js";
 import { read } from "../state/storage.js";
 import { logo, teamName } from "../team/brand.js";
 import { errorText } from "../text/words.js";
 import { hasMouse, permalink } from "../ui/element.js";
 import { Form, NEW_PASSWORD, passwordMismatch, REPEAT_PASSWORD } from "../ui/form.js";
 import { html } from "../ui/render.js";
-import { OR } from "./provider.js";
 
 /** @typedef {{ code?: string, passing?: boolean }} Problem */
 
@@ -75,7 +75,7 @@ export class ResetPage {
     return true;
   }
 
-  /** The typed code, or else a passkey's answer. @returns {Promise<import("./provider.js").Factor>} */
+  /** The typed code, or else a passkey's answer. @returns {Promise<import("../sign-on/provider.js").Factor>} */
   async #factor() {
     const field = /** @type {HTMLInputElement | null} */ (document.getElementById("reset-form-code"));
     if (!field || field.value.trim() || whyNoPasskeys()) return { code: field?.value };

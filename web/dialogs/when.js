@@ -1,10 +1,10 @@
 // The dialog that asks for a time, and perhaps a text. A failure is shown in it, so nothing that was typed is lost.
 
-import { Dialog } from "../dialogs/dialog.js";
 import { fieldValue, quickTimes } from "../text/times.js";
 import { whenText } from "../text/when-text.js";
 import { Form } from "../ui/form.js";
 import { html } from "../ui/render.js";
+import { Dialog } from "./dialog.js";
 
 /**
  * @typedef {object} Question

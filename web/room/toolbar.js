@@ -1,16 +1,16 @@
 // A composer's formatting buttons, and the preview of its text. The browser remembers whether the buttons are shown.
 
-import { richText } from "../room/rich.js";
 import { read, write } from "../state/storage.js";
 import { icon } from "../ui/icons.js";
 import { html, memo } from "../ui/render.js";
-import { mentionedIn } from "./before-sending.js";
-import { withClosedFence } from "./code.js";
-import { asCode, asLink, prefixed, toggled } from "./edits.js";
+import { mentionedIn } from "../writing/before-sending.js";
+import { withClosedFence } from "../writing/code.js";
+import { asCode, asLink, prefixed, toggled } from "../writing/edits.js";
+import { richText } from "./rich.js";
 
 const PREVIEW_MAX = 32 * 1024; // characters; more cannot be sent
 
-/** @type {[string, string, (field: import("./edits.js").Field) => import("./edits.js").Edit][]} */
+/** @type {[string, string, (field: import("../writing/edits.js").Field) => import("../writing/edits.js").Edit][]} */
 const MARKS = [
   ["bold", "Bold", (field) => toggled(field, "**")],
   ["italic", "Italic", (field) => toggled(field, "_")],
@@ -31,7 +31,7 @@ export class Toolbar {
   #writing;
   #draw;
 
-  /** @param {import("../state/store.js").Store} store @param {import("./writing.js").Writing} writing @param {() => void} draw */
+  /** @param {import("../state/store.js").Store} store @param {import("../writing/writing.js").Writing} writing @param {() => void} draw */
   constructor(store, writing, draw) {
     this.#store = store;
     this.#writing = writing;

@@ -1,11 +1,11 @@
 // Creates a reset link for an administrator, and shows it once.
 
 import { Dialog } from "../dialogs/dialog.js";
-import { foresee } from "../people/grants.js";
 import { localAdvice, LOOPBACK } from "../team/new-invite.js";
 import { copyField } from "../ui/controls.js";
 import { momentText } from "../ui/element.js";
 import { html } from "../ui/render.js";
+import { foresee } from "./grants.js";
 
 /** @type {Dialog | undefined} */
 let dialog;
