@@ -11,6 +11,7 @@ import pytest
 
 from raftchat.server.web_bundle.bundle import bundle
 from raftchat.server.web_bundle.linker import LinkError, _Module, link
+from raftchat.server.web_bundle.minify import minify_styles
 from tests.support.repository import ROOT
 
 MODULES = {
@@ -51,26 +52,63 @@ def test_the_linked_script_does_what_the_modules_do(tmp_path: Path) -> None:
 SAME_TOKENS = """
 import { deepStrictEqual } from "node:assert";
 import { readFileSync } from "node:fs";
-import { tokenizer } from "acorn";
+import { tokenizer, tokTypes } from "acorn";
 
 function tokens(text, onComment) {
   const found = [...tokenizer(text, { ecmaVersion: "latest", locations: true, onComment })];
-  return found.map(({ start, end, loc }) => `${loc.start.line} ${text.slice(start, end)}`);
+  // A private name counts by the order of its first use.
+  const names = [...new Set(found.filter(({ type }) => type === tokTypes.privateId).map(({ value }) => value))];
+  return found.map(({ type, value, start, end, loc }) =>
+    `${loc.start.line} ${type === tokTypes.privateId ? `#${names.indexOf(value)}` : text.slice(start, end)}`);
 }
 for (const [name, source, stripped] of JSON.parse(readFileSync(0))) {
   const comments = [];
-  deepStrictEqual([name, tokens(stripped, comments), comments], [name, tokens(source), []]);
+  const [found, expected] = [tokens(stripped, comments), tokens(source)];
+  const wrong = expected.find((token, n) => token !== found[n]);
+  deepStrictEqual([name, wrong, found.length, comments], [name, undefined, expected.length, []]);
 }
 """
 
 
-def test_dropping_comments_leaves_every_token_of_the_page_on_its_line() -> None:
+def test_minifying_leaves_every_token_of_the_page_on_its_line() -> None:
     """The linker only guesses whether a slash begins a regular expression. ESLint's parser knows."""
     paths = [path for path in (ROOT / "web").rglob("*.js") if path.parent.name != "vendor"]
     modules = [_Module(path.name, path.read_text()) for path in paths]
-    texts = json.dumps([(each.name, each.source, each.without_comments(0, len(each.source))) for each in modules])
+    modules.append(_Module("close.js", "a + +b - -c, /d/ in  e; typeof/* */f; /g/ / 2; 1 .h; i < !--j; k ? .5 : 1"))
+    texts = json.dumps([(each.name, each.source, each.minified()) for each in modules])
     subprocess.run(["node", "--input-type=module", "-e", SAME_TOKENS], input=texts, text=True, cwd=ROOT, check=True)
     assert "a comment" not in link(MODULES, ["main.js"])
+
+
+HIDDEN_GLOBALS = """
+import { deepStrictEqual } from "node:assert";
+import { readFileSync } from "node:fs";
+import { parse } from "acorn";
+import { analyze } from "eslint-scope";
+
+const [globals, imported] = [new Set(), new Set()];
+for (const path of process.argv.slice(1)) {
+  const options = { ecmaVersion: 2024, sourceType: "module", ranges: true };
+  const tree = parse(readFileSync(path, "utf8"), options);
+  for (const { identifier } of analyze(tree, options).globalScope.through) globals.add(identifier.name);
+  for (const { type, specifiers } of tree.body) {
+    if (type === "ImportDeclaration") for (const { local } of specifiers) imported.add(local.name);
+  }
+}
+deepStrictEqual([globals.has("document"), imported.has("html")], [true, true]);
+deepStrictEqual([...imported].filter((name) => globals.has(name)), []);
+"""
+
+
+def test_no_module_uses_a_global_with_the_name_of_an_import() -> None:
+    """In the linked script, another module's import would hide that global. This also finds a forgotten import."""
+    paths = [path for path in (ROOT / "web").rglob("*.js") if path.parent.name != "vendor"]
+    subprocess.run(["node", "--input-type=module", "-e", HIDDEN_GLOBALS, *paths], cwd=ROOT, check=True)
+
+
+def test_styles_lose_comments_and_spare_spaces_but_keep_their_strings() -> None:
+    styles = '/* a */\na :is(b, c) {\n  content: "x; /* y */";\n  top: calc(1px + 2px);\n}\n'
+    assert minify_styles(styles) == 'a :is(b,c){content:"x; /* y */";top:calc(1px + 2px);}'
 
 
 def test_what_is_imported_later_is_a_chunk_that_shares_the_modules(tmp_path: Path) -> None:

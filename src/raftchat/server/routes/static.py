@@ -53,7 +53,7 @@ class _File:
         self.cache_control = _IMMUTABLE if name.startswith(ASSETS) else "no-cache"
         self.digest = sha256(body).hexdigest()[:32]
         self.body = body
-        self.gzipped = zlib.compress(body, wbits=_GZIP_FORMAT) if compress else None
+        self.gzipped = zlib.compress(body, zlib.Z_BEST_COMPRESSION, wbits=_GZIP_FORMAT) if compress else None
 
 
 def web_directory() -> Traversable:

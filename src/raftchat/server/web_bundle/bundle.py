@@ -13,6 +13,7 @@ from collections.abc import Mapping
 from hashlib import sha256
 
 from raftchat.server.web_bundle.linker import LinkError, link, resolve
+from raftchat.server.web_bundle.minify import minify_styles
 
 PAGE = "index.html"
 ASSETS = "assets/"
@@ -25,7 +26,6 @@ _IMAGE = r'"web/([\w/.-]+\.(?:svg|png))"'
 _OWN_FILE = r'"web/([\w/.-]+\.(?:svg|png|js))"'
 """In a script. A worker and what it loads are not linked, but copied as they are."""
 _CSS_REFERENCE = r"""@import\b|url\(["']?([^"')#]+)["']?\)"""
-_CSS_STRING_OR_COMMENT = r"""(?s)("(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*')|/\*.*?\*/"""
 
 _HEAD = """\
   <meta name="settings" content="{settings}" />
@@ -96,4 +96,4 @@ class _Bundler:
                 raise LinkError(name, source, reference.start(), f"cannot link '{reference[0]}'")
             return f'url("{self._copy(target).removeprefix(ASSETS)}")'
 
-        return re.sub(_CSS_STRING_OR_COMMENT, r"\1", re.sub(_CSS_REFERENCE, versioned, source))
+        return minify_styles(re.sub(_CSS_REFERENCE, versioned, source))

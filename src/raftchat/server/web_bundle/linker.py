@@ -8,8 +8,8 @@ It takes these forms, at the start of a line, and rejects other module syntax wi
 
 `import("./x.js")` may stand anywhere. What only it needs goes into a *chunk*, a script that is loaded at that call.
 
-Exports are copied, not bound, so there is no `export let` and there are no cycles. Comments are dropped: compressed,
-they are a quarter of the script. All other code is left as written, and on its line.
+Exports are copied, not bound, so there is no `export let` and there are no cycles. Comments are dropped, and the rest
+is minified. A name that several modules import is declared once, so it must not be a global that another module uses.
 """
 
 from __future__ import annotations
@@ -18,6 +18,8 @@ import json
 import posixpath
 import re
 from collections.abc import Callable, Iterable, Mapping
+
+from raftchat.server.web_bundle.minify import LITERAL, minify_module
 
 # Patterns are compiled at first use, not while a worker starts.
 _NAME = r"[\w$]+"
@@ -82,7 +84,8 @@ class _Module:
     def __init__(self, name: str, source: str) -> None:
         self.name = name
         self.source = source
-        self._comments: list[tuple[int, int]] = []
+        self._texts: list[tuple[int, int, str]] = []
+        """The start, end and text of each literal. A comment has an empty text."""
         self.code = self._without_text()
         self.exports: dict[str, str] = {}
         """Exported name → local name."""
@@ -100,14 +103,20 @@ class _Module:
             pairs.append((found[1], found[2] or found[1]))
         return pairs
 
-    def without_comments(self, start: int, end: int) -> str:
-        """That part of the source. It has as many lines as before."""
-        parts: list[str] = []
-        for first, last in self._comments:
-            if start <= first < end:
-                parts += self.source[start:first].rstrip(" "), "\n" * self.source.count("\n", first, last) or " "
-                start = last
-        return "".join(parts) + self.source[start:end]
+    def minified(self, edits: Iterable[tuple[int, int, str]] = ()) -> str:
+        """Return the source, minified, with as many lines as before. An edit is a start, an end, and the new text."""
+        source, code, literals, copied = self.source, [], [], 0
+        for start, end, text in sorted((*edits, *self._texts)):
+            if start < copied:
+                continue  # Inside a statement that was replaced.
+            code.append(source[copied:start])
+            if text:
+                code.append(LITERAL)
+                literals.append(text)
+            else:
+                code.append("\n" * source.count("\n", start, end) or " ")
+            copied = end
+        return minify_module("".join(code) + source[copied:], literals)
 
     def _without_text(self) -> str:
         """The source with spaces in place of comments, strings, template text and regular expressions."""
@@ -120,8 +129,6 @@ class _Module:
             (start, position), text = token.span(), token[0]
             if text == "{":
                 braces.append(text)
-            elif text.startswith(("//", "/*")):
-                self._comments.append((start, position))
             elif text == "`" or (text == "}" and braces and braces.pop() == "${"):
                 rest = template_text.match(source, position)
                 if not rest:
@@ -134,6 +141,7 @@ class _Module:
                 if (not before or before.endswith(_BEFORE_REGEX)) and (rest := regex_text.match(source, position)):
                     position = rest.end()
             if position - start > 1:
+                self._texts.append((start, position, "" if text.startswith(("//", "/*")) else source[start:position]))
                 parts += source[copied:start], " " * (position - start)
                 copied = position
         return "".join(parts) + source[copied:]
@@ -144,6 +152,8 @@ class _Linker:
         """`wanted` gets the modules that `import()` names."""
         self._files = files
         self._wanted = wanted
+        self._shared: dict[str, tuple[str, str]] = {}
+        """The imports that are declared once for the whole script: local name → module and exported name."""
         self.linked = linked
         self.output: list[str] = []
 
@@ -155,23 +165,21 @@ class _Linker:
         # Only on lines without indentation. Elsewhere the browser reports it, as a syntax error.
         if found := re.search(_TOP_LEVEL_AWAIT, module.code):
             raise module.error(found.end(), "cannot link top-level await")
-        imports, body, copied = [], [], 0
+        imports, edits = [], []
         for keyword in re.finditer(_KEYWORD, module.code):
             start, call = keyword.start(), ""
             if self._wanted is not None and (statement := re.compile(_DYNAMIC_IMPORT).match(source, start)):
                 self._wanted.append(self._target(module, statement.start(), statement[1]))
-                call = f'$load("{self._wanted[-1]}")'
+                call = f' $load("{self._wanted[-1]}")'
             elif statement := _statement(_IMPORT, source, start):
                 imports.append(self._import(module, statement, (*importers, name)))
             else:
                 statement = _export(module, start)
-            body.append(module.without_comments(copied, start) + call + "\n" * statement[0].count("\n"))
-            copied = statement.end()
-        exports = ", ".join(_property(public, local) for public, local in module.exports.items())
+            edits.append((start, statement.end(), call))
+        exports = ",".join(_property(public, local) for public, local in module.exports.items())
         # Line n of the file is n lines below this first one. Two chunks may have the same module.
-        self.output += f'$modules["{name}"] ??= (() => {{', *imports, "\n", *body
-        self.output.append(module.without_comments(copied, len(source)))
-        self.output.append(f"\nreturn {{ {exports} }};\n}})();\n")
+        self.output += f'$modules["{name}"]??=(()=>{{', *imports, "\n", module.minified(edits)
+        self.output.append(f"\nreturn{{{exports}}};}})();\n")
         self.linked[name] = module
         return module
 
@@ -191,7 +199,15 @@ class _Linker:
         for public, _ in names:
             if public not in exports:
                 raise module.error(statement.start(), f"{target} does not export {public}")
-        return f' const {{ {", ".join(_property(*pair) for pair in names)} }} = $modules["{target}"];'
+        # Only a name that another module has imported from elsewhere is declared inside this one.
+        new = [(public, local) for public, local in names if local not in self._shared]
+        self._shared |= {local: (target, public) for public, local in new}
+        self.output.append(_declaration(new, target))
+        return _declaration([pair for pair in names if self._shared[pair[1]] != (target, pair[0])], target)
+
+
+def _declaration(names: list[tuple[str, str]], module: str) -> str:
+    return f'const{{{",".join(_property(*pair) for pair in names)}}}=$modules["{module}"];' if names else ""
 
 
 def _export(module: _Module, start: int) -> re.Match[str]:
