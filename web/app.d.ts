@@ -4,7 +4,7 @@ import type { Chat } from "./client.js";
 
 export type { Chat };
 
-/** Add a part here when a checked module first uses it. */
+/** Add a part of the core here when a checked module first uses it. Features add nothing: they have slots.js. */
 export type App = {
   store: import("./state/store.js").Store;
   chat: Chat;
@@ -15,19 +15,25 @@ export type App = {
   linked: import("./state/linked.js").LinkedMessages;
   commands: import("./state/commands.js").Commands;
   peopleFeed: import("./state/people-feed.js").PeopleFeed;
-  signOn: import("./sign-on/provider.js").SignOn;
   beside: import("./room/side.js").SideView;
-  push: ReturnType<typeof import("./push/index.js").mountPush>;
-  notifier: import("./push/index.js").Notifier;
+  notifier: { state(): string; toggle(): Promise<unknown> };
   composer: import("./room/composer.js").Composer;
   files: { avatars: Map<string, string> };
-  bots: import("./bots/index.js").Bots;
-  calls: ReturnType<typeof import("./calls/index.js").mountCalls>;
   find(id: string): HTMLElement;
   ask(question: string, options: object): Promise<unknown>;
   notice(text: string): void;
+  browseRooms(): void;
+  createRoom(name?: string): void;
   editProfile(): void;
+  editStatus(): void;
+  editTitle(room: string): void;
+  editTopic(room: string): void;
+  invite(options?: { withDefaults: boolean }): void;
+  jumpToDate(room?: string): void;
+  newDirect(): void;
   openDirect(users: string[]): void;
+  showJoined(): void;
+  showMembers(): void;
   showMentions(): void;
   showSettings(): void;
   showSwitcher(query: string): void;

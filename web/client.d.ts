@@ -7,6 +7,7 @@ import type { RaftChat } from "./raftchat.js";
 
 /** The arguments of each event of `RaftChat.on` that checked modules use. A new feed needs no event. */
 type Events = {
+  frame: [frame: object];
   message: [room: string, message: api.Message];
   edited: [room: string, message: api.Message];
   deleted: [room: string, id: number];

@@ -1,22 +1,31 @@
 // Composes the page: makes the parts and starts them.
 
-import { Bots } from "./bots/index.js";
+import { mountBots } from "./bots/index.js";
+import { mountCalls } from "./calls/index.js";
+import { mountCluster } from "./cluster/index.js";
 import { mountDialogs } from "./dialogs/index.js";
+import { mountFactors } from "./factors/index.js";
 import { mountFiles } from "./files/index.js";
 import { mountFrame } from "./frame/index.js";
+import { mountNotify } from "./frame/notify.js";
+import { mountNotice } from "./frame/shell.js";
+import { mountInbox } from "./inbox/index.js";
+import { mountLater } from "./later/index.js";
 import { keepPageFiles } from "./offline/index.js";
 import { mountPages } from "./pages/index.js";
+import { mountPeople } from "./people/index.js";
+import { mountPush } from "./push/index.js";
 import { mountRoom } from "./room/index.js";
 import { followAddress } from "./route.js";
-import { followTheme } from "./settings/theme.js";
-import { SignOn } from "./sign-on/provider.js";
+import { mountSettings } from "./settings/index.js";
+import { mountSignOn } from "./sign-on/index.js";
 import { attention } from "./state/attention.js";
 import { Engine } from "./state/engine.js";
+import { keepLoginAlive } from "./state/keep-alive.js";
 import { mountBrand } from "./team/brand.js";
 
 const base = new URL("./", document.baseURI);
 const settings = JSON.parse(document.querySelector('meta[name="settings"]')?.content || "{}");
-followTheme();
 attention.watch(window);
 const engine = new Engine(base, window);
 const { store, session, chat, saved } = engine;
@@ -33,11 +42,25 @@ const app = {
   find: (id) => document.getElementById(id),
 };
 
-app.signOn = new SignOn(app, base, settings.SignOn);
-Object.assign(app, mountDialogs(app));
-app.bots = new Bots(app);
+Object.assign(app, mountDialogs());
+app.notice = mountNotice(app);
+app.notifier = mountNotify(app);
+keepLoginAlive(app, base);
 mountBrand(app);
 mountFiles(app);
+mountPeople(app);
+
+// The features. The page works without any of these lines.
+mountBots(app);
+mountCalls(app);
+mountCluster(app);
+mountFactors(app);
+mountInbox(app);
+mountLater(app);
+mountPush(app);
+mountSettings(app);
+mountSignOn(app, base, settings.SignOn);
+
 mountPages(app);
 mountRoom(app);
 mountFrame(app);

@@ -1,9 +1,8 @@
 // Routing by the URL's fragment: #/ROOM, #/ROOM/ID, or a page such as #//account. A room's name is never empty and has
 // no slash.
 
-import { PAGES } from "./pages/index.js";
+import { pageNamed, slots } from "./slots.js";
 import { read, write } from "./state/storage.js";
-import { LINK_PAGES } from "./state/store.js";
 import { permalink } from "./ui/element.js";
 
 const decode = (text) => {
@@ -17,8 +16,8 @@ const decode = (text) => {
 // { page: "room" or one of those, room, id: 0 if no message is named }
 export function parseRoute(hash, otherwise) {
   const given = hash.replace(/^#/, "");
-  if (PAGES.has(given.slice(2)) && given.startsWith("//")) return { page: given.slice(2), room: "", id: 0 };
-  const link = LINK_PAGES.find((page) => given.startsWith(`//${page}/`));
+  if (pageNamed(given.slice(2)) && given.startsWith("//")) return { page: given.slice(2), room: "", id: 0 };
+  const link = slots.pages.items.find(({ name, isLink }) => isLink && given.startsWith(`//${name}/`))?.name;
   if (link) return { page: link, room: "", id: 0 };
   if (!given.startsWith("/")) return { page: "room", room: decode(given) || otherwise, id: 0 };
   const [, room, id] = given.split("/");

@@ -2,7 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Answers, whenWhole } from "../../web/state/answers.js";
+import { Answers } from "../../web/bots/answers.js";
+import { whenWhole } from "../../web/state/whole-message.js";
 import { Store } from "../../web/state/store.js";
 
 function page() {

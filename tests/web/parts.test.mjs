@@ -1,6 +1,7 @@
 // The web client's parts that need no document: the window on a room, Markdown, addresses, the stored outbox, resets.
 
 import assert from "node:assert/strict";
+import { mountCluster } from "../../web/cluster/index.js";
 import { beforeEach, test } from "node:test";
 
 import { matchRank } from "../../web/frame/rooms.js";
@@ -70,6 +71,7 @@ test("addresses name rooms and messages", () => {
   assert.deepEqual(parseRoute("#ops", "home"), { page: "room", room: "ops", id: 0 });
   assert.deepEqual(parseRoute("#/ops/x", "home"), { page: "room", room: "ops", id: 0 });
   assert.deepEqual(parseRoute("#/%E0%A4%A", "home"), { page: "room", room: "%E0%A4%A", id: 0 });
+  mountCluster({});
   assert.deepEqual(parseRoute("#//cluster", "home"), { page: "cluster", room: "", id: 0 });
 });
 

@@ -1,7 +1,6 @@
 // The text of streamed answers while they grow, and bots' hints: a status, or suggested prompts. Does not know the document.
 
 const STATUS_MS = 120_000;
-const NEWS_WAIT_MS = 10_000; // as long as a push waits
 const KEPT_MAX = 200;
 
 /** @typedef {import("../protocol.js").Message} Message */
@@ -25,12 +24,12 @@ export class Answers {
   #timers = new Map();
   #store;
 
-  /** @param {import("./store.js").Store} store @param {import("../app.js").Chat} chat */
+  /** @param {import("../state/store.js").Store} store @param {import("../app.js").Chat} chat */
   constructor(store, chat) {
     this.#store = store;
     chat.onFrame("answers", "Growth", ({ Growth: { ID, Text, Whole } }) => {
       keep(this.#growing, ID, { text: Whole ? Text : (this.#growing.get(ID)?.text ?? "") + Text });
-      store.changed("bots");
+      store.changed("rows");
     });
     chat.onFrame("answers", "Hint", ({ Hint }) => this.#add(Hint));
     chat.on("message", (room, message) => this.#follow(room, message));
@@ -58,7 +57,7 @@ export class Answers {
     if (hint.Status !== undefined) clearTimeout(this.#timers.get(key));
     if (hint.Status) this.#timers.set(key, setTimeout(() => this.#add({ ...hint, Status: "" }), STATUS_MS));
     else if (hint.Status === "") this.#timers.delete(key);
-    this.#store.changed("bots");
+    this.#store.changed("rows");
   }
 
   /** A bot's message ends its status, and the user's own ends the prompts. @param {string} room @param {Message} message */
@@ -70,22 +69,4 @@ export class Answers {
       if (Prompts?.length && User === this.#store.name) this.#add({ ...place, Prompts: [], Title: "" });
     }
   }
-}
-
-/**
- * Calls `tell` at once, unless the message is an answer that has just begun: its first word would say nothing.
- * @param {import("../app.js").Chat} chat @param {Message} message @param {(message: Message) => void} tell
- */
-export function whenWhole(chat, message, tell) {
-  if (message.Streaming !== "open") return tell(message);
-  const end = (/** @type {Message | null} */ last) => {
-    clearTimeout(timer);
-    for (const stop of stops) stop();
-    if (last) tell(last);
-  };
-  const timer = setTimeout(end, NEWS_WAIT_MS, message);
-  const stops = [
-    chat.on("edited", (_, edited) => edited.ID === message.ID && end(edited)),
-    chat.on("deleted", (_, id) => id === message.ID && end(null)),
-  ];
 }

@@ -1,14 +1,14 @@
-// What bots add to the page (`app.bots`). The code that draws their controls and forms is loaded when one first appears.
+// What bots offer: controls, shortcuts, homes and conversations. The code that draws their controls and forms is loaded when one first appears.
 
 import { goToThread } from "../frame/parts.js";
 import { partnerOf, roomOf } from "../frame/rooms.js";
-import { Answers } from "../state/answers.js";
 import { shownName } from "../state/people.js";
 import { isDirect } from "../state/room-settings.js";
 import { newTrigger, takeTrigger } from "../state/triggers.js";
 import { errorText } from "../text/words.js";
 import { iconButton } from "../ui/controls.js";
 import { html } from "../ui/render.js";
+import { Answers } from "./answers.js";
 
 const NOT_LOADED = "A bot's buttons and forms could not be loaded. Reload the page to try again.";
 
@@ -52,7 +52,7 @@ export class Bots {
 
   /**
    * The controls of a message, or null while its text has to stand in.
-   * @param {import("./surfaces.js").Placed} placed
+   * @param {import("../slot-items.js").Placed} placed
    */
   layoutOf(placed) {
     this.#load();
@@ -105,7 +105,7 @@ export class Bots {
   #setOffers(offers) {
     if (!offers.length && !this.#offers.length) return;
     this.#offers = offers;
-    this.#app.store.changed("team");
+    this.#app.store.changed("header");
   }
 
   /** @template T @param {Promise<T>} call */
@@ -118,7 +118,7 @@ export class Bots {
     this.#loading ??= import("./surfaces.js").then(({ Surfaces }) => new Surfaces(this.#app), () => null).then((surfaces) => {
       this.#surfaces = surfaces;
       if (!surfaces) this.#app.notice(NOT_LOADED);
-      this.#app.store.changed("bots");
+      this.#app.store.changed("rows");
       return surfaces;
     });
     return this.#loading;

@@ -33,10 +33,10 @@ function promptsView({ session }, { User, Title, Prompts = [] }, timeline) {
   </div>`;
 }
 
-/** @param {import("../app.js").App} app @param {Timeline} timeline */
-export function hintsView(app, timeline) {
+/** @param {import("../app.js").App} app @param {import("./answers.js").Answers} answers @param {Timeline} timeline */
+export function hintsView(app, answers, timeline) {
   const { room, thread, window } = timeline;
-  const hints = window.hasNewer ? [] : (app.bots?.answers.hintsIn(room) ?? []);
+  const hints = window.hasNewer ? [] : answers.hintsIn(room);
   const isHere = (/** @type {Hint} */ { Thread = 0 }) => Thread === thread;
   const busy = hints.filter((hint) => hint.Status && (isHere(hint) || (!thread && app.beside?.shown !== hint.Thread)));
   const mayPost = app.store.account && !postRefusal(app.store, room, thread > 0);

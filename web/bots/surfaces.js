@@ -11,14 +11,7 @@ import { LayoutView } from "./layout.js";
 /** @typedef {import("../protocol.js").View} View */
 /** @typedef {import("./layout.js").Shown} Shown */
 /** @typedef {{ view: View, drawn: LayoutView, problem: string, isBusy: boolean }} Open */
-/**
- * @typedef {object} Placed A message in a timeline. An ephemeral one has an `offer` in place of an ID.
- * @property {{ room: string }} timeline
- * @property {string | number} key
- * @property {Pick<import("../protocol.js").Message, "Layout" | "Mentions" | "Thread"> & { ID?: number }} message
- * @property {string} [offer]
- * @property {number} tabIndex
- */
+/** @typedef {import("../slot-items.js").Placed} Placed */
 
 const KEPT_MAX = 100; // in one timeline, besides those that are in the document
 const HOME_WAIT_MS = 5000;

@@ -1,9 +1,12 @@
-// Starting a call (`app.calls`). The meeting itself is another service's page.
+// The feature "calls": starting one, its card and its ringing. The meeting itself is another service's page.
 
 import { partnerOf, roomOf, titleOf } from "../frame/rooms.js";
+import { slots } from "../slots.js";
 import { people } from "../state/people.js";
 import { postRefusal } from "../state/room-settings.js";
 import { errorText } from "../text/words.js";
+import { iconButton } from "../ui/controls.js";
+import { callOf, callView } from "./card.js";
 import { mountRinging } from "./ringing.js";
 
 /** @param {import("../app.js").App} app */
@@ -13,7 +16,7 @@ export function mountCalls(app) {
   chat.onFrame("calls", "Calls", ({ Calls }) => {
     if (isOn === Calls.On) return;
     isOn = Calls.On;
-    store.changed("team");
+    store.changed("header");
   });
   mountRinging(app);
 
@@ -32,5 +35,16 @@ export function mountCalls(app) {
   };
   const mayStart = (/** @type {string} */ room) =>
     isOn && Boolean(store.account) && !postRefusal(store, room, false) && !people.get(partnerOf(store, roomOf(store, room)))?.Bot;
-  return { start, mayStart };
+
+  const button = { id: "to-call", sign: "video", label: "Start a call", run: () => start(store.room) };
+  slots.headerButtons.add(({ hidden }) => iconButton({ ...button, hidden: hidden || !mayStart(store.room) }), 10);
+  slots.roomActions.add((room) => [mayStart(room) && { label: "Start a call", icon: "video", run: () => start(room) }], 10);
+  slots.messageBodies.add((message, tabIndex) => {
+    const url = callOf(message);
+    return url && callView(url, tabIndex);
+  });
+  slots.pages.add({
+    name: "calls", title: "Calls", icon: "video", place: "team",
+    load: async (draw) => new (await import("./page.js")).CallsPage(app, draw),
+  }, 70);
 }

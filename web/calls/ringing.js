@@ -1,6 +1,7 @@
 // Rings when somebody starts a call in a direct room. In quiet times, the banner comes without a sound.
 
 import { isMuted, roomOf } from "../frame/rooms.js";
+import { slots } from "../slots.js";
 import { authorName } from "../state/people.js";
 import { storedAs } from "../state/storage.js";
 import { element } from "../ui/element.js";
@@ -59,7 +60,7 @@ export function mountRinging(app) {
       <button type="button" @click=${answer}>Dismiss</button>
     </div>`, banner);
     setTimeout(stop, RING_MS, message.ID);
-    if (app.push.quiet.isQuiet()) return;
+    if (slots.quietTimes.first()) return;
     if (navigator.locks) navigator.locks.request(storedAs(`ringing ${message.ID}`), { ifAvailable: true }, (lock) => lock && sound(signal));
     else sound(signal);
   };

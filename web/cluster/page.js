@@ -1,8 +1,5 @@
 // The cluster, for administrators: its health and its nodes.
 
-import { AddingSection } from "../cluster/adding.js";
-import { healthView } from "../cluster/health.js";
-import { serverCard } from "../cluster/servers.js";
 import { FormDialog } from "../dialogs/form-dialog.js";
 import { isRefusal } from "../state/rights.js";
 import { countText, numberText, sizeText } from "../text/units.js";
@@ -11,6 +8,12 @@ import { checkbox, refusalView, rowMenu } from "../ui/controls.js";
 import { Form } from "../ui/form.js";
 import { icon } from "../ui/icons.js";
 import { html, keyed } from "../ui/render.js";
+import { AddingSection } from "./adding.js";
+import { healthView } from "./health.js";
+import { serverCard } from "./servers.js";
+
+/** @typedef {import("../protocol.js").Member} Member */
+/** @typedef {Awaited<ReturnType<import("../app.js").Chat["status"]>>} Status */
 
 const REFRESH_MS = 2000;
 const NUMBER = { name: "node", label: "Node number", type: "number", min: 1, max: 65535, codes: /^(member|id)_/ };
@@ -22,24 +25,24 @@ const ADDRESS = {
   codes: /^url_/,
 };
 
-// By the names of ClusterApi's methods.
-const actions = (id) => ({
+/** @param {import("../app.js").Chat} chat @param {number} id */
+const actions = (chat, id) => ({
   transfer: {
-    call: "transferLeadership",
+    call: () => chat.transferLeadership(id),
     yes: "Make leader",
     question: `Make node ${id} the leader?`,
     explain: "New messages wait for a moment while it takes over.",
     done: `Node ${id} is now the leader.`,
   },
   promote: {
-    call: "promoteNode",
+    call: () => chat.promoteNode(id),
     yes: "Make voting",
     question: `Let node ${id} vote?`,
     explain: "It will count towards the majority of nodes that must be up.",
     done: `Node ${id} now votes.`,
   },
   demote: {
-    call: "demoteNode",
+    call: () => chat.demoteNode(id),
     yes: "Make non-voting",
     question: `Stop node ${id} from voting?`,
     explain: "It keeps a full copy, but no longer helps the chat survive the failure of another node.",
@@ -47,7 +50,7 @@ const actions = (id) => ({
     done: `Node ${id} no longer votes.`,
   },
   remove: {
-    call: "removeNode",
+    call: () => chat.removeNode(id),
     yes: "Remove node",
     question: `Remove node ${id} from the cluster?`,
     explain: "It shuts down and cannot start again as this node.",
@@ -56,6 +59,7 @@ const actions = (id) => ({
   },
 });
 
+/** @param {Member} member */
 function roleText({ Leader, Role, Promoting, Recovering }) {
   if (Recovering && Role === "voter") return Leader ? "Leader, recovering" : "Recovering";
   if (Leader) return "Leader";
@@ -63,18 +67,23 @@ function roleText({ Leader, Role, Promoting, Recovering }) {
   return Promoting ? "Catching up, will vote" : "Non-voting";
 }
 
+/** @param {Member} node @param {Status} status */
 const isConnected = (node, status) => node.ID === status.ID || node.Connected;
 
+/** @param {Member} node @param {Status} status */
 function contactText(node, status) {
   if (node.ID === status.ID) return "This node";
   if (!node.Connected) return "Not connected";
-  return node.LastContactMs > REFRESH_MS ? `Silent for ${Math.round(node.LastContactMs / 1000)} s` : "Connected";
+  const silentMs = node.LastContactMs ?? 0;
+  return silentMs > REFRESH_MS ? `Silent for ${Math.round(silentMs / 1000)} s` : "Connected";
 }
 
+/** @param {Status} status */
 function factsView(status) {
   const { Members, Leader, Log, Store } = status;
   const connected = Members.filter((node) => isConnected(node, status)).length;
-  const fact = (name, text, isBad) => html`<div class=${isBad ? "bad" : null}><dt>${name}</dt><dd>${text}</dd></div>`;
+  /** @param {string} name @param {string} text */
+  const fact = (name, text, isBad = false) => html`<div class=${isBad ? "bad" : null}><dt>${name}</dt><dd>${text}</dd></div>`;
   return html`
     <dl class="facts" id="facts">
       ${fact("Nodes connected", `${connected} of ${Members.length}`, connected < Members.length)}
@@ -97,13 +106,15 @@ function factsView(status) {
 export class ClusterPage {
   #app;
   #draw;
-  #found = {}; // { status, health }, and `problem` if the last refresh failed
+  /** @type {{ status?: Status, health?: import("./health.js").Health | null, problem?: any }} `problem`: the last refresh failed. */
+  #found = {};
   #turn = 0;
   #timer = 0;
   #form;
   #adding;
   #joining;
 
+  /** @param {import("../app.js").App} app @param {() => void} draw */
   constructor(app, draw) {
     this.#app = app;
     this.#draw = draw;
@@ -113,16 +124,17 @@ export class ClusterPage {
       name: "add-member",
       title: "Add a node",
       yes: "Add",
-      fields: (form) => html`
+      fields: (/** @type {Form} */ form) => html`
         <p class="help">A new node first copies all messages and files, and then starts to vote.</p>
         ${[form.field(NUMBER), form.field(ADDRESS), checkbox("learner", "Only keep a copy, without voting")]}
       `,
-      send: ({ node, url, learner }) => app.chat.addNode({ id: Number(node), url: url.trim(), learner }),
-      done: ({ node }) => {
+      send: (/** @type {Record<string, string>} */ { node, url, learner }) =>
+        app.chat.addNode({ id: Number(node), url: url.trim(), learner: Boolean(learner) }),
+      done: (/** @type {Record<string, string>} */ { node }) => {
         this.#form.setStatus(`Node ${node} was added. Start it with --join.`);
         this.#refresh();
       },
-      failed: (problem) => this.#form.fail(problem),
+      failed: (/** @type {unknown} */ problem) => this.#form.fail(problem),
     });
   }
 
@@ -144,7 +156,7 @@ export class ClusterPage {
     const turn = ++this.#turn;
     if (!document.hidden) {
       const { chat } = this.#app;
-      const unlessOld = (problem) => (problem.status === 404 ? null : Promise.reject(problem));
+      const unlessOld = (/** @type {{ status?: number }} */ problem) => (problem.status === 404 ? null : Promise.reject(problem));
       const found = await Promise.all([chat.status(), chat.health().catch(unlessOld)]).then(
         ([status, health]) => ({ status, health }),
         (problem) => ({ ...this.#found, problem }),
@@ -152,29 +164,32 @@ export class ClusterPage {
       if (turn !== this.#turn) return;
       this.#found = found;
       this.#draw();
-      if (found.problem && isRefusal(found.problem)) return;
+      if ("problem" in found && isRefusal(found.problem)) return;
     }
     this.#timer = setTimeout(() => this.#refresh(), REFRESH_MS);
   }
 
+  /** @param {Member} member */
   #menu({ ID, Role, Leader }) {
     const { ask, chat } = this.#app;
-    const names = Role === "learner" ? ["promote"] : Leader ? ["demote"] : ["transfer", "demote"];
-    return [...names, "remove"].map((name) => {
-      const { call, question, done, ...options } = actions(ID)[name];
+    const { transfer, promote, demote, remove } = actions(chat, ID);
+    const changes = Role === "learner" ? [promote] : Leader ? [demote] : [transfer, demote];
+    return [...changes, remove].map((action) => {
+      const { call, question, done, ...options } = action;
       const run = async () => {
-        if ((await ask(question, options)) && (await this.#form.run(() => chat[call](ID), done))) this.#refresh();
+        if ((await ask(question, options)) && (await this.#form.run(call, done))) this.#refresh();
       };
-      return { label: options.yes, danger: name === "remove", run };
+      return { label: options.yes, danger: action === remove, run };
     });
   }
 
+  /** @param {Member} node @param {Status} status */
   #row(node, status) {
-    return serverCard(node, this.#found.health, {
+    return serverCard(node, this.#found.health ?? null, {
       role: roleText(node),
       state: html`
         <span class="tag ${!isConnected(node, status) && "bad"}">${contactText(node, status)}</span>
-        ${node.Lag > 0 && html`<small>${countText(node.Lag, "change")} behind</small>`}
+        ${(node.Lag ?? 0) > 0 && html`<small>${countText(node.Lag, "change")} behind</small>`}
         ${node.Waiting && html`<small>Waiting: ${node.Waiting}</small>`}
       `,
       menu: rowMenu(`node ${node.ID}`, this.#form.busy, () => this.#menu(node)),
@@ -192,6 +207,7 @@ export class ClusterPage {
     `;
   }
 
+  /** @param {Status} status */
   #statusView(status) {
     return html`<div id="cluster-open">
       ${this.#found.health && healthView(this.#found.health)}
@@ -207,7 +223,7 @@ export class ClusterPage {
         </div>
         ${this.#form.status()}
         <ul class="servers" id="members" aria-label="Nodes">
-          ${keyed(status.Members, ({ ID }) => ID, (node) => this.#row(node, status))}
+          ${keyed(status.Members, (/** @type {Member} */ { ID }) => ID, (/** @type {Member} */ node) => this.#row(node, status))}
         </ul>
       </section>
       ${this.#found.health && this.#joining.view()}

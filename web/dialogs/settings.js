@@ -12,9 +12,6 @@ import { Form } from "../ui/form.js";
 import { PolicyForm } from "../ui/policy-form.js";
 import { html } from "../ui/render.js";
 import { Dialog } from "./dialog.js";
-import { RoomHooks } from "./hooks.js";
-
-export { RoomHooks };
 
 const REFRESH_MS = 3000; // no frame announces that retention has emptied a room
 

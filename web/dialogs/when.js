@@ -17,13 +17,12 @@ import { Dialog } from "./dialog.js";
  * @property {boolean} [offersNow] Then `save` may get NOW.
  * @property {string} [focus] Selects the control that gets it first.
  * @property {(at: Date, text: string, room: string) => Promise<unknown>} save Throws Problem.
- * @property {(text: string) => void} failed For a failure that comes after the dialog was closed.
  */
 /** @typedef {{ id: string, invalid: boolean, noteID: string }} Control */
 
 export const NOW = new Date(0);
 
-/** @type {Question & { choices: [string, Date][] }} */
+/** @type {Question & { choices: [string, Date][], failed(text: string): void }} `failed` tells of a failure after closing. */
 let asked;
 const form = new Form("when", () => dialog.draw());
 
@@ -89,9 +88,11 @@ function view() {
 /** @type {Dialog} */
 const dialog = new Dialog({ name: "when", aboutID: null, view });
 
-/** @param {Question} question */
-export function askWhen(question) {
-  asked = { ...question, choices: quickTimes() };
+/** @param {Pick<import("../app.js").App, "store" | "notice">} app @param {Question} question */
+export function askWhen({ store, notice }, question) {
+  // The next person at this browser must not see it.
+  if (!asked) store.on("owner", () => dialog.close());
+  asked = { ...question, choices: quickTimes(), failed: notice };
   if (question.offersNow) asked.choices.unshift(["Now", NOW]);
   form.reset();
   dialog.show(question.focus || "textarea, .choices button");

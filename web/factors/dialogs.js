@@ -2,13 +2,13 @@
 
 import { Dialog } from "../dialogs/dialog.js";
 import { FormDialog } from "../dialogs/form-dialog.js";
-import { asOwnPassword } from "../pages/account.js";
 import { teamName } from "../team/brand.js";
 import { qrCode } from "../team/new-invite.js";
 import { deviceText, errorText } from "../text/words.js";
 import { copyField } from "../ui/controls.js";
 import { copy } from "../ui/copy.js";
 import { saveFile } from "../ui/download.js";
+import { asOwnPassword } from "../ui/login-parts.js";
 import { html } from "../ui/render.js";
 import { CODE } from "./login.js";
 import { addPasskey } from "./webauthn.js";

@@ -4,7 +4,6 @@ import { html } from "../ui/render.js";
 import { whyNoPasskeys } from "./support.js";
 
 /** @typedef {import("../app.js").Chat} Chat */
-/** @typedef {import("../ui/form.js").Form} Form */
 
 export const CODE = {
   name: "code",
@@ -15,18 +14,23 @@ export const CODE = {
   codes: /^(code_|too_many_codes)/,
 };
 
-/** @param {Chat} chat */
-export const askPasskey = async (chat) => (await import("./webauthn.js")).askPasskey(chat);
-
-/**
- * @param {Form} form It shows a failure below the button.
- * @param {{ label: string, run: () => unknown, explains: boolean }} options `explains`: else say why there is none.
- */
-export function passkeyButton(form, { label, run, explains }) {
-  const why = whyNoPasskeys();
-  if (why) return explains && html`<p class="help" id="${form.id}-why">${why}</p>`;
-  return html`<div class="form sign-on">
-    <button id=${form.id} type="button" aria-disabled=${form.busy} @click=${() => form.run(run)}>${label}</button>
-    ${form.status()}
-  </div>`;
+/** @param {Chat} chat @returns {import("../slot-items.js").SecondFactor} */
+export function secondFactor(chat) {
+  const askPasskey = async () => ({ passkey: await (await import("./webauthn.js")).askPasskey(chat) });
+  return {
+    field(form, orPasskey = false) {
+      const hint = orPasskey ? `${CODE.hint} ${whyNoPasskeys() || "Leave it empty to use a passkey."}` : CODE.hint;
+      return form.field({ ...CODE, optional: true, hint });
+    },
+    button(form, logIn, explains) {
+      const why = whyNoPasskeys();
+      if (why) return explains && html`<p class="help" id="${form.id}-why">${why}</p>`;
+      const run = () => form.run(async () => logIn(await askPasskey()));
+      return html`<div class="form sign-on">
+        <button id=${form.id} type="button" aria-disabled=${form.busy} @click=${run}>Log in with a passkey</button>
+        ${form.status()}
+      </div>`;
+    },
+    prove: async (code) => (code.trim() || whyNoPasskeys() ? { code } : askPasskey()),
+  };
 }

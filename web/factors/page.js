@@ -1,6 +1,6 @@
 // One's own second factors. While the team requires one that the account lacks, this is the only page.
 
-import { logOut } from "../pages/account.js";
+import { logOut } from "../frame/log-out.js";
 import { teamName } from "../team/brand.js";
 import { momentText, permalink } from "../ui/element.js";
 import { Form } from "../ui/form.js";

@@ -3,11 +3,10 @@
 import { DRAFT_FILES } from "../state/draft-marks.js";
 import { storedAs } from "../state/storage.js";
 import { StoredBlobs } from "./blobs.js";
-import { mountDescribe } from "./describe.js";
+import { lazyDialogs } from "./lazy-dialogs.js";
 import { defineFileList } from "./list.js";
 import { examine } from "./previews.js";
 import { UnsentFiles } from "./unsent.js";
-import { Viewer } from "./viewer.js";
 
 // One rule for each person reaches every avatar without a redraw. The browser loads only the pictures that it shows.
 const avatarRule = (base) => ([name, hash]) => `.avatar[data-user="${CSS.escape(name)}"] {
@@ -20,7 +19,7 @@ export function mountFiles(app) {
   const unsent = new UnsentFiles(store, chat, new StoredBlobs(), examine);
   const avatarStyles = new CSSStyleSheet();
   document.adoptedStyleSheets = [avatarStyles];
-  app.files = { unsent, viewer: new Viewer(app), describe: mountDescribe(), maxUpload: Infinity, avatars: new Map() };
+  app.files = { unsent, ...lazyDialogs(app), maxUpload: Infinity, avatars: new Map() };
   defineFileList(app);
 
   chat.on("pictures", ({ Logo, Avatars, MaxUpload }) => {

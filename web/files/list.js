@@ -49,7 +49,7 @@ function pictureView(file, { app, source, tabIndex, measure }) {
   const open = (event) => {
     if (event.ctrlKey || event.metaKey || event.shiftKey) return;
     event.preventDefault();
-    app.files.viewer.show(event.currentTarget);
+    app.files.showPicture(event.currentTarget);
   };
   return html`
     <a class="file-box file-picture" href=${filePath(file)} .style=${boxStyle(file)} .file=${file} tabindex=${tabIndex}

@@ -1,12 +1,7 @@
 // The header above a room or page, and the title of the tab.
 
-import { PAGES } from "../pages/index.js";
+import { pageNamed, slots } from "../slots.js";
 import { externalRoomTag, isForeign } from "../ui/external.js";
-import { partnerView } from "../people/partner.js";
-import { filesButton } from "../room/files.js";
-import { pinsButton } from "../room/pins.js";
-import { retentionButton } from "../room/retention.js";
-import { linkedText } from "../room/rich.js";
 import { coalesced } from "../state/coalesce.js";
 import { people } from "../state/people.js";
 import { teamName } from "../team/brand.js";
@@ -14,7 +9,7 @@ import { iconButton } from "../ui/controls.js";
 import { soon } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { nameView, statusView } from "../ui/person-name.js";
-import { html, memo, render } from "../ui/render.js";
+import { html, render } from "../ui/render.js";
 import { connectionReporter } from "./connection.js";
 import { showRoomMenu } from "./menus.js";
 import { roomIcon } from "./parts.js";
@@ -47,14 +42,13 @@ export function mountHeader(app) {
   };
   const openMenu = (event) => showRoomMenu(app, event.currentTarget, store.room);
   const settings = { id: "to-settings", sign: "gear", label: "Room settings", run: () => app.showSettings() };
-  const call = { id: "to-call", sign: "video", label: "Start a call", run: () => app.calls.start(store.room) };
   const options = { label: "Options", opens: "menu", run: openMenu };
 
   function draw() {
     const hidden = store.shown !== "room" || isForeign(store, store.room);
     const room = roomOf(store, store.room);
     const isLogin = store.shown === "account" && !store.account;
-    const title = isLogin ? "Log in" : PAGES.get(store.shown)?.title ?? titleOf(store, store.room);
+    const title = isLogin ? "Log in" : pageNamed(store.shown)?.title ?? titleOf(store, store.room);
     const partner = hidden ? "" : partnerOf(store, room);
     const members = memberCount();
     const view = html`
@@ -70,19 +64,15 @@ export function mountHeader(app) {
         <button id="to-joined" type="button" aria-haspopup="dialog" aria-label="People in this room" title="People"
           ?hidden=${hidden || room.role || !store.account || !store.rooms.has(store.room)}
           @click=${() => app.showJoined()}>${icon("users")}</button>
-        ${!hidden && retentionButton(app, room)}
+        ${!hidden && slots.headerTags.all(room)}
       </div>
-      ${!hidden && room.topic && memo([room.topic, store.account, room.archived], () => topicView(app, room.topic))}
-      ${!room.topic && partnerView(people.get(partner))}
+      ${!hidden && slots.headerNotes.first(room)}
       ${connection()}
       <button class="switch" id="switch" type="button" aria-label="Search" aria-haspopup="dialog"
         aria-keyshortcuts="Control+K Meta+K" ?hidden=${store.barred} @click=${() => app.showSwitcher()}>
         ${icon("search")}<span>Search</span><kbd>${shortcut}</kbd>
       </button>
-      ${iconButton({ ...call, hidden: hidden || !app.calls.mayStart(store.room) })}
-      ${app.bots?.buttons(partner)}
-      ${pinsButton(app)}
-      ${filesButton(app)}
+      ${slots.headerButtons.all({ hidden, partner })}
       ${iconButton({ ...settings, opens: "dialog", hidden, ...((room.direct || narrow.matches) && options) })}
     `;
     render(view, find("head"));
@@ -90,7 +80,7 @@ export function mountHeader(app) {
     markMenu(find("menu"), store);
   }
 
-  for (const topic of ["room", "page", "connection", "team"]) store.on(topic, draw);
+  for (const topic of ["room", "page", "connection", "team", "header"]) store.on(topic, draw);
   for (const topic of ["rooms", "inbox", "presence", "people"]) store.on(topic, soon(draw));
   narrow.addEventListener("change", draw);
   setInterval(draw, CLOCK_MS);
@@ -103,17 +93,6 @@ function markMenu(button, store) {
   button.setAttribute("aria-label", count ? `Show rooms, ${badgeText(count)} unread` : "Show rooms");
   if (count) button.dataset.count = badgeText(count);
   else delete button.dataset.count;
-}
-
-function topicView({ store, editTopic }, topic) {
-  const linked = linkedText(topic);
-  const mayEdit = store.account && !roomOf(store, store.room).archived;
-  // A button cannot hold links. The keyboard edits such a topic from the room's menu.
-  const edit = ({ target }) => mayEdit && !target.closest("a") && editTopic(store.room);
-  if (linked) return html`<span id="topic" dir="auto" title=${topic} @click=${edit}>${linked}</span>`;
-  if (!mayEdit) return html`<span id="topic" dir="auto" title=${topic}>${topic}</span>`;
-  return html`<button id="topic" type="button" dir="auto" title=${topic} aria-label="Topic: ${topic}"
-    aria-haspopup="dialog" @click=${() => editTopic(store.room)}>${topic}</button>`;
 }
 
 // Returns a function that gives the number of members of the open private room, or "" while that is not known.

@@ -1,9 +1,8 @@
 // The menu of a room, and the main menu at the foot of the sidebar.
 
+import { slots } from "../slots.js";
 import { isExternal } from "../ui/external.js";
-import { later } from "../later/index.js";
-import { logOut } from "../pages/account.js";
-import { PAGES } from "../pages/index.js";
+import { logOut } from "./log-out.js";
 import { pagesIn, PLACES } from "./settings-navigation.js";
 import { byName } from "../text/names.js";
 import { errorText } from "../text/words.js";
@@ -44,19 +43,12 @@ export function showRoomMenu(app, opener, name) {
     checked: room.notify === Notify,
     run: setting({ Notify }),
   });
-  const openFiles = () => {
-    goTo(store, name);
-    app.beside.open("files");
-  };
   const topic = { label: room.topic ? "Edit topic" : "Add a topic", icon: "edit", run: () => app.editTopic(name) };
   const personal = [
     { label: room.starred ? "Remove star" : "Star", icon: "star", run: setting({ Starred: !room.starred }) },
     hasUnread(room) && { label: "Mark as read", icon: "check", run: () => attempt(app, session.markRead(name)) },
     store.account && !room.archived && topic,
-    app.calls.mayStart(name) && { label: "Start a call", icon: "video", run: () => app.calls.start(name) },
-    { label: "Files", icon: "file", run: openFiles },
-    { label: "Jump to date", icon: "calendar", run: () => app.jumpToDate(name) },
-    ...(app.bots?.shortcuts(name) ?? []),
+    ...slots.roomActions.all(name).flat(),
     "-",
     { heading: "Notify me about" },
     ...(room.direct ? DIRECT_LEVELS : LEVELS).map(level),
@@ -103,13 +95,13 @@ async function leave(app, name) {
 export function showMainMenu(app, opener) {
   const { store } = app;
   const settings = (place, icon) => {
-    const [[first] = []] = pagesIn(store, PAGES, place);
+    const first = pagesIn(store, place)[0]?.name;
     return first && { label: PLACES[place], icon, href: `#//${first}`, id: `to-${place}-settings` };
   };
   showMenu(opener, [
     store.other && store.state === "live" && { heading: `Connected to ${store.connection.node.host}` },
     !store.account && { label: "Log in", icon: "user", href: "#//account" },
-    store.account && { label: "Set a status", icon: "smile", id: "to-status", run: () => later(app, ({ editStatus }) => editStatus(app)) },
+    ...slots.mainMenu.all().flat(),
     settings("own", "user"),
     settings("team", "gear"),
     // Not last: on a phone that row lies over the opener, where a double tap would hit it.

@@ -1,6 +1,7 @@
 // Notifications about messages that nobody is looking at. One tab of one device notifies. For an account, the page only
 // picks candidates, and the cluster's rule decides.
 
+import { slots } from "../slots.js";
 import { isByProgram } from "../ui/bot-tag.js";
 import { attention } from "../state/attention.js";
 import { claims } from "../state/claims.js";
@@ -22,7 +23,7 @@ const isWanted = (room, mentioned) =>
   !isMuted(room) && (mentioned || room.direct || (room.joined && room.notify === "all"));
 
 // Returns { state(), toggle() }. The state is "on", "off", "blocked" or "unavailable".
-export function mountNotify({ store, chat, threads, notice, push }) {
+export function mountNotify({ store, chat, threads, notice }) {
   const tabs = shareDuty(store);
   const shown = new Map(); // room → { note, message }
   let isAvailable = "Notification" in window;
@@ -63,10 +64,8 @@ export function mountNotify({ store, chat, threads, notice, push }) {
     const { direct } = roomOf(store, name);
     const author = isByProgram(message) ? `${authorName(message)} (bot)` : `${message.Guest ? "(guest) " : ""}${authorName(message)}`;
     const title = direct?.length <= 2 ? author : `${author} in ${titleOf(store, name)}`;
-    if (push?.device.isOn) {
-      const fragment = permalink(name, message.ID);
-      return push.device.show({ title, body: excerpt(message, TEXT_MAX), id: message.ID, fragment, silent: !mayRing });
-    }
+    const fragment = permalink(name, message.ID);
+    if (slots.notifiers.first({ title, body: excerpt(message, TEXT_MAX), id: message.ID, fragment, silent: !mayRing })) return;
     const isPersonal = mentioned || direct || threads.follows(message.Thread);
     const silent = !mayRing || (shown.has(name) && !isPersonal);
     // A push of this message has the same tag, and so replaces it.

@@ -38,6 +38,11 @@ export function goTo(store, name, id = 0) {
   store.changed("chosen");
 }
 
+export function showPage(store, name) {
+  location.hash = `#//${name}`;
+  store.changed("chosen");
+}
+
 export function goToThread({ store, beside }, name, root) {
   if (store.shown !== "room" || store.room !== name) goTo(store, name);
   beside.open(root);

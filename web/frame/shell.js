@@ -1,6 +1,6 @@
 // Which page is shown, the skip button, the notice, and the sidebar as a drawer on narrow screens.
 
-import { PAGES } from "../pages/index.js";
+import { slots } from "../slots.js";
 import { iconButton } from "../ui/controls.js";
 import { icon } from "../ui/icons.js";
 import { html, render } from "../ui/render.js";
@@ -38,7 +38,7 @@ export function mountShell({ store, find }) {
     find("app").classList.toggle("barred", store.barred);
     if (store.barred) close();
     find("skip").textContent = store.shown === "room" ? "Skip to writing" : "Skip to the page";
-    for (const page of ["room", ...PAGES.keys()]) find(`${page}-page`).hidden = page !== store.shown;
+    for (const page of ["room", ...slots.pages.items.map(({ name }) => name)]) find(`${page}-page`).hidden = page !== store.shown;
   });
 }
 

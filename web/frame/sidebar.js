@@ -1,8 +1,8 @@
 // The sidebar: the rooms in their sections, and the row with the account. The rooms are one tab stop: Up, Down, Home
 // and End move among them, and Right opens a room's menu. Alt+Up and Alt+Down change rooms, with Shift to unread ones.
 
+import { pageNamed, slots } from "../slots.js";
 import { isExternal } from "../ui/external.js";
-import { later } from "../later/index.js";
 import { roomsWithDraft } from "../state/draft-marks.js";
 import { people } from "../state/people.js";
 import { unseenRooms } from "../state/room-settings.js";
@@ -105,7 +105,7 @@ export function mountSidebar(app) {
     const view = html`
       <nav class="rooms" id="rooms" aria-label="Rooms" ?hidden=${store.barred} @keydown=${onKey}
         @contextmenu=${openMenu}>
-        ${store.account && listButtons(app)}
+        ${store.account && slots.sidebarEntries.all()}
         ${store.mayDirect && [section("direct", "Direct messages", directButton(app)), allDirectButton(directCount)]}
         ${hasStarred && section("starred", "Starred")}
         ${heading("rooms", "Rooms", buttons)}
@@ -114,7 +114,7 @@ export function mountSidebar(app) {
         ${newRoomsButton(app)}
       </nav>
       ${below.view(focus)}
-      ${app.push.offer() || app.zoneOffer() || app.welcome()}
+      ${slots.sidebarOffers.first()}
       ${foot(app)}
     `;
     render(view, find("side"));
@@ -149,8 +149,7 @@ export function mountSidebar(app) {
   store.on("rooms", drawSoon);
   store.on("inbox", drawSoon);
   store.on("presence", drawSoon);
-  store.on("push", drawSoon);
-  store.on("offers", drawSoon);
+  store.on("sidebar", drawSoon);
   store.on("page", drawSoon);
   store.on("identified", drawSoon);
   store.on("account", draw);
@@ -175,28 +174,6 @@ export function mountSidebar(app) {
 }
 
 const isBold = (store, name) => store.threadNews.has(name) || (hasUnread(roomOf(store, name)) && !isMuted(roomOf(store, name)));
-
-function inboxButton({ store }) {
-  const count = store.inboxCount > 0 && badgeText(store.inboxCount);
-  return html`<button class=${count ? "has-news" : null} id="to-inbox" type="button"
-    aria-label=${count ? `Inbox, ${count} unread` : null} aria-current=${store.shown === "inbox" ? "page" : null}
-    @click=${() => showPage(store, "inbox")}>${icon("inbox")}Inbox<span class="unread">${count}</span></button>`;
-}
-
-const listButtons = (app) => html`
-  ${inboxButton(app)}
-  <button id="to-saved" type="button" aria-haspopup="dialog" @click=${app.showSaved}>
-    ${icon("bookmark")}Saved</button>
-  <button id="to-drafts" type="button" aria-haspopup="dialog" @click=${app.showDrafts}>${icon("edit")}Drafts</button>
-  <button id="to-scheduled" type="button" aria-haspopup="dialog"
-    @click=${() => later(app, ({ showScheduled }) => showScheduled(app))}>${icon("clock")}Scheduled</button>
-  <button id="to-people" type="button" aria-current=${app.store.shown === "people" ? "page" : null}
-    @click=${() => showPage(app.store, "people")}>${icon("users")}People</button>`;
-
-function showPage(store, name) {
-  location.hash = `#//${name}`;
-  store.changed("chosen");
-}
 
 function newRoomsButton({ store, browseRooms }) {
   const { length } = unseenRooms(store);
@@ -242,15 +219,13 @@ function foot(app) {
   const { account, shown } = app.store;
   const run = (event) => showMainMenu(app, event.currentTarget);
   const nobody = app.store.isUnidentified && !app.store.barred ? "Connecting…" : "Log in";
-  const { quiet } = app.push;
-  const page = account ? "profile" : "account";
-  const quietTimes = quiet.summary && html`<small class="quiet">${quiet.summary}</small>`;
+  const page = account && pageNamed("profile") ? "profile" : "account";
   return html`<div class="foot">
     <a class="me" id="to-account" href="#//${page}" aria-current=${shown === page ? "page" : null}>
       ${account ? avatar(account.User) : icon("user")}
-      <span dir="auto">${account ? nameView(account.User) : nobody}${quietTimes}</span>
+      <span dir="auto">${account ? nameView(account.User) : nobody}${slots.accountNotes.all()}</span>
     </a>
-    ${account && quiet.button(app.notice)}
+    ${account && slots.accountButtons.all()}
     ${iconButton({ id: "main-menu", sign: "gear", label: "Main menu", opens: "menu", run })}
   </div>`;
 }

@@ -17,7 +17,7 @@ import { html, render } from "../ui/render.js";
 import { messagesOf, startOf } from "./conversations.js";
 
 const SHOWN_MAX = 8; // messages; earlier ones are folded
-const TOPICS = ["saved", "threads", "ephemeral", "bots", "linked", "people", "presence", "rooms"];
+const TOPICS = ["saved", "threads", "ephemeral", "rows", "linked", "people", "presence", "rooms"];
 
 /**
  * @typedef {import("./conversations.js").Conversation} Conversation

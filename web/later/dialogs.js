@@ -1,7 +1,6 @@
-// What the dialog of when.js is asked for. `index.js` loads this file.
+// Asks for the time of a scheduled message or a reminder, and saves it. `index.js` loads this file.
 
 import { askWhen } from "../dialogs/when.js";
-import { showStatus } from "../people/status.js";
 import { randomKey } from "../raftchat-request.js";
 import { excerpt } from "../text/excerpt.js";
 import { parseReminder } from "../text/reminder.js";
@@ -10,14 +9,11 @@ import { hideSnackbar, snackbar } from "../ui/snackbar.js";
 import { showList } from "./list.js";
 
 export const showScheduled = showList;
-export const editStatus = showStatus;
 
 /** @typedef {import("../app.js").App} App */
 
-export function closeAll() {
-  hideSnackbar();
-  for (const name of ["when", "status", "scheduled"]) /** @type {HTMLDialogElement} */ (document.getElementById(`${name}-dialog`)).close();
-}
+/** @type {unknown} */
+let unsubscribe;
 
 /**
  * All attempts share one idempotency key while the outcome of one is unknown, so nothing is scheduled twice.
@@ -35,13 +31,14 @@ async function once(state, attempt) {
 }
 
 /** @param {App} app @param {string} text */
-const confirm = (app, text) => snackbar(text, { label: "Show", run: () => showScheduled(app) });
+function confirm(app, text) {
+  // The next person at this browser must not see it.
+  unsubscribe ??= app.store.on("owner", hideSnackbar);
+  snackbar(text, { label: "Show", run: () => showScheduled(app) });
+}
 
-/**
- * @param {App} app @param {{ room: string, text: string, replyTo?: number, threadOnly?: boolean }} post
- * @param {{ files(): object[] | null, done(): void }} draft `files` is null while one is not uploaded.
- */
-export function sendLater(app, post, draft) {
+/** @param {App} app @param {import("../slot-items.js").HandedPost} handed */
+export function sendLater(app, { post, ...draft }) {
   const state = { key: randomKey() };
   const save = async (/** @type {Date} */ at) => {
     const files = draft.files();
@@ -50,7 +47,7 @@ export function sendLater(app, post, draft) {
     draft.done();
     confirm(app, `It will be sent ${whenText(at)}.`);
   };
-  askWhen({ title: "Send later", yes: "Schedule", about: post.text && `“${excerpt({ Message: post.text }, 120)}”`, save, failed: app.notice });
+  askWhen(app, { title: "Send later", yes: "Schedule", about: post.text && `“${excerpt({ Message: post.text }, 120)}”`, save });
 }
 
 /** @param {App} app @param {string} typed What follows /remind. @param {() => void} [done] */
@@ -64,7 +61,7 @@ export function remindOfNote(app, typed, done) {
   const about = `${isUnclear ? "Your words do not give one clear time ahead, so please choose it. " : ""}Only you get it, once.`;
   // After a time that was not understood, a second Enter must not choose another.
   const focus = note && (understood ? "button.yes" : isUnclear ? "input" : ".choices button");
-  askWhen({ title: "Remind me", yes: "Remind me", about, text: { label: "Note", value: note }, at: understood, focus, save, failed: app.notice });
+  askWhen(app, { title: "Remind me", yes: "Remind me", about, text: { label: "Note", value: note }, at: understood, focus, save });
 }
 
 /** @param {App} app @param {string} room @param {Pick<import("../protocol.js").Message, "ID" | "Message">} message */
@@ -73,10 +70,5 @@ export function remindOfMessage(app, room, message) {
     await app.chat.save({ room, id: message.ID, remindAt });
     confirm(app, `Saved. You will be reminded ${whenText(remindAt)}.`);
   };
-  askWhen({ title: "Remind me", yes: "Remind me", about: `“${excerpt(message, 120)}”`, save, failed: app.notice });
-}
-
-/** @param {(until: Date) => Promise<unknown>} save @param {(text: string) => void} failed */
-export function pauseUntil(save, failed) {
-  askWhen({ title: "Pause notifications", yes: "Pause", about: "Nothing rings until then, and your inbox still fills.", save, failed });
+  askWhen(app, { title: "Remind me", yes: "Remind me", about: `“${excerpt(message, 120)}”`, save });
 }

@@ -1,17 +1,28 @@
-// The way into what happens later: scheduled messages, reminders, and a status or a pause with an end.
-// Their dialogs are loaded when one is first used.
+// The feature "send later": scheduled messages and reminders.
 
-export const REMIND = /^\/remind(?:\s+([^]*))?$/i;
-export const REMIND_OPTION = { text: "/remind", name: "/remind", sign: "clock", note: "Get a note later" };
+import { slots } from "../slots.js";
+import { icon } from "../ui/icons.js";
+import { onDemand } from "../ui/on-demand.js";
+import { html } from "../ui/render.js";
 
-/** @type {unknown} */
-let unsubscribe;
+/** @param {import("../app.js").App} app */
+export function mountLater(app) {
+  const { store, chat } = app;
+  const use = onDemand(app, () => import("./dialogs.js"));
+  chat.onFrame("scheduled", "Schedule", () => store.changed("scheduled"));
 
-/** @param {Pick<import("../app.js").App, "store" | "notice">} app @param {(dialogs: typeof import("./dialogs.js")) => unknown} use */
-export async function later(app, use) {
-  const dialogs = await import("./dialogs.js").catch(() => null);
-  if (!dialogs) return app.notice("This could not be loaded. Reload the page to try again.");
-  // The next person at this browser must not see them.
-  unsubscribe ??= app.store.on("owner", dialogs.closeAll);
-  return use(dialogs);
+  slots.messageActions.add((room, message) => [
+    store.account && { label: "Remind me", icon: "clock", run: () => use((dialogs) => dialogs.remindOfMessage(app, room, message)) },
+  ], 10);
+  slots.slashCommands.add({
+    name: "/remind", icon: "clock", note: "Get a note later",
+    run: (text, done) => use((dialogs) => dialogs.remindOfNote(app, text, done)),
+  });
+  slots.composerButtons.add(({ prefix, isSendable, handOver }) => html`
+    <button class="icon-button" id="${prefix}later" type="button" aria-label="Send later" title="Send later"
+      aria-haspopup="dialog" ?hidden=${!store.account || !isSendable}
+      @click=${() => handOver((handed) => use((dialogs) => dialogs.sendLater(app, handed)))}>${icon("clock")}</button>`);
+  slots.sidebarEntries.add(() => html`
+    <button id="to-scheduled" type="button" aria-haspopup="dialog"
+      @click=${() => use((dialogs) => dialogs.showScheduled(app))}>${icon("clock")}Scheduled</button>`);
 }

@@ -68,7 +68,7 @@ function edit(item) {
   const text = SavedID ? undefined : { label: Kind === "message" ? "Message" : "Note", value: Message, isOptional: Boolean(Files) };
   const offersNow = Boolean(item.Error);
   const at = offersNow && before <= new Date() ? undefined : before;
-  askWhen({ title: `Change the ${Kind}`, yes: "Save", at, offersNow, text, rooms, save, failed: app.notice });
+  askWhen(app, { title: `Change the ${Kind}`, yes: "Save", at, offersNow, text, rooms, save });
 }
 
 /** @param {Item} item */
@@ -122,6 +122,8 @@ export function showList(given) {
   if (dialog.open) return;
   [app, items] = [given, null];
   cleanups = [app.store.on("scheduled", load), app.chat.on("hello", load), app.store.on("presence", soon(() => dialog.draw()))];
+  // The next person at this browser must not see it.
+  cleanups.push(app.store.on("owner", () => dialog.close()));
   form.reset();
   dialog.show();
   load();

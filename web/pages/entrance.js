@@ -1,7 +1,8 @@
 // The pages behind links: #//setup/CODE creates the first administrator, #//invite/CODE a member.
 
+import { slots } from "../slots.js";
 import { untilText } from "../ui/external.js";
-import { OR } from "../sign-on/provider.js";
+import { OR } from "../ui/login-parts.js";
 import { cleanName } from "../text/names.js";
 import { errorText } from "../text/words.js";
 import { hasMouse, permalink } from "../ui/element.js";
@@ -143,9 +144,9 @@ class LinkPage {
         <a class="button yes" href="#/">Continue as ${account.User}</a>
         <button type="button" @click=${() => this.#showForm()}>Create another account</button>`;
     }
-    const { signOn } = this.app;
-    const viaProvider = this.#kind === "invite" && !this.#facts.External && signOn.button(this.#signOn, { invite: this.#code });
-    if (viaProvider && signOn.isOnly) return viaProvider;
+    const [provider] = slots.loginProviders.items;
+    const viaProvider = this.#kind === "invite" && !this.#facts.External && provider?.button(this.#signOn, { invite: this.#code });
+    if (viaProvider && provider.isOnly) return viaProvider;
     return html`
       ${viaProvider && [viaProvider, OR]}
       <p class="help">${this.intro(this.#facts, this.#promotes && account.User)}</p>

@@ -1,14 +1,13 @@
 // The page behind a reset link, #//reset/CODE: choose a password, or connect the account to single sign-on.
 
-import { askPasskey, CODE } from "../factors/login.js";
-import { whyNoPasskeys } from "../factors/support.js";
 import { showGrants } from "../people/grants.js";
-import { OR } from "../sign-on/provider.js";
+import { slots } from "../slots.js";
 import { read } from "../state/storage.js";
 import { logo, teamName } from "../team/brand.js";
 import { errorText } from "../text/words.js";
 import { hasMouse, permalink } from "../ui/element.js";
 import { Form, NEW_PASSWORD, passwordMismatch, REPEAT_PASSWORD } from "../ui/form.js";
+import { OR } from "../ui/login-parts.js";
 import { html } from "../ui/render.js";
 
 /** @typedef {{ code?: string, passing?: boolean }} Problem */
@@ -58,7 +57,7 @@ export class ResetPage {
     if (code !== this.#code) return;
     [this.#facts, this.#problem] = outcome;
     this.#draw();
-    const way = this.#app.signOn.isOn ? this.#signOn.id : "reset-form-password";
+    const way = slots.loginProviders.items.length ? this.#signOn.id : "reset-form-password";
     const first = this.#facts?.SecondFactor ? "reset-form-code" : way;
     if (hasMouse()) document.getElementById(first)?.focus();
   }
@@ -75,11 +74,10 @@ export class ResetPage {
     return true;
   }
 
-  /** The typed code, or else a passkey's answer. @returns {Promise<import("../sign-on/provider.js").Factor>} */
+  /** The typed code, or else a passkey's answer. @returns {Promise<import("../slot-items.js").Proof>} */
   async #factor() {
     const field = /** @type {HTMLInputElement | null} */ (document.getElementById("reset-form-code"));
-    if (!field || field.value.trim() || whyNoPasskeys()) return { code: field?.value };
-    return { passkey: await askPasskey(this.#app.chat) };
+    return (field && slots.secondFactors.items[0]?.prove(field.value)) ?? {};
   }
 
   /** @param {string} password */
@@ -118,16 +116,16 @@ export class ResetPage {
 
   #choices() {
     if (!this.#facts) return html`<p class="help" role="status">Checking the link…</p>`;
-    const [{ User, DisplayName, MayUsePassword, SecondFactor }, { signOn }, form] = [this.#facts, this.#app, this.#form];
+    const [{ User, DisplayName, MayUsePassword, SecondFactor }, [provider], form] = [this.#facts, slots.loginProviders.items, this.#form];
     const name = html`<b><bdi>${User}</bdi></b>`;
     return html`
       <p class="help" id="reset-about">
         This link is for ${DisplayName ? html`<bdi>${DisplayName}</bdi>, whose name here is ${name}` : name}.
-        ${signOn.isOn ? "Connect the account to the way you log in." : "Choose a password."} The link works once.
+        ${provider ? "Connect the account to the way you log in." : "Choose a password."} The link works once.
       </p>
-      ${SecondFactor && form.field({ ...CODE, optional: true, hint: `${CODE.hint} ${whyNoPasskeys() || "Leave it empty to use a passkey."}` })}
-      ${signOn.button(this.#signOn, { purpose: "link", code: this.#code ?? "", factor: () => this.#factor() })}
-      ${signOn.isOn && MayUsePassword && OR}
+      ${SecondFactor && slots.secondFactors.items[0]?.field(form, true)}
+      ${provider?.button(this.#signOn, { purpose: "link", code: this.#code ?? "", factor: () => this.#factor() })}
+      ${provider && MayUsePassword && OR}
       ${MayUsePassword && form.view((/** @type {any} */ values) => this.#submit(values), html`
         <input name="username" autocomplete="username" hidden .value=${User} />
         ${form.field({ ...NEW_PASSWORD, label: "New password" })}

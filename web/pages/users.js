@@ -3,9 +3,9 @@
 import { untilText } from "../ui/external.js";
 import { Dialog } from "../dialogs/dialog.js";
 import { FormDialog } from "../dialogs/form-dialog.js";
-import { notRenewedView } from "../sign-on/not-renewed.js";
 import { foresee, showGrants } from "../people/grants.js";
 import { deleting, disabling } from "../people/leaver.js";
+import { slots } from "../slots.js";
 import { findUsers } from "../state/lookups.js";
 import { isRefusal } from "../state/rights.js";
 import { cleanName } from "../text/names.js";
@@ -49,23 +49,6 @@ const actions = (chat, user) => ({
     call: () => chat.setRole(user, "member"),
     done: `${user} is now a member.`,
   },
-  factors: {
-    yes: "Remove two-step login",
-    question: `Remove the passkeys and the authenticator app of ${user}?`,
-    explain: "For a lost device. Make sure that it is really they who ask: afterwards the password alone opens the account. " +
-      "Their logins end.",
-    danger: true,
-    call: () => chat.removeFactors(user),
-    done: `${user} logs in with the password alone.`,
-  },
-  unlink: {
-    yes: "Disconnect sign-on",
-    question: `Disconnect ${user} from single sign-on?`,
-    explain: "This ends their logins from there. If they sign on again without a reset link, they get a new account.",
-    danger: true,
-    call: () => chat.unlinkUser(user),
-    done: `${user} is not connected to single sign-on.`,
-  },
   password: {
     change: "reset",
     yes: "Reset password",
@@ -108,7 +91,7 @@ const actions = (chat, user) => ({
 export class UsersPage {
   #app;
   #draw;
-  #notRenewed;
+  #notes;
   #query = "";
   #limit = PAGE_SIZE;
   #found = {}; // { users, more, query }, and `problem` if the last load failed
@@ -146,8 +129,8 @@ export class UsersPage {
 
   enter() {
     this.#search("");
-    notRenewedView(this.#app.signOn).then((view) => {
-      this.#notRenewed = view;
+    Promise.all(slots.userNotes.all()).then((view) => {
+      this.#notes = view;
       this.#draw();
     });
   }
@@ -189,8 +172,8 @@ export class UsersPage {
   }
 
   #menu(user) {
-    const { User, Role, Disabled, Bot, SecondFactor } = user;
-    const { promote, demote, admit, factors, unlink, password, disable, enable, remove } = actions(this.#app.chat, User);
+    const { User, Role, Disabled, Bot } = user;
+    const { promote, demote, admit, password, disable, enable, remove } = actions(this.#app.chat, User);
     const item = (action) => ({ label: action.yes, danger: action === remove, run: () => this.#change(action, User) });
     if (Bot) return [{ label: "Manage bots", href: "#//bots" }, item(Disabled ? enable : { ...disable, explain: PAUSED })];
     const showSessions = () => {
@@ -199,10 +182,9 @@ export class UsersPage {
       this.#sessions.load();
     };
     const changes = [password, { admin: demote, external: admit }[Role] ?? promote, Disabled ? enable : disable, remove];
-    if (SecondFactor && User !== this.#app.store.account?.User) changes.splice(1, 0, factors);
     const edit = async () => (await import("../team/external-dialogs.js")).editExternal(this.#app, user, () => this.#load());
     const access = { label: Role === "external" ? "Rooms and last day" : "Make external", run: () => this.#form.run(edit) };
-    if (this.#app.signOn.isOn) changes.splice(1, 0, unlink);
+    changes.splice(1, 0, ...slots.userActions.all(user).filter(Boolean));
     const showLink = async () => (await import("../people/reset-link.js")).showResetLink(this.#app, User);
     const link = Disabled ? [] : [{ label: "Create reset link", run: () => this.#form.run(showLink) }];
     const grants = { label: "Access given", run: () => this.#form.run(() => showGrants(this.#app, User)) };
@@ -232,7 +214,7 @@ export class UsersPage {
     const none = query ? `No user matches “${query}”.` : "There are no users yet.";
     return html`<div id="users-open">
       ${users && !this.#app.store.account && html`<p class="status-line" id="users-first">${NO_ADMIN}</p>`}
-      ${this.#notRenewed}
+      ${this.#notes}
       <div class="section-head">
         ${searchField("find-user", "Find by name", this.#query, (text) => this.#search(text))}
         <button class="yes" id="to-add-user" type="button" aria-haspopup="dialog"

@@ -62,6 +62,8 @@ const dialog = new Dialog({ name: "status", aboutID: null, view });
 
 /** @param {import("../app.js").App} given */
 export function showStatus(given) {
+  // The next person at this browser must not see it.
+  if (!app) given.store.on("owner", () => dialog.close());
   app = given;
   const { Status = "", StatusUntil } = people.get(app.store.name) ?? {};
   offered = { text: Status, until: StatusUntil ? new Date(StatusUntil) : null };

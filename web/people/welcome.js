@@ -17,7 +17,7 @@ export function mountWelcome({ store, files, find }) {
     const lacks = person ? [!person.DisplayName && "your name", !files.avatars.has(account.User) && "a picture"] : [];
     const before = missing;
     missing = lacks.filter(Boolean).join(" and ");
-    if (missing !== before) store.changed("offers");
+    if (missing !== before) store.changed("sidebar");
   };
   const dismiss = () => {
     write(answered(), true);

@@ -26,7 +26,7 @@ export function mountZoneOffer({ store, chat, find, notice }) {
   const show = (/** @type {string} */ zone) => {
     if (zone === offered) return;
     offered = zone;
-    store.changed("offers");
+    store.changed("sidebar");
   };
   const look = () => {
     const here = new Intl.DateTimeFormat().resolvedOptions().timeZone;

@@ -1,10 +1,13 @@
-// Connects pushes to the page: the switch, the offer, taps on notifications, and the number on the icon.
+// The feature "pushes": the switch, the offer, quiet times, taps on notifications, and the number on the icon.
 // The store's topic "push" tells that the device, the offer or the quiet times have changed.
 
+import { slots } from "../slots.js";
 import { attention } from "../state/attention.js";
 import { write } from "../state/storage.js";
 import { errorText } from "../text/words.js";
 import { permalink } from "../ui/element.js";
+import { atFirstUse } from "../ui/on-demand.js";
+import { html } from "../ui/render.js";
 import { reportActivity } from "./activity.js";
 import { Device } from "./device.js";
 import { tellOfLoss } from "./loss.js";
@@ -13,7 +16,8 @@ import { Quiet } from "./quiet.js";
 import { obstacle, OBSTACLES } from "./support.js";
 
 /** @typedef {import("../app.js").App} App */
-/** @typedef {{ state(): string, toggle(): Promise<unknown> }} Notifier */
+/** @typedef {App["notifier"]} Notifier */
+/** @typedef {{ device: Device, quiet: Quiet, turnOn(): Promise<void>, turnOff(): Promise<unknown> }} Push */
 
 /** @param {App} app */
 export function mountPush(app) {
@@ -61,17 +65,25 @@ export function mountPush(app) {
     chat.on("hello", load);
     load();
   });
-  const offer = mountOffer(app, device, () => turnOn().catch(report));
-  return { device, quiet, offer, turnOn, turnOff, switchWith };
-}
 
-/** @param {() => void} run */
-function atFirstUse(run) {
-  const used = new AbortController();
-  used.signal.addEventListener("abort", run);
-  for (const use of ["keydown", "pointerdown", "pointermove", "wheel"]) {
-    addEventListener(use, () => used.abort(), { signal: used.signal, capture: true, passive: true });
-  }
+  app.notifier = switchWith(app.notifier);
+  store.on("push", () => store.changed("sidebar"));
+  slots.sidebarOffers.add(mountOffer(app, device, () => turnOn().catch(report)), 10);
+  slots.accountNotes.add(() => quiet.summary && html`<small class="quiet">${quiet.summary}</small>`);
+  slots.accountButtons.add(() => quiet.button(notice));
+  slots.quietTimes.add(() => quiet.isQuiet());
+  slots.notifiers.add((notification) => {
+    if (device.isOn) device.show(notification);
+    return device.isOn;
+  });
+  slots.pages.add({
+    name: "notifications", title: "Notifications", icon: "bell", place: "own",
+    load: async (draw) => new (await import("./settings-page.js")).NotificationsPage(app, draw, { device, quiet, turnOn, turnOff }),
+  }, 20);
+  slots.pages.add({
+    name: "pushes", title: "Push services", icon: "bell", place: "team", needsAccount: true,
+    load: async (draw) => new (await import("./admin-page.js")).PushesPage(app, draw),
+  }, 90);
 }
 
 /** @param {App} app @param {Device} device */

@@ -1,11 +1,11 @@
 // The account's quiet hours and its pause, as `GET /me/settings` has them, and the moon in the sidebar's foot.
 
-import { later } from "../later/index.js";
 import { read, write } from "../state/storage.js";
 import { errorText } from "../text/words.js";
 import { iconButton } from "../ui/controls.js";
 import { clockText, dateText } from "../ui/element.js";
 import { showMenu } from "../ui/menu.js";
+import { onDemand } from "../ui/on-demand.js";
 
 /** @typedef {import("../protocol.js").OwnSettings} Settings */
 
@@ -111,10 +111,21 @@ export class Quiet {
         { label, icon: "moon", run: () => pause(new Date(Date.now() + minutes * 60_000)) }
       )),
       { label: `Until ${untilText(nextMorning())}`, icon: "moon", run: () => pause(nextMorning()) },
-      { label: "Until a date…", icon: "moon", run: () => later({ store: this.#store, notice }, ({ pauseUntil }) => pauseUntil((pausedUntil) => this.change({ pausedUntil }), notice)) },
+      { label: "Until a date…", icon: "moon", run: () => this.#askForEnd(notice) },
       "-",
       { label: "Quiet hours", icon: "calendar", href: "#//notifications" },
     ], "Pause notifications");
+  }
+
+  /** @param {(text: string) => void} notice */
+  #askForEnd(notice) {
+    const app = { store: this.#store, chat: this.#chat, notice };
+    onDemand(app, () => import("../dialogs/when.js"))(({ askWhen }) => askWhen(app, {
+      title: "Pause notifications",
+      yes: "Pause",
+      about: "Nothing rings until then, and your inbox still fills.",
+      save: (pausedUntil) => this.change({ pausedUntil }),
+    }));
   }
 
   /** @param {Promise<Settings>} request */

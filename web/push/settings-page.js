@@ -27,9 +27,10 @@ export class NotificationsPage {
   /**
    * @param {import("../app.js").App} app
    * @param {() => void} draw
+   * @param {import("./index.js").Push} push
    */
-  constructor(app, draw) {
-    this.#app = app;
+  constructor(app, draw, push) {
+    this.#app = { ...app, push };
     this.#draw = draw;
     this.#here = new Form("push-here", draw);
     this.#hours = new Form("quiet", draw);

@@ -1,9 +1,9 @@
 // What the buttons and the menu of a message do.
 
-import { partnerOf, roomOf } from "../frame/rooms.js";
-import { later } from "../later/index.js";
+import { roomOf } from "../frame/rooms.js";
 import { showCard } from "../people/card.js";
-import { authorName, people, shownName } from "../state/people.js";
+import { slots } from "../slots.js";
+import { authorName } from "../state/people.js";
 import { messageRights } from "../state/rights.js";
 import { asMention } from "../text/escaping.js";
 import { excerpt } from "../text/excerpt.js";
@@ -81,14 +81,6 @@ export class MessageActions {
     this.#closeMenu = showCard(this.#app, opener, message, this.canWrite ? mention : null);
   }
 
-  // If the author of an unmarked message is a guest, the server says so.
-  #directItem({ User, Hook, Guest }) {
-    const { store, openDirect } = this.#app;
-    const isOther = store.mayDirect && !Hook && !Guest && User !== store.name && !people.get(User)?.Disabled;
-    if (!isOther || partnerOf(store, roomOf(store, this.#timeline.room)) === User) return null;
-    return { label: `Message ${shownName(User)}`, icon: "user", run: () => openDirect([User]) };
-  }
-
   // Scrolls to a quoted message.
   show(id) {
     const timeline = this.#timeline;
@@ -152,7 +144,6 @@ export class MessageActions {
     const link = new URL(permalink(room, ID), location.href).href;
     const isSaved = this.isSaved(message);
     const save = () => this.#setSaved(message, !isSaved);
-    const remind = () => later(this.#app, ({ remindOfMessage }) => remindOfMessage(this.#app, room, message));
     const remove = () => this.#delete(room, message);
     this.#closeMenu = showMenu(opener, [
       // A phone's sheet may cover the message.
@@ -165,9 +156,7 @@ export class MessageActions {
       thread && { label: "Show in room", icon: "hash", run: () => this.#app.beside.showInRoom(ThreadOnly ? Thread : ID) },
       this.mayReact && { label: Pinned ? "Unpin" : "Pin", icon: "pin", run: () => this.#togglePin(room, message) },
       this.hasAccount && { label: saveLabel(isSaved), icon: "bookmark", run: save },
-      this.hasAccount && { label: "Remind me", icon: "clock", run: remind },
-      this.#directItem(message),
-      ...(this.mayReact ? this.#app.bots?.shortcuts(room, message) ?? [] : []),
+      ...slots.messageActions.all(room, message).flat(),
       this.hasAccount && { label: "About the author", icon: "user", run: () => this.author(message, opener) },
       "-",
       this.mayEdit(message) && { label: "Edit message", icon: "edit", run: () => this.edit(message) },

@@ -1,12 +1,12 @@
 // The list above a composer that completes mentions, rooms, emoji and commands. The focus stays in the field.
 
-import { REMIND_OPTION } from "../later/index.js";
 import { coalesced } from "../state/coalesce.js";
 import { findPeople, roomMembers } from "../state/lookups.js";
 import { people, shownName } from "../state/people.js";
 import { avatar } from "../ui/avatar.js";
 import { icon } from "../ui/icons.js";
 import { html } from "../ui/render.js";
+import { suggestPageCommands } from "./page-commands.js";
 import { suggestEmoji, suggestPeople, suggestRooms, unfinished } from "./suggestions.js";
 import { emojiView } from "./team-emoji.js";
 
@@ -136,8 +136,7 @@ export class Completion {
     const found = await this.#app.commands.beginning(this.#timeline.room, `/${typed.query}`);
     if (typed !== this.#typed) return;
     this.#options = found.map(({ Command, Bot }) => ({ text: Command, name: Command, user: Bot, note: shownName(Bot) }));
-    const mayRemind = this.#app.store.account && typed.query && REMIND_OPTION.text.startsWith(`/${typed.query}`);
-    if (mayRemind && !found.some(({ Command }) => Command === REMIND_OPTION.text)) this.#options.push(REMIND_OPTION);
+    if (this.#app.store.account) this.#options.push(...suggestPageCommands(typed.query, found));
     this.#draw();
   }
 

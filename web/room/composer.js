@@ -3,7 +3,7 @@
 
 import { Tray } from "../files/tray.js";
 import { titleOf } from "../frame/rooms.js";
-import { later, REMIND } from "../later/index.js";
+import { slots } from "../slots.js";
 import { readDraft, readEdit, writeDraft, writeEdit } from "../state/drafts.js";
 import { authorName } from "../state/people.js";
 import { messageRights } from "../state/rights.js";
@@ -23,7 +23,9 @@ import { Toolbar } from "./toolbar.js";
 import { TEXT_MAX_BYTES, Writing } from "../writing/writing.js";
 import { Completion } from "./completion.js";
 import { quoted } from "./conversation.js";
-import { pickEmoji } from "./emoji.js";
+import { pickEmoji, toned } from "./emoji.js";
+import { pageCommandIn } from "./page-commands.js";
+import { namedEmoji } from "./suggestions.js";
 
 const COUNT_FROM_BYTES = TEXT_MAX_BYTES * 0.8;
 const PERSIST_AFTER_MS = 300;
@@ -89,6 +91,7 @@ export class Composer {
       draw: () => this.#draw(),
       showError: (text) => this.showError(text),
       sendFile: (file, rest) => this.#sendFile(file, rest),
+      emoji: { toned, named: namedEmoji },
     });
     this.#toolbar = new Toolbar(app.store, this.#writing, () => this.#draw());
     this.#outsiders = new Outsiders(app, { draw: () => this.#draw(), focus: () => this.focus(), showError: (text) => this.showError(text) });
@@ -304,6 +307,7 @@ export class Composer {
     const prefix = this.#prefix;
     const bytes = byteLength(this.#text);
     const tooLong = bytes > TEXT_MAX_BYTES;
+    const isSendable = !this.#edit && !tooLong && Boolean(this.#draft.trim() || !this.tray.isEmpty);
     const count = `${Math.abs(TEXT_MAX_BYTES - bytes).toLocaleString()} bytes ${tooLong ? "too long" : "left"}`;
     // Until the page connects, a stored owner is taken to be logged in, so the name field does not flash.
     const isGuest = !store.account && (!store.owner || store.connection.node);
@@ -344,9 +348,7 @@ export class Composer {
           enterkeyhint=${this.#touch.matches ? "enter" : "send"} @input=${(event) => this.#onInput(event)}
           @beforeinput=${(event) => writing.beforeInput(event)} @compositionend=${(event) => writing.input(event)}
           @keydown=${(event) => this.#onKey(event)} @paste=${(event) => this.#onPaste(event)}></textarea>
-        <button class="icon-button" id="${prefix}later" type="button" aria-label="Send later" title="Send later"
-          aria-haspopup="dialog" ?hidden=${!store.account || this.#edit || tooLong || (!this.#draft.trim() && this.tray.isEmpty)}
-          @click=${() => this.#sendLater()}>${icon("clock")}</button>
+        ${slots.composerButtons.all({ prefix, isSendable, handOver: (take) => this.#handOver(take) })}
         ${this.#toolbar.button(`${prefix}format`)}
         <button class="icon-button" id="${prefix}emoji" type="button" aria-label="Insert emoji" title="Insert emoji"
           aria-haspopup="dialog" @click=${({ currentTarget }) => this.#insertEmoji(currentTarget)}>
@@ -508,8 +510,8 @@ export class Composer {
     try {
       const isCommand = this.#commands.mayBeCall(text) && (await this.#commands.run(this.#timeline, text));
       // A bot that has this command keeps it.
-      const note = !isCommand && this.#store.account && REMIND.exec(text);
-      if (note) return later(this.#app, ({ remindOfNote }) => remindOfNote(this.#app, note[1] ?? "", this.#draftRemover(owner, place, draft)));
+      const run = !isCommand && this.#store.account && pageCommandIn(text);
+      if (run) return run(this.#draftRemover(owner, place, draft));
       const isInRoom = !this.#timeline.thread || this.#isShared;
       if (!isCommand && isHere() && !(await mayPost(this.#app, this.#timeline, text, isInRoom))) return;
       if (!isHere()) return isCommand && this.#draftRemover(owner, place, draft)();
@@ -528,10 +530,10 @@ export class Composer {
   }
 
   // The draft stays until the cluster has it.
-  async #sendLater() {
+  async #handOver(take) {
     const [app, { unsent }, owner, place] = [this.#app, this.#app.files, this.#owner, this.#place];
     const text = withNarrowMentions(withClosedFence(this.#draft));
-    if (REMIND.test(text)) return this.#submit();
+    if (pageCommandIn(text)) return this.#submit();
     const threadOnly = this.#timeline.thread ? !this.#isShared : this.#reply?.threadOnly;
     const post = { room: this.#room, text: text.trim() && text, replyTo: this.#replyMembers()?.replyTo, threadOnly };
     const [local, removeText] = [unsent.draft(place), this.#draftRemover(owner, place, this.#draft)];
@@ -541,7 +543,7 @@ export class Composer {
       removeText();
       this.#outsiders.check(post.room, text);
     };
-    later(app, ({ sendLater }) => sendLater(app, post, { files: () => unsent.uploaded(local), done }));
+    take({ post, files: () => unsent.uploaded(local), done });
   }
 
   // Returns a function that empties that draft, unless it was changed meanwhile.

@@ -11,6 +11,7 @@ import { icon } from "../ui/icons.js";
 import { html, render } from "../ui/render.js";
 import { mountAnnouncer } from "./aloud.js";
 import { Composer } from "./composer.js";
+import { addToHeader } from "./header.js";
 import { mountNextUnread } from "./next-unread.js";
 import { SideView } from "./side.js";
 import { RoomView } from "./view.js";
@@ -26,6 +27,7 @@ export function mountRoom(app) {
   const composerAt = (target) => (target.closest?.(".beside") && app.beside.composer) || composer;
   acceptDrops(app, composerAt);
   mountNextUnread(app);
+  addToHeader(app);
 }
 
 function welcome(app) {

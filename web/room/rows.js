@@ -1,9 +1,8 @@
 // Templates for the days and rows that layout.js produces. A row keeps its elements when its message changes.
 
-import { streamingView } from "../bots/hints.js";
 import { botTag, isByProgram } from "../ui/bot-tag.js";
-import { callOf, callView } from "../calls/card.js";
 import { filesView } from "../files/list.js";
+import { slots } from "../slots.js";
 import { authorName, people, shownName } from "../state/people.js";
 import { teamLists } from "../state/team-lists.js";
 import { excerpt } from "../text/excerpt.js";
@@ -39,7 +38,7 @@ const hookIcon = ({ Icon }) => html`<span class="avatar hook" data-initials=${Ic
 export function messageContent(message, time, grouped, { me, rooms }, quote = null, tabIndex = 0, linked = [], layout = null) {
   const { Message, Mentions, Hook, EditedAt } = message;
   const quoted = linked.map(({ href }) => href);
-  const [byProgram, call] = [isByProgram(message), callOf(message)];
+  const [byProgram, parts] = [isByProgram(message), slots.messageParts.all(message)];
   const inputs = [Message, me, byProgram, mentioned(Mentions), linkCount(message, rooms), EditedAt, teamLists.revision, ...quoted];
   const text = () => {
     const edited = EditedAt && !(byProgram && message.Source) && fullText(new Date(EditedAt));
@@ -54,14 +53,13 @@ export function messageContent(message, time, grouped, { me, rooms }, quote = nu
       ${guestTag(message, grouped ? "hidden" : undefined)}${time}
     </p>
     ${quote}
-    <div class="body">${call ? callView(call, tabIndex) : !(layout && message.Fallback) && memo(inputs, text)}${layout}${streamingView(message)}</div>
+    <div class="body">${slots.messageBodies.first(message, tabIndex) ?? (!(layout && message.Fallback) && memo(inputs, text))}${layout}${parts.some(Boolean) && parts}</div>
     ${linked.map((each) => linkedView(each, tabIndex))}
     ${filesView(message.Files, tabIndex)}`;
 }
 
 function messageRow({ key, message: stored, grouped, quotes }, context) {
-  const { bots } = context.app;
-  const message = bots?.answers.shown(stored) ?? stored;
+  const message = slots.liveMessages.first(stored) ?? stored;
   const { timeline, me, rooms, actions, currentKey, hoveredKey, markedID } = context;
   const { ID, PostedAt, Pinned, Reactions, Replies } = message;
   const { room, thread } = timeline;
@@ -78,7 +76,7 @@ function messageRow({ key, message: stored, grouped, quotes }, context) {
   const linked = quotesOf(message, context.app);
   const summary = Replies > 0 && !thread ? context.app.threads.summary(message) : null;
   if (summary) looks.push(JSON.stringify(summary), context.now.getDate());
-  const layout = message.Layout && bots?.layoutOf({ timeline, key, message, tabIndex });
+  const layout = slots.messageControls.first({ timeline, key, message, tabIndex });
   return memo([message, layout, room, me, people.revision, teamLists.revision, parent, actions.mayReact, ...quoteInputs(linked), ...looks], () => {
     const posted = new Date(PostedAt);
     const quote = quotes > 0 && quoteView(quotes, parent, actions, tabIndex);
@@ -153,7 +151,7 @@ function unsentRow({ entry, grouped, held, quotes }, context) {
 function ephemeralRow({ key, ephemeral }, context) {
   const { user, text, to, date, offer } = ephemeral;
   const message = { User: user, Message: text, Layout: ephemeral.layout, Fallback: true };
-  const layout = offer && context.app.bots.layoutOf({ timeline: context.timeline, key, message, offer, tabIndex: 0 });
+  const layout = offer && slots.messageControls.first({ timeline: context.timeline, key, message, offer, tabIndex: 0 });
   const time = html`<time class="when" datetime=${date.toISOString()}>${clockText(date)}</time>`;
   return html`
     <li class="message ephemeral" data-key=${key} tabindex="-1">

@@ -135,7 +135,7 @@ export class SideView {
       const body = root.querySelector(".beside-body");
       this.#content = shown in LISTS ? new LISTS[shown].View(body, app) : new ThreadView(body, app, shown, target);
       this.timeline?.on(soon(() => this.shown && render(this.#view(), root)));
-      this.timeline?.on(() => app.bots?.revisit(this.timeline?.quotes.get(shown)));
+      this.timeline?.on(() => app.store.changed("thread-shown", this.timeline?.quotes.get(shown)));
     }
     this.#cover();
     if (!shown && hadFocus) (this.#opener?.isConnected ? this.#opener : app.find("scroll")).focus({ preventScroll: true });

@@ -1,6 +1,6 @@
 // Shows one Timeline: keeps the reader's place, loads more near either end, and reports what was read.
 
-import { hintsView } from "../bots/hints.js";
+import { slots } from "../slots.js";
 import { attention } from "../state/attention.js";
 import { Unseen } from "../state/unseen.js";
 import { copyText } from "../ui/copy.js";
@@ -122,7 +122,7 @@ export class RoomView {
       this.#store.on("inbox", this.#drawSoon),
       this.#store.on("team", this.#drawSoon),
       this.#store.on("ephemeral", this.#drawSoon),
-      this.#store.on("bots", this.#drawSoon),
+      this.#store.on("rows", this.#drawSoon),
       this.#store.on("linked", this.#drawSoon),
       this.#store.on("people", this.#drawSoon),
       this.#store.on("rooms", () => this.#onRooms()),
@@ -159,7 +159,7 @@ export class RoomView {
         <div class="live" id="${prefix}live" role="log" aria-live="off" aria-label=${label} aria-busy=${loading}>
           ${!timeline.thread && !(loading && !days.length) && !problem && !window.hasOlder && retentionNote(rooms.get(timeline.room))}
           <div class="log" id="${prefix}log">${daysView(days, context)}</div>
-          ${hintsView(this.#app, timeline)}
+          ${slots.timelineFooters.all(timeline)}
         </div>
       </div>
       <div class="overlay">

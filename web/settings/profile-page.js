@@ -1,7 +1,6 @@
 // One's own profile: what colleagues see.
 
 import { pictureButtons } from "../files/picture-buttons.js";
-import { later } from "../later/index.js";
 import { people } from "../state/people.js";
 import { localTime, statusEnd } from "../text/profile.js";
 import { roleText } from "../text/words.js";
@@ -31,7 +30,7 @@ export class ProfilePage {
   }
 
   view() {
-    const { store, chat, files, editProfile } = this.#app;
+    const { store, chat, files, editProfile, editStatus } = this.#app;
     if (!store.account) return html`<p class="help"><a href="#//account">Log in</a> to see your profile.</p>`;
     const { User, Role, CreatedAt } = store.account;
     const { DisplayName, Title, Status, StatusUntil, TimeZone } = people.get(User) ?? {};
@@ -48,7 +47,7 @@ export class ProfilePage {
         </div>
         <div class="buttons">
           <button class="yes" id="to-edit-profile" type="button" aria-haspopup="dialog" @click=${editProfile}>Edit profile</button>
-          <button type="button" aria-haspopup="dialog" @click=${() => later(this.#app, ({ editStatus }) => editStatus(this.#app))}>Set a status</button>
+          <button type="button" aria-haspopup="dialog" @click=${editStatus}>Set a status</button>
           ${pictureButtons(this.#form, { noun: "picture", isSet: files.avatars.has(User), crop: true, save })}
         </div>
       </div>

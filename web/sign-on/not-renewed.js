@@ -5,7 +5,7 @@ import { html } from "../ui/render.js";
 /** Resolves to a view, or to false if all is well. @param {import("./provider.js").SignOn} signOn */
 export async function notRenewedView(signOn) {
   /** @type {any} Without a number, `count > 0` is false. */
-  const count = signOn.isOn && (await signOn.own().catch(() => null))?.NotRenewed;
+  const count = (await signOn.own().catch(() => null))?.NotRenewed;
   return count > 0 && html`<p class="status-line" id="not-renewed">
     The server cannot renew the sign-on of ${count === 1 ? "one person" : `${count} people`}, so their notifications
     stop unless they sign on again in time. That is normal for sign-ons from before an upgrade. Otherwise the server's

@@ -30,9 +30,11 @@ export class OutcomePage {
   #app;
   #draw;
   #form;
+  #signOn;
 
-  /** @param {import("../app.js").App} app @param {() => void} draw */
-  constructor(app, draw) {
+  /** @param {import("../app.js").App} app @param {() => void} draw @param {import("./provider.js").SignOn} signOn */
+  constructor(app, draw, signOn) {
+    this.#signOn = signOn;
     this.#app = app;
     this.#draw = draw;
     this.#form = new Form("sign-on-again", draw);
@@ -69,7 +71,7 @@ export class OutcomePage {
 
   /** @param {string} code */
   #failure(code) {
-    const { store, signOn } = this.#app;
+    const [{ store }, signOn] = [this.#app, this.#signOn];
     const known = TEXTS.get(code) ?? errorText({ code });
     const text = typeof known === "string" ? known : `Something went wrong. ${SEE_LOG}`;
     const isExternal = code === "sign_on_external";
@@ -79,6 +81,7 @@ export class OutcomePage {
       <h2>Signing on did not work</h2>
       <p class="status-line bad" role="alert">${text}</p>
       ${!store.account && mayRetry && signOn.button(this.#form)}
-      <a class="button" href=${store.account ? "#/" : "#//account"}>${store.account ? "Back to the chat" : way}</a>`;
+      <a class="button" href=${store.account ? "#/" : "#//account"}
+        @click=${() => (signOn.hasRefused = isExternal)}>${store.account ? "Back to the chat" : way}</a>`;
   }
 }

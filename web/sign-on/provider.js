@@ -1,20 +1,16 @@
-// Single sign-on, as far as every page needs it: whether there is one, and the way to its provider.
-// It also keeps a login of either kind alive.
+// The way to the provider of single sign-on, and what the node knows of the present login.
 
-import { attention } from "../state/attention.js";
-import { keepAlive } from "../state/keep-alive.js";
 import { read } from "../state/storage.js";
 import { permalink } from "../ui/element.js";
 import { html } from "../ui/render.js";
 
 /** @typedef {import("../app.js").App} App */
-/** @typedef {{ purpose?: "login" | "link", code?: string, invite?: string, password?: string, factor?: () => Promise<Factor> }} Wish `code`: of a reset link. */
-/** @typedef {{ code?: string, passkey?: object }} Factor */
+/** @typedef {import("../slot-items.js").LoginRequest} Wish */
 
 const TIMEOUT_MS = 20_000;
-const TICK_MS = 60_000;
 
 export class SignOn {
+  hasRefused = false;
   #app;
   #base;
 
@@ -26,17 +22,6 @@ export class SignOn {
     /** Only administrators have passwords. */
     this.isOnly = Boolean(settings?.Only);
     this.label = settings?.Label || "single sign-on";
-    this.whileUsed(keepAlive(app.store, () => app.chat.request("me/renew", {}, { method: "POST" }, TIMEOUT_MS, base)));
-    if (this.isOn) import("./renewal-offer.js").then(({ offerRenewal }) => offerRenewal(app, base), () => {});
-  }
-
-  /** Calls `run` when somebody turns to the page or logs in, and then each minute. @param {() => unknown} run */
-  whileUsed(run) {
-    const tick = () => attention.isAttentive && run();
-    attention.on(tick);
-    this.#app.store.on("account", tick);
-    setInterval(tick, TICK_MS);
-    tick();
   }
 
   /** Only the page's own node has the cookies. @param {string} path @param {RequestInit} [options] */
@@ -69,5 +54,3 @@ export class SignOn {
     </div>`;
   }
 }
-
-export const OR = html`<p class="or">or</p>`;

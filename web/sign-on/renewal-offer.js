@@ -1,12 +1,13 @@
 // Offers to renew a sign-on in another tab, so that this page goes on whatever the provider does.
 
+import { whileUsed } from "../state/keep-alive.js";
 import { html, render } from "../ui/render.js";
 import { Renewal } from "./renewal.js";
 
 const WHEN = new Intl.DateTimeFormat(undefined, { month: "long", day: "numeric", hour: "numeric", minute: "2-digit" });
 
-/** @param {import("../app.js").App} app @param {URL} base */
-export function offerRenewal({ store, signOn }, base) {
+/** @param {import("../app.js").App} app @param {import("./provider.js").SignOn} signOn @param {URL} base */
+export function offerRenewal({ store }, signOn, base) {
   const parent = document.body.appendChild(document.createElement("div"));
   parent.setAttribute("aria-live", "polite");
   const link = `${base}login/oidc?${new URLSearchParams({ extend: "true", return: `${base}#//sign-on/renewed` })}`;
@@ -26,5 +27,5 @@ export function offerRenewal({ store, signOn }, base) {
     renewal = forLogin();
     draw();
   });
-  signOn.whileUsed(() => store.account && renewal.tick().then(draw));
+  whileUsed(store, () => store.account && renewal.tick().then(draw));
 }

@@ -67,7 +67,6 @@ export class Engine {
     followSettings(this.store, this.chat);
     followRetention(this.store, this.chat, this.session);
     followTeamLists(this.store, this.chat);
-    this.chat.onFrame("scheduled", "Schedule", () => this.store.changed("scheduled"));
     this.chat.onFrame("removals", "Removed", ({ RoomName }) => this.session.roomRemoved(RoomName));
     this.#followLogin();
     this.#followBrowser();

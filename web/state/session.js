@@ -1,6 +1,6 @@
 // Applies the user's actions and the server's events to the store. Does not know the document.
 
-import { whenWhole } from "./answers.js";
+import { whenWhole } from "./whole-message.js";
 import { coalesced } from "./coalesce.js";
 import { Conversation } from "./conversation.js";
 import { History } from "./history.js";

@@ -1,9 +1,7 @@
 // The page's state and its listeners. Does not know the network or the document.
 
+import { pageNamed, slots } from "../slots.js";
 import { Timeline } from "./timeline.js";
-
-// These pages have a code in their address, and need no login.
-export const LINK_PAGES = ["setup", "invite", "reset", "sign-on"];
 
 const newRoom = () => ({
   unread: 0, // messages of others above `readID`
@@ -104,8 +102,8 @@ export class Store {
 
   // The page to show: the login page if nothing else is allowed.
   get shown() {
-    if (this.account?.FactorRequired && !LINK_PAGES.includes(this.page)) return "two-step";
-    return this.barred && !LINK_PAGES.includes(this.page) ? "account" : this.page;
+    if (pageNamed(this.page)?.isLink) return this.page;
+    return slots.pages.items.find((page) => page.isForced?.())?.name ?? (this.barred ? "account" : this.page);
   }
 
   // login, connecting, live, waiting (open, but the node cannot post), closed

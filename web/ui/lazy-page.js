@@ -1,29 +1,26 @@
-// A page that few need. Its code is loaded when it is first shown.
+// Stands in for a page, or a section of one, whose code is loaded when it is first shown.
 
+import { loader } from "./on-demand.js";
 import { html } from "./render.js";
 
-/** @typedef {{ enter(): void, leave(): void, view(): unknown }} Page */
+/** @typedef {import("../slot-items.js").Page} Page */
 
-/** @param {() => Promise<new (app: any, draw: () => void) => Page>} load */
-export const lazyPage = (load) => class {
+export class LazyPage {
   /** @type {Page | undefined} */
   #page;
   #isShown = false;
   #hasFailed = false;
-  #app;
   #draw;
 
-  /** @param {unknown} app @param {() => void} draw */
-  constructor(app, draw) {
-    this.#app = app;
+  /** @param {(draw: () => void) => Promise<Page>} load @param {() => void} draw */
+  constructor(load, draw) {
+    this.load = loader(async () => (this.#page = await load(draw)));
     this.#draw = draw;
   }
 
   async enter() {
     this.#isShown = true;
-    const Loaded = await load().catch(() => null);
-    this.#hasFailed = !Loaded;
-    if (Loaded) this.#page ??= new Loaded(this.#app, this.#draw);
+    this.#hasFailed = !(await this.load());
     if (this.#isShown) this.#page?.enter();
     this.#draw();
   }
@@ -40,4 +37,4 @@ export const lazyPage = (load) => class {
       <button type="button" @click=${() => this.enter()}>Try again</button>
     </p>`;
   }
-};
+}

@@ -1,6 +1,7 @@
 // Tells the writer of a message that it mentions people who cannot read it, or bots that are not in its room, and offers
 // to add them.
 
+import { slots } from "../slots.js";
 import { people, shownName } from "../state/people.js";
 import { teamLists } from "../state/team-lists.js";
 import { errorText } from "../text/words.js";
@@ -33,9 +34,9 @@ export class Outsiders {
 
   /** @param {string} room @param {string} text What was just sent there. */
   async check(room, text) {
-    const { store, chat, bots } = this.#app;
+    const { store, chat } = this.#app;
     const isPrivate = Boolean(store.rooms.get(room)?.role);
-    const mentioned = mentionedIn(text).filter((name) => (isPrivate ? !/^(all|here)$/.test(name) : bots?.isInvitedOnly(name)));
+    const mentioned = mentionedIn(text).filter((name) => (isPrivate ? !/^(all|here)$/.test(name) : slots.invitedOnly.first(name)));
     const inGroup = (/** @type {string} */ name) => teamLists.groups.get(name)?.filter((user) => !people.get(user)?.Disabled);
     const named = [...new Set(mentioned.flatMap((name) => inGroup(name) ?? name))];
     const writer = store.owner;

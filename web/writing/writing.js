@@ -1,7 +1,5 @@
 // What a composer's field does beyond taking text: pasting, marks, lists, fences and emoji codes, and the hint above it.
 
-import { toned } from "../room/emoji.js";
-import { namedEmoji } from "../room/suggestions.js";
 import { people, shownName } from "../state/people.js";
 import { asMention } from "../text/escaping.js";
 import { byteLength, sizeText } from "../text/units.js";
@@ -23,6 +21,7 @@ import { missedMention } from "./mention-hint.js";
  * @property {() => void} draw
  * @property {(text: string) => void} showError
  * @property {(file: File, rest: string) => void} sendFile
+ * @property {{ toned(emoji: string): string, named(code: string): string | null | undefined }} emoji As its picker has them.
  */
 
 export const TEXT_MAX_BYTES = 32 * 1024;
@@ -138,8 +137,9 @@ export class Writing {
     const [end, before] = [field.selectionEnd, field.value.slice(0, field.selectionEnd)];
     if (!mayHaveCodes(before.slice(-data.length - 90))) return;
     const loaded = emojiNames.load();
+    const { toned, named } = this.#host.emoji;
     // The picker's names need no network.
-    const names = (/** @type {string} */ name) => toned(emojiNames.known?.get(name) ?? namedEmoji(`${name.replace(/^_/, "-")}:`) ?? "");
+    const names = (/** @type {string} */ name) => toned(emojiNames.known?.get(name) ?? named(`${name.replace(/^_/, "-")}:`) ?? "");
     const convert = () => this.#applyBehind(emojiEdit(field.value, end - data.length, end, names));
     if (!data.includes(":") || convert() || emojiNames.known) return;
     await loaded;

@@ -1,0 +1,95 @@
+"""The page without one of its features, and what it loads on demand while its own node is down."""
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.support.browser.page import enter, log_in, open_main_menu, open_page, open_room, visit
+from tests.support.nodes.people import register
+from tests.web.layers import features
+
+pytestmark = [pytest.mark.browser, pytest.mark.process]
+
+SIGNS = {
+    "bots": "#bots-page",
+    "calls": "#to-call",
+    "cluster": "#cluster-page",
+    "factors": "#two-step-page",
+    "inbox": "#to-inbox",
+    "later": "#to-scheduled",
+    "push": "#pause",
+    "settings": "#profile-page",
+    "sign-on": "#sign-on-page",
+}
+"""An element that each feature adds."""
+
+
+def test_page_works_without_each_feature_and_without_all(new_context, node):
+    lines = features()
+    assert lines.keys() == SIGNS.keys()
+    register(node, "ada", Role="admin")
+    page = visit(new_context().pages[0], node)
+    address = page.evaluate("document.querySelector('script[type=module]').src")
+    whole, removed = page.request.get(address).text(), []
+
+    def serve_without_removed(route):
+        dropped = {lines[name].replace(" ", "") for name in removed}
+        script = "\n".join(line for line in whole.split("\n") if line not in dropped)
+        route.fulfill(body=script, content_type="text/javascript")
+
+    page.route(address, serve_without_removed)
+    for removed[:] in (lines, *([name] for name in lines)):
+        page.reload()
+        if len(removed) > 1:
+            log_in(page, node, "ada")
+        open_room(page, "general")
+        expect(page.locator("#to-people")).to_be_visible()
+        assert [name for name, sign in SIGNS.items() if not page.locator(sign).count()] == removed
+        enter(page, text := f"without {' '.join(removed)}.")
+        row = page.locator(".message[data-id]", has_text=text)
+        row.hover()
+        for opener in (row.locator("[data-act=more]"), page.locator("#room-menu")):
+            opener.click()
+            expect(page.get_by_role("menu")).to_be_visible()
+            page.keyboard.press("Escape")
+        open_main_menu(page)
+        page.click("#to-own-settings")
+        page.click(".settings-nav [data-page=account]")
+        expect(page.locator("#logout")).to_be_visible()
+
+
+def test_dialogs_and_pages_open_after_a_failover_without_a_service_worker(new_context, new_cluster):
+    """A page on plain HTTP has none, and the tab is not touched before its node dies."""
+    cluster = new_cluster(3)
+    for node in cluster:
+        node.command = [*node.command, "--public-urls", ",".join(each.url for each in cluster)]
+    home = cluster.start()[1]
+    register(home, "ada", Role="admin")
+    home.must_post("general", "hello")
+    page = new_context().pages[0]
+    page.add_init_script("delete Navigator.prototype.serviceWorker")
+    log_in(page, home, "ada")
+    page.goto("about:blank")
+    page.context.new_cdp_session(page).send("Network.clearBrowserCache")
+    visit(page, home)
+    # Each is added when its code has arrived.
+    for name in ("create", "change-password", "add-member"):
+        expect(page.locator(f"#{name}-dialog")).to_be_attached()
+    page.wait_for_load_state("networkidle")
+    home.kill()
+    expect(page.locator("#state[data-other=true]")).to_have_attribute("data-state", "live", timeout=30_000)
+    for opener in ("#to-create", "#to-browse", "#to-direct", "#to-saved", "#to-settings"):
+        page.click(opener)
+        expect(page.get_by_role("dialog")).to_be_visible()
+        page.keyboard.press("Escape")
+    for name, text in {"cluster": "2 of 3", "people": "ada", "profile": "Edit profile", "account": "Log out"}.items():
+        open_page(page, name)
+        expect(page.locator(f"#{name}-page")).to_contain_text(text)
+
+
+def test_dialog_that_cannot_be_loaded_says_so_and_opens_at_the_next_try(page):
+    page.route("**/assets/dialogs.*", lambda route: route.abort())
+    page.click("#to-create")
+    expect(page.locator("#notice")).to_contain_text("This could not be loaded")
+    page.unroute("**/assets/dialogs.*")
+    page.click("#to-create")
+    expect(page.locator("#create-name")).to_be_focused()

@@ -1,0 +1,35 @@
+// Builds the dialogs that reading and writing do not need. lazy-dialogs.js loads this file.
+
+import { RoomHooks } from "../dialogs/hooks.js";
+import { mountJoined } from "../dialogs/joined.js";
+import { Members } from "../dialogs/members.js";
+import { RoomSettings } from "../dialogs/settings.js";
+import { errorText } from "../text/words.js";
+import { mountBrowse } from "./browse.js";
+import { mountCreate } from "./create.js";
+import { DirectDialog, openDirect } from "./direct.js";
+import { mountDrafts } from "./drafts.js";
+import { mountInvite } from "./invite.js";
+import { mountJump, mountTitle, mountTopic } from "./room-forms.js";
+import { SavedDialog } from "./saved.js";
+
+/** Returns the functions that open them. @param {import("../app.js").App} app */
+export function buildDialogs(app) {
+  const [direct, members, saved] = [new DirectDialog(app), new Members(app), new SavedDialog(app)];
+  const settings = new RoomSettings({ ...app, members, hooks: new RoomHooks(app) });
+  return {
+    browseRooms: mountBrowse(app),
+    createRoom: mountCreate(app),
+    editTitle: mountTitle(app),
+    editTopic: mountTopic(app),
+    invite: mountInvite(app),
+    jumpToDate: mountJump(app),
+    newDirect: () => direct.show(),
+    openDirect: (/** @type {string[]} */ users) => openDirect(app, users).catch((problem) => app.notice(errorText(problem))),
+    showDrafts: mountDrafts(app),
+    showJoined: mountJoined(app),
+    showMembers: () => members.show(app.store.room),
+    showSaved: () => saved.show(),
+    showSettings: () => settings.show(app.store.room),
+  };
+}

@@ -1,0 +1,29 @@
+// The ways into the dialogs of dialogs.js, which are no part of the first load.
+
+import { slots } from "../slots.js";
+import { icon } from "../ui/icons.js";
+import { onDemand } from "../ui/on-demand.js";
+import { html } from "../ui/render.js";
+
+/** @param {import("../app.js").App} app */
+export function mountLazyDialogs(app) {
+  const use = onDemand(app, async () => (await import("./dialogs.js")).buildDialogs(app), { preloads: true });
+  app.browseRooms = () => use((dialogs) => dialogs.browseRooms());
+  app.createRoom = (name) => use((dialogs) => dialogs.createRoom(name));
+  app.editTitle = (room) => use((dialogs) => dialogs.editTitle(room));
+  app.editTopic = (room) => use((dialogs) => dialogs.editTopic(room));
+  app.invite = (options) => use((dialogs) => dialogs.invite(options));
+  app.jumpToDate = (room) => use((dialogs) => dialogs.jumpToDate(room));
+  app.newDirect = () => use((dialogs) => dialogs.newDirect());
+  app.openDirect = (users) => use((dialogs) => dialogs.openDirect(users));
+  app.showJoined = () => use((dialogs) => dialogs.showJoined());
+  app.showMembers = () => use((dialogs) => dialogs.showMembers());
+  app.showSettings = () => use((dialogs) => dialogs.showSettings());
+
+  slots.roomActions.add((room) => [{ label: "Jump to date", icon: "calendar", run: () => app.jumpToDate(room) }], 30);
+  slots.sidebarEntries.add(() => html`
+    <button id="to-saved" type="button" aria-haspopup="dialog"
+      @click=${() => use((dialogs) => dialogs.showSaved())}>${icon("bookmark")}Saved</button>
+    <button id="to-drafts" type="button" aria-haspopup="dialog"
+      @click=${() => use((dialogs) => dialogs.showDrafts())}>${icon("edit")}Drafts</button>`, 20);
+}

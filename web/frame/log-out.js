@@ -1,0 +1,17 @@
+// Logging out, and leaving the pages that are about the account.
+
+import { permalink } from "../ui/element.js";
+
+/** @param {import("../state/store.js").Store} store */
+export function backToRoom(store) {
+  if (store.page === "account" || store.page === "profile") location.hash = permalink(store.room || "general");
+}
+
+/** Logs out, after a question if messages are unsent. Rejects with a Problem. @param {import("../app.js").App} app */
+export async function logOut({ store, chat, ask }) {
+  const explain = "Your unsent messages stay in this browser until you log in here again.";
+  if (store.outbox.size && !(await ask("Log out now?", { explain, yes: "Log out" }))) return;
+  await chat.logout();
+  store.changed("logout");
+  backToRoom(store);
+}

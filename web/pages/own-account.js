@@ -1,0 +1,111 @@
+// The page Account for somebody who is logged in: the password, logins and tokens, and the features' sections.
+
+import { FormDialog } from "../dialogs/form-dialog.js";
+import { NewToken } from "../dialogs/token.js";
+import { logOut } from "../frame/log-out.js";
+import { showGrants } from "../people/grants.js";
+import { slots } from "../slots.js";
+import { people } from "../state/people.js";
+import { roleText } from "../text/words.js";
+import { avatar } from "../ui/avatar.js";
+import { dateText } from "../ui/element.js";
+import { untilText } from "../ui/external.js";
+import { Form, NEW_PASSWORD, passwordMismatch, REPEAT_PASSWORD } from "../ui/form.js";
+import { asOwnPassword, PASSWORD } from "../ui/login-parts.js";
+import { nameView } from "../ui/person-name.js";
+import { html } from "../ui/render.js";
+import { SessionList } from "../ui/session-list.js";
+
+export class OwnAccount {
+  #app;
+  #form;
+  #sessions;
+  #password;
+  #token;
+  #sections;
+  #hasPassword = true;
+
+  /** @param {import("../app.js").App} app @param {() => void} draw */
+  constructor(app, draw) {
+    const { store, chat } = (this.#app = app);
+    this.#form = new Form("profile", draw);
+    this.#sessions = new SessionList(app, "own-sessions", draw);
+    const failed = (/** @type {unknown} */ problem) => this.#form.fail(problem);
+    this.#token = new NewToken(app, { created: () => this.#sessions.load(), failed });
+    this.#password = new FormDialog({
+      name: "change-password",
+      title: "Change password",
+      yes: "Save",
+      fields: (/** @type {Form} */ form) => html`
+        <input name="username" autocomplete="username" hidden .value=${store.name} />
+        ${form.field({ ...PASSWORD, name: "old", label: "Current password" })}
+        ${form.field({ ...NEW_PASSWORD, label: "New password" })}
+        ${form.field(REPEAT_PASSWORD)}
+      `,
+      check: /** @type {any} */ (passwordMismatch),
+      send: (/** @type {Record<string, string>} */ { old, password }) =>
+        chat.changePassword({ password: old, newPassword: password }).catch(asOwnPassword),
+      done: () => {
+        this.#form.setStatus("Your password was changed. All your other logins have ended.");
+        showGrants(app, undefined, "password");
+        this.#sessions.load();
+      },
+      failed,
+    });
+    this.#sections = slots.accountSections.all({ form: this.#form, draw, setHasPassword: (has) => (this.#hasPassword = has) });
+    store.on("grants", () => store.shown === "account" && store.account && this.enter());
+  }
+
+  enter() {
+    this.#sessions.load();
+    for (const section of this.#sections) section.enter();
+  }
+
+  leave() {
+    this.#hasPassword = true;
+    for (const section of this.#sections) section.leave();
+    this.#password.discard();
+    this.#token.request.dialog.close();
+    this.#sessions.reset();
+    this.#form.reset();
+  }
+
+  view() {
+    const { User, Role, CreatedAt, Until } = this.#app.store.account;
+    const handle = people.get(User)?.DisplayName && html`<bdi>@${User}</bdi> · `;
+    return html`<div id="account-own">
+      <div class="section-head">
+        <div class="who profile" id="account-facts">
+          ${avatar(User)}
+          <div>
+            <h2>${nameView(User)}</h2>
+            <p class="help">${handle}${roleText(Role)}${Until && ` ${untilText(Until)}`} · joined ${dateText(new Date(CreatedAt))}</p>
+          </div>
+        </div>
+        <div class="buttons">
+          <button id="to-change-password" type="button" aria-haspopup="dialog" ?hidden=${!this.#hasPassword}
+            @click=${() => this.#password.show()}>Change password</button>
+          <button id="logout" type="button"
+            @click=${() => this.#form.run(() => logOut(this.#app))}>Log out</button>
+        </div>
+      </div>
+      ${this.#form.status()}
+      ${this.#sections.map((section) => section.view())}
+      <section>
+        <div class="section-head">
+          <div><h2>Logins and tokens</h2><p class="help">The browsers and programs that can use your account.</p></div>
+          <button id="to-make-token" type="button" aria-haspopup="dialog"
+            @click=${() => this.#token.request.show()}>Create API token</button>
+        </div>
+        ${this.#sessions.view()}
+      </section>
+      <section>
+        <div class="section-head">
+          <div><h2>Access given</h2><p class="help">The hooks, links and tokens that were made with your account.</p></div>
+          <button id="to-grants" type="button" aria-haspopup="dialog"
+            @click=${() => this.#form.run(() => showGrants(this.#app))}>Review</button>
+        </div>
+      </section>
+    </div>`;
+  }
+}

@@ -1,0 +1,41 @@
+// What the page shows of people: their list, one's own profile and status, and the offers to complete them.
+
+import { showPage } from "../frame/parts.js";
+import { partnerOf, roomOf } from "../frame/rooms.js";
+import { slots } from "../slots.js";
+import { people, shownName } from "../state/people.js";
+import { icon } from "../ui/icons.js";
+import { onDemand } from "../ui/on-demand.js";
+import { html } from "../ui/render.js";
+import { followOwnRole } from "./own-role.js";
+import { partnerView } from "./partner.js";
+import { mountWelcome } from "./welcome.js";
+import { mountZoneOffer } from "./zone-offer.js";
+
+/** @param {import("../app.js").App} app */
+export function mountPeople(app) {
+  const { store } = app;
+  const useForm = onDemand(app, async () => (await import("./profile-form.js")).mountProfileForm(app), { preloads: true });
+  const useStatus = onDemand(app, () => import("./status.js"));
+  app.editProfile = () => useForm((show) => show());
+  app.editStatus = () => useStatus(({ showStatus }) => showStatus(app));
+  followOwnRole(app);
+
+  slots.pages.add({
+    name: "people", title: "People", preloads: true,
+    load: async (draw) => new (await import("./page.js")).PeoplePage(app, draw),
+  });
+  slots.sidebarEntries.add(() => html`
+    <button id="to-people" type="button" aria-current=${store.shown === "people" ? "page" : null}
+      @click=${() => showPage(store, "people")}>${icon("users")}People</button>`, 90);
+  slots.sidebarOffers.add(mountZoneOffer(app));
+  slots.sidebarOffers.add(mountWelcome(app));
+  slots.mainMenu.add(() => [store.account && { label: "Set a status", icon: "smile", id: "to-status", run: app.editStatus }]);
+  slots.headerNotes.add((room) => partnerView(people.get(partnerOf(store, room))));
+  // If the author of an unmarked message is a guest, the server says so.
+  slots.messageActions.add((room, { User, Hook, Guest }) => {
+    const isOther = store.mayDirect && !Hook && !Guest && User !== store.name && !people.get(User)?.Disabled;
+    const isHere = partnerOf(store, roomOf(store, room)) === User;
+    return [isOther && !isHere && { label: `Message ${shownName(User)}`, icon: "user", run: () => app.openDirect([User]) }];
+  }, 20);
+}

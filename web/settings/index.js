@@ -1,0 +1,42 @@
+// The feature "settings": the pages of one's own and the team's settings that belong to no other feature.
+
+import { slots } from "../slots.js";
+import { followTheme } from "./theme.js";
+
+/** @param {import("../app.js").App} app */
+export function mountSettings(app) {
+  followTheme();
+  slots.pages.add({
+    name: "profile", title: "Profile", icon: "user", place: "own", needsAccount: true, preloads: true,
+    load: async (draw) => new (await import("./profile-page.js")).ProfilePage(app, draw),
+  }, 10);
+  slots.pages.add({
+    name: "appearance", title: "Appearance", icon: "eye", place: "own",
+    load: async (draw) => new (await import("./appearance-page.js")).AppearancePage(app, draw),
+  }, 30);
+
+  slots.pages.add({
+    name: "team", title: "Team", icon: "gear", place: "team", preloads: true,
+    load: async (draw) => new (await import("../pages/team.js")).TeamPage(app, draw),
+  }, 10);
+  slots.pages.add({
+    name: "users", title: "Users", icon: "users", place: "team",
+    load: async (draw) => new (await import("../pages/users.js")).UsersPage(app, draw),
+  }, 20);
+  slots.pages.add({
+    name: "groups", title: "Groups", icon: "at", place: "team", needsAccount: true,
+    load: async (draw) => new (await import("./groups-page.js")).GroupsPage(app, draw),
+  }, 40);
+  slots.pages.add({
+    name: "emoji", title: "Emoji", icon: "smile", place: "team",
+    load: async (draw) => new (await import("./emoji-page.js")).EmojiPage(app, draw),
+  }, 60);
+  slots.pages.add({
+    name: "retention", title: "Retention", icon: "archive", place: "team",
+    load: async (draw) => new (await import("./retention-page.js")).RetentionPage(app, draw),
+  }, 80);
+  slots.pages.add({
+    name: "audit", title: "Audit log", icon: "file", place: "team",
+    load: async (draw) => new (await import("./audit-page.js")).AuditPage(app, draw),
+  }, 100);
+}

@@ -1,0 +1,29 @@
+// The feature "single sign-on": logging in at the team's provider, connecting an account to it, and renewing such a login.
+
+import { slots } from "../slots.js";
+import { LazyPage } from "../ui/lazy-page.js";
+import { notRenewedView } from "./not-renewed.js";
+import { SignOn } from "./provider.js";
+
+/** @param {import("../app.js").App} app @param {URL} base @param {{ Label: string, Only: boolean }} [settings] */
+export function mountSignOn(app, base, settings) {
+  const signOn = new SignOn(app, base, settings);
+  slots.pages.add({
+    name: "sign-on", title: "Single sign-on", isLink: true,
+    load: async (draw) => new (await import("./outcome-page.js")).OutcomePage(app, draw, signOn),
+  });
+  if (!signOn.isOn) return;
+  slots.loginProviders.add(signOn);
+  slots.accountSections.add((host) =>
+    new LazyPage(async () => new (await import("./account-section.js")).AccountSection(signOn, host), host.draw));
+  slots.userNotes.add(() => notRenewedView(signOn));
+  slots.userActions.add(({ User: user }) => ({
+    yes: "Disconnect sign-on",
+    question: `Disconnect ${user} from single sign-on?`,
+    explain: "This ends their logins from there. If they sign on again without a reset link, they get a new account.",
+    danger: true,
+    call: () => app.chat.unlinkUser(user),
+    done: `${user} is not connected to single sign-on.`,
+  }), 10);
+  import("./renewal-offer.js").then(({ offerRenewal }) => offerRenewal(app, signOn, base), () => {});
+}

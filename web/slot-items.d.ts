@@ -1,0 +1,92 @@
+// What features put into the slots of slots.js, and what the core hands them.
+
+import type { Message, Room as ListedRoom } from "./protocol.js";
+import type { Form } from "./ui/form.js";
+
+type Falsy = false | "" | null | undefined;
+
+export type MenuItems = ({ label: string; icon?: string; id?: string; run(): unknown } | Falsy)[];
+
+/** A room of `store.rooms`. */
+export type Room = { topic?: string; archived?: boolean; direct: string[] | undefined; retention?: ListedRoom["Retention"] };
+
+/** `enter` and `leave` are called when it appears and disappears, and both when the account changes. */
+export type Page = { enter(): unknown; leave(): void; view(): unknown };
+
+export type PageEntry = {
+  /** Its address is #//NAME. */
+  name: string;
+  title: string;
+  /** The settings whose navigation lists it, with that icon. */
+  place?: "own" | "team";
+  icon?: string;
+  needsAccount?: boolean;
+  /** Its address is #//NAME/CODE, and it needs no login. */
+  isLink?: boolean;
+  /** While this holds, it is shown in place of any other page that is no link. */
+  isForced?(): boolean;
+  /** It is loaded ahead where the tab may move to another node. */
+  preloads?: boolean;
+} & (
+  // The page calls `draw` after each change of its state. `load` is called when it is first shown.
+  { create(draw: () => void): Page } | { load(draw: () => void): Promise<Page> }
+);
+
+/** A message in a timeline. An ephemeral one has an `offer` in place of an ID. */
+export type Placed = {
+  timeline: { room: string };
+  key: string | number;
+  message: Pick<Message, "Layout" | "Mentions" | "Thread"> & { ID?: number };
+  offer?: string;
+  tabIndex: number;
+};
+
+export type HandedPost = {
+  post: { room: string; text: string; replyTo?: number; threadOnly?: boolean };
+  /** Null while one is not uploaded. */
+  files(): object[] | null;
+  /** Empties the draft. Call it when the cluster has the post. */
+  done(): void;
+};
+
+export type Draft = {
+  /** Keeps element IDs apart from those of other composers. */
+  prefix: string;
+  isSendable: boolean;
+  /** Asks the questions that sending asks, and then calls `take` instead of sending. */
+  handOver(take: (handed: HandedPost) => unknown): unknown;
+};
+
+/** `name` is in lower case, with its slash. `run` gets what follows it, and calls `done` to empty the draft. */
+export type SlashCommand = { name: string; icon: string; note: string; run(text: string, done: () => void): unknown };
+
+export type Notification = { title: string; body: string; id: number; fragment: string; silent: boolean };
+
+export type Proof = { code?: string; passkey?: object };
+
+/** `code`: of a reset link. */
+export type LoginRequest = { purpose?: "login" | "link"; code?: string; invite?: string; password?: string; factor?: () => Promise<Proof> };
+
+export type LoginProvider = {
+  /** Only administrators and external people have passwords. */
+  isOnly: boolean;
+  /** The provider has refused this person, who is to use a password. */
+  hasRefused: boolean;
+  /** `form` shows a failure below it. */
+  button(form: Form, request?: LoginRequest): unknown;
+};
+
+export type SecondFactor = {
+  /** The field `code`. With `orPasskey`, it says that a passkey can take its place. */
+  field(form: Form, orPasskey?: boolean): unknown;
+  /** The button that logs in without a password. With `explains`, it says why there is none. */
+  button(form: Form, logIn: (proof: Proof) => unknown, explains: boolean): unknown;
+  /** Resolves to the typed code, or else to a passkey's answer. */
+  prove(code: string): Promise<Proof>;
+};
+
+/** The page Account. Its `form` shows failures. */
+export type AccountHost = { form: Form; draw(): void; setHasPassword(has: boolean): void };
+
+/** `yes` labels the menu's item and the button that confirms it. */
+export type UserAction = { yes: string; question: string; explain: string; danger?: boolean; call(): Promise<unknown>; done: string };

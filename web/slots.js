@@ -1,0 +1,111 @@
+// The places where a feature can appear. A feature adds its items when it is mounted, and the core draws what it finds.
+
+/** @typedef {import("./protocol.js").Message} Message */
+/** @typedef {import("./slot-items.js").MenuItems} MenuItems */
+/** @typedef {import("./slot-items.js").Room} Room */
+/** @typedef {unknown} View What `render` takes. A falsy one shows nothing. */
+
+/** @template Item */
+class Slot {
+  /** @type {Item[]} */
+  items = [];
+  /** @type {number[]} */
+  #orders = [];
+
+  /** Adds an item behind those with a lower or the same `order`. @param {Item} item */
+  add(item, order = 50) {
+    const at = this.#orders.findLastIndex((other) => other <= order) + 1;
+    this.#orders.splice(at, 0, order);
+    this.items.splice(at, 0, item);
+  }
+
+  /** Calls each item, and returns the results. @template {unknown[]} A, R @this {Slot<(...given: A) => R>} @param {A} given */
+  all(...given) {
+    return this.items.map((item) => item(...given));
+  }
+
+  /** Calls the items until one has a truthy result, and returns that. @template {unknown[]} A, R @this {Slot<(...given: A) => R>} @param {A} given */
+  first(...given) {
+    for (const item of this.items) {
+      const result = item(...given);
+      if (result) return result;
+    }
+    return null;
+  }
+}
+
+export const slots = {
+  /** @type {Slot<import("./slot-items.js").PageEntry>} The pages that are not rooms, the sections of settings included. */
+  pages: new Slot(),
+
+  // The sidebar. `store.changed("sidebar")` draws it again.
+
+  /** @type {Slot<() => View>} Above the rooms, for an account. */
+  sidebarEntries: new Slot(),
+  /** @type {Slot<() => View>} Below the rooms. Only the first one is shown. */
+  sidebarOffers: new Slot(),
+  /** @type {Slot<() => View>} Below the account's name. */
+  accountNotes: new Slot(),
+  /** @type {Slot<() => View>} Beside the account's name. */
+  accountButtons: new Slot(),
+  /** @type {Slot<() => MenuItems>} At the top of the main menu. */
+  mainMenu: new Slot(),
+
+  // The header. `store.changed("header")` draws it again.
+
+  /** @type {Slot<(room: Room) => View>} Beside a room's title. */
+  headerTags: new Slot(),
+  /** @type {Slot<(room: Room) => View>} After a room's title and tags. Only the first one is shown. */
+  headerNotes: new Slot(),
+  /** @type {Slot<(shown: { hidden: boolean, partner: string }) => View>} `hidden`: no room is shown. */
+  headerButtons: new Slot(),
+  /** @type {Slot<(room: string) => MenuItems>} In a room's menu. */
+  roomActions: new Slot(),
+
+  // Messages. `store.changed("rows")` draws them again.
+
+  /** @type {Slot<(room: string, message: Message) => MenuItems>} In a message's menu. */
+  messageActions: new Slot(),
+  /** @type {Slot<(message: Message) => Message | null>} A newer version to show. The same object means no change. */
+  liveMessages: new Slot(),
+  /** @type {Slot<(message: Partial<Message>, tabIndex: number) => View>} In place of a message's text. */
+  messageBodies: new Slot(),
+  /** @type {Slot<(placed: import("./slot-items.js").Placed) => Node | null>} Controls that keep their state between draws. */
+  messageControls: new Slot(),
+  /** @type {Slot<(message: Partial<Message>) => View>} Below a message's text. Drawn again only when the message changes. */
+  messageParts: new Slot(),
+  /** @type {Slot<(timeline: import("./state/timeline.js").Timeline) => View>} Below the last message. */
+  timelineFooters: new Slot(),
+
+  // The composer.
+
+  /** @type {Slot<(draft: import("./slot-items.js").Draft) => View>} Beside the field. */
+  composerButtons: new Slot(),
+  /** @type {Slot<import("./slot-items.js").SlashCommand>} For accounts. A bot that has the same command keeps it. */
+  slashCommands: new Slot(),
+  /** @type {Slot<(user: string) => boolean>} Whether an account reads a public room only after it was added. */
+  invitedOnly: new Slot(),
+
+  // Notifications.
+
+  /** @type {Slot<(notification: import("./slot-items.js").Notification) => boolean>} Returns true if it shows that one. */
+  notifiers: new Slot(),
+  /** @type {Slot<() => boolean>} Whether nothing may make a sound now. */
+  quietTimes: new Slot(),
+
+  // Logging in, and accounts.
+
+  /** @type {Slot<import("./slot-items.js").LoginProvider>} Only the first one is used. */
+  loginProviders: new Slot(),
+  /** @type {Slot<import("./slot-items.js").SecondFactor>} Only the first one is used. */
+  secondFactors: new Slot(),
+  /** @type {Slot<(host: import("./slot-items.js").AccountHost) => import("./slot-items.js").Page>} On the page Account. */
+  accountSections: new Slot(),
+  /** @type {Slot<() => Promise<View>>} At the top of the page Users. */
+  userNotes: new Slot(),
+  /** @type {Slot<(user: import("./protocol.js").Answers["GET"]["users"][number]) => import("./slot-items.js").UserAction | null>} In its menus. */
+  userActions: new Slot(),
+};
+
+/** @param {string} name */
+export const pageNamed = (name) => slots.pages.items.find((page) => page.name === name);

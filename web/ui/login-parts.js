@@ -1,0 +1,12 @@
+// What the forms share in which people prove who they are.
+
+import { html } from "./render.js";
+
+export const PASSWORD = { type: "password", autocomplete: "current-password", codes: /^login_failed/ };
+
+export const OR = html`<p class="or">or</p>`;
+
+/** Throws the problem again, in words for somebody who typed only a password. @param {{ code?: string }} problem @returns {never} */
+export function asOwnPassword(problem) {
+  throw problem.code === "login_failed" ? { code: "login_failed_own" } : problem;
+}
