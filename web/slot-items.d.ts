@@ -25,7 +25,7 @@ export type PageEntry = {
   isLink?: boolean;
   /** While this holds, it is shown in place of any other page that is no link. */
   isForced?(): boolean;
-  /** It is loaded ahead where the tab may move to another node. */
+  /** It is loaded ahead, so that it opens while the node is down. */
   preloads?: boolean;
 } & (
   // The page calls `draw` after each change of its state. `load` is called when it is first shown.

@@ -62,7 +62,7 @@ export const slots = {
   /** @type {Slot<(room: string) => MenuItems>} In a room's menu. */
   roomActions: new Slot(),
 
-  // Messages. `store.changed("rows")` draws them again.
+  // Messages. `store.changed("rows")` draws them again. The topic "thread-shown" has the open thread's first message.
 
   /** @type {Slot<(room: string, message: Message) => MenuItems>} In a message's menu. */
   messageActions: new Slot(),

@@ -1,4 +1,4 @@
-// Adds the dialogs to the document, and returns the functions that open them.
+// Adds the dialog for questions to the document, and returns the function that opens it.
 
 import { Confirm } from "./confirm.js";
 

@@ -2,7 +2,6 @@
 
 import { backToRoom } from "../frame/log-out.js";
 import { slots } from "../slots.js";
-import { people } from "../state/people.js";
 import { logo, teamName } from "../team/brand.js";
 import { setupHint } from "../team/setup-hint.js";
 import { cleanName, NAME_MAX_BYTES } from "../text/names.js";
@@ -11,7 +10,7 @@ import { endedText, errorText, FIRST_ADMIN } from "../text/words.js";
 import { Form, NAME, NEW_PASSWORD, passwordMismatch, REPEAT_PASSWORD } from "../ui/form.js";
 import { LazyPage } from "../ui/lazy-page.js";
 import { OR, PASSWORD } from "../ui/login-parts.js";
-import { beforeFailover } from "../ui/on-demand.js";
+import { preload } from "../ui/on-demand.js";
 import { html } from "../ui/render.js";
 
 const ABOUT_ACCOUNTS = {
@@ -45,7 +44,7 @@ export class AccountPage {
     this.#signOn = new Form("sign-on", draw);
     this.#passkey = new Form("passkey-login", draw);
     this.#own = new LazyPage(async () => new (await import("./own-account.js")).OwnAccount(app, draw), draw);
-    beforeFailover(app, () => store.account && this.#own.load());
+    preload(app, () => store.account && this.#own.load());
     store.on("account", draw);
     store.on("team", draw);
     store.on("people", () => store.shown === "account" && draw());

@@ -3,7 +3,7 @@
 import { mayAdminister } from "../frame/settings-navigation.js";
 import { slots } from "../slots.js";
 import { LazyPage } from "../ui/lazy-page.js";
-import { beforeFailover } from "../ui/on-demand.js";
+import { preload } from "../ui/on-demand.js";
 import { AccountPage } from "./account.js";
 
 /** @typedef {import("../app.js").App} App */
@@ -33,6 +33,6 @@ export function addLoginPages(app) {
 export function createPage(app, entry, draw) {
   if ("create" in entry) return entry.create(draw);
   const page = new LazyPage(entry.load, draw);
-  if (entry.preloads) beforeFailover(app, () => (entry.place !== "team" || mayAdminister(app.store)) && page.load());
+  if (entry.preloads) preload(app, () => (entry.place !== "team" || mayAdminister(app.store)) && page.load());
   return page;
 }

@@ -14,8 +14,12 @@ export function mountSignOn(app, base, settings) {
   });
   if (!signOn.isOn) return;
   slots.loginProviders.add(signOn);
-  slots.accountSections.add((host) =>
-    new LazyPage(async () => new (await import("./account-section.js")).AccountSection(signOn, host), host.draw));
+  slots.accountSections.add((host) => {
+    const section = new LazyPage(async () => new (await import("./account-section.js")).AccountSection(signOn, host), host.draw);
+    section.load(); // With its page, which is loaded ahead of a failover.
+    return section;
+  });
+  app.store.on("account", () => app.store.account && (signOn.hasRefused = false));
   slots.userNotes.add(() => notRenewedView(signOn));
   slots.userActions.add(({ User: user }) => ({
     yes: "Disconnect sign-on",

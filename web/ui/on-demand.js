@@ -18,27 +18,32 @@ export function loader(load) {
 
 /**
  * Returns `use(run)`, which calls `run` with what `load` gives, or tells the user that it could not be loaded.
- * `run` is dropped if the room or the user changes meanwhile.
+ * `run` is dropped if the room, the page or the user changes meanwhile.
  * @template T @param {Pick<App, "store" | "chat" | "notice">} app @param {() => Promise<T>} load
  * @param {{ preloads?: boolean }} options `preloads`: for what must open at once, and during a failover.
  */
 export function onDemand(app, load, { preloads = false } = {}) {
   const [{ store }, loadOnce] = [app, loader(load)];
-  if (preloads) {
-    atFirstUse(loadOnce);
-    beforeFailover(app, loadOnce);
-  }
+  if (preloads) preload(app, loadOnce);
   return async (/** @type {(loaded: T) => unknown} */ run) => {
-    const { owner, room } = store;
+    const { owner, room, shown } = store;
     const loaded = await loadOnce();
     if (!loaded) app.notice("This could not be loaded. Reload the page to try again.");
-    else if (owner === store.owner && room === store.room) await run(loaded);
+    else if (owner === store.owner && room === store.room && shown === store.shown) await run(loaded);
   };
 }
 
-/** Calls `run` after each connection and login, if the tab knows other nodes. @param {Pick<App, "store" | "chat">} app @param {() => unknown} run */
-export function beforeFailover({ store, chat }, run) {
-  const look = () => chat.nodes.length > 1 && store.connection.name === "open" && run();
+/**
+ * Calls `load` once the page is used or knows other nodes, and again after each connection and login.
+ * @param {Pick<App, "store" | "chat">} app @param {() => unknown} load
+ */
+export function preload({ store, chat }, load) {
+  let isUsed = false;
+  const look = () => (isUsed || chat.nodes.length > 1) && store.connection.name === "open" && load();
+  atFirstUse(() => {
+    isUsed = true;
+    look();
+  });
   for (const topic of ["connection", "account"]) store.on(topic, look);
   chat.on("frame", (frame) => "Nodes" in frame && look());
 }

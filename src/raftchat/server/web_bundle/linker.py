@@ -9,7 +9,7 @@ It takes these forms, at the start of a line, and rejects other module syntax wi
 `import("./x.js")` may stand anywhere. What only it needs goes into a *chunk*, a script that is loaded at that call.
 
 Exports are copied, not bound, so there is no `export let` and there are no cycles. Comments are dropped, and the rest
-is minified. A name that several modules import is declared once, so it must not be a global that another module uses.
+is minified. An imported name is declared for the whole script, so no module may use a global of that name.
 """
 
 from __future__ import annotations
