@@ -32,9 +32,9 @@ _TEXTS = {
 }
 _ADVICE = "If you did not expect this, change your password, check Settings › Two-step login and tell an administrator."
 _SIGNED_UP = (
-    "🔐 Single sign-on created the member's account {} for {}. If that is one of your external people, delete it, and"
-    " ask them to choose Connect in their external account. To stop these notices, set `--oidc-allowed-groups`."
-    " People in those groups are reported only if they needed an invite."
+    "🔐 Single sign-on created the member's account {} for the provider's user {}. If that is one of your external"
+    " people, delete it, and ask them to choose Connect in their external account. To stop these notices, set"
+    " `--oidc-allowed-groups`. People in those groups are reported only if they needed an invite."
 )
 
 
