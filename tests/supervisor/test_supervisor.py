@@ -57,8 +57,9 @@ class Running:
             self.family.append(child)
             with contextlib.suppress(psutil.NoSuchProcess, psutil.ZombieProcess):
                 command = child.cmdline()
-                if len(command) > 3:  # none yet, or none any more
-                    found.setdefault(command[3], []).append(child)
+                # A fork has the supervisor's command line until it is started, and then only its module.
+                if command and "--cluster" not in command:
+                    found.setdefault(command[3 if "-Pm" in command else 0], []).append(child)
         return found
 
     def raft(self) -> psutil.Process:

@@ -5,9 +5,11 @@ It handles flags, environment, the configuration file and exit codes. It does no
 
 from __future__ import annotations
 
+import gc
 import io
 import sys
 from importlib import import_module
+from typing import Any
 
 import click
 
@@ -15,6 +17,8 @@ from raftchat import __version__
 from raftchat.cli.help import NodeCommand
 from raftchat.console.terminal import as_text
 
+OWN_PROCESS = object()
+"""`Context.obj` if the command has the process to itself, unlike one that a test invokes."""
 COMMANDS = {
     "backup": "raftchat.cli.backup",
     "bot": "raftchat.cli.bot",
@@ -68,6 +72,11 @@ class _Commands(click.Group):
     Only the called subcommand is imported, because every import delays the start of a node.
     """
 
+    def __call__(self, *args: Any, **kwargs: Any) -> Any:
+        """Run as the program of this process."""
+        gc.disable()  # Until the subcommand is imported.
+        return super().__call__(*args, obj=OWN_PROCESS, **kwargs)
+
     def list_commands(self, ctx: click.Context) -> list[str]:
         return list(COMMANDS)
 
@@ -114,7 +123,8 @@ class _Commands(click.Group):
     cls=_Commands, epilog=EPILOG, context_settings={"help_option_names": ["-h", "--help"], "max_content_width": 120}
 )
 @click.version_option(__version__, prog_name="raft-chat")
-def main() -> None:
+@click.pass_context
+def main(ctx: click.Context) -> None:
     """A highly-available chat server that needs no database.
 
     With no command, runs a node (serve):
@@ -124,3 +134,6 @@ def main() -> None:
 
     Its web client is then at http://127.0.0.1:12380.
     """
+    if ctx.obj is OWN_PROCESS:
+        gc.freeze()  # What the imports made is permanent. This also spares the exit several passes over it.
+        gc.enable()

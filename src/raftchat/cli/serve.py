@@ -22,7 +22,7 @@ from urllib.parse import urlsplit
 import click
 
 from raftchat.certificates import BadCertificate, server_context
-from raftchat.cli import local_nodes
+from raftchat.cli import OWN_PROCESS, local_nodes
 from raftchat.cli.domain_options import check_ports, domain_options, with_domain
 from raftchat.cli.help import NodeCommand
 from raftchat.cli.join_options import (
@@ -58,7 +58,8 @@ from raftchat.ipc.transfer_progress import OnProgress
 from raftchat.peers import peer_port
 from raftchat.peers.listen import bind, is_loopback, is_name, shown
 from raftchat.peers.security import PeerFiles, PeerSecurity
-from raftchat.supervisor.supervisor import NodeSettings, run_node
+from raftchat.supervisor.forks import Forks
+from raftchat.supervisor.supervisor import SHARED_MODULES, NodeSettings, run_node
 from raftchat.units import format_size
 
 if TYPE_CHECKING:
@@ -226,17 +227,23 @@ def serve(
         options["data_dir"] = options["data_dir"] or f"raft-chat-{token.digest[:8]}"
     data_dir = options["data_dir"] = os.path.abspath(data_dir_of(options["data_dir"], options["node_id"]))
     options["log_format"] = logs.choose_format(options["log_format"], sys.stderr)
-    if token is not None or os.path.exists(os.path.join(data_dir, joined.FILE_NAME)):
-        logs.setup("node", log_format=options["log_format"], level=options["log_level"])
-        with _failures_logged(0), _lock_directory(data_dir), ownership.as_node_failure(data_dir):
-            # Before the token is used: a member that cannot start would have to be removed again.
-            for sock in _bind_http(options["hosts"], options["port"]):
-                sock.close()
-            options |= options_of_newcomer(ctx, Path(data_dir), token, peer_url)
-    _run(shared_options(ctx), **with_domain(options, typed_values(ctx)))
+    # A node may wait long to join, and the package may be upgraded meanwhile. Its token is not for the children either.
+    joins = token is not None or (options["join"] and not os.path.exists(data_dir))
+    with Forks() as forks:
+        if ctx.obj is OWN_PROCESS and not joins:
+            forks.make(1 + options["workers"], SHARED_MODULES)
+        if token is not None or os.path.exists(os.path.join(data_dir, joined.FILE_NAME)):
+            logs.setup("node", log_format=options["log_format"], level=options["log_level"])
+            with _failures_logged(0), _lock_directory(data_dir), ownership.as_node_failure(data_dir):
+                # Before the token is used: a member that cannot start would have to be removed again.
+                for sock in _bind_http(options["hosts"], options["port"]):
+                    sock.close()
+                options |= options_of_newcomer(ctx, Path(data_dir), token, peer_url)
+        _run(forks, shared_options(ctx), **with_domain(options, typed_values(ctx)))
 
 
 def _run(
+    forks: Forks,
     shared: dict[str, dict[str, Any]],
     node_id: int,
     cluster: list[str],
@@ -276,7 +283,7 @@ def _run(
                 with ownership.as_node_failure(data_dir):
                     peer_files = PeerFiles(cluster_key=own_key(data_dir, cluster))
                 security = peer_files.load()
-            peer, http = _bind_and_initialize(data_dir, node_id, cluster, hosts, port, security, join=join)
+            peer, http = _bind_and_initialize(data_dir, node_id, cluster, hosts, port, security, forks, join=join)
             scheme = "http" if tls is None else "https"
             settings = NodeSettings(
                 node_id=node_id,
@@ -296,12 +303,21 @@ def _run(
                 shared=shared,
                 tls=tls,
                 on_progress=progress_bar("Receiving", sys.stderr) if shows_bar else None,
+                forks=forks,
             )
             raise SystemExit(run_node(settings))
 
 
 def _bind_and_initialize(
-    data_dir: str, node_id: int, cluster: list[str], hosts: list[str], port: int, security: PeerSecurity, *, join: bool
+    data_dir: str,
+    node_id: int,
+    cluster: list[str],
+    hosts: list[str],
+    port: int,
+    security: PeerSecurity,
+    forks: Forks,
+    *,
+    join: bool,
 ) -> tuple[list[socket.socket], list[socket.socket]]:
     """Returns the peer and HTTP sockets. A new directory is initialized only once they are bound. Raises NodeFailed."""
     ask = _ask_as(node_id, security)
@@ -315,6 +331,7 @@ def _bind_and_initialize(
     http = _bind_http(hosts, port)
     log.info("Listening", extra={"peers": shown(peer), "clients": shown(http)})
     if is_new and join:
+        forks.discard()  # The package may be upgraded during the wait.
         _join(data_dir, node_id, cluster, ask)
     elif is_new:
         ownership.bootstrap(data_dir, node_id, cluster)

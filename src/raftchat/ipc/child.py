@@ -56,6 +56,10 @@ class ChildConfig:
     settings: dict[str, Any] = field(default_factory=dict)
     """Settings specific to the role."""
 
+    @property
+    def descriptors(self) -> list[int]:
+        return [fd for value in self.fds.values() for fd in (value if isinstance(value, list) else [value])]
+
     def to_json(self) -> bytes:
         return orjson.dumps(dataclasses.asdict(self))
 
@@ -69,9 +73,6 @@ class ChildConfig:
 
 async def start_child(module: str, child: ChildConfig) -> asyncio.subprocess.Process:
     """Run `python -m module` with the descriptors of `child.fds`. stdout and stderr are inherited."""
-    descriptors: list[int] = []
-    for value in child.fds.values():
-        descriptors.extend(value if isinstance(value, list) else [value])
     process = await asyncio.create_subprocess_exec(
         sys.executable,
         "-Pm",  # -P: never import modules from the working directory.
@@ -79,7 +80,7 @@ async def start_child(module: str, child: ChildConfig) -> asyncio.subprocess.Pro
         module,
         str(child.parent_pid),
         stdin=asyncio.subprocess.PIPE,
-        pass_fds=descriptors,
+        pass_fds=child.descriptors,
         process_group=0,
     )
     assert process.stdin is not None

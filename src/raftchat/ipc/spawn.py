@@ -28,9 +28,8 @@ def die_with_parent(parent_pid: int) -> None:
         os.kill(os.getpid(), signal.SIGKILL)
 
 
-def main() -> None:
-    _, module, parent_pid = sys.argv
-    die_with_parent(int(parent_pid))
+def run(module: str) -> None:
+    """Run a child's module as `__main__`."""
     for name in [name for name in os.environ if name.upper().startswith(_LIBRARY_PREFIXES)]:
         del os.environ[name]
     sys.argv = [module]
@@ -39,4 +38,5 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    main()
+    die_with_parent(int(sys.argv[2]))
+    run(sys.argv[1])

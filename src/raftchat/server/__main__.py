@@ -56,7 +56,6 @@ async def _run(child: ChildConfig) -> int:
     for sock in (*http, ipc):
         sock.setblocking(False)
     # All objects so far are permanent, so the garbage collector need not scan them again.
-    gc.collect()
     gc.freeze()
     await server.serve(http, ipc, child.settings.get("url", "") if child.number == 1 else "")
     error = server.error

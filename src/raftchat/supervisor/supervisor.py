@@ -35,13 +35,26 @@ from raftchat.peers.security import PeerFiles
 from raftchat.supervisor.certificate_watch import CertificateWatch, WatchedCertificate
 from raftchat.supervisor.credential_copies import CredentialCopies
 from raftchat.supervisor.daily_backups import BACKUP_MODULE, run_daily_backups
+from raftchat.supervisor.forks import Forks
 from raftchat.supervisor.repair_attempt import RepairAttempt
-from raftchat.supervisor.worker_runner import RaftGone, WorkerRunner
+from raftchat.supervisor.worker_runner import Process, RaftGone, WorkerRunner
 
 log = logging.getLogger(__name__)
 
 RAFT_MODULE = "raftchat.node.raft_process"
 WORKER_MODULE = "raftchat.server"
+SHARED_MODULES = (
+    "h11",
+    "statistics",
+    "uvloop",
+    "raftchat.chat.apply",
+    "raftchat.chat.retention.retention",
+    "raftchat.chat.state",
+    "raftchat.datadir.snapshot",
+    "raftchat.search.query",
+)
+"""What the Raft process and the workers both need, and so is imported before they are forked. No such import may
+start a thread, keep a file open or draw a random number."""
 DIRECTORY_CHECK_INTERVAL_S = 1.0
 LOCAL_ADMIN_WARNING_INTERVAL_S = 3600.0
 
@@ -74,6 +87,8 @@ class NodeSettings:
     """Paths of the HTTPS certificate and its key; None: plain HTTP."""
     on_progress: OnProgress | None = None
     """Draws a progress bar for a snapshot download; None: progress is logged."""
+    forks: Forks = field(default_factory=Forks)
+    """Processes that wait to become the first children."""
 
 
 class Supervisor:
@@ -90,7 +105,7 @@ class Supervisor:
         self._sender = control.Sender(self._channel)
         self._counted = memory_file("raft-chat-counted")
         os.ftruncate(self._counted, settings.workers * COUNTED_BYTES)
-        self._raft: asyncio.subprocess.Process | None = None
+        self._raft: Process | None = None
         self._raft_opened = self._raft_ready = False
         self._ready_sent = False
         self._stopping = asyncio.Event()
@@ -174,13 +189,14 @@ class Supervisor:
 
     # Children
 
-    async def _start(self, module: str, *, role: str, number: int, fds: dict[str, Any]) -> asyncio.subprocess.Process:
+    async def _start(self, module: str, *, role: str, number: int, fds: dict[str, Any]) -> Process:
         settings = self._settings
         tls = {"tls": settings.tls and [*map(self._copies.path_of, settings.tls)]}
         given = {"url": settings.url, "workers": settings.workers, "certificates": self._certificates_in_use()}
         given |= self._raft_settings() if role == "raft" else tls
         fds = {**fds, "lock": settings.lock_fd, "files": self._copies.fds}
-        return await start_child(module, self._child(role, number, fds, given))
+        child = self._child(role, number, fds, given)
+        return await settings.forks.start(module, child) or await start_child(module, child)
 
     def _child(self, role: str, number: int, fds: dict[str, Any], given: dict[str, Any]) -> ChildConfig:
         settings = self._settings
@@ -231,7 +247,7 @@ class Supervisor:
             lambda: self._ready_sent,
         )
 
-    async def _start_worker(self, number: int, ipc: int) -> asyncio.subprocess.Process:
+    async def _start_worker(self, number: int, ipc: int) -> Process:
         fds = {"http": [sock.fileno() for sock in self._settings.http], "ipc": ipc, "counted": self._counted}
         return await self._start(self._settings.worker_module, role="worker", number=number, fds=fds)
 

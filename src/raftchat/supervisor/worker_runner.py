@@ -10,13 +10,15 @@ import asyncio
 import contextlib
 import logging
 import socket
-from asyncio.subprocess import Process
 from collections.abc import Awaitable, Callable
 
 from raftchat.config import Config
 from raftchat.console.exits import CANNOT_START, CORRUPT, RUNTIME, Damaged, NodeFailed
+from raftchat.supervisor.forks import Fork
 
 log = logging.getLogger(__name__)
+
+Process = asyncio.subprocess.Process | Fork
 
 
 class RaftGone(Exception):
