@@ -36,6 +36,9 @@ class Reader:
             self.start(step)
         elif match := re.match(r"export (\w+)=(\S+)$", step):
             self.terminal.environment[match[1]] = match[2]
+        elif match := re.match(r"mkdir .* && cd (\S+)$", step):
+            self.run(step)
+            self.terminal.network = [*self.terminal.network, "env", f"--chdir={match[1]}"]
         else:
             self.terminal.wait_ready()
             return self.run(step)

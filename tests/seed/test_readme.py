@@ -1,4 +1,4 @@
-"""The README's quick start and the backups of docs/backup.md, followed from top to bottom: each command does its work.
+"""The README and the backups of docs/backup.md, followed from top to bottom: each command does its work.
 
 Nodes get a terminal of their own. What is to be done by hand stands in comments: `# stop node 1`, `# stop all nodes`,
 `# start node 1`. `rct_…` is the token that was answered last.
@@ -6,6 +6,7 @@ Nodes get a terminal of their own. What is to be done by hand stands in comments
 
 from __future__ import annotations
 
+import json
 import re
 
 import pytest
@@ -13,6 +14,7 @@ import pytest
 from tests.seed.reader import Reader
 from tests.support.documents import ONE, POST_HELLO, README
 from tests.support.nodes.terminal import Terminal, terminal
+from tests.support.waiting import wait_for
 
 __all__ = ["terminal"]
 pytestmark = pytest.mark.process
@@ -26,9 +28,32 @@ def steps(page: str, section: str) -> list[str]:
     return [line for block in blocks for line in block.replace("\\\n", "").splitlines() if line]
 
 
+def set_up_team(reader: Reader) -> None:
+    """Send what the page of the first node's setup link sends by default."""
+    log = reader.terminal.directory / "output-0"
+    code = wait_for("the setup link", lambda: re.search(r"/setup/(\w+)", log.read_text()), 30)[1]
+    body = json.dumps({"User": "alice", "Password": "correct horse", "Setup": code, "Closed": True})
+    reader.follow(f"curl http://127.0.0.1:12380/users -d '{body}'")
+
+
 def test_the_readme_can_be_followed_from_top_to_bottom(terminal: Terminal) -> None:
-    reader = Reader(terminal)
-    said = {step: reader.follow(step) for step in steps(README.read_text(), "Quick start")}
+    reader, page = Reader(terminal), README.read_text()
+    make_run, *requests = steps(page, "Quick start")
+    # make would put the node's data into the repository, so the test runs the target's command itself.
+    assert make_run.startswith("make run ")
+    assert f"/{ONE}\n" in README.with_name("Makefile").read_text()
+    said = {step: reader.follow(step) for step in [ONE, *requests]}
+    assert '"hello"' in said["curl -L http://127.0.0.1:12380/rooms/general"]
+
+    set_up_team(reader)
+    for request in requests:
+        assert "closed to guests" in reader.follow(f"! {request}")
+    said |= {step: reader.follow(step) for step in steps(page, "Set up a team")}
+    reader.stop("1")
+
+    set_path, *tour = steps(page, "Try a cluster")
+    assert set_path.startswith("export PATH=")  # The terminal's path has the command already.
+    said |= {step: reader.follow(step) for step in tour}
     assert '"foo"' in said["curl -L http://127.0.0.1:12380/general"]
     assert '"bar"' in said["curl -L http://127.0.0.1:12380/general"]
     assert len(said) > 15
