@@ -14,7 +14,7 @@ from raftchat.server.health.report import Assessment
 from raftchat.server.services.services import Services
 
 _TEXT_MAX_BYTES = 16_000
-_MORE = "The Cluster settings and `raft-chat status` show the rest."
+_MORE = "Team settings › Cluster and `raft-chat status` show the rest."
 
 
 def notice_text(
