@@ -5,7 +5,7 @@ from playwright.sync_api import expect
 
 from tests.support.browser.page import enter, log_in, open_main_menu, open_page, open_room, visit
 from tests.support.nodes.people import register
-from tests.web.layers import features
+from tests.support.web_layers import features
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

@@ -3,7 +3,7 @@
 import re
 
 from raftchat.server.web_bundle.linker import resolve
-from tests.web.layers import CORE, WEB, features
+from tests.support.web_layers import CORE, WEB, features
 
 UNLINKED = ("loading/", "vendor/", "service-worker.js", "code/worker.js")
 """The browser loads these by their addresses."""
