@@ -1,4 +1,4 @@
-"""Fixtures for all tests: real clusters that stop with the test, and their nodes' output when a test fails."""
+"""Fixtures for all tests: real nodes and clusters, and their output when a test fails."""
 
 from __future__ import annotations
 
@@ -11,10 +11,11 @@ import trustme
 from hypothesis import HealthCheck, settings
 
 from raftchat import _log
+from raftchat.config import Config
 from tests.support.fresh import FRESH
-from tests.support.nodes.fixtures import CLUSTERS, new_cluster, three_nodes
+from tests.support.nodes.fixtures import CLUSTERS, new_cluster, node, node_of_this_process, three_nodes
 
-__all__ = ["new_cluster", "three_nodes"]
+__all__ = ["new_cluster", "node", "node_of_this_process", "three_nodes"]
 
 # How long an example takes says nothing but how busy the machine is.
 settings.register_profile(
@@ -34,6 +35,7 @@ def pytest_collection() -> Generator[None, object, object]:
     finally:
         gc.collect()
         gc.freeze()
+        gc.set_threshold(Config().gc_threshold_objects)  # As in a node. Python's default collects far more often.
         gc.enable()
 
 

@@ -85,8 +85,7 @@ async def use_every_tool(nodes: Sequence[Node], token: str, mode: str, room: str
             await client.call_tool("delete", {})
 
 
-def test_the_official_client_lists_and_calls_every_tool_by_both_handshakes(new_cluster: Callable[..., Cluster]) -> None:
-    node = new_cluster(1).start()[1]
+def test_the_official_client_lists_and_calls_every_tool_by_both_handshakes(node: Node) -> None:
     token, _ = tokens_of(node)
     for mode in HANDSHAKES:
         asyncio.run(use_every_tool([node, node], token, mode, mode))
@@ -123,8 +122,7 @@ def test_any_node_answers_any_request_and_a_key_outlives_the_leader(new_cluster:
     assert asyncio.run(post([leader], read_only, "auto")).content[0].text.startswith("token_read_only")
 
 
-def test_the_example_prints_the_inbox_and_reacts(new_cluster: Callable[..., Cluster], tmp_path: Path) -> None:
-    node = new_cluster(1).start()[1]
+def test_the_example_prints_the_inbox_and_reacts(node: Node, tmp_path: Path) -> None:
     token, read_only = tokens_of(node)
     node.must_post("ops", "@zoe, look")
     token_file = tmp_path / "assistant.token"

@@ -8,7 +8,7 @@ import os
 import subprocess
 import sys
 import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from pathlib import Path
 from typing import IO
 
@@ -16,17 +16,12 @@ import httpx2
 import pytest
 
 from tests.support.examples import EXAMPLES, finish
-from tests.support.nodes.cluster import Cluster, Node
+from tests.support.nodes.cluster import Node
 from tests.support.plain import NO_TLS
 from tests.support.storage.exports import Outcome
 from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.process
-
-
-@pytest.fixture
-def node(new_cluster: Callable[..., Cluster]) -> Node:
-    return new_cluster(1).start()[1]
 
 
 @contextlib.contextmanager
@@ -197,7 +192,8 @@ def test_a_bot_answers(node: Node, tmp_path: Path) -> None:
         assert answers()[0]["Message"].startswith("[")
 
 
-def test_a_bot_that_is_started_twice_answers_once_and_both_go_on(node: Node, tmp_path: Path) -> None:
+def test_a_bot_that_is_started_twice_answers_once_and_both_go_on(new_cluster, tmp_path: Path) -> None:
+    node = new_cluster(1).start()[1]  # Its counters begin at zero.
     with (
         (tmp_path / "bots").open("w") as output,
         running(output, "bot.py", "games", node.url),

@@ -2,20 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
-
 import pytest
 
 from tests.faults.dribbling import COUNT, dribbling
-from tests.support.nodes.cluster import Cluster
+from tests.support.nodes.cluster import Node
 
 pytestmark = pytest.mark.process
 
 
-def test_a_thousand_dribbling_connections_are_closed_while_others_are_served(
-    new_cluster: Callable[..., Cluster],
-) -> None:
-    node = new_cluster(1).start()[1]
+def test_a_thousand_dribbling_connections_are_closed_while_others_are_served(node: Node) -> None:
     with dribbling(node):
         node.must_post("other", "meanwhile")
         assert node.texts("other") == ["meanwhile"]

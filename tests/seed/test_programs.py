@@ -6,21 +6,19 @@ import os
 import re
 import subprocess
 import sys
-from collections.abc import Callable
 from contextlib import ExitStack
 from pathlib import Path
 
 import pytest
 
-from tests.support.nodes.cluster import Cluster, free_port, raft_chat
+from tests.support.nodes.cluster import Node, free_port, raft_chat
 from tests.support.repository import ROOT
 from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.process
 
 
-def test_the_alert_the_bot_and_the_bridge(new_cluster: Callable[..., Cluster]) -> None:
-    node = new_cluster(1).start()[1]
+def test_the_alert_the_bot_and_the_bridge(node: Node) -> None:
     page = (ROOT / "docs" / "webhooks.md").read_text().replace("8000", str(free_port()))
     alert, setup, bot, bridge = re.findall(r"^```\w+\n(.*?)^```$", page, flags=re.M | re.S)[:4]
     path = f"{Path(raft_chat()[0]).parent}:{os.environ['PATH']}"

@@ -251,7 +251,7 @@ class Node:
         with contextlib.suppress(RuntimeError, psutil.NoSuchProcess):
             for process in self.processes().all():
                 waits = sorted(_waits(thread) for thread in Path(f"/proc/{process.pid}/task").iterdir())
-                role = process.cmdline()[3:4] if process.pid != self.process.pid else "supervisor"
+                role = " ".join(process.cmdline()).strip() if process.pid != self.process.pid else "supervisor"
                 lines.append(f"{process.pid} {role} {process.status()} {process.cpu_times()[:2]}: {', '.join(waits)}")
         return "\n".join(lines)
 

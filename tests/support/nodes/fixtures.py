@@ -1,25 +1,42 @@
-"""Fixtures for real clusters that stop with the test. A conftest.py imports them."""
+"""Fixtures for real nodes: a shared one, and clusters that stop with the test. A conftest.py imports them."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
+from contextlib import closing
 from pathlib import Path
 
 import pytest
 
 from tests.support.nodes.aged import age
-from tests.support.nodes.cluster import Cluster
+from tests.support.nodes.cluster import Cluster, Node
+from tests.support.nodes.shared import SharedNode
 
 CLUSTERS = pytest.StashKey[list[Cluster]]()
+
+
+@pytest.fixture(scope="session")
+def node_of_this_process() -> Iterator[SharedNode]:
+    with closing(SharedNode()) as shared:
+        yield shared
+
+
+@pytest.fixture
+def node(node_of_this_process: SharedNode, request: pytest.FixtureRequest) -> Node:
+    """A running node with default options, and no rooms or accounts. Earlier tests may have posted to it."""
+    cluster = node_of_this_process.take()
+    request.node.stash.setdefault(CLUSTERS, []).append(cluster)
+    return cluster[1]
 
 
 @pytest.fixture
 def new_cluster(request: pytest.FixtureRequest) -> Iterator[Callable[..., Cluster]]:
     """Make clusters (not started); all their processes and files go with the test."""
-    clusters = request.node.stash[CLUSTERS] = []
+    clusters = []
 
     def make(size: int, *flags: str, scheme: str = "http", within: Path | None = None) -> Cluster:
         clusters.append(Cluster(size, *flags, scheme=scheme, within=within))
+        request.node.stash.setdefault(CLUSTERS, []).append(clusters[-1])
         return clusters[-1]
 
     yield make
