@@ -142,6 +142,7 @@ def tracked(*patterns: str) -> list[Path]:
     return [path for path in listed(*patterns) if path.is_file() and not path.is_symlink()]
 
 
+@cache
 def modules() -> dict[str, Path]:
     """Dotted name → file, of everything importable in src."""
     found = {}
@@ -151,10 +152,18 @@ def modules() -> dict[str, Path]:
     return found
 
 
+def statements(node: ast.AST) -> Iterator[ast.AST]:
+    """All statements in a node, at any depth. `ast.walk` would also visit every expression."""
+    for block in ("body", "orelse", "finalbody", "handlers", "cases"):
+        for inner in getattr(node, block, ()):
+            yield inner
+            yield from statements(inner)
+
+
 @cache
 def import_statements(path: Path) -> list[ast.Import | ast.ImportFrom]:
     """Several tests ask, and parsing all sources takes seconds."""
-    nodes = ast.walk(ast.parse(path.read_text(), str(path)))
+    nodes = statements(ast.parse(path.read_text(), str(path)))
     return [node for node in nodes if isinstance(node, ast.Import | ast.ImportFrom)]
 
 
@@ -180,6 +189,7 @@ def imported(path: Path, module: str) -> set[str]:
     return names
 
 
+@cache
 def room(module: str) -> str:
     """The package, or the single module, below `raftchat` that a dotted name is in; those of `server` are its own."""
     parts = [*module.split("."), "__init__"][1:]
@@ -264,6 +274,8 @@ def test_the_pure_rooms_never_touch_asyncio_threads_clocks_or_sockets() -> None:
 def test_every_module_opens_with_what_it_is() -> None:
     silent = []
     for module, path in modules().items():
+        if re.match(r'"""[^\s"]', path.read_text()):
+            continue
         if path.suffix == ".py":
             tree = ast.parse(path.read_text())
             if tree.body and not ast.get_docstring(tree):
@@ -355,7 +367,10 @@ def test_tests_and_planted_bugs_that_documents_name_exist() -> None:
 def test_marks_are_named_where_they_are_set() -> None:
     """`tests/conftest.py` goes by the text of a file: one that takes its marks from elsewhere would never run."""
     for path in (ROOT / "tests").rglob("test_*.py"):
-        for node in ast.parse(path.read_text()).body:
+        text = path.read_text()
+        if not re.search(r"pytestmark(?! = \[?pytest\.mark\.)", text):
+            continue
+        for node in ast.parse(text).body:
             if isinstance(node, ast.Assign) and ast.unparse(node.targets[0]) == "pytestmark":
                 assert "pytest.mark." in ast.unparse(node.value), path
 

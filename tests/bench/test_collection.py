@@ -9,6 +9,7 @@ from tests.support.repository import ROOT
 
 
 def test_every_benchmark_finds_its_imports_and_fixtures() -> None:
-    command = [sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider", "--setup-plan", "bench"]
+    unused = "-p", "no:cacheprovider", "-p", "no:schemathesis", "--assert=plain"
+    command = [sys.executable, "-m", "pytest", "-q", *unused, "--setup-plan", "bench"]
     done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, timeout=240)
     assert done.returncode == 0, done.stdout + done.stderr

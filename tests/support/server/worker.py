@@ -26,7 +26,10 @@ from raftchat.server.routes.static import web_directory
 from raftchat.server.server import WorkerServer
 from tests.support.plain import NO_TLS
 from tests.support.server.fake_raft import FakeRaft
+from tests.support.server.remembered import remember_between_workers
 from tests.support.waiting import T, wait_for
+
+remember_between_workers()
 
 
 class Worker:
