@@ -13,27 +13,31 @@ BIN := $(VENV)/bin
 SOURCES := setup.py $(shell find src -name "*.pyx" -o -name "*.pxd")
 TOOLS := $(VENV)/.installed-test node_modules/.installed
 WORKERS ?= 2
-# For the lanes whose tests wait about as much as they compute.
+# More for the lanes whose tests also wait, and most for those that wait as long as they compute.
 MORE_WORKERS = $(shell expr $(WORKERS) \* 3 / 2)
+MOST_WORKERS = $(shell expr $(WORKERS) \* 2)
 SEEDS_QUICK := 100
 SEEDS_CI := 300
 SEEDS_DEEP := 2000
 # Many seeds are run with the code under test compiled: that takes some minutes once, and half as long for each seed.
 SIM := build/sim
 ASAN := build/asan
-# With pinned versions, a new release of a package cannot change a test's result.
-PIP_INSTALL := $(BIN)/pip install -q --disable-pip-version-check -c constraints.txt
+# With pinned versions, a new release of a package cannot change a test's result. pip's warnings are about the machine's
+# package indexes, and are shown only with an error.
+PIP_INSTALL := sh -c 'said=$$("$$@" 2>&1) || { echo "$$said" >&2; exit 1; }' - \
+	$(BIN)/pip install -q --disable-pip-version-check -c constraints.txt
 LANES := MAKE="$(MAKE)" sh scripts/lanes
 PYTEST := $(BIN)/python -m pytest -q -ra
+# Only these: each process of each lane would take seconds to load all that are installed.
+PLUGINS := --disable-plugin-autoload -p xdist -p timeout -p hypothesispytest -p tests.lanes.plugin
+# It has a lane of its own, because each process that collects it makes all its requests.
+SCHEMA := tests/faults/test_schema.py
 # One line of progress. Times and figures go to files that are named after the target.
-LANE = $(PYTEST) --no-header -o console_output_style=classic -p tests.lanes.plugin --lane=test-output/$@
-# Its requests are made while it is collected, for seconds, and its plugin takes one to load: only in the lanes that
-# send them.
-NO_SCHEMA := --ignore=tests/faults/test_schema.py -p no:schemathesis
+LANE = $(PYTEST) --no-header -o console_output_style=classic $(PLUGINS) --lane=test-output/$@ --ignore=$(SCHEMA)
 
 .DEFAULT_GOAL := help
 .PHONY: help install run test test-ci test-deep test-tools prerequisites lint types unit smoke process nodes browser released
-.PHONY: wheel-test deep deep-nodes deep-browser fresh package-test wheels wheels-test full sim mutants soak fuzz
+.PHONY: schema wheel-test deep deep-nodes deep-browser fresh package-test wheels wheels-test full sim mutants soak fuzz
 .PHONY: bench bench-team bench-sizing bench-released bench-peers trace times reference pins clean
 
 help:
@@ -93,10 +97,11 @@ $(VENV)/.build-tools: $(VENV)/.created pyproject.toml constraints.txt
 	@touch $@
 
 # Apart from pip, which would hide the progress. pip then finds the modules built. Warnings about Cython's C
-# are shown only with an error.
+# are shown only with an error. The test of the wheel reuses the translations to C.
 $(VENV)/.compiled: $(VENV)/.build-tools $(SOURCES)
 	@echo "compiling the C modules"
-	@$(BIN)/python setup.py -q build_ext --inplace $(if $(QUIET),>/dev/null) 2>$(VENV)/compiler.log \
+	@CYTHON_CACHE_DIR="$${CYTHON_CACHE_DIR:-build/translated}" \
+		$(BIN)/python setup.py -q build_ext --inplace $(if $(QUIET),>/dev/null) 2>$(VENV)/compiler.log \
 		|| { cat $(VENV)/compiler.log >&2; exit 1; }
 	@touch $@
 
@@ -140,7 +145,7 @@ pins: $(VENV)/.created
 node_modules/.installed: package.json package-lock.json | prerequisites
 	@command -v npm >/dev/null || { echo "The checks of the web client need Node.js 18.18 or later, with npm." >&2; exit 1; }
 	@echo "installing ESLint and tsc"
-	@npm ci --ignore-scripts --no-audit --no-fund --loglevel=error
+	@npm ci --ignore-scripts --no-audit --no-fund --loglevel=error >/dev/null
 	@touch $@
 
 install: $(VENV)/.created
@@ -162,17 +167,17 @@ types: $(TOOLS)
 # Without a line for each compiled module, the first `make test` fits on a screen too.
 test-tools: $(VENV)/.created
 	@$(MAKE) -s -j3 QUIET=1 $(VENV)/.compiled $(VENV)/.packages-test node_modules/.installed
+	@$(MAKE) -s $(TOOLS)
 
 # What anybody runs before a commit.
 test: test-tools
-	@$(LANES) "-j2 -O lint types" unit "-j2 -O smoke sim SEEDS=$(SEEDS_QUICK) PLAIN=1"
+	@$(LANES) --spare "sim SEEDS=$(SEEDS_QUICK) PLAIN=1" "-j2 -O lint types" unit smoke
 
 # What a change must pass. It asks only whether the code is right: seeds and versions are fixed, and speed is left to
-# `make bench`. The simulator has no real timers, so it can take what time the tests with real nodes leave idle. It gets
-# one process: where Linux shares the cores by session (autogroup), `nice` does not make it yield to nodes.
+# `make bench`. Lint, types and the simulator have no real timers, so they take the time that the tests leave idle.
 test-ci: test-tools
-	@$(LANES) "-j2 -O lint types" unit smoke "-j2 -O wheel-test released" \
-		"-j2 nodes sim SEEDS=$(SEEDS_CI) PLAIN=1 SIM_ARGS=--jobs=1" browser
+	@$(LANES) --spare "lint types sim SEEDS=$(SEEDS_CI) PLAIN=1" \
+		unit smoke "-j2 -O schema wheel-test released" nodes browser
 
 # The tests that take long or need more programs. With FRESH set, tests draw new seeds and builds take the newest tools.
 test-deep: $(TOOLS) prerequisites
@@ -183,26 +188,29 @@ prerequisites:
 	@sh scripts/prerequisites test
 
 unit: $(TOOLS)
-	@$(LANE) -n $(MORE_WORKERS) --dist worksteal -m "not process and not packaging and not deep" $(NO_SCHEMA)
+	@$(LANE) -n $(MORE_WORKERS) --dist worksteal -m "not process and not packaging and not deep"
 
 smoke: $(VENV)/.installed-test
-	@$(LANE) -n $(WORKERS) --dist worksteal -m smoke $(NO_SCHEMA)
+	@$(LANE) -n $(WORKERS) --dist worksteal -m smoke
 
-process: smoke nodes browser
+process: smoke schema nodes browser
+
+schema: $(VENV)/.installed-test
+	@$(LANE) -p schemathesis $(SCHEMA)
 
 nodes: $(VENV)/.installed-test
-	@$(LANE) -n $(MORE_WORKERS) --dist worksteal -m "process and not browser and not smoke and not deep"
+	@$(LANE) -n $(MOST_WORKERS) --dist worksteal -m "process and not browser and not smoke and not deep"
 
 # Not beside tests that make networks: Chromium aborts its requests whenever the machine gains or loses an address.
 browser: $(TOOLS)
-	@$(LANE) -n $(WORKERS) --dist worksteal -m "browser and not smoke and not deep" $(NO_SCHEMA)
+	@$(LANE) -n $(WORKERS) --dist worksteal -m "browser and not smoke and not deep"
 
 # The tests would build it too, but while others wait for timers.
 released: $(VENV)/.installed-test
 	@$(BIN)/python -c 'from tests.released import LATEST; LATEST.build()'
 
 wheel-test: $(VENV)/.installed-test
-	@$(LANE) -m "packaging and not deep and not wheels" $(NO_SCHEMA)
+	@$(LANE) -m "packaging and not deep and not wheels"
 
 deep: $(VENV)/.installed-test
 	@$(LANE) -n $(WORKERS) --dist worksteal -m "deep and not process and not packaging"
@@ -214,7 +222,7 @@ deep-browser: $(TOOLS)
 	@$(LANE) -n $(WORKERS) --dist worksteal -m "browser and deep"
 
 fresh: $(VENV)/.installed-test
-	@FRESH=1 $(LANE) -m "hypothesis and not process and not deep" $(NO_SCHEMA)
+	@FRESH=1 $(LANE) -m "hypothesis and not process and not deep"
 
 package-test: $(VENV)/.installed-test
 	@sh scripts/prerequisites package

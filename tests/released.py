@@ -10,6 +10,7 @@ import os
 import shutil
 import subprocess
 import sys
+from importlib.machinery import EXTENSION_SUFFIXES
 from pathlib import Path
 from typing import NamedTuple
 
@@ -27,7 +28,7 @@ class Release(NamedTuple):
     def build(self, *, optimized: bool = False) -> Path:
         """The folder that has `raftchat` in it. Other processes wait for the first build.
 
-        That takes half a minute, or several if `optimized`, which only benchmarks need.
+        That takes up to a minute, or several if `optimized`, which only benchmarks need.
         """
         home = ROOT / "build" / "released" / (self.commit if optimized else f"{self.commit}-unoptimized")
         home.mkdir(parents=True, exist_ok=True)
@@ -35,6 +36,8 @@ class Release(NamedTuple):
             fcntl.flock(lock, fcntl.LOCK_EX)
             if not (home / "built").exists():
                 self._unpack(home / "source")
+                if not optimized:
+                    take_unchanged_modules(ROOT, home / "source")
                 # Not `pip install`: it would take the place of the program under test.
                 command = [sys.executable, "-c", SETUP, "-q", "build_ext", "--inplace"]
                 flags = {} if optimized else {"CFLAGS": "-O0 -g0"}
@@ -55,6 +58,25 @@ class Release(NamedTuple):
         archive = subprocess.run(["git", "archive", self.commit, *names], cwd=ROOT, stdout=subprocess.PIPE)
         assert archive.returncode == 0, f"this checkout has no commit {self.commit}: fetch its whole history"
         subprocess.run(["tar", "-x", "-C", directory], input=archive.stdout, check=True)
+
+
+def take_unchanged_modules(checkout: Path, release: Path) -> None:
+    """Replace each `.pyx` file of a release by the checkout's module, if that was compiled from the same sources."""
+
+    def common_sources(root: Path) -> dict[Path, bytes]:
+        return {path.relative_to(root): path.read_bytes() for path in [root / "setup.py", *root.glob("src/**/*.pxd")]}
+
+    common = common_sources(checkout)
+    if common != common_sources(release):
+        return
+    for theirs in list(release.glob("src/**/*.pyx")):
+        ours = checkout / theirs.relative_to(release)
+        module = ours.with_suffix(EXTENSION_SUFFIXES[0])
+        if ours.exists() and module.exists() and ours.read_bytes() == theirs.read_bytes():
+            changed = max((checkout / source).stat().st_mtime for source in [ours, *common])
+            if module.stat().st_mtime >= changed:
+                shutil.copy(module, theirs.parent)
+                theirs.unlink()
 
 
 RELEASES = (

@@ -5,6 +5,7 @@
 `unit.times.tsv` gets what each test cost, and `unit.figures.txt` what tests measured.
 """
 
+import fcntl
 import time
 from pathlib import Path
 
@@ -27,6 +28,16 @@ def pytest_configure(config):
     if not hasattr(config, "workerinput"):
         config.pluginmanager.register(Files(config.option.lane))
         config.pluginmanager.register(Progress(config))
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_make_collect_report(collector):
+    """Let one process at a time import a file of tests. In a new clone, the others then find its bytecode."""
+    if not isinstance(collector, pytest.Module):
+        return (yield)
+    with collector.path.open() as file:
+        fcntl.flock(file, fcntl.LOCK_EX)
+        return (yield)
 
 
 class Meter:

@@ -92,3 +92,13 @@ def test_a_failed_lane_fails_the_run_and_later_lanes_still_run(tmp_path):
     assert "good ran" in done.stdout
     outcomes = [line.split() for line in done.stdout.splitlines() if "busy" in line]
     assert [(words[0], words[-1]) for words in outcomes] == [("FAILED", "bad"), ("passed", "good")]
+
+
+def test_the_spare_lane_runs_beside_the_others_and_its_failure_fails_the_run(tmp_path):
+    (tmp_path / "Makefile").write_text("bad:\n\t@cat pipe; nice; false\ngood:\n\t@echo from good >pipe\n")
+    os.mkfifo(tmp_path / "pipe")
+    command = ["sh", ROOT / "scripts/lanes", "--spare", "bad", "good"]
+    done = subprocess.run(command, cwd=tmp_path, env={"PATH": os.environ["PATH"]}, capture_output=True, text=True)
+    assert done.returncode == 1
+    assert done.stdout.startswith("from good\n19\n")
+    assert [line.split()[0] for line in done.stdout.splitlines() if "busy" in line] == ["passed", "FAILED"]

@@ -13,21 +13,25 @@ from pathlib import Path
 import pytest
 
 from tests.packaging.installing import PINS, Packages, run, unpack
+from tests.support.fresh import FRESH
+from tests.support.repository import ROOT
 
 
 @pytest.fixture(scope="session")
-def packages(tmp_path_factory: pytest.TempPathFactory) -> Packages:
+def packages(tmp_path_factory: pytest.TempPathFactory, request: pytest.FixtureRequest) -> Packages:
     """What `python -m build` makes: an sdist, and a wheel from that. Whichever of pytest's processes needs them first
     builds them."""
     shared = tmp_path_factory.getbasetemp()
     if "PYTEST_XDIST_WORKER" in os.environ:
         shared = shared.parent
     done = shared / "packages"
+    # The deep tests build in other environments too. A lone wheel takes this one's Cython, and what it has translated.
+    has_own_tools = FRESH or any(item.get_closest_marker("deep") for item in request.session.items)
     reuse = {
         # Cython's cache works for one installation of it only. So all builds share the tools; "0" turns isolation off.
         "PYTHONPATH": str(shared / "tools"),
         "PIP_NO_BUILD_ISOLATION": "0",
-        "CYTHON_CACHE_DIR": str(shared / "translated"),
+        "CYTHON_CACHE_DIR": str(shared / "translated" if has_own_tools else ROOT / "build/translated"),
     }
     if shutil.which("ccache"):
         reuse |= {"CC": f"ccache {os.environ.get('CC', 'gcc')}", "CCACHE_DIR": str(shared / "compiled")}
@@ -36,8 +40,9 @@ def packages(tmp_path_factory: pytest.TempPathFactory) -> Packages:
         if not done.exists():
             sources, made = tmp_path_factory.mktemp("sources"), shared / "made"
             unpack(sources)
-            tools = tomllib.loads((sources / "pyproject.toml").read_text())["build-system"]["requires"]
-            run(sys.executable, "-m", "pip", "install", "-q", "--target", shared / "tools", *PINS, *tools)
+            if has_own_tools:
+                tools = tomllib.loads((sources / "pyproject.toml").read_text())["build-system"]["requires"]
+                run(sys.executable, "-m", "pip", "install", "-q", "--target", shared / "tools", *PINS, *tools)
             run(sys.executable, "-m", "build", "--no-isolation", "--outdir", made, sources, **reuse)
             shutil.rmtree(sources)
             made.rename(done)
