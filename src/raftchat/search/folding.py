@@ -7,14 +7,15 @@ needs no dictionary. A change of these rules needs a new `index_file.VERSION`. F
 
 from __future__ import annotations
 
-import re
 import unicodedata
+
+from raftchat.chat.patterns import lazy_pattern
 
 BREAK = " "
 JOIN = "\b"
 """Takes back the break before it."""
 
-_IGNORED = re.compile(
+_IGNORED = lazy_pattern(
     "["
     r"\u0300-\u036f\u1ab0-\u1aff\u1dc0-\u1dff\u20d0-\u20ff"  # accents
     r"\u0591-\u05bd\u05bf\u05c1\u05c2\u05c7\u0640\u064b-\u065f\u0670"  # Hebrew points, Arabic vowel signs and tatweel
@@ -22,15 +23,15 @@ _IGNORED = re.compile(
     r"\u00ad\u200c-\u200f\u2060\ufe00-\ufe0f\U0001f3fb-\U0001f3ff"  # soft hyphen, joiners, variants, skin tones
     "]"
 )
-_UNSPACED = re.compile(
+_UNSPACED = lazy_pattern(
     "["
     r"\u0e00-\u0eff\u1000-\u109f\u1780-\u17ff"  # Thai, Lao, Burmese, Khmer
     r"\u1100-\u11ff\u2e80-\u9fff\uf900-\ufaff\U00020000-\U0003ffff"  # decomposed Korean, Japanese, Chinese
     "]"
 )
-_SYLLABLE_REST = re.compile(r"[\u1160-\u11ff]")
+_SYLLABLE_REST = lazy_pattern(r"[\u1160-\u11ff]")
 """The vowel and the last consonant of a Korean syllable."""
-_LONE_JAMO = re.compile(r"[\u3131-\u318e]")
+_LONE_JAMO = lazy_pattern(r"[\u3131-\u318e]")
 """Korean letters outside a syllable, as in the emoticon ㅠㅠ. They decompose to the same as those inside one."""
 _UNDECOMPOSED = str.maketrans(
     {"ø": "o", "ł": "l", "đ": "d", "ħ": "h", "\u0131": "i", "æ": "ae", "œ": "oe"}

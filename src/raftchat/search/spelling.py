@@ -10,17 +10,19 @@ import unicodedata
 from collections.abc import Iterator, Sequence
 from urllib.parse import unquote
 
+from raftchat.chat.patterns import lazy_pattern
+
 SIGNED = b" :s"
 """Begins the pattern of a word together with its signs."""
 
-_SIGNED = re.compile(
+_SIGNED = lazy_pattern(
     r"(?<![a-z0-9])(?:[a-z0-9]+\+\+|[a-z]#(?![a-z]))|(?<!\S)(?:--|[.$])[a-z][a-z0-9]*(?![^\W_]|[*\u0300-\u036f])",
     re.IGNORECASE,
 )
-_OPTION = re.compile(r"([A-Za-z0-9]+)(?:[-=_.:/].*)?")
-_VERSION = re.compile(r"(?<=[A-Za-z])[0-9]+\.[0-9][0-9.]*")
-_ENCODED_WORD = re.compile(r"(?<!\S)(?=\S*%[0-9A-Fa-f]{2})\S+")
-_ENCODED_CHARACTER = re.compile(r"(?:%[0-9A-F]{2}(?:%[89AB][0-9A-F]){0,3})|.", re.IGNORECASE)
+_OPTION = lazy_pattern(r"([A-Za-z0-9]+)(?:[-=_.:/].*)?")
+_VERSION = lazy_pattern(r"(?<=[A-Za-z])[0-9]+\.[0-9][0-9.]*")
+_ENCODED_WORD = lazy_pattern(r"(?<!\S)(?=\S*%[0-9A-Fa-f]{2})\S+")
+_ENCODED_CHARACTER = lazy_pattern(r"(?:%[0-9A-F]{2}(?:%[89AB][0-9A-F]){0,3})|.", re.IGNORECASE)
 
 
 def signed_words(typed: str) -> list[str]:

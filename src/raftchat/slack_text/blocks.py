@@ -6,11 +6,11 @@ Any other shows all of its members, except those that are known to be meant for 
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator
 from itertools import groupby
 from typing import Any
 
+from raftchat.chat.patterns import lazy_pattern
 from raftchat.slack_text.emoji_names import emoji_of
 from raftchat.slack_text.markdown import bold, code, fenced, joined, link, literal, marked, quoted, side_by_side
 from raftchat.slack_text.mrkdwn import (
@@ -38,13 +38,13 @@ _KNOWN = (
     *("data_table", "data_visualization", "divider", "file", "header", "image", "input", "layout", "markdown", "plan"),
     *("rich_text", "section", "table", "task_card", "video", "mrkdwn", "plain_text"),
 )
-_FOR_PROGRAMS = re.compile(
+_FOR_PROGRAMS = lazy_pattern(
     r"(?:.*_)?(?:type|ids?|ts|icon|icon_url|icon_name|color|style|width|height|bytes|align|alignment|settings)"
     r"|(?:min|max)_(?:length|lines|value|files|selected_items|query_length)|accessibility_label|agent_prompt.*"
     r"|confirm|filter|filetypes|workflow|trigger|thumbnail_url|disconnect_url|border|grid_lines|page_size|.*index"
     r"|data_source|dispatch_action_config|integration"
 )
-_URL_MEMBER = re.compile(r"(?:.*_)?(?:url|link|href)")
+_URL_MEMBER = lazy_pattern(r"(?:.*_)?(?:url|link|href)")
 _FIRST = ("title", "rich_text_title", "label", "name", "caption", "subtitle", "level", "status", "text", "body")
 """The order of members in JSON means nothing: many senders sort them."""
 _LAST = ("subtext", "hint", "accessory", "actions", "sources")

@@ -12,30 +12,31 @@ from itertools import pairwise
 from urllib.parse import quote
 
 from raftchat.chat.conversation.markdown_inline import AFTER_URL, HOST_IN_SENTENCE
+from raftchat.chat.patterns import lazy_pattern
 
 URL = rf"""(?:{HOST_IN_SENTENCE}|https?://[^\s<>"'`\x00-\x03{AFTER_URL}]+)"""
 """What the web client takes for a link by itself, if the punctuation at its end is left off."""
 
 _BARE, _BARE_END, _LABELLED = "\x01", "\x02", "\x03"
-_LINK = re.compile(f"{_BARE}([^{_BARE_END}]*){_BARE_END}|{_LABELLED}")
-_WEB = re.compile("https?://(?=.)", re.IGNORECASE)
-_UNSAFE_IN_URL = re.compile(r"""[\s\ufeff<>"`|]""")
+_LINK = lazy_pattern(f"{_BARE}([^{_BARE_END}]*){_BARE_END}|{_LABELLED}")
+_WEB = lazy_pattern("https?://(?=.)", re.IGNORECASE)
+_UNSAFE_IN_URL = lazy_pattern(r"""[\s\ufeff<>"`|]""")
 """No URL may have these. Others stay as they are, because servers may tell `(` from `%28`."""
-_FITS_PARENTHESES = re.compile(r"(?:[^'()]|\([^'()]*\))*")
-_FITS_BARE = re.compile(rf"(?!{HOST_IN_SENTENCE})https?://[^\W_][^'(){AFTER_URL}]*(?<![.,;:!?\]}}*_~])")
-_ENDS_BARE = re.compile(r"[.,;:!?)*_~]{0,12}(?:\s|\Z)")
-_PAIRED_BRACKETS = re.compile(r"(?:[^\[\]]|\[[^\[\]]{0,50}\])*")
+_FITS_PARENTHESES = lazy_pattern(r"(?:[^'()]|\([^'()]*\))*")
+_FITS_BARE = lazy_pattern(rf"(?!{HOST_IN_SENTENCE})https?://[^\W_][^'(){AFTER_URL}]*(?<![.,;:!?\]}}*_~])")
+_ENDS_BARE = lazy_pattern(r"[.,;:!?)*_~]{0,12}(?:\s|\Z)")
+_PAIRED_BRACKETS = lazy_pattern(r"(?:[^\[\]]|\[[^\[\]]{0,50}\])*")
 _LABEL_MAX = 300
 """The web client takes no longer label for a link."""
-_NO_HEADING = re.compile(r"^(?=# )", re.MULTILINE)
-_MARK = re.compile(rf"{URL}|(`|(?<!\s)\*|\*(?!\s)|~(?=~)|(?<!\w)_(?=\S))")
-_LABEL_END = re.compile(r"\](?=\(<?(?:https?://|$))")
+_NO_HEADING = lazy_pattern(r"^(?=# )", re.MULTILINE)
+_MARK = lazy_pattern(rf"{URL}|(`|(?<!\s)\*|\*(?!\s)|~(?=~)|(?<!\w)_(?=\S))")
+_LABEL_END = lazy_pattern(r"\](?=\(<?(?:https?://|$))")
 """The `]` of a link, which gets a space after it. A backslash would not do: the web client keeps the one in `C:\\[`."""
-_AT = re.compile(rf"{URL}|(?<![^\W_\u0e00-\U0010ffff])(@+)(?=\S)")
-_AT_EVERYBODY = re.compile(rf"{_AT.pattern}(?=(?i:all|here|channel|everyone)(?![A-Za-z0-9]))")
+_AT = lazy_pattern(rf"{URL}|(?<![^\W_\u0e00-\U0010ffff])(@+)(?=\S)")
+_AT_EVERYBODY = lazy_pattern(rf"{_AT.pattern}(?=(?i:all|here|channel|everyone)(?![A-Za-z0-9]))")
 """Not in an email address. From Thai on, there are scripts that put no space before a name."""
-_TICKS = re.compile("`+")
-_FENCE = re.compile(r"^((?:> ?)*)(`{3,})[^`\n]*$", re.MULTILINE)
+_TICKS = lazy_pattern("`+")
+_FENCE = lazy_pattern(r"^((?:> ?)*)(`{3,})[^`\n]*$", re.MULTILINE)
 _CUT = "\n… (shortened)"
 _CLOSING_MAX_BYTES = 64
 """Room for the fence that ends shortened code."""

@@ -11,6 +11,7 @@ from typing import Any
 from raftchat.chat.conversation.escaping import as_mention, as_room, as_text
 from raftchat.chat.conversation.markdown_inline import AFTER_URL, HOST_IN_SENTENCE
 from raftchat.chat.conversation.mentions import may_mention
+from raftchat.chat.patterns import lazy_pattern
 from raftchat.config import NAME_SIZE_MAX_BYTES
 from raftchat.slack_text.emoji_names import with_emoji
 from raftchat.slack_text.markdown import (
@@ -29,35 +30,35 @@ from raftchat.slack_text.markdown import (
 Part = Mapping[str, Any]
 """A JSON object in a Slack message."""
 
-_CONTROL = re.compile(r"\x1b\[[0-9;]*m|[\x00-\x08\x0b-\x1f\x7f-\x9f\ud800-\udfff]")
+_CONTROL = lazy_pattern(r"\x1b\[[0-9;]*m|[\x00-\x08\x0b-\x1f\x7f-\x9f\ud800-\udfff]")
 """Build logs bring colour codes along. Terminals would obey these and other control characters."""
-_HAS_MARKUP = re.compile("[`<*~&:#>@]")
+_HAS_MARKUP = lazy_pattern("[`<*~&:#>@]")
 _ADDRESS = r"[A-Za-z][A-Za-z0-9+.-]{0,30}://|mailto:|tel:|sms:"
 _LABEL = r"(?:\|(?P<label>(?:[^<>]|<(?=[\s=\d-]))*+))?"
-_REFERENCE = re.compile(rf"<(?P<target>(?:[@#!]|{_ADDRESS})[^<>|\n]+|(?=\|)){_LABEL}>")
-_VERBATIM = re.compile(
+_REFERENCE = lazy_pattern(rf"<(?P<target>(?:[@#!]|{_ADDRESS})[^<>|\n]+|(?=\|)){_LABEL}>")
+_VERBATIM = lazy_pattern(
     rf"```(?P<block>.+?)``` ?|`(?P<code>[^`\n]+)`|{_REFERENCE.pattern}"
     rf"""|(?P<url>{HOST_IN_SENTENCE}|https?://(?:[^\s<>`"&'{AFTER_URL}]|&(?![lg]t;)|(?<=\w)'(?=\w))++)""",
     re.DOTALL,
 )
-_LINK_IN_CODE = re.compile(rf"<(?P<target>(?:{_ADDRESS})[^<>|\s]+){_LABEL}>")
-_IN_MARKDOWN = re.compile(
+_LINK_IN_CODE = lazy_pattern(rf"<(?P<target>(?:{_ADDRESS})[^<>|\s]+){_LABEL}>")
+_IN_MARKDOWN = lazy_pattern(
     r"(?P<fence>```|^ {0,3}~~~).*?(?:(?P=fence)|\Z)|``[^`\n]+``|`[^`\n]+`|https?://[^\s<>]+"
     rf"|<(?P<target>[@#][0-9A-Z]++|!(?:here|channel|everyone|(?:subteam|date)\^[^<>|\n]++)|(?:{_ADDRESS})[^<>|\s]++(?=\|))"
     rf"{_LABEL}>",
     re.DOTALL | re.MULTILINE,
 )
 """Code and URLs, which stay as they are, and references."""
-_BOLD = re.compile(r"(?<![^\W_])(?<![*/\\])\*(?![\s.])([^*\n]+)(?<![\s/])\*(?![^\W_]|\*)")
-_STRUCK = re.compile(r"(?<![^\W_])(?<!~)~(?![\s/])([^~\n]+)(?<!\s)~(?![^\W_]|~)")
-_LONG_QUOTE = re.compile(r"^>>> ?(.*)", re.MULTILINE | re.DOTALL)
-_STRAY_FENCE = re.compile(r"`{3,}|^~~~(?=\w*$)", re.MULTILINE)
+_BOLD = lazy_pattern(r"(?<![^\W_])(?<![*/\\])\*(?![\s.])([^*\n]+)(?<![\s/])\*(?![^\W_]|\*)")
+_STRUCK = lazy_pattern(r"(?<![^\W_])(?<!~)~(?![\s/])([^~\n]+)(?<!\s)~(?![^\W_]|~)")
+_LONG_QUOTE = lazy_pattern(r"^>>> ?(.*)", re.MULTILINE | re.DOTALL)
+_STRAY_FENCE = lazy_pattern(r"`{3,}|^~~~(?=\w*$)", re.MULTILINE)
 """Slack shows it as typed. Here it could turn all up to the next fence into code."""
-_PLACEHOLDER = re.compile("\0([0-9]+)\0")
-_FAR_FROM_AT = re.compile(rf"(?<![^@])([^@]{{{NAME_SIZE_MAX_BYTES}}})[^@]+([^@]{{100}})")
+_PLACEHOLDER = lazy_pattern("\0([0-9]+)\0")
+_FAR_FROM_AT = lazy_pattern(rf"(?<![^@])([^@]{{{NAME_SIZE_MAX_BYTES}}})[^@]+([^@]{{100}})")
 """A long stretch without an @. Only its ends can decide whether there is a mention."""
-_TYPED_ALL = re.compile(r"@(?=all(?![^\W_]))", re.IGNORECASE)
-_FURTHER_MENTION = re.compile(r"(?<![A-Za-z0-9])@")
+_TYPED_ALL = lazy_pattern(r"@(?=all(?![^\W_]))", re.IGNORECASE)
+_FURTHER_MENTION = lazy_pattern(r"(?<![A-Za-z0-9])@")
 _EVERYBODY = {"here": "here", "channel": "all", "everyone": "all", "group": "all", "all": "all"}
 
 

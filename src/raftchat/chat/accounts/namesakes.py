@@ -16,6 +16,7 @@ from collections.abc import Iterable, Mapping
 from functools import lru_cache
 
 from raftchat.chat.accounts import names
+from raftchat.chat.patterns import lazy_pattern
 
 _CACHED = 2**15
 _IN_SIGHT = 16
@@ -40,16 +41,16 @@ _PAIRS = (
 _LOOKS = str.maketrans({pair[0]: pair[1] for pair in _PAIRS.split()} | {"æ": "ae", "Æ": "AE", "œ": "oe", "Œ": "OE"})
 _BEFORE_NORMALISING = str.maketrans("ſ˛ͺϹʋᶌꞓꞒ", "fiiCuyeE")
 _RUNS = (("i", "l"), ("rn", "m"), ("vv", "w"), ("cl", "d"))
-_WITH_STROKE = re.compile(r"LATIN \w+ LETTER (\w) WITH ")
+_WITH_STROKE = lazy_pattern(r"LATIN \w+ LETTER (\w) WITH ")
 # The letters of today's languages, after `_plain`. Other blocks are full of look-alikes, such as small capitals.
-_FAMILIAR = re.compile(
+_FAMILIAR = lazy_pattern(
     "[A-Za-z\u00c0-\u017f\u018f\u0259\u02bb\u02bc\u0391-\u03c9\u0400-\u045f\u0490-\u04a3\u04ae-\u04bb"
     "\u04d8\u04d9\u04e8\u04e9"
     "\u0531-\u0586\u05d0-\u05ea\u0621-\u06d5\u0780-\u07b1\u0900-\u0eff\u0f40-\u0fbc\u1000-\u103f\u10d0-\u10f0"
     "\u1100-\u11ff\u1200-\u135a\u1780-\u17d3\u3005\u3041-\u30ff\u3400-\u9fff\U00020000-\U000323af]"
 )
 _PUNCTUATION = frozenset("·・–—«»。、「」،")
-_ADDITION = re.compile(r"[(\[{<,/|·:]| - ")
+_ADDITION = lazy_pattern(r"[(\[{<,/|·:]| - ")
 """Begins what people add to their name: pronouns, a team, a place."""
 _ROLES = "admin admins administrator moderator system bot hook webhook guest deactivated raftchat slackbot"
 _WHOLE_NAMES = ("you", "me", "all", "here", "channel", "everyone", "raft-chat", "deleted account", "your notes")

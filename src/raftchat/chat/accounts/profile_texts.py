@@ -10,6 +10,7 @@ import unicodedata
 
 from raftchat.chat import invisible
 from raftchat.chat.errors import Refused
+from raftchat.chat.patterns import lazy_pattern
 
 DISPLAY_NAME_MAX = 80
 TITLE_MAX = 100
@@ -21,13 +22,13 @@ _MARKS_MAX = 4
 """On one letter. More pile up over the neighbouring lines."""
 # Controls, lone surrogates, and blanks that `str.split` and `invisible.find` do not know: the empty Braille pattern,
 # the object replacement, the null note head, the Khitan filler and what else is Default_Ignorable_Code_Point.
-_UNSEEN = re.compile(
+_UNSEEN = lazy_pattern(
     "[\x00-\x1f\x7f-\x9f\ud800-\udfff\u2800\ufff0-\ufff8\ufffc\U00016fe4\U0001bca0-\U0001bca3\U0001d159"
     "\U000e0080-\U000e00ff\U000e01f0-\U000e0fff]"
 )
 EMAIL_PATTERN = r"[^@\s<>,;]+@[^@\s<>,;]+"
-_EMAIL = re.compile(EMAIL_PATTERN)
-_TIME_ZONE = re.compile(r"[A-Za-z][\w+-]*(/[\w+-]+){0,2}", re.ASCII)
+_EMAIL = lazy_pattern(EMAIL_PATTERN)
+_TIME_ZONE = lazy_pattern(r"[A-Za-z][\w+-]*(/[\w+-]+){0,2}", re.ASCII)
 
 
 def checked(text: str, member: str, length_max: int) -> str:

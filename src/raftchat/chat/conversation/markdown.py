@@ -10,29 +10,30 @@ import re
 from collections.abc import Iterable, Iterator
 
 from raftchat.chat.conversation.markdown_inline import pieces_of, without_marks
+from raftchat.chat.patterns import lazy_pattern
 
 _TRIES_MAX = 2000
 """After so many blocks and lines, the rest is one paragraph."""
 _DEPTH_MAX = 6
 
-_FENCE = re.compile(r"([^`]*)(`{3,8})([^`]*)")
-_TILDE_FENCE = re.compile(r"( *)(~~~)([A-Za-z0-9_]*)")
-_ONE_LINE_FENCE = re.compile(r" *```(?!`)((?:(?!```).)+)``` *")
-_LANGUAGE = re.compile(r" ?[A-Za-z0-9_+#.-]*")
-_COMMON_LANGUAGE = re.compile(r"|c|cpp|css|diff|go|html|java|js|json|py|python|rust|sh|bash|sql|text|ts|xml|yaml")
-HEADING = re.compile(r" {0,3}(?!# of )#{1,6}[ \t]+(\S.*)")
-_RULE = re.compile(r" {0,3}([-*_])(?: *\1){2,} *")
-QUOTE = re.compile(r" {0,3}>(?![=:0-9]|[_.]?<) ?")
-_ITEM = re.compile(r"[ \t]*(?:([-*+•])|[0-9]{1,3}[.)])[ \t]+(?=\S)")
-_EMPTY_ITEM = re.compile(r" *(?:([-*•])|[0-9]{1,3}[.)]) *$")
-_TASK = re.compile(r"^\[[ xX]\] +(?=\S)")
-_HAS_CONTENT = re.compile(r"[^\s*+-]")
-_OUTER_BAR = re.compile(r"^\||(?<!\\)\|$")
-_BAR = re.compile(r"(?<!\\)\|")
-_DASHES = re.compile(r":?-+:?")
-_LINE_END = re.compile("\r\n?|[\n\u2028\u2029]")
-_SPACE_ONLY_IN_PYTHON = re.compile("[\x1c-\x1f\x85]")
-_MAY_BE_MARKUP = re.compile(r"[\\_*~`\[<>|#\r\x1c-\x1f\x85\u2028\u2029\ufeff]|://|^[^\S\n]*[-+•0-9]", re.MULTILINE)
+_FENCE = lazy_pattern(r"([^`]*)(`{3,8})([^`]*)")
+_TILDE_FENCE = lazy_pattern(r"( *)(~~~)([A-Za-z0-9_]*)")
+_ONE_LINE_FENCE = lazy_pattern(r" *```(?!`)((?:(?!```).)+)``` *")
+_LANGUAGE = lazy_pattern(r" ?[A-Za-z0-9_+#.-]*")
+_COMMON_LANGUAGE = lazy_pattern(r"|c|cpp|css|diff|go|html|java|js|json|py|python|rust|sh|bash|sql|text|ts|xml|yaml")
+HEADING = lazy_pattern(r" {0,3}(?!# of )#{1,6}[ \t]+(\S.*)")
+_RULE = lazy_pattern(r" {0,3}([-*_])(?: *\1){2,} *")
+QUOTE = lazy_pattern(r" {0,3}>(?![=:0-9]|[_.]?<) ?")
+_ITEM = lazy_pattern(r"[ \t]*(?:([-*+•])|[0-9]{1,3}[.)])[ \t]+(?=\S)")
+_EMPTY_ITEM = lazy_pattern(r" *(?:([-*•])|[0-9]{1,3}[.)]) *$")
+_TASK = lazy_pattern(r"^\[[ xX]\] +(?=\S)")
+_HAS_CONTENT = lazy_pattern(r"[^\s*+-]")
+_OUTER_BAR = lazy_pattern(r"^\||(?<!\\)\|$")
+_BAR = lazy_pattern(r"(?<!\\)\|")
+_DASHES = lazy_pattern(r":?-+:?")
+_LINE_END = lazy_pattern("\r\n?|[\n\u2028\u2029]")
+_SPACE_ONLY_IN_PYTHON = lazy_pattern("[\x1c-\x1f\x85]")
+_MAY_BE_MARKUP = lazy_pattern(r"[\\_*~`\[<>|#\r\x1c-\x1f\x85\u2028\u2029\ufeff]|://|^[^\S\n]*[-+•0-9]", re.MULTILINE)
 """A message without any of this is one run of ordinary text."""
 
 

@@ -12,6 +12,8 @@ from collections.abc import Callable
 from functools import lru_cache
 from typing import NamedTuple
 
+from raftchat.chat.patterns import lazy_pattern
+
 _OPEN_MARKS_MAX = 8
 _BREAK = "\0"
 """Stands for what ends a piece: a mark, code, a link or an escaped `@`. No message has this character."""
@@ -55,9 +57,9 @@ _TOKENS = (
     r"(?P<mark>\*+|_+|~+)|(?P<newline>\n\s*)",
 )
 # Looking at the first character alone passes ordinary words several times as fast.
-_TOKEN = re.compile(rf"(?=[-\\_^>*.%`\[<~\n;/\x22']|[A-Za-z]:|http|www)(?:{'|'.join(_TOKENS)})")
-_IN_WORD = re.compile(r"(?<=[A-Za-z0-9])\*+(?=[A-Za-z0-9])(?P<rest_of_word>[^\W_]{1,20}\*)?")
-_BEFORE_BLOCK_ESCAPE = re.compile(r"^ *(?:(?=\\[-+#>|])|[0-9]+(?=\\[.)] ))", re.MULTILINE)
+_TOKEN = lazy_pattern(rf"(?=[-\\_^>*.%`\[<~\n;/\x22']|[A-Za-z]:|http|www)(?:{'|'.join(_TOKENS)})")
+_IN_WORD = lazy_pattern(r"(?<=[A-Za-z0-9])\*+(?=[A-Za-z0-9])(?P<rest_of_word>[^\W_]{1,20}\*)?")
+_BEFORE_BLOCK_ESCAPE = lazy_pattern(r"^ *(?:(?=\\[-+#>|])|[0-9]+(?=\\[.)] ))", re.MULTILINE)
 """The web client looks behind for this, which Python cannot."""
 _UNSPACED_SCRIPTS = ("CJK", "IDEOGRAPHIC ITERATION", "HIRAGANA", "KATAKANA ", "HALFWIDTH", "HANGUL", "THAI")
 
