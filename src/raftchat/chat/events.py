@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Container
-from dataclasses import dataclass, field
 from typing import Any, NamedTuple
+
+from msgspec import Struct, field
 
 from raftchat.chat.commands import Command
 from raftchat.chat.entries import Entry
@@ -58,8 +59,7 @@ class MessagesRemoved(NamedTuple):
     """No removed message has a higher ID."""
 
 
-@dataclass(slots=True)
-class Budget:
+class Budget(Struct):
     """How many rows a step of the vacuum may still change. It is false once they are spent.
 
     A part goes on while it is true, so if it is true after all parts, they have finished.
@@ -82,8 +82,7 @@ class VacuumMessages(NamedTuple):
     budget: Budget
 
 
-@dataclass(slots=True)
-class VacuumAccounts:
+class VacuumAccounts(Struct):
     """Follows `AccountDeleted`, as often as needed: remove some rows of these accounts."""
 
     accounts: frozenset[int]
@@ -126,8 +125,7 @@ class Restored(NamedTuple):
     """The log was just written by an import, so nothing in it was revoked since."""
 
 
-@dataclass(frozen=True, slots=True)
-class Exported:
+class Exported(Struct, frozen=True):
     """A line of an export (docs/import.md), to which each part adds its members. Parts get one of the subclasses."""
 
     line: dict[str, Any]
@@ -137,23 +135,19 @@ class Exported:
     """`copy_file(digest, what it is)` puts an uploaded file beside the export, and returns its path."""
 
 
-@dataclass(frozen=True, slots=True)
-class TeamExported(Exported):
+class TeamExported(Exported, frozen=True):
     pass
 
 
-@dataclass(frozen=True, slots=True)
-class AccountExported(Exported):
+class AccountExported(Exported, frozen=True):
     account: int
 
 
-@dataclass(frozen=True, slots=True)
-class RoomExported(Exported):
+class RoomExported(Exported, frozen=True):
     key: bytes
 
 
-@dataclass(frozen=True, slots=True)
-class MessageExported(Exported):
+class MessageExported(Exported, frozen=True):
     """The line already has the message as it is served."""
 
     key: bytes
@@ -162,8 +156,7 @@ class MessageExported(Exported):
     """The thread that its line describes: its own ID, or for the first reply to a message that is gone, that one's."""
 
 
-@dataclass(frozen=True, slots=True)
-class MessageImported:
+class MessageImported(Struct, frozen=True):
     """The inverse of `MessageExported`. A part adds the commands that bring its members back."""
 
     key: bytes

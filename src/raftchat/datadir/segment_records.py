@@ -12,7 +12,8 @@ import mmap
 import os
 from collections.abc import Callable, Iterator
 from contextlib import suppress
-from dataclasses import dataclass
+
+from msgspec import Struct
 
 from raftchat._log import RECORD_HEADER_BYTES
 from raftchat.datadir.segment_files import INDEX_MAX, SegmentFile
@@ -28,8 +29,7 @@ _ZEROS = bytes(64 * 1024)
 _CUT = ("the header is cut off", "the body is cut off")
 
 
-@dataclass(slots=True)
-class Fault:
+class Fault(Struct):
     """A record that fails its checks."""
 
     offset: int

@@ -12,10 +12,10 @@ import mmap
 import os
 import re
 from collections.abc import Callable, Collection, Iterable, Sequence
-from dataclasses import dataclass
 from typing import TypeGuard
 
 import xxhash
+from msgspec import Struct
 
 from raftchat._log import CorruptLog
 from raftchat.datadir.files import sync_directory
@@ -34,8 +34,7 @@ CHECKED_AT_START_BYTES = 16 << 20
 """Of the newest files. Larger ones are checked page by page when they are read, so that no start waits for them."""
 
 
-@dataclass(frozen=True, slots=True)
-class TableName:
+class TableName(Struct, frozen=True):
     last_index: int
     id: int
     """XXH3-64 of the file."""

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass, field
 from typing import Any, NamedTuple, Protocol
+
+from msgspec import Struct, field
 
 from raftchat._log import Mapped
 from raftchat.chat import apply
@@ -60,8 +61,7 @@ class LogView(NamedTuple):
     """Highest feature level that all members understand; 0: not known."""
 
 
-@dataclass(slots=True)
-class StoredSnapshot:
+class StoredSnapshot(Struct):
     """A snapshot that is durable."""
 
     index: int
@@ -81,8 +81,7 @@ class HeldBack(NamedTuple):
     """The end by that clock, in milliseconds since 1970. None: it does not end by itself."""
 
 
-@dataclass(slots=True)
-class Counters:
+class Counters(Struct):
     """Figures for `GET /raft` and /metrics. They count from process start, except the gauges."""
 
     snapshots: int = 0
@@ -266,8 +265,7 @@ class Stopping(Exception):
     """The process is shutting down, and abandons the work in progress."""
 
 
-@dataclass(slots=True)
-class InitialState:
+class InitialState(Struct):
     """The state found when the data directory was opened."""
 
     state: Any

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
 from typing import NamedTuple
+
+from msgspec import Struct, field
 
 from raftchat.maintenance.interfaces import Segment
 
@@ -17,8 +18,7 @@ class Rewrite(NamedTuple):
     """Both snapshots must reach this entry first. Older ones may refer to records that the source lacks."""
 
 
-@dataclass(slots=True)
-class Repairs:
+class Repairs(Struct):
     rewrites: dict[str, Rewrite] = field(default_factory=dict)
     """By the damaged segment's path. Maintenance takes each order out, and deletes its source."""
     obsolete: int = 0

@@ -10,8 +10,9 @@ from __future__ import annotations
 
 import logging
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
 from math import inf
+
+from msgspec import Struct
 
 from raftchat._log import CorruptLog
 from raftchat.chat import keyspaces
@@ -35,8 +36,7 @@ _PURGE_PERCENT = 85
 """Of the sweep's period. The rest is for the snapshot that moves the last removals into a file, and for the merge."""
 
 
-@dataclass(slots=True)
-class _Merge:
+class _Merge(Struct):
     start: int
     stop: int
     pieces: Iterator[bytes]

@@ -11,7 +11,8 @@ import logging
 import os
 import time
 from collections.abc import Iterator
-from dataclasses import dataclass
+
+from msgspec import Struct
 
 from raftchat import _log
 from raftchat.chat.errors import NewerState
@@ -53,8 +54,7 @@ def _log_explained() -> Iterator[None]:
         raise NodeFailed(CANNOT_START, str(error)) from error
 
 
-@dataclass(slots=True)
-class OpenDirectory:
+class OpenDirectory(Struct):
     identity: Identity
     log: _log.Log
     hard_state_file: HardStateFile

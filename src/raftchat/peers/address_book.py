@@ -8,11 +8,11 @@ leader. So each peer announces its URL in the handshake, and the more recent of 
 from __future__ import annotations
 
 from collections.abc import Callable, Container, Mapping
-from dataclasses import dataclass
+
+from msgspec import Struct
 
 
-@dataclass(frozen=True, slots=True)
-class Announcement:
+class Announcement(Struct, frozen=True):
     url: str
     index: int
     """The peer knows its URL as of this entry."""

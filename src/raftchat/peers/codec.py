@@ -17,12 +17,12 @@ Does not know sockets, nor what a message means.
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass
 from enum import IntEnum
 from struct import Struct
 from typing import Any
 from urllib.parse import urlsplit
 
+import msgspec
 import xxhash
 
 from raftchat.chat.accounts.attempts import LoginSource
@@ -60,16 +60,14 @@ ParseBatch = Callable[[memoryview, int, int], Batch]
 """(data, segment id, first index) → checked batch; raises ValueError. `_log.parse_batch`."""
 
 
-@dataclass(frozen=True, slots=True)
-class Forward:
+class Forward(msgspec.Struct, frozen=True):
     """A follower's clients' proposals, for the leader to append."""
 
     request: int
     records: Buffer
 
 
-@dataclass(frozen=True, slots=True)
-class ForwardAccepted:
+class ForwardAccepted(msgspec.Struct, frozen=True):
     """The leader appended the forwarded records. They are not committed yet."""
 
     request: int
@@ -78,39 +76,34 @@ class ForwardAccepted:
     time_ms: int
 
 
-@dataclass(frozen=True, slots=True)
-class ForwardRefused:
+class ForwardRefused(msgspec.Struct, frozen=True):
     """The forwarded records were not appended and never will be."""
 
     request: int
     reason: Refusal
 
 
-@dataclass(frozen=True, slots=True)
-class ChangeRequest:
+class ChangeRequest(msgspec.Struct, frozen=True):
     """A membership change, forwarded to the leader."""
 
     request: int
     change: Change
 
 
-@dataclass(frozen=True, slots=True)
-class ChangeAnswer:
+class ChangeAnswer(msgspec.Struct, frozen=True):
     """The result of a `ChangeRequest`."""
 
     request: int
     result: ChangeResult
 
 
-@dataclass(frozen=True, slots=True)
-class ViewRequest:
+class ViewRequest(msgspec.Struct, frozen=True):
     """Asks the leader for the members' replication progress."""
 
     request: int
 
 
-@dataclass(frozen=True, slots=True)
-class ViewAnswer:
+class ViewAnswer(msgspec.Struct, frozen=True):
     """What the sender knows of the members (`node/member_reports.py`): a follower only of itself."""
 
     request: int
@@ -129,8 +122,7 @@ class AttemptEvent(IntEnum):
     """The password was correct."""
 
 
-@dataclass(frozen=True, slots=True)
-class Attempt:
+class Attempt(msgspec.Struct, frozen=True):
     """A login attempt, shared between nodes for rate limiting (`node/login_attempts.py`)."""
 
     request: int
@@ -139,15 +131,13 @@ class Attempt:
     who: LoginSource
 
 
-@dataclass(frozen=True, slots=True)
-class AttemptAnswer:
+class AttemptAnswer(msgspec.Struct, frozen=True):
     request: int
     wait_ms: int
     """0: the attempt is allowed, and was counted."""
 
 
-@dataclass(frozen=True, slots=True)
-class Signal:
+class Signal(msgspec.Struct, frozen=True):
     """Bytes from one worker for all others (`signal_relay.py`). Needs feature level 2."""
 
     ordered: bool

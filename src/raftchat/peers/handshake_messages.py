@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from typing import TYPE_CHECKING
 from urllib.parse import urlsplit
+
+from msgspec import Struct
 
 from raftchat.config import FEATURE_LEVEL, FEATURE_LEVEL_FIRST
 from raftchat.peers.address_book import Announcement
@@ -51,8 +52,7 @@ def hung_up() -> HandshakeFailed:
     return HandshakeFailed("the connection was closed during the handshake", closed=True)
 
 
-@dataclass(frozen=True, slots=True)
-class Welcome:
+class Welcome(Struct, frozen=True):
     """The handshake succeeded. `trailing` arrived after it and belongs to the first frames."""
 
     peer: int
@@ -73,8 +73,7 @@ class Welcome:
     """A TLS handshake with this context follows the reply (`tls.begin_tls`)."""
 
 
-@dataclass(frozen=True, slots=True)
-class Refused:
+class Refused(Struct, frozen=True):
     """Write `reply`, then close."""
 
     reply: bytes
@@ -83,22 +82,19 @@ class Refused:
     """The category of `reason`, free of text that the peer sent."""
 
 
-@dataclass(frozen=True, slots=True)
-class Answered:
+class Answered(Struct, frozen=True):
     """The answer to `GET /raft/cluster`. Write `reply`, then close."""
 
     reply: bytes
 
 
-@dataclass(frozen=True, slots=True)
-class Continue:
+class Continue(Struct, frozen=True):
     """The handshake continues: write `data`, and feed the answer."""
 
     data: bytes
 
 
-@dataclass(frozen=True, slots=True)
-class ClusterInfo:
+class ClusterInfo(Struct, frozen=True):
     """The peer's answer to `GET /raft/cluster`."""
 
     body: bytes

@@ -9,7 +9,9 @@ from __future__ import annotations
 import socket
 import ssl
 from collections.abc import Iterable
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
+
+from msgspec.structs import replace
 
 from raftchat.certificates import BadCertificate, load_chain, pem_file
 from raftchat.ipc.frames import Buffer

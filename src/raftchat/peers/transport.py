@@ -11,9 +11,10 @@ import logging
 import socket
 from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
 from random import Random
 from urllib.parse import urlsplit
+
+from msgspec import Struct
 
 from raftchat.config import Config
 from raftchat.console.logs import LogThrottle
@@ -41,8 +42,7 @@ REFUSAL_LOG_INTERVAL_S = 60.0
 REFUSALS_REMEMBERED = 256
 
 
-@dataclass(slots=True)
-class LocalNode:
+class LocalNode(Struct):
     """What this node says about itself in handshakes."""
 
     cluster_id: str
@@ -61,8 +61,7 @@ class LocalNode:
     """An index at which it is a member at `url`. Its own log may not reach that far yet."""
 
 
-@dataclass(slots=True)
-class PeerEvents:
+class PeerEvents(Struct):
     """What `Peers` reports. The first argument is the peer's id."""
 
     on_message: Callable[[int, AnyMessage], None]

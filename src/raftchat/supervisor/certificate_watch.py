@@ -9,8 +9,9 @@ import asyncio
 import contextlib
 import logging
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
 from datetime import UTC, datetime
+
+from msgspec import Struct
 
 from raftchat import certificates
 from raftchat.certificates import BadCertificate
@@ -21,8 +22,7 @@ WARN_DAYS = 21
 INTERVAL_S = 24 * 3600.0
 
 
-@dataclass(slots=True)
-class WatchedCertificate:
+class WatchedCertificate(Struct):
     """A certificate that this node uses."""
 
     path: str

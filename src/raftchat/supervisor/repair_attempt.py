@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from msgspec import Struct
 
 from raftchat.console.exits import Damaged
 from raftchat.ipc.control import RepairOutcome
@@ -11,8 +11,7 @@ INTERVAL_S = 3600.0
 """After this time, an earlier attempt holds no other one back."""
 
 
-@dataclass(slots=True)
-class RepairAttempt:
+class RepairAttempt(Struct):
     """A run of the node that began with a repair."""
 
     damage: Damaged

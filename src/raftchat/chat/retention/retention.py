@@ -9,8 +9,9 @@ from __future__ import annotations
 
 import heapq
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
 from typing import Any, NamedTuple, Protocol, TypeVar
+
+from msgspec import Struct, field
 
 from raftchat.chat.commands import Command, RoomTrim, remove_room, trim_json, trim_rooms
 from raftchat.chat.entries import Entry
@@ -60,8 +61,7 @@ class RoomLoss(NamedTuple):
     """The messages with a lower ID go."""
 
 
-@dataclass(slots=True)
-class Plan:
+class Plan(Struct):
     commands: list[Command] = field(default_factory=list)
     """To be proposed in this order."""
     rooms: list[RoomLoss] = field(default_factory=list)

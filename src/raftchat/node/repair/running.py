@@ -11,9 +11,10 @@ import os
 import threading
 import time
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass
 from functools import partial
 from typing import NamedTuple
+
+from msgspec import Struct
 
 from raftchat._log import LogError, suspects
 from raftchat.config import Config
@@ -61,8 +62,7 @@ class RunningNode(NamedTuple):
     new_throttle: Callable[[], IoThrottle]
 
 
-@dataclass(slots=True)
-class _Damage:
+class _Damage(Struct):
     retry_s: float = 0.0
     pause_s: float = RETRY_MIN_S
     logged: str = ""

@@ -7,8 +7,9 @@ counted like any other.
 from __future__ import annotations
 
 import math
-from dataclasses import dataclass
 from hashlib import blake2b
+
+from msgspec import Struct
 
 from raftchat.chat.accounts.names import alike
 from raftchat.chat.errors import Refused
@@ -19,8 +20,7 @@ from raftchat.server.http.rate_limits import address_key, is_near
 from raftchat.server.services.services import Services
 
 
-@dataclass(frozen=True, slots=True)
-class Attempt:
+class Attempt(Struct, frozen=True):
     """A password attempt. It counts as failed until `succeeded` is called."""
 
     services: Services

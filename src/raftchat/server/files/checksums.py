@@ -12,9 +12,9 @@ import hashlib
 import time
 from collections import OrderedDict
 from collections.abc import Callable, Coroutine, Hashable
-from dataclasses import dataclass
 from typing import Any
 
+from msgspec import Struct
 from xxhash import xxh3_128_digest
 
 Stamp = tuple[int, int]
@@ -29,8 +29,7 @@ _DAMAGED_FOR_S = 30.0
 """A copy is read again after this time, because a read error may pass."""
 
 
-@dataclass(frozen=True, slots=True)
-class Checksums:
+class Checksums(Struct, frozen=True):
     of_pieces: bytes
     is_utf8: bool
 
@@ -67,8 +66,7 @@ class Examination:
                 self._is_utf8 = False
 
 
-@dataclass(frozen=True, slots=True)
-class _Known:
+class _Known(Struct, frozen=True):
     checksums: Checksums | None = None
     stamp: Stamp | None = None
     """Of the copy that was examined last."""

@@ -7,10 +7,11 @@ from __future__ import annotations
 
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
 from heapq import nlargest
 from statistics import median_low
 from typing import NamedTuple
+
+from msgspec import Struct
 
 from raftchat._log import CorruptLog
 from raftchat.chat.addresses import target_of
@@ -88,8 +89,7 @@ class Finding(NamedTuple):
         return self.code, self.node
 
 
-@dataclass(frozen=True, slots=True)
-class Facts:
+class Facts(Struct, frozen=True):
     config: Config
     status: ClusterStatus
     state: ChatState

@@ -14,10 +14,9 @@ import asyncio
 import random
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
-from dataclasses import dataclass, field
 from typing import Any, Literal
 
-from msgspec import Struct, convert, to_builtins
+from msgspec import Struct, convert, field, to_builtins
 
 from raftchat.server.http.problems import Problem, no_leader
 from raftchat.server.services.feature import Feature
@@ -72,16 +71,14 @@ class _Reply(Struct, array_like=True):
     tail: Tail | None = None
 
 
-@dataclass(slots=True)
-class _Register:
+class _Register(Struct):
     changed_s: float
     promised: Ballot = _FIRST
     accepted: Ballot = _FIRST
     tail: Tail | None = None
 
 
-@dataclass(slots=True)
-class _Round:
+class _Round(Struct):
     replies: dict[int, _Reply] = field(default_factory=dict)
     answered: asyncio.Event = field(default_factory=asyncio.Event)
 

@@ -9,13 +9,13 @@ from __future__ import annotations
 import asyncio
 import logging
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass
 from functools import partial
 from itertools import compress
 from math import inf
 from typing import Any, NamedTuple, cast
 
 import orjson
+from msgspec import Struct
 
 from raftchat.config import Config
 from raftchat.ipc import file_requests, frames
@@ -41,8 +41,7 @@ class _Batch(NamedTuple):
     size_bytes: int
 
 
-@dataclass(frozen=True, slots=True)
-class _Carrier:
+class _Carrier(Struct, frozen=True):
     """Takes the place of a batch's last callback. Calling it also ends the wait of those who catch up by the batch."""
 
     resolve: Callable[[Outcome], None]
