@@ -7,7 +7,7 @@ from typing import Any
 import httpx2
 from playwright.sync_api import Locator, Page
 
-from tests.support.browser.page import log_in, open_room, visit
+from tests.support.browser.page import log_in, open_room, visit_as
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import register, token_of
 from tests.support.plain import NO_TLS
@@ -32,8 +32,11 @@ class Colleague:
 
 
 def as_ada(page: Page, node: Node) -> Page:
+    """Register Ada, and open `general` as her. A page that is open already logs in through its form."""
     register(node, "Ada")
-    log_in(visit(page, node), node, "Ada")
+    if page.url == "about:blank":
+        return visit_as(page, node, "Ada")
+    log_in(page, node, "Ada")
     open_room(page, "general")
     return page
 

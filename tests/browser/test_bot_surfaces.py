@@ -17,7 +17,7 @@ from tests.support.blocks import actions, button, field, options, plain, section
 from tests.support.bolt_programs import bolt
 from tests.support.bots import MadeBot, bot_client
 from tests.support.browser.fixtures import NewContext
-from tests.support.browser.page import choose_for_room, log_in, open_page, open_room, visit
+from tests.support.browser.page import choose_for_room, open_page, open_room, visit, visit_as
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import ask, register, token_of
 from tests.support.repository import ROOT
@@ -39,9 +39,7 @@ SIZES = pytest.mark.parametrize("device", [{}, pytest.param(PHONE, marks=pytest.
 def page_of_ada(new_context: NewContext, node: Node, device: dict[str, object]) -> Page:
     register(node, "Ada", Role="admin")
     ask(node, token_of(node, "Ada"), "PUT", "/rooms/hall", {"Create": True})
-    page = visit(new_context(**device).pages[0], node)
-    log_in(page, node, "Ada")
-    return page
+    return visit_as(new_context(**device).pages[0], node, "Ada")
 
 
 @contextmanager

@@ -16,7 +16,7 @@ from raftchat.client import Refused, SyncClient
 from tests.browser.looks import assert_accessible
 from tests.browser.messages import row
 from tests.support.browser.fixtures import NewContext
-from tests.support.browser.page import enter, log_in, open_page, open_room, visit
+from tests.support.browser.page import enter, open_page, open_room, visit_as
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import ask, register, token_of
 
@@ -26,9 +26,7 @@ pytestmark = [pytest.mark.browser, pytest.mark.process, pytest.mark.deep]
 @pytest.fixture
 def page(new_context: NewContext, node: Node) -> Page:
     register(node, "Ada", Role="admin")
-    page = visit(new_context().pages[0], node)
-    log_in(page, node, "Ada")
-    return page
+    return visit_as(new_context().pages[0], node, "Ada")
 
 
 def shown_variables(page: Page) -> dict[str, str]:

@@ -7,7 +7,7 @@ import pytest
 from playwright.sync_api import Page, WebSocketRoute, expect
 
 from tests.support.browser.fixtures import NewContext
-from tests.support.browser.page import enter, log_in, open_room, visit
+from tests.support.browser.page import enter, log_in, open_room, visit, visit_as
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import register, token_of
 from tests.support.plain import NO_TLS
@@ -30,9 +30,7 @@ def menu_of(page: Page, text: str) -> list[str]:
 
 def test_what_was_said_last_is_edited_and_shown_so_everywhere(new_context: NewContext, node: Node) -> None:
     register(node, "Ada")
-    page = visit(new_context().pages[0], node)
-    log_in(page, node, "Ada")
-    page.goto(f"{node.url}/#/general")
+    page = visit_as(new_context().pages[0], node, "Ada")
     other = visit(new_context().pages[0], node)
     for text in ("first", "secnd"):
         enter(page, text)
@@ -90,9 +88,7 @@ def test_what_was_said_last_is_edited_and_shown_so_everywhere(new_context: NewCo
 def test_a_message_is_deleted_after_a_question(new_context: NewContext, node: Node) -> None:
     register(node, "root", Role="admin")
     register(node, "Ada")
-    page = visit(new_context().pages[0], node)
-    log_in(page, node, "Ada")
-    page.goto(f"{node.url}/#/general")
+    page = visit_as(new_context().pages[0], node, "Ada")
     other = visit(new_context().pages[0], node)
     for text in ("one", "two", "three"):
         enter(page, text)
@@ -149,10 +145,9 @@ def test_what_a_guest_wrote_is_nobodys_to_edit(page: Page, node: Node) -> None:
     assert "Delete message" not in menu_of(page, "as a guest")
 
 
-def test_whose_edit_is_refused_is_told_why_and_loses_nothing(page: Page, node: Node) -> None:
+def test_whose_edit_is_refused_is_told_why_and_loses_nothing(new_context: NewContext, node: Node) -> None:
     register(node, "Ada")
-    log_in(page, node, "Ada")
-    page.goto(f"{node.url}/#/general")
+    page = visit_as(new_context().pages[0], node, "Ada")
     enter(page, "as myself")
     texts(page, ["as myself"])
     page.press("#message", "ArrowUp")

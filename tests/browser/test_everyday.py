@@ -11,12 +11,12 @@ from tests.support.browser.page import (
     choose_settings,
     create_room,
     enter,
-    log_in,
     open_main_menu,
     open_page,
     open_room,
     room_link,
     visit,
+    visit_as,
 )
 from tests.support.nodes.people import device, register
 from tests.support.plain import NO_TLS
@@ -26,9 +26,9 @@ pytestmark = [pytest.mark.browser, pytest.mark.process]
 PHONE = {"viewport": {"width": 390, "height": 844}, "has_touch": True, "is_mobile": True}
 
 
-def test_settings_are_in_two_places(page, node):
+def test_settings_are_in_two_places(new_context, node):
     register(node, "root", Role="admin")
-    log_in(page, node, "root")
+    page = visit_as(new_context().pages[0], node, "root")
     device(node, "root")("PUT", "/team/profile", Name="<b>Acme")
     page.click("#to-account")
     links = page.locator(".settings-nav a")
@@ -77,8 +77,9 @@ def test_a_theme_holds_against_the_system_in_each_tab(new_context, node):
     expect(other.locator("body")).to_have_css("background-color", light)
 
 
-def test_a_newcomer_is_asked_for_a_name_and_a_picture(page, node):
-    welcome = as_ada(page, node).locator("#welcome")
+def test_a_newcomer_is_asked_for_a_name_and_a_picture(new_context, node):
+    page = as_ada(new_context().pages[0], node)
+    welcome = page.locator("#welcome")
     expect(welcome).to_contain_text("Add your name and a picture")
     welcome.get_by_role("link").click()
     page.get_by_role("button", name="Edit profile").click()
@@ -92,8 +93,7 @@ def test_a_newcomer_is_asked_for_a_name_and_a_picture(page, node):
 
 def test_a_colleague_is_added_to_a_public_room(new_context, page, node):
     register(node, "Bob")
-    other = visit(new_context().pages[0], node)
-    log_in(other, node, "Bob")
+    other = visit_as(new_context().pages[0], node, "Bob")
     node.must_post("general", "hello")
     # Until its first choice, an account has joined every room.
     device(node, "Bob")("PUT", "/me/rooms/general", Starred=True)
@@ -132,8 +132,9 @@ def test_a_direct_room_tells_of_the_other_and_can_be_closed(new_context, node):
     expect(room_link(page, room)).to_be_visible()
 
 
-def test_buttons_format_and_a_preview_shows_it(page, node):
-    field = as_ada(page, node).locator("#message")
+def test_buttons_format_and_a_preview_shows_it(new_context, node):
+    page = as_ada(new_context().pages[0], node)
+    field = page.locator("#message")
     field.fill("one\ntwo")
     page.get_by_role("button", name="Formatting", exact=True).click()
     field.press("Control+a")
@@ -145,10 +146,11 @@ def test_buttons_format_and_a_preview_shows_it(page, node):
     assert_accessible(page)
 
 
-def test_a_message_is_forwarded_as_a_link_and_from_a_private_room_as_text(page, node):
+def test_a_message_is_forwarded_as_a_link_and_from_a_private_room_as_text(new_context, node):
     public = Colleague(node, "Bob").say("the plan")
     node.must_post("ops", "hello")
-    choose(row(as_ada(page, node), public), "Forward")
+    page = as_ada(new_context().pages[0], node)
+    choose(row(page, public), "Forward")
     assert_accessible(page)
     page.locator("#forward-dialog").get_by_role("button", name="ops").click()
     page.keyboard.type("read this\n")
@@ -174,8 +176,8 @@ def test_a_message_is_forwarded_as_a_link_and_from_a_private_room_as_text(page, 
     expect(page.locator("#forward-dialog")).to_be_empty()
 
 
-def test_dialogs_close_in_one_way(page, node):
-    as_ada(page, node)
+def test_dialogs_close_in_one_way(new_context, node):
+    page = as_ada(new_context().pages[0], node)
     shown = page.locator("dialog[open]")
     for opener in (
         "#to-create",

@@ -3,17 +3,18 @@
 from __future__ import annotations
 
 import pytest
-from playwright.sync_api import Page, expect
+from playwright.sync_api import expect
 
 from raftchat.client import SyncClient
-from tests.support.browser.page import log_in, open_page
+from tests.support.browser.fixtures import NewContext
+from tests.support.browser.page import open_page, visit_as
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import register, token_of
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 
 
-def test_deleting_an_administrator_names_her_rooms_and_offers_her_bots(page: Page, node: Node) -> None:
+def test_deleting_an_administrator_names_her_rooms_and_offers_her_bots(new_context: NewContext, node: Node) -> None:
     register(node, "root", Role="admin")
     register(node, "ann", token=token_of(node, "root"), Role="admin")
     with SyncClient(node.url, token=token_of(node, "ann")) as ann:
@@ -24,7 +25,7 @@ def test_deleting_an_administrator_names_her_rooms_and_offers_her_bots(page: Pag
         ann.create_user("eve", "a long password")
         ann.set_private("plans")
         ann.post("plans", "hello")
-    log_in(page, node, "root")
+    page = visit_as(new_context().pages[0], node, "root")
     open_page(page, "account")
     expect(page.locator("#own-sessions-list")).to_contain_text("Created by ann")
     open_page(page, "users")
@@ -44,14 +45,14 @@ def test_deleting_an_administrator_names_her_rooms_and_offers_her_bots(page: Pag
         assert [grant.description for grant in root.grants()] == ['Incoming hook "Builds" in general']
 
 
-def test_enabling_shows_what_works_again(page: Page, node: Node) -> None:
+def test_enabling_shows_what_works_again(new_context: NewContext, node: Node) -> None:
     register(node, "root", Role="admin")
     register(node, "ann")
     with SyncClient(node.url, token=token_of(node, "ann")) as ann:
         ann.create_hook("general", label="Builds")
     with SyncClient(node.url, token=token_of(node, "root")) as root:
         root.disable_user("ann")
-    log_in(page, node, "root")
+    page = visit_as(new_context().pages[0], node, "root")
     open_page(page, "users")
     page.get_by_role("button", name="Actions for ann").click()
     page.get_by_role("menuitem", name="Enable").click()
@@ -59,7 +60,7 @@ def test_enabling_shows_what_works_again(page: Page, node: Node) -> None:
     expect(page.locator("#grants-list bdi")).to_have_text(['Incoming hook "Builds" in general'])
 
 
-def test_revoking_all_spares_the_bot_of_a_deleted_administrator(page: Page, node: Node) -> None:
+def test_revoking_all_spares_the_bot_of_a_deleted_administrator(new_context: NewContext, node: Node) -> None:
     register(node, "root", Role="admin")
     register(node, "ann", token=token_of(node, "root"), Role="admin")
     with SyncClient(node.url, token=token_of(node, "ann")) as ann:
@@ -68,7 +69,7 @@ def test_revoking_all_spares_the_bot_of_a_deleted_administrator(page: Page, node
         root.delete_user("ann")
         root.create_bot("one")
         root.create_bot("two")
-    log_in(page, node, "root")
+    page = visit_as(new_context().pages[0], node, "root")
     open_page(page, "account")
     page.click("#to-grants")
     page.click("#grants-end")

@@ -11,7 +11,8 @@ from playwright.sync_api import Page, expect
 from raftchat.client import SyncClient
 from tests.browser import axe
 from tests.browser.dialogs import agree, press, settings
-from tests.support.browser.page import log_in, open_room
+from tests.support.browser.fixtures import NewContext
+from tests.support.browser.page import log_in, open_room, visit_as
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import register, token_of
 from tests.support.stand_ins.hook_receiver import Receiver
@@ -28,9 +29,9 @@ def check(page: Page) -> None:
     assert not (axe.is_there() and axe.complaints(page))
 
 
-def test_hooks_from_adding_to_removing(page: Page, node: Node) -> None:
+def test_hooks_from_adding_to_removing(new_context: NewContext, node: Node) -> None:
     register(node, "root", Role="admin")
-    log_in(page, node, "root")
+    page = visit_as(new_context().pages[0], node, "root")
     open_room(page, "ops")
     settings(page)
     choose(page, "Webhooks")

@@ -9,7 +9,7 @@ from playwright.sync_api import expect
 
 from tests.browser.failing_hosts import chromium_page
 from tests.browser.looks import PHONE, looks_right
-from tests.support.browser.page import enter, log_in, open_main_menu, open_page, open_room, room_link
+from tests.support.browser.page import enter, log_in, open_main_menu, open_page, open_room, room_link, visit_as
 from tests.support.nodes.internet import DOMAIN, Internet, needs_internet
 from tests.support.nodes.people import PASSWORD, ask, asked, register, token_of
 from tests.support.stand_ins.authenticator import app_code, wrong_code
@@ -202,8 +202,8 @@ def test_an_external_person_is_invited_tagged_and_kept_to_her_rooms(node, new_co
     for room in ("general", "launch", "design"):
         ask(node, token, "POST", f"/rooms/{room}", {"Message": f"in {room}"})
     ada, eve, bob = (new_context().pages[0] for _ in range(3))
-    log_in(ada, node, "ada")
-    log_in(bob, node, "bob")
+    visit_as(ada, node, "ada")
+    visit_as(bob, node, "bob")
     open_main_menu(ada)
     ada.locator("#to-invite").click()
     ada.locator("#to-invite-external").click()
@@ -250,12 +250,12 @@ def test_an_external_person_is_invited_tagged_and_kept_to_her_rooms(node, new_co
     expect(bob.get_by_text("You are in no room yet")).to_be_visible()
 
 
-def test_the_audit_log_is_filtered_paged_and_downloaded(node, new_context):
+def test_the_audit_log_is_filtered_paged_and_downloaded(new_cluster, new_context):
+    node = new_cluster(1).start()[1]  # The shared node has the records of other tests.
     token = closed_team(node)
     for number in range(105):
         ask(node, token, "PUT", "/team/profile", {"Name": f"Team {number}"})
-    page = new_context().pages[0]
-    log_in(page, node, "ada")
+    page = visit_as(new_context().pages[0], node, "ada")
     open_page(page, "audit")
     records = page.locator("#audit li")
     expect(records).to_have_count(100)

@@ -15,7 +15,7 @@ from tests import released
 from tests.browser.looks import assert_accessible
 from tests.browser.messages import Colleague, as_ada, choose, row
 from tests.support.browser.fixtures import NewContext
-from tests.support.browser.page import choose_for_room, open_room, received_frames, room_link, show_sidebar
+from tests.support.browser.page import choose_for_room, open_room, received_frames, room_link, show_sidebar, visit
 from tests.support.nodes.cluster import Cluster, Node
 from tests.support.nodes.people import device, register
 from tests.support.nodes.posting import post_all
@@ -240,7 +240,7 @@ def test_beside_released_nodes_a_threads_reply_is_an_ordinary_one(
         node.command = [*node.command, "--public-urls", ",".join(each.url for each in cluster)]
     cluster.start()
     asked = new.must_post("general", "Lunch?")
-    page = as_ada(new_context().pages[0], new)
+    page = as_ada(visit(new_context().pages[0], new), new)
     # The inbox's code comes from the page's own node.
     page.click("#to-inbox")
     expect(page.get_by_text("Nothing new for you")).to_be_visible()

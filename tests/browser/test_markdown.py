@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import pytest
-from playwright.sync_api import Page, expect
+from playwright.sync_api import expect
 
 from tests.browser import axe
-from tests.support.browser.page import log_in, open_room
+from tests.support.browser.fixtures import NewContext
+from tests.support.browser.page import visit_as
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import register
 
@@ -33,21 +34,19 @@ TEXT = """\
 """
 
 
-def test_only_what_mentions_somebody_is_highlighted(page: Page, node: Node) -> None:
+def test_only_what_mentions_somebody_is_highlighted(new_context: NewContext, node: Node) -> None:
     register(node, "ada")
     node.must_post("general", "> @all\n\\@here lib/@all _ask @ada_ @channel")
-    log_in(page, node, "ada")
-    open_room(page, "general")
+    page = visit_as(new_context().pages[0], node, "ada")
     text = page.locator(".message .text")
     expect(text.locator(".mention.me")).to_have_text(["@ada", "@channel"])
     expect(text.locator("> p")).to_have_text("@here lib/@all ask @ada @channel")
 
 
-def test_markdown_is_drawn_accessibly_and_fits_a_phone(page: Page, node: Node) -> None:
+def test_markdown_is_drawn_accessibly_and_fits_a_phone(new_context: NewContext, node: Node) -> None:
     node.must_post("general", TEXT.replace("\n", "\r\n"))
     register(node, "ada")
-    log_in(page, node, "ada")
-    open_room(page, "general")
+    page = visit_as(new_context().pages[0], node, "ada")
     text = page.locator(".message .text")
     for selector, expected in {
         "h2": ["Notes", "Release"],

@@ -9,7 +9,8 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from tests.browser.dialogs import act
-from tests.support.browser.page import create_room, enter, log_in, open_account, open_page, visit
+from tests.support.browser.fixtures import NewContext
+from tests.support.browser.page import create_room, enter, open_account, open_page, visit, visit_as
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import register, token_of
 from tests.support.plain import NO_TLS
@@ -68,11 +69,10 @@ def test_a_room_that_differs_in_case_can_be_made_beside_the_other(page: Page, no
     assert sorted(rooms(node)) == ["Bob's room", "Ops", "ops", "x-y"]
 
 
-def test_a_private_room_is_not_made_beside_a_public_one_that_looks_like_it(page: Page, node: Node) -> None:
+def test_a_private_room_is_not_made_beside_a_public_one_that_looks_like_it(new_context: NewContext, node: Node) -> None:
     node.must_post("board", "in public")
     register(node, "root", Role="admin")
-    log_in(page, node, "root")
-    page.goto(f"{node.url}/#/general")
+    page = visit_as(new_context().pages[0], node, "root")
     for name in ("Board", "board"):
         create_room(page, name, private=True, wait=False)
         expect(page.locator("#create-status")).to_contain_text("There is a public room of this name: board.")
@@ -81,11 +81,10 @@ def test_a_private_room_is_not_made_beside_a_public_one_that_looks_like_it(page:
     assert rooms(node) == ["board"]
 
 
-def test_users_are_found_by_whatever_looks_like_their_names(page: Page, node: Node) -> None:
+def test_users_are_found_by_whatever_looks_like_their_names(new_context: NewContext, node: Node) -> None:
     register(node, "root", Role="admin")
     register(node, "Jos\u00e9 Pe\u00f1a", token=token_of(node, "root"))
-    log_in(page, node, "root")
-    page.goto(f"{node.url}/#/general")
+    page = visit_as(new_context().pages[0], node, "root")
     create_room(page, "board", private=True)
     for typed in ("jose\u0301 pen\u0303a", "JOS\u00c9\u00a0PE\u00d1A ", "\u200bJos\u00e9 Pe\u00f1a\ufeff"):
         page.click("#to-members")

@@ -10,7 +10,7 @@ from playwright.sync_api import Page, Route, expect
 from tests.browser import axe
 from tests.browser.notifications import NOTIFICATIONS, press
 from tests.support.browser.fixtures import NewContext
-from tests.support.browser.page import choose_for_room, enter, log_in, open_room, received_frames, show_sidebar
+from tests.support.browser.page import choose_for_room, enter, open_room, received_frames, show_sidebar, visit_as
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import asked, register, token_of
 from tests.support.nodes.posting import post_all
@@ -30,8 +30,8 @@ def test_two_people_talk_by_keyboard_and_by_touch(new_context: NewContext, node:
     for user in ("Ada", "Grace", "Linus"):
         register(node, user)
     ada, grace = new_context(viewport={"width": 1440, "height": 900}).pages[0], new_context(**PHONE).pages[0]
-    log_in(ada, node, "Ada")
-    log_in(grace, node, "Grace")
+    visit_as(ada, node, "Ada")
+    visit_as(grace, node, "Grace")
     press(ada, "Control+k", *"@gra", "Enter")
     expect(ada.locator("#title")).to_have_text("Grace")
     enter(ada, "lunch?")
@@ -78,7 +78,7 @@ def test_names_that_are_entered_before_the_server_answers_are_not_lost(new_conte
     for user in ("Ada", "Grace", "Linus"):
         register(node, user)
     page, held = new_context().pages[0], list[Route]()
-    log_in(page, node, "Ada")
+    visit_as(page, node, "Ada")
 
     def type_ahead(*keys: str) -> None:
         page.route(re.compile(r"/me/people\?.*contains="), lambda route: held.append(route))
@@ -106,7 +106,7 @@ def test_one_of_two_devices_notifies(new_context: NewContext, node: Node) -> Non
     frames = [received_frames(page) for page in devices]
     for page in devices:
         page.add_init_script(NOTIFICATIONS + 'localStorage.setItem("raft-chat.notify", "true");')
-        log_in(page, node, "Ada")
+        visit_as(page, node, "Ada")
     grace = token_of(node, "Grace")
     room = asked(node, "POST", "/direct", grace, {"Users": ["Ada"]}).json()["Name"]
     for page in devices:
@@ -126,12 +126,12 @@ def test_one_of_two_devices_notifies(new_context: NewContext, node: Node) -> Non
     wait_for("it is withdrawn", lambda: not shown(), 60)
 
 
-def test_search_mentions_and_dates_lead_to_their_message(page: Page, node: Node) -> None:
+def test_search_mentions_and_dates_lead_to_their_message(new_context: NewContext, node: Node) -> None:
     register(node, "Ada")
     first = node.must_post("ops", "the very first")
     wanted = node.must_post("ops", "😀 the **Café** <i>opens</i> at nine, @Ada")
     post_all(node, [("ops", "Linus", f"filler {n}") for n in range(120)])
-    log_in(page, node, "Ada")
+    page = visit_as(new_context().pages[0], node, "Ada")
     results = page.locator("#switcher .result")
     press(page, "Control+k", *"fill")
     expect(results).to_have_count(20)

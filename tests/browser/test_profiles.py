@@ -12,7 +12,7 @@ from tests.browser.dialogs import act, answer
 from tests.browser.looks import assert_accessible
 from tests.browser.messages import choose, row
 from tests.support.browser.fixtures import NewContext
-from tests.support.browser.page import log_in, open_page, open_room
+from tests.support.browser.page import open_page, open_room, visit_as
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import register, token_of
 from tests.support.waiting import wait_for
@@ -31,8 +31,7 @@ def test_a_display_name_shows_live_leads_to_a_card_and_is_marked_once_it_is_shar
     register(node, "ada")
     with colleague(node, "dv") as dmitri, colleague(node, "eve") as eve:
         said = dmitri.post("general", "hello").id
-        page = new_context(timezone_id="Asia/Tokyo").pages[0]
-        log_in(page, node, "ada")
+        page = visit_as(new_context(timezone_id="Asia/Tokyo").pages[0], node, "ada")
         author = row(page, said).locator(".byline strong")
         expect(author).to_have_text("dv")
         dmitri.set_settings(time_zone="Europe/Tallinn")
@@ -63,8 +62,7 @@ def test_people_are_listed_found_by_title_and_edit_their_own_profile(new_context
     register(node, "ada")
     with colleague(node, "dv") as dmitri:
         dmitri.set_profile(display_name="Dmitri Volkov", title="Site reliability")
-        page = new_context().pages[0]
-        log_in(page, node, "ada")
+        page = visit_as(new_context().pages[0], node, "ada")
         page.press("#to-people", "Enter")
         names = page.locator("#people strong")
         expect(names).to_have_text(["ada", "Dmitri Volkov"])
@@ -101,8 +99,7 @@ def test_a_leaver_is_shown_as_deactivated_and_a_spammers_messages_vanish(new_con
         ben.post(direct, "it was nice")
         ben.create_hook("general", label="Builds")
         eve.post("general", "buy now")
-        page = new_context().pages[0]
-        log_in(page, node, "root")
+        page = visit_as(new_context().pages[0], node, "root")
         expect(page.locator(".message[data-id]")).to_have_count(2)
         open_page(page, "users")
         # The list of people follows within a second. With ben last, his mark shows that the page knows of both.

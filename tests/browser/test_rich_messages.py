@@ -15,7 +15,7 @@ from playwright.sync_api import Locator, Page, expect
 
 from tests.browser import axe
 from tests.support.browser.fixtures import NewContext
-from tests.support.browser.page import log_in, open_room
+from tests.support.browser.page import open_room, visit_as
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import register, token_of
 
@@ -72,8 +72,7 @@ def zoe(node: Node) -> Iterator[Author]:
 
 
 def reader(new_context: NewContext, node: Node, room: str, **options: Any) -> Page:
-    page = new_context(**options).pages[0]
-    log_in(page, node, "ada")
+    page = visit_as(new_context(**options).pages[0], node, "ada")
     open_room(page, room)
     return page
 

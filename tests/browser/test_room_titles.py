@@ -3,22 +3,16 @@
 from __future__ import annotations
 
 import pytest
-from playwright.sync_api import Page, expect
+from playwright.sync_api import expect
 
 from tests.browser.looks import assert_accessible
 from tests.browser.messages import choose, row
 from tests.support.browser.fixtures import NewContext
-from tests.support.browser.page import enter, log_in, open_settings, room_link, visit
+from tests.support.browser.page import enter, open_settings, room_link, visit_as
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import device, register
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
-
-
-def in_room(page: Page, node: Node, user: str, room: str) -> Page:
-    log_in(visit(page, node), node, user)
-    page.goto(f"{node.url}/#/{room}")
-    return page
 
 
 def test_a_member_sees_the_title_and_may_write_only_what_the_room_takes(new_context: NewContext, node: Node) -> None:
@@ -26,7 +20,7 @@ def test_a_member_sees_the_title_and_may_write_only_what_the_room_takes(new_cont
     register(node, "Ada")
     root = device(node, "root")
     news = root("POST", "/rooms/tmp-2", Message="we ship in May").json()["ID"]
-    page = in_room(new_context().pages[0], node, "Ada", "tmp-2")
+    page = visit_as(new_context().pages[0], node, "Ada", "/#/tmp-2")
     expect(row(page, news)).to_be_visible()
     root("PUT", "/rooms/tmp-2/settings", Title="Customer <b>Launch", Announcements=True)
     for place in (page.locator("#title"), page.locator('#rooms [data-room="tmp-2"] .name')):
@@ -55,7 +49,7 @@ def test_rooms_are_titled_archived_announced_and_found_by_keyboard(new_context: 
     for room in ("general", "tmp-2"):
         ada("POST", f"/rooms/{room}", Message=f"hello {room}")
     device(node, "root")("PUT", "/me/rooms/general", Starred=True)
-    page = in_room(new_context().pages[0], node, "root", "tmp-2")
+    page = visit_as(new_context().pages[0], node, "root", "/#/tmp-2")
     expect(page.locator("#to-joined")).to_be_visible()
     page.press("#to-joined", "Enter")
     expect(page.locator("#room-joined .name")).to_have_text(["Ada", "root"])

@@ -13,7 +13,7 @@ from tests import released
 from tests.browser.looks import assert_accessible
 from tests.browser.messages import Colleague, as_ada, choose, row
 from tests.support.browser.fixtures import NewContext
-from tests.support.browser.page import enter, open_room, show_sidebar
+from tests.support.browser.page import enter, open_room, show_sidebar, visit
 from tests.support.nodes.cluster import Cluster, Node
 from tests.support.nodes.people import device, register
 from tests.support.waiting import wait_for
@@ -181,7 +181,7 @@ def test_with_older_nodes_the_page_works_and_says_that_saving_needs_the_upgrade(
     for node in cluster:
         node.command = [*node.command, "--public-urls", ",".join(each.url for each in cluster)]
     cluster.start()
-    page = as_ada(new_context().pages[0], new)
+    page = as_ada(visit(new_context().pages[0], new), new)
 
     def try_to_save(text: str, listed: str) -> None:
         enter(page, text)

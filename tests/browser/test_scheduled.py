@@ -8,7 +8,7 @@ from playwright.sync_api import expect
 
 from tests.browser.looks import assert_accessible
 from tests.browser.messages import Colleague, as_ada, choose, row
-from tests.support.browser.page import create_room, open_main_menu, open_page, visit
+from tests.support.browser.page import create_room, open_main_menu, open_page
 from tests.support.nodes.people import device
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
@@ -57,9 +57,10 @@ def test_a_draft_with_its_file_is_scheduled_changed_and_sent(new_context, node):
     expect(page.locator("#log [data-id]")).to_contain_text("plan.txt")
 
 
-def test_a_message_whose_room_is_gone_says_so_and_is_moved_to_another(page, node):
+def test_a_message_whose_room_is_gone_says_so_and_is_moved_to_another(new_context, node):
     node.must_post("general", "hello")
-    create_room(as_ada(page, node), "deals", private=True)
+    page = as_ada(new_context().pages[0], node)
+    create_room(page, "deals", private=True)
     ada = device(node, "Ada")
     ada("POST", "/me/scheduled", RoomName="deals", Message="the offer", At=f"{datetime.now(UTC).year + 2}-01-01T09:00Z")
     ada("DELETE", "/rooms/deals")
@@ -77,8 +78,8 @@ def test_a_message_whose_room_is_gone_says_so_and_is_moved_to_another(page, node
     assert node.texts("general") == ["hello", "the offer"]
 
 
-def test_a_change_that_comes_too_late_says_so_and_keeps_its_text(page, node):
-    as_ada(page, node)
+def test_a_change_that_comes_too_late_says_so_and_keeps_its_text(new_context, node):
+    page = as_ada(new_context().pages[0], node)
     ada, at = device(node, "Ada"), datetime.now(UTC) + timedelta(hours=1)
     id = ada("POST", "/me/scheduled", RoomName="general", Message="old", At=at.isoformat()).json()["ID"]
     page.click("#to-scheduled")
@@ -110,9 +111,10 @@ def test_remind_takes_slacks_words_also_by_the_clock(new_context, node):
     expect(page.locator("#when-at")).to_be_focused()
 
 
-def test_a_reply_is_scheduled_once_although_its_answer_is_lost(page, node):
+def test_a_reply_is_scheduled_once_although_its_answer_is_lost(new_context, node):
     root = Colleague(node, "Bob").say("Who is on call?")
-    choose(row(as_ada(page, node), root), "Reply in thread")
+    page = as_ada(new_context().pages[0], node)
+    choose(row(page, root), "Reply in thread")
     page.fill("#thread-message", "I am")
     page.route("**/me/scheduled", lambda route: (route.fetch(), route.abort()), times=1)
     page.click("#thread-later")
@@ -123,9 +125,10 @@ def test_a_reply_is_scheduled_once_although_its_answer_is_lost(page, node):
     assert [(each["ReplyTo"], each["ThreadOnly"]) for each in scheduled(device(node, "Ada"))] == [(root, True)]
 
 
-def test_reminders_of_a_note_and_of_a_message_reach_the_inbox(page, node):
+def test_reminders_of_a_note_and_of_a_message_reach_the_inbox(new_context, node):
     question = Colleague(node, "Bob").say("Can you sign this?")
-    choose(row(as_ada(page, node), question), "Remind me")
+    page = as_ada(new_context().pages[0], node)
+    choose(row(page, question), "Remind me")
     page.get_by_role("button", name="In 1 hour").press("Enter")
     expect(row(page, question).locator(".saved-mark")).to_be_visible()
     page.locator("#message").press_sequentially("/rem")
@@ -145,7 +148,7 @@ def test_reminders_of_a_note_and_of_a_message_reach_the_inbox(page, node):
 
 
 def test_a_status_and_a_pause_have_an_end(new_context, node):
-    page = as_ada(visit(new_context(timezone_id="UTC").pages[0], node), node)
+    page = as_ada(new_context(timezone_id="UTC").pages[0], node)
     ada = device(node, "Ada")
     open_main_menu(page)
     page.click("#to-status")

@@ -4,7 +4,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.browser.looks import PHONE, looks_right
-from tests.support.browser.page import log_in, open_page
+from tests.support.browser.page import open_page, visit_as
 from tests.support.nodes.people import PASSWORD, ask, asked, register, token_of
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
@@ -19,8 +19,7 @@ def test_administrator_takes_deleted_rooms_away_from_an_external_person(node, ne
         ask(node, token, "PUT", f"/rooms/{room}", {"Private": True} if kind == "members" else {"Create": True})
         asked(node, "PUT", f"/rooms/{room}/{kind}/eve", token, {}).raise_for_status()
         asked(node, "POST", f"/rooms/{room}/trash", token).raise_for_status()
-    page = new_context().pages[0]
-    log_in(page, node, "ada")
+    page = visit_as(new_context().pages[0], node, "ada")
     open_page(page, "users")
     page.get_by_role("button", name="Actions for eve").click()
     page.get_by_role("menuitem", name="Rooms and last day").click()

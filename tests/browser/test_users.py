@@ -9,7 +9,7 @@ from playwright.sync_api import Page, expect
 from tests.browser.dialogs import act, add_learner, answer, press
 from tests.browser.hostile_texts import ATTACKS
 from tests.support.browser.fixtures import NewContext
-from tests.support.browser.page import choose_settings, enter, log_in, open_account, open_page, visit
+from tests.support.browser.page import choose_settings, enter, log_in, open_account, open_page, visit_as
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import PASSWORD, register, token_of
 from tests.support.plain import NO_TLS
@@ -76,11 +76,11 @@ def test_the_first_administrator_is_made_here_and_then_it_is_for_administrators(
         expect(page.locator(f"#{name}-login")).to_be_hidden()
 
 
-def test_accounts_are_listed_changed_disabled_and_their_logins_ended(page: Page, node: Node) -> None:
+def test_accounts_are_listed_changed_disabled_and_their_logins_ended(new_context: NewContext, node: Node) -> None:
     register(node, "root", Role="admin")
     register(node, "Ada")
     token = token_of(node, "Ada")
-    log_in(page, node, "root")
+    page = visit_as(new_context().pages[0], node, "root")
     open_page(page, "users")
     rows = page.locator("#users tr")
     expect(rows.locator("th")).to_have_text(["Ada", "root"])
@@ -141,11 +141,11 @@ def test_accounts_are_listed_changed_disabled_and_their_logins_ended(page: Page,
     expect(page.locator("#users-barred-why")).to_have_text("Only administrators can do this.")
 
 
-def test_an_account_is_deleted_once_that_is_confirmed_and_its_name_is_free(page: Page, node: Node) -> None:
+def test_an_account_is_deleted_once_that_is_confirmed_and_its_name_is_free(new_context: NewContext, node: Node) -> None:
     register(node, "root", Role="admin")
     register(node, "Ada")
     token = token_of(node, "Ada")
-    log_in(page, node, "root")
+    page = visit_as(new_context().pages[0], node, "root")
     open_page(page, "users")
     act(page, "Ada", "Logins")
     expect(page.locator("#user-sessions")).to_be_visible()
@@ -165,13 +165,13 @@ def test_an_account_is_deleted_once_that_is_confirmed_and_its_name_is_free(page:
     register(node, "Ada")
 
 
-def test_more_accounts_than_a_page_and_one_of_them_found(page: Page, node: Node) -> None:
+def test_more_accounts_than_a_page_and_one_of_them_found(new_context: NewContext, node: Node) -> None:
     register(node, "root", Role="admin")
     with httpx2.Client(base_url=node.url, timeout=60, verify=NO_TLS) as client:
         for n in range(105):
             made = client.post("/users", json={"User": f"user-{n:03}", "Password": PASSWORD})
             assert made.status_code == 201
-    log_in(page, node, "root")
+    page = visit_as(new_context().pages[0], node, "root")
     open_page(page, "users")
     expect(page.locator("#users tr")).to_have_count(100)
     expect(page.locator("#to-add-user")).to_be_in_viewport()
@@ -196,8 +196,7 @@ def test_nothing_in_the_name_of_an_account_or_a_program_runs(new_context: NewCon
         f"{node.url}/login", json={"User": names[0], "Password": PASSWORD}, headers=hostile, verify=NO_TLS
     )
     assert logged_in.status_code == 200
-    page = visit(new_context().pages[0], node)
-    log_in(page, node, "root")
+    page = visit_as(new_context().pages[0], node, "root")
     open_page(page, "users")
     expect(page.locator("#users th")).to_have_count(len(names) + 1)
     assert set(page.locator("#users th").all_text_contents()) == {*names, "root"}
@@ -209,8 +208,7 @@ def test_nothing_in_the_name_of_an_account_or_a_program_runs(new_context: NewCon
     page.keyboard.press("Escape")
     assert page.evaluate("typeof attacked") == "undefined"
 
-    own = visit(new_context().pages[0], node)
-    log_in(own, node, names[0])
+    own = visit_as(new_context().pages[0], node, names[0])
     open_account(own)
     expect(own.locator("#account-facts")).to_contain_text(names[0])
     expect(own.locator("#own-sessions .label").first).to_have_text(ATTACKS[0])

@@ -88,6 +88,7 @@ def new_context(launch: Callable[..., Browser]) -> Iterator[NewContext]:
 
 @pytest.fixture
 def node(new_cluster: Callable[..., Cluster]) -> Node:
+    """A new node, for benchmarks. Tests get a shared one from `tests/browser/conftest.py`."""
     return new_cluster(1).start()[1]
 
 

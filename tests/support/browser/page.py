@@ -18,6 +18,14 @@ def visit(page: Page, node: Node, path: str = "/") -> Page:
     return page
 
 
+def visit_as(page: Page, node: Node, user: str, path: str = "/#/general") -> Page:
+    """Open the web client in a new tab, with the cookie of an earlier login. That is quicker than `log_in`."""
+    assert page.url == "about:blank", "a page that is open would not notice the cookie"
+    expect(page.request.post(f"{node.url}/login", data={"User": user, "Password": PASSWORD})).to_be_ok()
+    expect(visit(page, node, path).locator("#to-account")).to_have_text(user)
+    return page
+
+
 def show_sidebar(page: Page) -> None:
     """Open the drawer, if the screen is narrow enough to have one."""
     if page.is_visible('#menu[aria-expanded="false"]'):
@@ -97,6 +105,7 @@ def enter(page: Page, text: str, user: str = "") -> None:
 
 
 def log_in(page: Page, node: Node, user: str, password: str = PASSWORD) -> None:
+    """Log in through the form. Where the login itself does not matter, use `visit_as`."""
     page.goto(f"{node.url}/#//account")
     page.locator("#login").get_by_label("Name").fill(user)
     page.locator("#login").get_by_label("Password").fill(password)
