@@ -2,12 +2,21 @@
 
 from tests.support.nodes.posting import post_all
 
-# Notes each row that gets on screen, without the page's own arithmetic.
+# Notes each row that gets on screen, without the page's own arithmetic. It runs in every frame, so it must be cheap.
 WATCH = """
+const noted = new WeakMap();
 const look = () => {
-  for (const row of document.querySelectorAll(":is(.scroll, #inbox) .message[data-id]")) {
-    const [box, view] = [row, row.closest(".scroll, .sheet")].map((each) => each.getBoundingClientRect());
-    if (box.height && box.bottom > view.top && box.top < view.bottom) localStorage[`shown ${row.dataset.id}`] = 1;
+  for (const list of document.querySelectorAll(".scroll, #inbox")) {
+    const view = list.closest(".scroll, .sheet").getBoundingClientRect();
+    for (const row of list.getElementsByClassName("message")) {
+      const id = row.getAttribute("data-id");
+      if (!id || noted.get(row) === id) continue;
+      const box = row.getBoundingClientRect();
+      if (box.height && box.bottom > view.top && box.top < view.bottom) {
+        noted.set(row, id);
+        localStorage[`shown ${id}`] = 1;
+      }
+    }
   }
 };
 new MutationObserver(look).observe(document, { subtree: true, childList: true, attributes: true });
