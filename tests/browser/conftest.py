@@ -8,13 +8,15 @@ from contextlib import closing
 import pytest
 
 from tests.support.browser.fixtures import launch, new_context, page, playwright
-from tests.support.browser.shared_node import SharedNode
+from tests.support.nodes.shared import SharedNode
 
 __all__ = ["launch", "new_context", "page", "playwright"]
+
+QUICK = {"password_memory_kib": 8, "password_passes": 1, "retention_interval_ms": 500}
+"""The page sees neither what a hash costs nor how often retention runs."""
 
 
 @pytest.fixture(scope="session")
 def node_of_this_process() -> Iterator[SharedNode]:
-    """Provides the fixture `node`. Unlike that of other folders, it outlasts tests that create accounts."""
-    with closing(SharedNode()) as shared:
+    with closing(SharedNode(**QUICK)) as shared:
         yield shared

@@ -1,24 +1,36 @@
-"""A test finds nothing of the one that had the shared node before."""
+"""The node that tests share shows none of them what an earlier one did."""
 
-from contextlib import closing
-
+import httpx2
 import pytest
 
-from tests.support.nodes.people import register
-from tests.support.nodes.shared import SharedNode
+from tests.support.nodes.people import device, register
 
 pytestmark = pytest.mark.process
 
 
-def test_node_is_emptied_after_posts_and_replaced_after_anything_else():
-    with closing(SharedNode()) as shared:
-        first = shared.take()[1]
-        first.must_post("a b", "hello")
-        assert shared.take()[1] is first
-        assert first.get("/rooms").json() == []
-        register(first, "ada")
-        second = shared.take()[1]
-        assert not first.running()
-        assert second.get("/users").json() == []
-        second.stop()
-        assert shared.take()[1].ready()
+def test_same_node_returns_without_its_accounts_and_rooms(node_of_this_process):
+    (node,) = node_of_this_process.take()
+    for name in ("Ada", "Bob"):
+        register(node, name)
+    ada = device(node, "Ada")
+    ada("PUT", "/rooms/board", Private=True)
+    ada("PUT", "/rooms/empty", Create=True)
+    for room in ("general", "board", ada("POST", "/direct", Users=["Bob"]).json()["Name"]):
+        ada("POST", f"/rooms/{room}", Message="hello")
+
+    assert node_of_this_process.take()[1] is node
+    assert node.get("/users").json() == node.get("/rooms").json() == []
+    assert node.post("board", "public now", user="Ada").status_code == 201
+
+
+def test_node_with_a_changed_setting_is_replaced(node_of_this_process):
+    (node,) = node_of_this_process.take()
+    httpx2.put(f"{node.url}/retention", json={"MaxMessages": 2}).raise_for_status()
+
+    assert node_of_this_process.take()[1].get("/retention").json()["MaxMessages"] is None
+    assert not node.running()
+
+
+def test_node_that_was_stopped_is_replaced(node_of_this_process):
+    node_of_this_process.take()[1].stop()
+    assert node_of_this_process.take()[1].ready()
