@@ -25,7 +25,7 @@ def act(page: Page, subject: str, action: str) -> None:
 
 def add_learner(page: Page, number: int) -> None:
     press(page.locator("#to-add-member"))
-    page.get_by_label("Node number").fill(str(number))
+    page.get_by_label("Server number").fill(str(number))
     page.get_by_label("Address").fill(f"http://127.0.0.1:{free_port()}")
     page.get_by_label("Only keep a copy").press("Space")
     press(page.locator("#add-member [type=submit]"))

@@ -26,33 +26,35 @@ def test_members_are_shown_live_and_changed_after_a_question(new_context: NewCon
     rows = page.locator("#members li")
     expect(rows).to_have_count(3)
     expect(rows.nth(leader.id - 1)).to_contain_text("Leader")
-    expect(page.locator("#facts")).to_contain_text(f"Node {leader.id}")
+    expect(page.locator("#facts")).to_contain_text(f"Server {leader.id}")
     expect(page.locator("#facts")).to_contain_text("3 of 3")
 
-    act(page, f"node {other.id}", "Make leader")
-    expect(page.get_by_role("dialog")).to_contain_text(f"Make node {other.id} the leader?")
+    act(page, f"server {other.id}", "Make leader")
+    expect(page.get_by_role("dialog")).to_contain_text(f"Make server {other.id} the leader?")
     answer(page, "Cancel")
     assert three_nodes.leader() is leader
-    act(page, f"node {other.id}", "Make leader")
+    act(page, f"server {other.id}", "Make leader")
     expect(page.get_by_role("dialog").get_by_role("button", name="Make leader")).to_be_focused()
     page.keyboard.press("Enter")
-    expect(page.locator("#cluster-status")).to_have_text(f"Node {other.id} is now the leader.", timeout=15_000)
+    expect(page.locator("#cluster-status")).to_have_text(f"Server {other.id} is now the leader.", timeout=15_000)
     assert three_nodes.leader() is other
     expect(rows.nth(other.id - 1)).to_contain_text("Leader")
 
     add_learner(page, 3)
-    expect(page.get_by_label("Node number")).to_have_accessible_description("There is already a node with this number.")
-    page.get_by_label("Node number").fill("4")
+    expect(page.get_by_label("Server number")).to_have_accessible_description(
+        "There is already a server with this number."
+    )
+    page.get_by_label("Server number").fill("4")
     page.keyboard.press("Enter")
     expect(rows).to_have_count(4, timeout=15_000)
     expect(rows.nth(3)).to_contain_text("Not connected")
     expect(rows.nth(3)).to_contain_text("Non-voting")
-    act(page, "node 4", "Make voting")
+    act(page, "server 4", "Make voting")
     answer(page, "Make voting")
     expect(page.locator("#cluster-status")).to_have_class("status-line bad", timeout=15_000)
-    act(page, "node 4", "Remove node")
+    act(page, "server 4", "Remove server")
     expect(page.get_by_role("dialog").get_by_role("button", name="Cancel")).to_be_focused()
-    answer(page, "Remove node")
+    answer(page, "Remove server")
     expect(rows).to_have_count(3, timeout=15_000)
     assert len(three_nodes[1].get("/raft").json()["Members"]) == 3
 

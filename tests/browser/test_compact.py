@@ -65,5 +65,5 @@ def test_the_page_marks_over_the_socket_and_by_request_at_an_older_node(
         assert talk("at the new node", "👍") == {"Present", "Reacted", "Read"}
         new.kill()
         used.clear()
-        expect(page.locator("#state-text")).to_contain_text("on another node", timeout=60_000)
+        expect(page.locator("#state-text")).to_contain_text("on another server", timeout=60_000)
         assert talk("at an older node", "🎉") == {"Presence", "Changed", "PUT"}

@@ -10,7 +10,7 @@ from tests.support.nodes.internet import DOMAIN, FAULTS, Internet, needs_interne
 
 pytestmark = [pytest.mark.browser, pytest.mark.process, pytest.mark.timeout(300), needs_internet]
 
-ELSEWHERE = "return document.querySelector('#state').textContent.includes('another node')"
+ELSEWHERE = "return document.querySelector('#state').textContent.includes('another server')"
 KEPT = """return caches.open(`page ${location.origin}/`).then((cache) => cache.keys())
   .then((requests) => requests.map(({ url }) => url))"""
 

@@ -212,7 +212,7 @@ def test_when_its_own_node_dies_the_page_goes_on_at_another(
     expect(page.locator(".message .text")).to_have_text(["before"])
     home.kill()
     enter(page, "meanwhile")
-    expect(page.locator("#state-text")).to_contain_text("on another node", timeout=30_000)
+    expect(page.locator("#state-text")).to_contain_text("on another server", timeout=30_000)
     expect(page.locator("#state")).to_have_attribute("data-state", "live", timeout=30_000)
     expect(page.locator(".pending")).to_have_count(0, timeout=30_000)
     wait_for("an answer", lambda: others[0].post("general", "from elsewhere").status_code == 201, 60)

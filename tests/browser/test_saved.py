@@ -197,5 +197,5 @@ def test_with_older_nodes_the_page_works_and_says_that_saving_needs_the_upgrade(
 
     try_to_save("at the new node", "Nothing saved yet")
     new.kill()
-    expect(page.locator("#state-text")).to_contain_text("on another node", timeout=60_000)
+    expect(page.locator("#state-text")).to_contain_text("on another server", timeout=60_000)
     try_to_save("at an older node", UPGRADE)

@@ -60,8 +60,8 @@ def test_the_first_administrator_is_made_here_and_then_it_is_for_administrators(
     choose_settings(page, "Cluster")
     add_learner(page, 2)
     expect(page.locator("#members li")).to_have_count(2, timeout=15_000)
-    act(page, "node 2", "Remove")
-    answer(page, "Remove node")
+    act(page, "server 2", "Remove")
+    answer(page, "Remove server")
     expect(page.locator("#members li")).to_have_count(1, timeout=15_000)
 
     # Somebody who is no administrator is told so.

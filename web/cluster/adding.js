@@ -47,7 +47,7 @@ export class AddingSection {
         <p class="help">It works once, until ${momentText(new Date(made.ExpiresAt))}. Keep it secret: whoever uses it
           first gets all messages.</p>`}
       <button type="button" id="invite-server" @click=${() => this.#invite()}>
-        ${made ? "Make another command" : "Make the command"}
+        ${made ? "Create another join command" : "Create a join command"}
       </button>
     </section>`;
   }

@@ -16,12 +16,12 @@ import { serverCard } from "./servers.js";
 /** @typedef {Awaited<ReturnType<import("../app.js").Chat["status"]>>} Status */
 
 const REFRESH_MS = 2000;
-const NUMBER = { name: "node", label: "Node number", type: "number", min: 1, max: 65535, codes: /^(member|id)_/ };
+const NUMBER = { name: "node", label: "Server number", type: "number", min: 1, max: 65535, codes: /^(member|id)_/ };
 const ADDRESS = {
   name: "url",
   label: "Address",
   type: "url",
-  hint: "Where the other nodes reach it, such as http://10.0.0.4:42379.",
+  hint: "Where the other servers reach it, such as http://10.0.0.4:42379.",
   codes: /^url_/,
 };
 
@@ -30,32 +30,32 @@ const actions = (chat, id) => ({
   transfer: {
     call: () => chat.transferLeadership(id),
     yes: "Make leader",
-    question: `Make node ${id} the leader?`,
+    question: `Make server ${id} the leader?`,
     explain: "New messages wait for a moment while it takes over.",
-    done: `Node ${id} is now the leader.`,
+    done: `Server ${id} is now the leader.`,
   },
   promote: {
     call: () => chat.promoteNode(id),
     yes: "Make voting",
-    question: `Let node ${id} vote?`,
-    explain: "It will count towards the majority of nodes that must be up.",
-    done: `Node ${id} now votes.`,
+    question: `Let server ${id} vote?`,
+    explain: "It will count towards the majority of servers that must be up.",
+    done: `Server ${id} now votes.`,
   },
   demote: {
     call: () => chat.demoteNode(id),
     yes: "Make non-voting",
-    question: `Stop node ${id} from voting?`,
-    explain: "It keeps a full copy, but no longer helps the chat survive the failure of another node.",
+    question: `Stop server ${id} from voting?`,
+    explain: "It keeps a full copy, but no longer helps the chat survive the failure of another server.",
     danger: true,
-    done: `Node ${id} no longer votes.`,
+    done: `Server ${id} no longer votes.`,
   },
   remove: {
     call: () => chat.removeNode(id),
-    yes: "Remove node",
-    question: `Remove node ${id} from the cluster?`,
-    explain: "It shuts down and cannot start again as this node.",
+    yes: "Remove server",
+    question: `Remove server ${id} from the cluster?`,
+    explain: "It shuts down and cannot start again as this server.",
     danger: true,
-    done: `Node ${id} was removed.`,
+    done: `Server ${id} was removed.`,
   },
 });
 
@@ -72,7 +72,7 @@ const isConnected = (node, status) => node.ID === status.ID || node.Connected;
 
 /** @param {Member} node @param {Status} status */
 function contactText(node, status) {
-  if (node.ID === status.ID) return "This node";
+  if (node.ID === status.ID) return "This server";
   if (!node.Connected) return "Not connected";
   const silentMs = node.LastContactMs ?? 0;
   return silentMs > REFRESH_MS ? `Silent for ${Math.round(silentMs / 1000)} s` : "Connected";
@@ -86,15 +86,15 @@ function factsView(status) {
   const fact = (name, text, isBad = false) => html`<div class=${isBad ? "bad" : null}><dt>${name}</dt><dd>${text}</dd></div>`;
   return html`
     <dl class="facts" id="facts">
-      ${fact("Nodes connected", `${connected} of ${Members.length}`, connected < Members.length)}
-      ${fact("Leader", Leader ? `Node ${Leader}` : "None", !Leader)}
+      ${fact("Servers connected", `${connected} of ${Members.length}`, connected < Members.length)}
+      ${fact("Leader", Leader ? `Server ${Leader}` : "None", !Leader)}
       ${fact("Messages", Store ? sizeText(Store.LiveBytes) : "–")}
       ${fact("Disk used here", Log ? sizeText(Log.Bytes) : "–")}
     </dl>
     <details>
       <summary>Technical details</summary>
       <dl class="facts">
-        ${fact("This node", `${status.ID}, ${status.Role}`)}
+        ${fact("This server", `${status.ID}, ${status.Role}`)}
         ${fact("Raft term", numberText(status.Term))}
         ${fact("Commit index", numberText(status.CommitIndex))}
         ${fact("Log files", Log ? numberText(Log.Segments) : "–")}
@@ -122,16 +122,16 @@ export class ClusterPage {
     this.#joining = new AddingSection(app, draw);
     this.#adding = new FormDialog({
       name: "add-member",
-      title: "Add a node",
+      title: "Add a server",
       yes: "Add",
       fields: (/** @type {Form} */ form) => html`
-        <p class="help">A new node first copies all messages and files, and then starts to vote.</p>
+        <p class="help">A new server first copies all messages and files, and then starts to vote.</p>
         ${[form.field(NUMBER), form.field(ADDRESS), checkbox("learner", "Only keep a copy, without voting")]}
       `,
       send: (/** @type {Record<string, string>} */ { node, url, learner }) =>
         app.chat.addNode({ id: Number(node), url: url.trim(), learner: Boolean(learner) }),
       done: (/** @type {Record<string, string>} */ { node }) => {
-        this.#form.setStatus(`Node ${node} was added. Start it with --join.`);
+        this.#form.setStatus(`Server ${node} was added. Start it with --join.`);
         this.#refresh();
       },
       failed: (/** @type {unknown} */ problem) => this.#form.fail(problem),
@@ -192,7 +192,7 @@ export class ClusterPage {
         ${(node.Lag ?? 0) > 0 && html`<small>${countText(node.Lag, "change")} behind</small>`}
         ${node.Waiting && html`<small>Waiting: ${node.Waiting}</small>`}
       `,
-      menu: rowMenu(`node ${node.ID}`, this.#form.busy, () => this.#menu(node)),
+      menu: rowMenu(`server ${node.ID}`, this.#form.busy, () => this.#menu(node)),
     });
   }
 
@@ -215,14 +215,14 @@ export class ClusterPage {
       <section>
         <div class="section-head">
           <div>
-            <h2>Nodes</h2>
-            <p class="help">Each node is a server with a full copy. More than half of those that vote must be up.</p>
+            <h2>Servers</h2>
+            <p class="help">Each has a full copy. More than half of those that vote must be up. Commands and logs call them nodes.</p>
           </div>
           <button id="to-add-member" type="button" aria-haspopup="dialog"
             @click=${() => this.#adding.show()}>${icon("plus")}Add by hand</button>
         </div>
         ${this.#form.status()}
-        <ul class="servers" id="members" aria-label="Nodes">
+        <ul class="servers" id="members" aria-label="Servers">
           ${keyed(status.Members, (/** @type {Member} */ { ID }) => ID, (/** @type {Member} */ node) => this.#row(node, status))}
         </ul>
       </section>

@@ -13,7 +13,7 @@ function diskView({ ID, Disk }) {
   if (!Disk) return html`<small>Disk: unknown</small>`;
   const { FreeBytes, SizeBytes } = Disk;
   return html`
-    <meter aria-label="Disk used on node ${ID}" max="1" high="0.9" optimum="0"
+    <meter aria-label="Disk used on server ${ID}" max="1" high="0.9" optimum="0"
       value=${1 - FreeBytes / (SizeBytes || 1)}></meter>
     <small>${sizeText(FreeBytes)} of ${sizeText(SizeBytes)} free</small>`;
 }
@@ -27,7 +27,7 @@ export function serverCard(member, health, { role, state, menu }) {
   const backup = health?.Backups.find(({ Node }) => Node === member.ID);
   const hasProblem = health?.Problems.some(({ Node }) => Node === member.ID);
   return html`<li class="server ${hasProblem && "troubled"}">
-    <header>${icon("server")}<h3>Node ${member.ID}<small>${role}</small></h3>${menu}</header>
+    <header>${icon("server")}<h3>Server ${member.ID}<small>${role}</small></h3>${menu}</header>
     <small>${member.URL}</small>
     <div>${state}</div>
     ${diskView(member)}

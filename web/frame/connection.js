@@ -25,7 +25,7 @@ export function connectionReporter(store) {
       return { text: OFFLINE, countdown: seconds > 0 ? ` in ${seconds} s` : "…", quiet: false };
     }
     if (state === "waiting" && !store.isReachable) return { text: OFFLINE, countdown: "…", quiet: false };
-    const where = other && state === "live" ? " on another node" : "";
+    const where = other && state === "live" ? " on another server" : "";
     const quiet = isConnecting ? now - connectingSince < PATIENCE_MS : state !== "waiting";
     return { text: TEXTS[state] + where, countdown: "", quiet };
   };

@@ -101,7 +101,7 @@ export class OwnAccount {
       </section>
       <section>
         <div class="section-head">
-          <div><h2>Access given</h2><p class="help">The hooks, links and tokens that were made with your account.</p></div>
+          <div><h2>Tokens and invites you created</h2><p class="help">The hooks, links and tokens that were made with your account.</p></div>
           <button id="to-grants" type="button" aria-haspopup="dialog"
             @click=${() => this.#form.run(() => showGrants(this.#app))}>Review</button>
         </div>

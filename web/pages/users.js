@@ -187,7 +187,7 @@ export class UsersPage {
     changes.splice(1, 0, ...slots.userActions.all(user).filter(Boolean));
     const showLink = async () => (await import("../people/reset-link.js")).showResetLink(this.#app, User);
     const link = Disabled ? [] : [{ label: "Create reset link", run: () => this.#form.run(showLink) }];
-    const grants = { label: "Access given", run: () => this.#form.run(() => showGrants(this.#app, User)) };
+    const grants = { label: "Tokens and invites they created", run: () => this.#form.run(() => showGrants(this.#app, User)) };
     return [{ label: "Logins and tokens", run: showSessions }, grants, ...link, ...(Role === "admin" ? [] : [access]), ...changes.map(item)];
   }
 

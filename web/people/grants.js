@@ -107,7 +107,7 @@ class GrantsDialog {
     const [grants, secrets] = [this.#grants, this.#grants.filter(({ Kind, Orphaned }) => Kind !== "account" && !Orphaned)];
     const about = grants.length ? `${this.#isLeft ? "These go on working. " : ""}${ABOUT}` : "There is none.";
     const rows = keyed(grants, (/** @type {Grant} */ { ID }) => ID, (/** @type {Grant} */ each) => this.#row(each));
-    return html`${this.#dialog.heading(html`Access given by <bdi>${this.#user}</bdi>`)}
+    return html`${this.#dialog.heading(html`Tokens and invites created by <bdi>${this.#user}</bdi>`)}
       <div class="form">
         <p class="help" id="grants-about">${about}</p>
         ${this.#form.status()}

@@ -21,7 +21,7 @@ const CONTACT = {
 const ALLOWED = {
   name: "allowed",
   label: "Allowed services",
-  hint: "One address on each line. A host may begin with “*.”. Nodes connect to no other service.",
+  hint: "One address on each line. A host may begin with “*.”. The servers connect to no other service.",
   codes: /^allowed_/,
 };
 

@@ -68,11 +68,11 @@ const ERRORS = {
   too_many_reactions: "This message has reached its limit of reactions.",
   too_many_pins: "This room has reached its limit of pinned messages. Unpin one first.",
   conversation_full: "This chat has reached its limit of reactions and replies, until older messages expire.",
-  last_voter: "This is the only voting node. The chat cannot work without it.",
-  would_lose_quorum: "Too few voting nodes would be up after this change.",
-  change_in_progress: "Another change to the nodes is still in progress.",
-  member_exists: "There is already a node with this number.",
-  url_in_use: "Another node has this address.",
+  last_voter: "This is the only voting server. The chat cannot work without it.",
+  would_lose_quorum: "Too few voting servers would be up after this change.",
+  change_in_progress: "Another change to the servers is still in progress.",
+  member_exists: "There is already a server with this number.",
+  url_in_use: "Another server has this address.",
   url_invalid: "Enter an address with a port, such as http://10.0.0.4:42379.",
 };
 
