@@ -425,7 +425,7 @@ def _clocks(facts: Facts) -> Iterator[Finding]:
 
 def _log_time(facts: Facts) -> Iterator[Finding]:
     """Report a log whose time is ahead of every member's clock. A single wrong clock is `clocks_apart`."""
-    latest_ms = max((member.time_ms for member in facts.status.reporting), default=facts.now_ms)
+    latest_ms = max((member.time_ms for member in facts.status.reporting if member.time_ms), default=facts.now_ms)
     if (log_ms := facts.state.applied_time_ms) > latest_ms + _LOG_AHEAD_MAX_MS:
         yield Finding(
             "log_time_ahead",
