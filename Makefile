@@ -169,15 +169,15 @@ test-tools: $(VENV)/.created
 	@$(MAKE) -s -j3 QUIET=1 $(VENV)/.compiled $(VENV)/.packages-test node_modules/.installed
 	@$(MAKE) -s $(TOOLS)
 
-# What anybody runs before a commit.
+# What anybody runs before a commit. The simulator has no real timers, so it takes the time that the tests leave idle.
 test: test-tools
-	@$(LANES) --spare "sim SEEDS=$(SEEDS_QUICK) PLAIN=1" "-j2 -O lint types" unit smoke
+	@$(LANES) --spare "sim SEEDS=$(SEEDS_QUICK) PLAIN=1" "-j2 -O lint types" unit smoke $(MORE_LANES)
 
 # What a change must pass. It asks only whether the code is right: seeds and versions are fixed, and speed is left to
-# `make bench`. Lint, types and the simulator have no real timers, so they take the time that the tests leave idle.
-test-ci: test-tools
-	@$(LANES) --spare "lint types sim SEEDS=$(SEEDS_CI) PLAIN=1" \
-		unit smoke "-j2 -O schema wheel-test released" nodes browser
+# `make bench`.
+test-ci: SEEDS_QUICK := $(SEEDS_CI)
+test-ci: MORE_LANES := "-j2 -O schema wheel-test released" nodes browser
+test-ci: test
 
 # The tests that take long or need more programs. With FRESH set, tests draw new seeds and builds take the newest tools.
 test-deep: $(TOOLS) prerequisites
