@@ -5,6 +5,7 @@ from playwright.sync_api import expect
 
 from tests.support.browser.page import enter, log_in, open_main_menu, open_page, open_room, visit
 from tests.support.nodes.people import register
+from tests.support.waiting import wait_for
 from tests.support.web_layers import features
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
@@ -93,3 +94,14 @@ def test_dialog_that_cannot_be_loaded_says_so_and_opens_at_the_next_try(page):
     page.unroute("**/assets/dialogs.*")
     page.click("#to-create")
     expect(page.locator("#create-name")).to_be_focused()
+
+
+def test_escape_cancels_a_dialog_that_is_still_being_loaded(page):
+    held = []
+    page.route("**/assets/dialogs.*", lambda route: held.append(route))
+    page.click("#to-create")
+    page.keyboard.press("Escape")
+    wait_for("its code is requested", lambda: page.title() and held)  # Playwright calls handlers only during a call.
+    held[0].continue_()
+    expect(page.locator("#create-dialog")).to_be_attached()
+    assert page.locator("#create-dialog").is_hidden()

@@ -22,6 +22,7 @@ def test_a_private_room_is_made_shared_and_left(new_context: NewContext, page: P
         register(node, name)
     guest = page
     press(guest.locator("#to-create"))
+    expect(guest.locator("#create-name")).to_be_visible()
     expect(guest.locator("#create-private:enabled")).to_be_hidden()
     guest.keyboard.press("Escape")
     ada, bob = (visit(new_context().pages[0], node) for _ in range(2))

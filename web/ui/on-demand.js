@@ -18,7 +18,7 @@ export function loader(load) {
 
 /**
  * Returns `use(run)`, which calls `run` with what `load` gives, or tells the user that it could not be loaded.
- * `run` is dropped if the room, the page or the user changes meanwhile.
+ * `run` is dropped if the room, the page or the user changes meanwhile, or Escape is pressed.
  * @template T @param {Pick<App, "store" | "chat" | "notice">} app @param {() => Promise<T>} load
  * @param {{ preloads?: boolean }} options `preloads`: for what must open at once, and during a failover.
  */
@@ -27,7 +27,12 @@ export function onDemand(app, load, { preloads = false } = {}) {
   if (preloads) preload(app, loadOnce);
   return async (/** @type {(loaded: T) => unknown} */ run) => {
     const { owner, room, shown } = store;
+    let isCancelled = false;
+    const cancel = (/** @type {KeyboardEvent} */ { key }) => (isCancelled ||= key === "Escape");
+    addEventListener("keydown", cancel, true);
     const loaded = await loadOnce();
+    removeEventListener("keydown", cancel, true);
+    if (isCancelled) return;
     if (!loaded) app.notice("This could not be loaded. Reload the page to try again.");
     else if (owner === store.owner && room === store.room && shown === store.shown) await run(loaded);
   };
