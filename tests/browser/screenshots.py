@@ -163,13 +163,13 @@ def walk(browser: Browser, node: Node, screen: str, folder: Path) -> None:
         page.fill("#message", "The **export** runs at noon:\n- split by customer\n- `retry` twice")
         page.get_by_role("button", name="Preview").click()
         shoot(page, folder / f"writing-{screen}")
-        walk_habits(page, folder, screen)
+        walk_scheduling_and_calls(page, folder, screen)
         for name in ("profile", "notifications", "appearance", "team", "groups", "emoji", "calls", "audit"):
             open_page(page, name)
             shoot(page, folder / f"{name}-{screen}")
 
 
-def walk_habits(page: Page, folder: Path, screen: str) -> None:
+def walk_scheduling_and_calls(page: Page, folder: Path, screen: str) -> None:
     page.click("#later")
     page.wait_for_selector("#when")
     shoot(page, folder / f"later-{screen}")

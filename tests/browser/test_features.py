@@ -105,3 +105,9 @@ def test_escape_cancels_a_dialog_that_is_still_being_loaded(page):
     held[0].continue_()
     expect(page.locator("#create-dialog")).to_be_attached()
     assert page.locator("#create-dialog").is_hidden()
+
+
+def test_short_page_begins_below_the_header_whatever_features_add(page):
+    open_page(page, "appearance")
+    head, shown = (page.locator(each).bounding_box() for each in ("#head", "#appearance-page"))
+    assert shown["y"] == head["y"] + head["height"]
