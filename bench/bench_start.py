@@ -41,7 +41,8 @@ def measure(command: list[str]) -> tuple[float, float, float]:
         return children_cpu_s() - before_stop_s, before_stop_s - before_status_s, memory_bytes / 2**20
 
 
-def test_a_start_beside_the_released_program(benchmark: BenchmarkFixture) -> None:
+def test_a_start_beside_the_released_program(benchmark: BenchmarkFixture, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.delenv("PYTHONDONTWRITEBYTECODE", raising=False)  # The release would be compiled at each start.
     commands = raft_chat(), released.LATEST.command()
     rounds = run_once(benchmark, lambda: [[*map(measure, commands)] for _ in range(ROUNDS)])
     for at, (name, unit, floor) in enumerate(FIGURES):
