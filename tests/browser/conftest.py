@@ -13,7 +13,7 @@ from tests.support.nodes.shared import SharedNode
 __all__ = ["launch", "new_context", "page", "playwright"]
 
 QUICK = {"password_memory_kib": 8, "password_passes": 1, "retention_interval_ms": 500}
-"""The page sees neither what a hash costs nor how often retention runs."""
+"""The shared node's limits: cheap password hashes and frequent retention, which only make the tests quicker."""
 
 
 @pytest.fixture(scope="session")

@@ -1,4 +1,4 @@
-"""Lists what the lanes, the dearest files and the dearest tests cost in their last run: `python -m tests.lanes`."""
+"""Prints the times of the last test run, by lane and for the slowest files and tests: `python -m tests.lanes`."""
 
 import argparse
 import csv

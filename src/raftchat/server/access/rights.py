@@ -14,7 +14,7 @@ _HOW_TO_LOG_IN = (
     "POST /login with your account's User and Password as JSON, then send the answer's Token in the header "
     "Authorization: Bearer TOKEN."
 )
-"""It follows the first colon of a detail, where the command line puts its own advice instead."""
+"""The advice in a 401. Keep it after the first colon: the command line replaces that part with its own advice."""
 
 
 def is_api_token(session: Session | None) -> bool:
@@ -74,7 +74,7 @@ def login_required(whose: str = "") -> Problem:
 
 
 def closed_to_guests() -> Problem:
-    """`login_required` for a request that a guest could make if the team were open."""
+    """Return the 401 for a request that a guest could make if the team were open."""
     return Problem("login_required", f"This chat is closed to guests, so this needs a token: {_HOW_TO_LOG_IN}")
 
 
