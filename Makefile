@@ -38,7 +38,7 @@ LANE = $(PYTEST) --no-header -o console_output_style=classic $(PLUGINS) --lane=t
 .DEFAULT_GOAL := help
 .PHONY: help install run test test-ci test-deep test-tools prerequisites lint types unit smoke process nodes browser released
 .PHONY: schema wheel-test deep deep-nodes deep-browser fresh package-test wheels wheels-test full sim mutants soak fuzz
-.PHONY: bench bench-team bench-sizing bench-released bench-peers trace times reference pins clean
+.PHONY: all-released bench bench-team bench-sizing bench-released bench-peers trace times reference pins clean
 
 help:
 	@echo "make install         builds raft-chat into the virtual environment $(VENV)"
@@ -198,16 +198,19 @@ process: smoke schema nodes browser
 schema: $(VENV)/.installed-test
 	@$(LANE) -p schemathesis $(SCHEMA)
 
-nodes: $(VENV)/.installed-test
+nodes: released
 	@$(LANE) -n $(MOST_WORKERS) --dist worksteal -m "process and not browser and not smoke and not deep"
 
 # Not beside tests that make networks: Chromium aborts its requests whenever the machine gains or loses an address.
 browser: $(TOOLS)
 	@$(LANE) -n $(WORKERS) --dist worksteal -m "browser and not smoke and not deep"
 
-# The tests would build it too, but while others wait for timers.
+# The releases that tests run. A test would build them too, but on a busy machine that uses up its timeout.
 released: $(VENV)/.installed-test
-	@$(BIN)/python -c 'from tests.released import LATEST; LATEST.build()'
+	@$(BIN)/python -c 'from tests.released import LATEST, THIRD; LATEST.build(); THIRD.build()'
+
+all-released: $(VENV)/.installed-test
+	@$(BIN)/python -c 'from tests.released import RELEASES; [release.build() for release in RELEASES]'
 
 wheel-test: $(VENV)/.installed-test
 	@$(LANE) -m "packaging and not deep and not wheels"
@@ -215,10 +218,10 @@ wheel-test: $(VENV)/.installed-test
 deep: $(VENV)/.installed-test
 	@$(LANE) -n $(WORKERS) --dist worksteal -m "deep and not process and not packaging"
 
-deep-nodes: $(VENV)/.installed-test
+deep-nodes: all-released
 	@$(LANE) -n $(MORE_WORKERS) --dist worksteal -m "deep and process and not browser"
 
-deep-browser: $(TOOLS)
+deep-browser: $(TOOLS) all-released
 	@$(LANE) -n $(WORKERS) --dist worksteal -m "browser and deep"
 
 fresh: $(VENV)/.installed-test

@@ -1,4 +1,4 @@
-"""What a capture between the nodes shows, before and after an upgrade from the last release."""
+"""What a capture between the nodes shows, before and after an upgrade from 0.3.0, which did not encrypt."""
 
 import contextlib
 import socket
