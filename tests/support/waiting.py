@@ -11,20 +11,20 @@ from typing import TypeVar
 
 T = TypeVar("T")
 
-_PAUSE_MIN_S, _PAUSE_MAX_S = 0.005, 0.02
+_PAUSE_MIN_S, _PAUSE_MAX_S = 0.005, 0.2
 
 
 def wait_for(what: str, probe: Callable[[], T | None], timeout_s: float = 30, interval_s: float | None = None) -> T:
     """Return the probe's first true result. Raises TimeoutError.
 
-    Without an `interval_s` the pauses grow: a worker in process is ready at once, and a real node takes seconds.
+    Without an `interval_s` each pause is a tenth of the wait so far. Most probes are requests, which take CPU time from
+    the nodes that are waited for.
     """
-    deadline, pause_s = time.monotonic() + timeout_s, _PAUSE_MIN_S
+    began = time.monotonic()
     while not (found := probe()):
-        if time.monotonic() > deadline:
+        if (waited_s := time.monotonic() - began) > timeout_s:
             raise TimeoutError(f"{what}: not within {timeout_s:g} s")
-        time.sleep(interval_s or pause_s)
-        pause_s = min(2 * pause_s, _PAUSE_MAX_S)
+        time.sleep(interval_s or min(_PAUSE_MIN_S + waited_s / 10, _PAUSE_MAX_S))
     return found
 
 
