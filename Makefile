@@ -199,11 +199,11 @@ schema: $(VENV)/.installed-test
 	@$(LANE) -p schemathesis $(SCHEMA)
 
 nodes: released
-	@$(LANE) -n $(MOST_WORKERS) --dist worksteal -m "process and not browser and not smoke and not deep"
+	@$(LANE) --fork-nodes -n $(MOST_WORKERS) --dist worksteal -m "process and not browser and not smoke and not deep"
 
 # Not beside tests that make networks: Chromium aborts its requests whenever the machine gains or loses an address.
 browser: $(TOOLS)
-	@$(LANE) -n $(WORKERS) --dist worksteal -m "browser and not smoke and not deep"
+	@$(LANE) --fork-nodes -n $(WORKERS) --dist worksteal -m "browser and not smoke and not deep"
 
 # The releases that tests run. A test would build them too, but on a busy machine that uses up its timeout.
 released: $(VENV)/.installed-test

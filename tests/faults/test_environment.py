@@ -12,7 +12,7 @@ from websockets.sync.client import connect
 
 from tests.support.nodes.cluster import Cluster
 
-pytestmark = pytest.mark.process
+pytestmark = [pytest.mark.process, pytest.mark.no_fork]
 LIBRARIES = ("anyio", "click", "h11", "httptools", "prometheus_client", "starlette", "uvicorn", "uvloop", "websockets")
 IN_C = {"UV_THREADPOOL_SIZE", "UV_USE_IO_URING"}
 """Of libuv, which is in uvloop."""

@@ -20,6 +20,7 @@ DOTS = 50
 
 def pytest_addoption(parser):
     parser.addoption("--lane", type=Path, required=True, metavar="FOLDER/NAME", help="how the names of its files begin")
+    parser.addoption("--fork-nodes", action="store_true", help="start nodes from a fork server where that is possible")
 
 
 def pytest_configure(config):
@@ -28,6 +29,16 @@ def pytest_configure(config):
     if not hasattr(config, "workerinput"):
         config.pluginmanager.register(Files(config.option.lane))
         config.pluginmanager.register(Progress(config))
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_setup(item):
+    starts.may_fork = item.config.option.fork_nodes and not item.get_closest_marker("no_fork")
+
+
+def pytest_unconfigure():
+    for server in starts.fork_servers.values():
+        server.close()
 
 
 @pytest.hookimpl(wrapper=True)

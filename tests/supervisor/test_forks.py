@@ -17,7 +17,7 @@ import pytest
 from tests.support.nodes.cluster import Node
 from tests.support.waiting import wait_for
 
-pytestmark = pytest.mark.process
+pytestmark = [pytest.mark.process, pytest.mark.no_fork]
 
 LOADED_ON_DEMAND = {
     "acme",

@@ -23,7 +23,7 @@ from tests.support.nodes.cluster import Cluster, free_port, raft_chat
 from tests.support.nodes.starts import start_node
 from tests.support.waiting import wait_for
 
-pytestmark = pytest.mark.process
+pytestmark = [pytest.mark.process, pytest.mark.no_fork]
 ROOT = Path(__file__).resolve().parents[2]
 
 

@@ -26,7 +26,8 @@ from typing import IO, Any
 import httpx2
 import psutil
 
-from tests.support.nodes.starts import start_node
+from tests.support.nodes import starts
+from tests.support.nodes.fork_server import ForkedProcess
 from tests.support.plain import NO_TLS
 from tests.support.waiting import wait_for
 
@@ -35,6 +36,7 @@ START_TIMEOUT_S = 60.0
 STOP_TIMEOUT_S = 30.0
 TRANSCRIPT_LINES = 200
 SEED_PORTS = {12379, 12380, 22379, 22380, 32379, 32380, 42379, 42380}
+_WITH_LIMITS = [sys.executable, "-P", str(Path(__file__).with_name("run_with_limits.py"))]
 
 
 def raft_chat() -> list[str]:
@@ -100,7 +102,7 @@ class Node:
     url: str
     directory: Path
     """Where it is started, and where its data directory and output are."""
-    process: subprocess.Popen[bytes] | None = None
+    process: subprocess.Popen[bytes] | ForkedProcess | None = None
     starts: int = 0
     environment: dict[str, str] = field(default_factory=dict)
     known: dict[int, psutil.Process] = field(default_factory=dict)
@@ -131,7 +133,10 @@ class Node:
         with self.output.open("ab") as output:
             output.write(f"--- start {self.starts}\n".encode())
             output.flush()
-            self.process = start_node(
+            if starts.may_fork and not prefix and not self.environment and (script := _as_script(self.command)):
+                self.process = starts.fork_node(self.id, script, self.directory, self.output)
+                return
+            self.process = starts.start_node(
                 [*prefix, *self.command],
                 cwd=self.directory,
                 stdin=subprocess.DEVNULL,
@@ -395,6 +400,13 @@ class Cluster:
         shutil.rmtree(self.directory, ignore_errors=True)
 
 
+def _as_script(command: Sequence[str]) -> Sequence[str] | None:
+    """Return the script and the arguments of a command that runs this version directly, and None for any other."""
+    if list(command[:3]) == _WITH_LIMITS:
+        return command[2:]
+    return command if list(command[:1]) == raft_chat() else None
+
+
 def _waits(thread: Path) -> str:
     """What it waits for in the kernel: a function, or its system call, as far as this system tells."""
     try:
@@ -418,7 +430,6 @@ def tell_the_same(nodes: Sequence[Node]) -> None:
 
 def with_limits(node: Node, **limits: int) -> None:
     """From its next start on, the node has these values for fields of `Config` that no option sets."""
-    runner = Path(__file__).with_name("run_with_limits.py")
-    has_limits = str(runner) in node.command
+    has_limits = _WITH_LIMITS[-1] in node.command
     earlier, arguments = (json.loads(node.command[3]), node.command[4:]) if has_limits else ({}, node.command[1:])
-    node.command = [sys.executable, "-P", str(runner), json.dumps(earlier | limits), *arguments]
+    node.command = [*_WITH_LIMITS, json.dumps(earlier | limits), *arguments]
