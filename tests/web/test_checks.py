@@ -60,6 +60,11 @@ def project(tmp_path: Path) -> Path:
 def check(project: Path, command: list[str], files: dict[str, str]) -> subprocess.CompletedProcess[str]:
     for name, text in files.items():
         (project / name).write_text(text)
+    if command is LINT:
+        # `make lint` checks the others.
+        for path in [*project.glob("web/**/*.js"), *project.glob("tests/**/*.mjs")]:
+            if str(path.relative_to(project)) not in {*files, "web/raftchat.js"}:
+                path.unlink()
     return subprocess.run(command, cwd=project, capture_output=True, text=True, timeout=120)
 
 
