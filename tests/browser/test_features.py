@@ -3,7 +3,7 @@
 import pytest
 from playwright.sync_api import expect
 
-from tests.support.browser.page import enter, log_in, open_main_menu, open_page, open_room, visit
+from tests.support.browser.page import enter, log_in, open_main_menu, open_page, open_room, visit, visit_as
 from tests.support.nodes.people import register
 from tests.support.waiting import wait_for
 from tests.support.web_layers import features
@@ -111,3 +111,28 @@ def test_short_page_begins_below_the_header_whatever_features_add(page):
     open_page(page, "appearance")
     head, shown = (page.locator(each).bounding_box() for each in ("#head", "#appearance-page"))
     assert shown["y"] == head["y"] + head["height"]
+
+
+@pytest.mark.parametrize("slow", ["**/assets/dialogs.*", "**/direct"])
+def test_text_typed_while_a_direct_room_opens_is_not_posted_to_the_room_before(new_context, node, slow):
+    register(node, "ada")
+    register(node, "grace")
+    page, held = new_context().pages[0], []
+    page.route(slow, lambda route: held.append(route))
+    visit_as(page, node, "ada").focus("#message")
+    page.keyboard.press("Control+k")
+    page.keyboard.type("@gra")
+    expect(page.get_by_role("option").first).to_contain_text("grace")
+    page.keyboard.press("Enter")
+    wait_for("the request", lambda: page.title() and held)
+    page.keyboard.type("between us\n")
+    assert page.input_value("#message") == "between us"
+    expect(page.locator("#notice")).to_contain_text("Not sent")
+    held[0].continue_()
+    expect(page.locator("#title")).to_have_text("grace")
+    expect(page.locator("#notice")).to_contain_text("Not sent")
+    enter(page, "lunch?")
+    expect(page.locator(".message[data-id]", has_text="lunch?")).to_be_visible()
+    assert "between us" not in node.get("/rooms/general").text
+    page.click("#to-drafts")
+    expect(page.get_by_role("dialog")).to_contain_text("between us")
