@@ -26,7 +26,7 @@ def refusal(company, sub, browser=None, **claims):
 
 
 @pytest.mark.parametrize("is_disabled", [False, True])
-def test_the_name_or_address_of_an_external_account_gets_no_new_account(company, is_disabled):
+def test_first_sign_on_with_the_name_or_email_of_an_external_account_is_refused(company, is_disabled):
     company.must("PUT", "/users/eve/profile", company.ada, {"Email": "e.adams@example.org"})
     if is_disabled:
         company.must("POST", "/users/eve/disable", company.ada)
@@ -39,7 +39,7 @@ def test_a_browser_that_is_logged_in_as_an_external_person_gets_no_new_account(c
 
 
 @pytest.mark.parametrize("path", ["/users/eve/sign-on", "/users/eve"], ids=["unlinked", "deleted"])
-def test_an_identity_that_was_taken_from_an_external_account_gets_no_new_account(company, path):
+def test_sign_on_identity_of_an_unlinked_or_deleted_external_account_cannot_sign_up(company, path):
     company.office.sign_on(browser_of_eve(company), "1234", {"Purpose": "link"})
     company.alerts(company.eve)
     company.must("DELETE", path, company.ada)

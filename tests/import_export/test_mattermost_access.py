@@ -20,7 +20,7 @@ def test_person_in_no_team_is_disabled_and_reported(tmp_path, teams, roles):
     assert "rolf" not in (tmp_path / "data" / "import-people.csv").read_text()
 
 
-def test_system_administrator_needs_no_team(tmp_path):
+def test_system_administrator_in_no_team_is_imported_as_an_enabled_admin(tmp_path):
     export = bulk(tmp_path, *ORCHARD, user("root", teams=None, roles="system_admin system_user"))
     out = Outcome(tmp_path, export, people=str(tmp_path / "people.csv"), address="https://chat.example.org")
     assert (out.accounts["root"]["Role"], out.accounts["root"].get("Disabled")) == ("admin", None)

@@ -227,7 +227,7 @@ def test_older_export_makes_nobody_an_administrator_again(tmp_path):
     assert (out.accounts["ada"]["Role"], "administrator role: not given" in out.report) == ("member", True)
 
 
-def test_follower_outside_the_room_keeps_following(team):
+def test_import_keeps_a_thread_follower_who_has_left_the_room(team):
     root = team.post("ada")
     team.mark("bob", b"a", joined=False, starred=True)
     team.do(mark_thread(b"a", root, team.ids["bob"], True, None))

@@ -62,7 +62,7 @@ def test_progress_is_one_line_and_a_failure_is_shown_whole(lane):
     assert "1 failed, 202 passed" in done.stdout
 
 
-def test_figures_go_to_a_file(lane):
+def test_lane_writes_the_measurements_of_tests_to_a_file(lane):
     folder, _ = lane
     assert (folder / "test-output/sample.figures.txt").read_text() == "test_sample.py::test_measures: 7 posts\n"
 

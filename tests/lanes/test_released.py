@@ -12,7 +12,7 @@ MODULE = f"src/log{EXTENSION_SUFFIXES[0]}"
 
 
 @pytest.mark.parametrize("difference", [None, *SOURCES, "stale module"])
-def test_only_a_current_module_with_equal_sources_is_taken(tmp_path, difference):
+def test_release_build_reuses_a_compiled_module_only_if_its_sources_are_unchanged(tmp_path, difference):
     checkout, release = tmp_path / "checkout", tmp_path / "release"
     for root in (checkout, release):
         (root / "src").mkdir(parents=True)

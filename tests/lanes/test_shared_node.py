@@ -8,7 +8,7 @@ from tests.support.nodes.people import device, register
 pytestmark = pytest.mark.process
 
 
-def test_same_node_returns_without_its_accounts_and_rooms(node_of_this_process):
+def test_shared_node_is_reused_with_its_accounts_and_rooms_deleted(node_of_this_process):
     (node,) = node_of_this_process.take()
     for name in ("Ada", "Bob"):
         register(node, name)

@@ -202,7 +202,7 @@ class _Export:
         yield line
 
     def _gone(self, key: bytes, root: int) -> dict[str, str]:
-        """Why a thread's first message is gone, and where it stood."""
+        """Return `FirstMessage`: why a thread's first message is gone and, if deleted, when it was posted."""
         entries = self._reader.entries(root, root) if root >= self._state.rooms[key].floor else ()
         return {"Gone": "deleted", "PostedAt": rfc3339(entries[0].time_ms).decode()} if entries else {"Gone": "expired"}
 

@@ -163,7 +163,7 @@ def _chats_in(text: str) -> Iterator[str]:
 
 
 def _is_of_slack(text: str) -> bool:
-    """Whether it is a list of messages, of people or of channels."""
+    """Whether the text begins like a file of a Slack export: a JSON list of messages, people or channels."""
     lists = ({"type", "ts"}, {"id", "name", "profile"}, {"id", "name", "members"})
     return text.lstrip().startswith("[") and any(map(_fields(text).issuperset, lists))
 

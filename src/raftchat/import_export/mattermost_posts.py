@@ -37,7 +37,7 @@ def thread(room: str, first: dict[str, Any], number: int, where: str) -> Iterato
 
 
 def _note_followers(messages: list[Message], followers: list[dict[str, Any]], where: str) -> Iterator[Loss]:
-    """Give the first message its followers, and each reply those who have read the thread up to it."""
+    """Set a thread's followers on its first message, and mark each follower's first unread reply."""
     read = {text(one["user"]): read_ms(one.get("last_viewed"), one.get("unread_mentions")) for one in followers}
     messages[0].followers = [*read]
     for name, until_ms in read.items():

@@ -28,7 +28,7 @@ class Teams:
         self._teams_of_title: dict[str, set[str]] = defaultdict(set)
 
     def read(self, archive: Archive, name: str) -> None:
-        """Collect these lines from the whole file. Malformed ones are reported later, when all lines are read."""
+        """Collect the file's teams, channels, schemes and roles. The second pass reports the malformed ones."""
         for part in archive.line_parts(name, self._note, only=_OF_TEAMS):
             list(part.read())
 

@@ -1,4 +1,4 @@
-"""Keeps the names of raft-chat's own export from meaning something more open after an import.
+"""Reserves the room names of raft-chat's own export, so that an import makes none of them more public.
 
 Programs and tabs go on posting to the names that they know. So a private name never becomes a public room's, and a name
 whose room is gone stays private, or keeps its settings.

@@ -95,7 +95,8 @@ _OF_ONE_WORKER: dict[Callable[[Services], _Job], str] = {
 """The background tasks of a node's primary worker, and what each is doing, for `Faults`."""
 _SENDING = "sending hooks and pushes"
 _WRITING_UNASKED = (Purging, Refreshing, HealthWatch, AccountDuties, AnswerDuties, Ordering)
-"""These and the sender wait after a start with a doubted clock. The timer and the trash ask at each step."""
+"""Tasks that write without a client's request, and so wait after a start with a doubted clock, as the sender does.
+The timer and the trash check the clock at each step instead."""
 
 
 class WorkerServer:
@@ -290,7 +291,7 @@ class WorkerServer:
             self._fail(damage)
 
     def tick(self) -> None:
-        """Raises CorruptLog if a file of the table is damaged."""
+        """Run each feature's periodic work, and contain its errors. Raises CorruptLog for a damaged table file."""
         for feature in self._features:
             try:
                 feature.tick()

@@ -31,7 +31,7 @@ class TrashExpiry:
                 log.warning("The removal of a room from the trash waits: %s", problem.code)
 
     async def serve(self) -> None:
-        """Raises Problem."""
+        """As the leader, remove the trash's expired rooms, and give restored ones an expiry date. Raises Problem."""
         services, state = self._services, self._services.replica.state
         # Below that level, the state cannot tell whether it was just restored.
         if not (services.replica.replayed and services.is_ready and services.link.leads) or state.level < CHANGES_LEVEL:

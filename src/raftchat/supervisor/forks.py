@@ -33,7 +33,7 @@ from raftchat.ipc.child import ChildConfig
 _ORDER_BYTES = 4096
 """Size of the first message to a fork: its module and the numbers of its descriptors, padded with spaces."""
 _DESCRIPTORS_MAX = 253
-"""In one message (unix(7))."""
+"""The most descriptors that one message on a Unix socket can carry (unix(7))."""
 _ARGUMENTS_AT = 45
 """Position of arg_start and arg_end among the fields after the name in /proc/PID/stat (proc(5))."""
 
@@ -48,7 +48,7 @@ class Fork:
         self._ended = asyncio.Event()
 
     async def start(self, module: str, child: ChildConfig) -> None:
-        """Make it run `module`, as `start_child` would. If that raises, as with OSError, the process is gone."""
+        """Tell the waiting child to run `module`. On any error, such as OSError, kill the child and raise."""
         loop = asyncio.get_running_loop()
         order = " ".join([module, *map(str, child.descriptors)]).encode().ljust(_ORDER_BYTES)
         try:
@@ -95,7 +95,7 @@ class Fork:
 
 
 class Forks:
-    """The forks that wait to be started. At first there are none."""
+    """A pool of forked children that wait for a module to run. It is empty until `make` is called."""
 
     def __init__(self) -> None:
         self._waiting: list[Fork] = []
@@ -105,7 +105,7 @@ class Forks:
         return self
 
     def __exit__(self, kind: object, error: BaseException | None, trace: object) -> None:
-        """Runs at the end of the supervisor, and at the end of each child."""
+        """Kill the unused forks, and arrange an exit without teardown. Each child also runs this at its end."""
         self.discard()
         if self._shares_memory and isinstance(error, SystemExit) and isinstance(error.code, int):
             atexit.register(_exit_without_teardown, error.code)  # Python first waits for the threads.
@@ -162,7 +162,7 @@ def _may_fork() -> bool:
 
 
 def _run_child(parent_pid: int, stdin: socket.socket) -> NoReturn:
-    """Wait for the order, and run its module. Raises only SystemExit, so no handler of the supervisor runs here."""
+    """Run the module that the supervisor sends. Raises only SystemExit, so none of the supervisor's handlers runs."""
     try:
         os.setpgid(0, 0)
         spawn.die_with_parent(parent_pid)

@@ -89,7 +89,7 @@ class ThreadRows:
         return None if row is None else Thread(*row)
 
     def roots_among(self, key: bytes, ids: Sequence[int]) -> list[int]:
-        """Those of these ascending IDs that have a thread's row. All its replies may be gone."""
+        """Return the `ids` that begin a thread, even one whose replies are all gone. `ids` must be ascending."""
         return list(self._threads.get_many((key,), ids))
 
     def last_replies(self, key: bytes, start: int, stop: int) -> Iterator[tuple[int, int]]:
@@ -97,7 +97,7 @@ class ThreadRows:
         return ((row[0], row[1]) for row in self._threads.scan(key, start=(start,), stop=(stop,)))
 
     def outliving(self, key: bytes, floor: int, start: int, stop: int, *, reverse: bool = False) -> Iterator[int]:
-        """The roots below a room's floor, with start ≤ ID < stop, whose last reply is not below it."""
+        """Yield the thread roots, with start ≤ ID < stop, that expired (below `floor`) before their last reply."""
         rows = self._threads.scan(key, start=(start,), stop=(min(stop, floor),), reverse=reverse)
         return (row[0] for row in rows if row[1] >= floor)
 

@@ -39,7 +39,7 @@ _ID = attrgetter("id")
 
 
 class Audited(NamedTuple):
-    """An event: an entry has a record."""
+    """An event: the applied entry has added a record to the audit log."""
 
     record: AuditRecord
     is_of_admin: bool

@@ -37,22 +37,22 @@ class AuditRecord(NamedTuple):
     """The requester's ID, if the operation needs no administrator. It is not stored."""
 
     def old_fields(self) -> tuple[Any, ...]:
-        """What a snapshot keeps below feature level 5."""
+        """Return the fields that a snapshot stores below feature level 5: all before `values`."""
         return self[:6]
 
     def joined(self, later: AuditRecord) -> AuditRecord:
-        """One record for two operations of one entry. The first that has a subject leads."""
+        """Merge two records of the same entry. The first one with a subject (`of`) is named first."""
         first, second = sorted((self, later), key=lambda each: not each.of)
         return first._replace(what=f"{first.what} and {second.what}", values={**second.values, **first.values})
 
 
 def time_value(time_ms: int) -> str | None:
-    """A time among a record's values. 0 means never, and gives None."""
+    """Format a time for an audit record's values. Return None for 0, which means never."""
     return rfc3339(time_ms).decode() if time_ms else None
 
 
 def list_value(items: Iterable[str]) -> list[str]:
-    """A list among a record's values. A very long one is cut, and its last item then says how many are missing."""
+    """Return a list for an audit record's values. A very long one is truncated, and says how many are missing."""
     whole, size_bytes = list(items), 0
     for count, item in enumerate(whole):
         if (size_bytes := size_bytes + len(item.encode()) + len('"",')) > _LIST_MAX_BYTES:

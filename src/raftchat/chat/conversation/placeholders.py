@@ -57,7 +57,7 @@ def select_with_placeholders(
     cursor: int,
     limit: int,
 ) -> Page:
-    """Like `pagination.select`. `thinned`: of this room's pages with placeholders, and no others."""
+    """Select a page of a room's messages and placeholders. Do not share the cache `thinned` with plain pages."""
     key, source = room.key, log
 
     def with_replies(ids: Sequence[int]) -> list[int]:

@@ -121,7 +121,7 @@ class Trash(Part):
         return key in state.externals.rooms.get(account, (key,)) if readers is None else account in readers
 
     def changeable_members(self, state: ChatState, key: bytes) -> dict[int, Member] | None:
-        """The members of a private room in the trash, to be changed in place. None: no such room, or not yet."""
+        """Return a trashed private room's members, to change in place. None for other rooms, or below level 5."""
         return self.rooms[key].members if key in self.rooms and state.level >= CHANGES_LEVEL else None
 
     def is_changeable_public(self, state: ChatState, key: bytes) -> bool:

@@ -129,7 +129,7 @@ def _fail(subscriptions: Iterable[Subscription]) -> None:
 
 
 class Feed(Feature, abstract=True):
-    """Only `Subscription.start` may wait."""
+    """Sends frames to the WebSockets that set its `flag`. Work that has to wait belongs in `Subscription.start`."""
 
     flag: ClassVar[str]
     frames: ClassVar[tuple[type[Frame], ...]]

@@ -34,11 +34,11 @@ Recovery = Callable[[], object]
 
 
 def carry_on() -> None:
-    """The recovery of work that leaves nothing out of date when it fails."""
+    """Do nothing. This is the `Recovery` for work whose failure leaves nothing out of date."""
 
 
 def _unexpected(error: BaseException) -> BaseException | None:
-    """The error, or None for a refusal, a timeout or a read error.
+    """Return the error if it indicates a bug, or None for a refusal, a timeout or a read error.
 
     Views answer `unreadable` whatever they meet, so for that Problem it is the error behind it.
     """

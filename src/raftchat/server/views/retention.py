@@ -60,7 +60,7 @@ async def dry_run_json(services: Services, session: Session | None, plan: Plan) 
 
 
 def _notable(services: Services, session: Session | None, loss: RoomLoss) -> Iterator[tuple[str, int]]:
-    """Yields a key of `NOTABLE` and a number to add, also 0, after each small step."""
+    """Count the `NOTABLE` messages that a room would lose. Yield (kind, count) often, so that the caller can pause."""
     state, key, below = services.replica.state, loss.key, loss.below
     if (room := state.rooms.get(key)) is None:
         return

@@ -159,11 +159,11 @@ class Replica:
 
     @property
     def due_time_ms(self) -> int:
-        """A reminder or the end of a status must lie after this time."""
+        """The current time for scheduling. A new reminder or end of a status must be later."""
         return self.state.clock.due_ms(int(self.log_time_ms))
 
     def count_downtime(self, time_ms: Callable[[], int], leads: Callable[[], bool]) -> None:
-        """Until the first new entry, a leader's estimate follows its wall clock, but no leap of it.
+        """Make a leader's `log_time_ms` follow its wall clock until the first new entry, ignoring forward jumps.
 
         So what has expired while the node was off is refused at once, and nothing needs to be written for that.
         """
@@ -331,7 +331,7 @@ class Replica:
             self._hub.publish(source, first, last, state.access.rooms, conversation)
 
     def _rendering(self, key: bytes) -> AbstractContextManager[None]:
-        """A frame that cannot be rendered closes only the sockets that get its room."""
+        """Return a context for rendering a room's frame. An error in it closes only the sockets that get that room."""
         is_private = key in self.state.access.rooms
         return self.faults.contained("rendering a message", lambda: self._hub.fail_readers(key, is_private=is_private))
 

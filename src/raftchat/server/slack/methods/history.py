@@ -61,7 +61,7 @@ async def _replies(call: Call) -> Json:
 
 
 def _tombstone(call: Call, room: bytes, placeholder: Json) -> Json:
-    """What stands for the first message of a thread when that is gone."""
+    """Return Slack's `tombstone` message, which replaces a thread's deleted or expired first message."""
     replica, text = call.services.replica, "This message was deleted."
     ts, latest = (message_ts(replica, room, placeholder[name]) for name in ("ID", "LastReplyID"))
     thread = {"thread_ts": ts, "reply_count": placeholder["Replies"], "latest_reply": latest}
