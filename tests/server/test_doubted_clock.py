@@ -7,9 +7,11 @@ from datetime import UTC, datetime
 import pytest
 
 from raftchat.backup.ended import kept_in_trash
-from raftchat.chat.commands import remove_room
+from raftchat.chat.commands import RoomTrim, remove_room, trim_json, trim_rooms
 from raftchat.chat.events import Restored
 from raftchat.chat.feature_level import raise_level
+from raftchat.chat.retention.policy import Policy
+from raftchat.chat.retention.retention import plan
 from raftchat.chat.rooms.trash import KEPT_MS, ExpireRoom
 from raftchat.chat.schedule.clock import Tick
 from raftchat.chat.state import ChatState
@@ -97,6 +99,16 @@ def test_trash_waits_for_the_trusted_time_and_its_removal_is_audited(desk):
     assert desk.in_trash() == []
     last = desk.ask("GET", "/audit", desk.ada).json()[-1]
     assert (last["What"], last["Of"]) == ("remove room at end of its time in trash", "old")
+
+
+def test_retention_removes_empty_rooms_except_those_in_the_trash(desk):
+    for key in (b"old", b"hall"):
+        room = desk.state.rooms[key]
+        desk.commit(trim_rooms([trim_json(RoomTrim(key, room.floor, room.last_id + 1, room.count, room.bytes, 0))]))
+    assert desk.state.rooms.empty == {b"old", b"hall"}
+    limits = {"cluster": Policy(empty_room_age_ms=DAY_MS), "rooms": {}, "record_size_max_bytes": 10_000}
+    planned = desk.worker.call(lambda: plan(desk.state, desk.worker.server._replica.reader, day(2), **limits))
+    assert [loss.key for loss in planned.rooms] == [b"hall"]
 
 
 def test_removal_from_the_trash_by_retention_is_audited(desk):

@@ -375,6 +375,17 @@ def test_until_all_nodes_are_upgraded_blocks_are_text_and_the_bot_is_warned(tmp_
         assert json.loads(refused.content)["code"] == "upgrade_pending"
 
 
+def test_a_persons_token_reads_attachments_as_text_only_if_it_is_from_before_level_4(tmp_path: Path) -> None:
+    with running_workspace(tmp_path, level=3) as space:
+        older, raft, pack = space.token(), space.worker.raft, space.worker.server._services.pack
+        raft.time_ms += 100
+        space.worker.call(lambda: (raft.append(pack(*raise_level(4)), raft.time_ms), raft.commit()))
+        newer = space.token()
+        space.bot.chat_postMessage(channel=space.hall, attachments=[CARD])
+        texts = [each.conversations_history(channel=space.hall)["messages"][0]["text"] for each in (older, newer)]
+        assert texts == ["&gt; 🔴 down", ""]
+
+
 def test_bots_from_before_level_4_read_a_message_of_only_attachments_as_text(tmp_path: Path) -> None:
     with running_workspace(tmp_path, level=3) as space:
         space.bot.chat_postMessage(channel=space.hall, attachments=[CARD])
