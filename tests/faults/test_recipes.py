@@ -152,7 +152,7 @@ def test_from_one_node_to_three_to_another_machine_and_to_other_addresses_for_al
     machines.log_in("alpha")
     machines.post("alpha", "alone")
 
-    machines.type(recipe("From one node to three, without systemd"))
+    machines.type(recipe("Without systemd: grow by hand"))
     machines.wait_voters("gamma", node1="alpha:12379", node2="beta:12379", node3="gamma:12379")
     machines.post("gamma", "as three")
     assert machines.texts("beta") == ["alone", "as three"]

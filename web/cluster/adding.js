@@ -42,7 +42,7 @@ export class AddingSection {
       ${this.#form.status()}
       ${made && html`
         ${made.LocalOnly && html`<p class="help">This cluster listens only on its own machine. For another one, first
-          follow “From one server to three” in docs/deploy.md.</p>`}
+          follow “Make the first server reachable” in docs/deploy.md.</p>`}
         <pre>raft-chat service install --join-token ${made.Token}</pre>
         <p class="help">It works once, until ${momentText(new Date(made.ExpiresAt))}. Keep it secret: whoever uses it
           first gets all messages.</p>`}
