@@ -55,3 +55,14 @@ def test_status_keeps_its_emoji_and_end(tmp_path):
     profile = {"status_text": "R&amp;R", "status_emoji": ":palm_tree:", "status_expiration": 2_000_000_000}
     out = Outcome(tmp_path, slack(tmp_path, more={"users.json": [{"id": "U1", "name": "zoe", "profile": profile}]}))
     assert [out.accounts["zoe"][name] for name in ("Status", "StatusUntil")] == ["🌴 R&R", "2033-05-18T03:33:20.000Z"]
+
+
+@pytest.mark.parametrize("step", [1, -1])
+def test_of_two_teams_with_as_many_administrators_the_larger_is_the_workspace(tmp_path, step):
+    users = [
+        {"id": "W1", "name": "partner", "team_id": "T9", "is_admin": True},
+        {"id": "U1", "name": "zoe", "team_id": "T1", "is_owner": True},
+        {"id": "U2", "name": "yan", "team_id": "T1"},
+    ]
+    out = Outcome(tmp_path, slack(tmp_path, said(1, "inside"), more={"users.json": users[::step]}))
+    assert sorted(readable(tmp_path, out)) == ["yan", "zoe"]

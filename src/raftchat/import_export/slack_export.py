@@ -80,9 +80,9 @@ class SlackExport:
     def _team(self) -> str:
         own = [user for user in self.people.values() if not user.get("is_stranger")]
         # The people of shared channels may outnumber a workspace's own, but they do not run it.
-        admins = [user for user in own if user.get("is_admin") or user.get("is_owner")]
-        teams = Counter(filter(None, (_string(user.get("team_id")) for user in admins or own)))
-        return next((team for team, _ in teams.most_common(1)), "")
+        admins = Counter(_string(user.get("team_id")) for user in own if user.get("is_admin") or user.get("is_owner"))
+        people = Counter(_string(user.get("team_id")) for user in own)
+        return max(filter(None, admins or people), key=lambda team: (admins[team], people[team]), default="")
 
     @cached_property
     def strangers(self) -> set[str]:
