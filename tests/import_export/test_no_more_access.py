@@ -29,6 +29,7 @@ from raftchat.cli import output
 from raftchat.cli.export import export
 from raftchat.import_export.model import BadExport
 from tests.import_export.lived_in import ADMIN, DAY_MS, FAR_MS, NAMES, Team, as_of_0_4_0, imported_state
+from tests.support.nodes.cluster import command
 from tests.support.storage.exports import Outcome, exported, lines, said, slack
 
 NO_AUDIT_LOG = "audit log: not exported, so keep a backup\tall records\n"
@@ -267,3 +268,20 @@ def test_older_export_gives_a_thread_its_first_message_back(team, tmp_path):
     team.expire(b"a", 1)
     out = Outcome(tmp_path, ("jsonl", str(exported(tmp_path / "old"))), ("jsonl", str(older)))
     assert out.column("Thread") == [None, *[out.messages[0]["ID"]] * 2]
+
+
+def test_scheduled_reply_keeps_its_thread_whose_first_message_is_deleted(team):
+    first = team.post("ada")
+    team.post("bob", ReplyTo=first, Thread=first)
+    team.do(Add(team.ids["bob"], FAR_MS, Content("later", first, True)).command(b"a"))
+    team.do(delete_message(b"a", first, team.ids["ada"]))
+    out, _ = team.moved()
+    (item,) = out.accounts["bob"]["Scheduled"]
+    assert (item.get("Error"), item["ReplyTo"]) == (None, out.messages[0]["Thread"])
+
+
+def test_restore_counts_no_deleted_message(team):
+    team.post("bob")
+    team.do(delete_message(b"a", team.post("ada"), team.ids["ada"]))
+    places = team.folder / "old", "--data-dir", team.folder / "restored"
+    assert ": 1 messages in" in command("restore", *places, "--cluster", "http://127.0.0.1:12379")

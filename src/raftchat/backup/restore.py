@@ -25,6 +25,7 @@ from raftchat.backup.late_files import shortened
 from raftchat.backup.salvage import CopyView
 from raftchat.backup.uploaded_files import LATE, copied_files, restore_files
 from raftchat.chat.errors import EntryFailed
+from raftchat.chat.rooms.trash import message_count
 from raftchat.chat.state import ChatState
 from raftchat.datadir import identity, lock
 from raftchat.datadir.errors import CorruptFile, StorageError
@@ -270,7 +271,7 @@ class _Attempts:
         return Restored(
             new,
             candidate.last_index,
-            state.rooms.message_count,
+            sum(message_count(state, key) for key in state.rooms),
             len(state.rooms),
             ends_because,
             self._faults,

@@ -65,7 +65,11 @@ Exit codes: 0 done, 2 wrong usage, 3 cannot read or write, 4 the copy is corrupt
     type=Number(1, 2**63 - 1),
     help="Leave out an entry that cannot be applied. May be repeated.",
 )
-@click.option("--no-retention", is_flag=True, help="Drop the retention policies of the copy, and keep its trash.")
+@click.option(
+    "--no-retention",
+    is_flag=True,
+    help="Drop the retention policies of the copy, and keep its trash (of version 0.4: for seven days).",
+)
 def restore(
     source: str,
     node_id: int,

@@ -85,7 +85,8 @@ class Extras:
             return "its files are missing, or too many"
         # A room that the export lacks was deleted, or had no message yet. Its name may mean another room now.
         failure = item.failure if (source, item.room) in self._roster.keys else "room_not_found"
-        about = self._history.id_of((source, item.room, item.ref)) if item.ref else 0
+        id_of = self._history.id_of if item.is_reminder else self._history.reply_id_of
+        about = id_of((source, item.room, item.ref)) if item.ref else 0
         if item.is_reminder:
             if item.room and not about:
                 return "message_not_found"

@@ -71,6 +71,10 @@ class History:
         """The new ID of one of the `parents`. 0: it was not imported."""
         return self._ids.get(parent, 0)
 
+    def reply_id_of(self, parent: Ref) -> int:
+        """As `id_of`, but also for a thread's first message that is gone, because that can still be answered."""
+        return self._threads[parent]["ReplyTo"] if parent in self._gone else self.id_of(parent)
+
     def _place(self, source: int, message: Message) -> Hashable:
         account = self._roster.accounts.get((source, message.user))
         author = None if message.hook is not None else account.name if account else message.user
