@@ -290,3 +290,8 @@ def test_error_in_one_push_skips_it_and_does_not_block_later_ones(away: Away, mo
     away.write(away.zoe, "@yan first", "poison")
     assert away.texts_until_last() == []
     assert away.worker.raft.faults == ["Planted while finding what to push"]
+
+
+def test_push_reads_only_the_beginning_of_a_long_message(away: Away) -> None:
+    away.write(away.zoe, "@yan" + " " * 5000 + "far below")
+    assert away.texts_until_last() == ["@yan…"]

@@ -19,6 +19,8 @@ from raftchat.server.views.directory import Directory
 
 _BODY_MAX = 300
 """Characters. No phone shows more."""
+_READ_MAX = 10 * _BODY_MAX
+"""Characters of a message that are parsed for its push. The longest message would stall the worker for 0.2 s."""
 _one_line = lru_cache(maxsize=16)(one_line)
 """`one_line` with a cache, because one message is pushed to many devices."""
 _INTERNAL = (".local", ".localhost", ".internal", ".lan", ".test", ".invalid", ".home.arpa")
@@ -34,8 +36,9 @@ def of_message(
     title = f"{author} replied in {room}" if reason is Reason.REPLY else f"{author} in {room}"
     if key in state.directs.people:
         title = author if len(state.directs.people[key]) == 2 else f"{author} in a group"
-    text = _one_line(fields["Message"]) or ", ".join(file["Name"] for file in fields.get("Files", ()))
-    body = text if len(text) <= _BODY_MAX else text[:_BODY_MAX] + "…"
+    message = fields["Message"]
+    text = _one_line(message[:_READ_MAX]) or ", ".join(file["Name"] for file in fields.get("Files", ()))
+    body = text if len(text) <= _BODY_MAX and len(message) <= _READ_MAX else text[:_BODY_MAX] + "…"
     options = {}
     if "Call" in fields and key in state.directs.people:
         title, body, options = f"{author} is calling", "Open the chat to join.", {"requireInteraction": True}
