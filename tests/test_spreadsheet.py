@@ -2,12 +2,13 @@
 
 import csv
 import io
+import json
 import random
 import re
 
 import pytest
 
-from raftchat.spreadsheet import as_cell
+from raftchat.spreadsheet import as_cell, as_json_cell
 
 PIECES = [*"=+-@＝,;\t\n\r\"' \u00a0a1", '""', "\r\n", "1+1"]
 
@@ -32,3 +33,12 @@ def test_escaped_csv_cells_start_no_formula_and_lose_no_character():
 @pytest.mark.parametrize("text", ["a - b", "ann@example.org", "o'brien, jr", "'tis", "x=1"])
 def test_ordinary_text_stays_as_it_is(text):
     assert as_cell(text) == text
+
+
+def test_json_cell_holds_its_value_exactly_and_begins_no_formula():
+    draw = random.Random(1)
+    for _ in range(500):
+        value = {"Rooms": ["".join(draw.choices([*PIECES, "\\", "-"], k=draw.randrange(5))) for _ in range(3)]}
+        cell = as_json_cell(value)
+        assert json.loads(cell) == value
+        assert as_cell(cell) == cell

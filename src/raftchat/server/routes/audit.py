@@ -28,7 +28,7 @@ from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.routes.request import query_of
 from raftchat.server.services.services import Services
 from raftchat.server.services.time_slices import TimeSlices
-from raftchat.spreadsheet import as_cell
+from raftchat.spreadsheet import as_cell, as_json_cell
 from raftchat.units import rfc3339
 
 _TEXT: api.Json = {"type": "string", "maxLength": NAME_SIZE_MAX_BYTES}
@@ -196,8 +196,7 @@ async def _csv(batches: AsyncIterator[list[Act]]) -> AsyncIterator[bytes]:
 
 
 def _row(act: Act) -> tuple[object, ...]:
-    values = orjson.dumps(act.values).decode() if act.values else ""
-    return act.id, act.at, *map(as_cell, (*_texts(act), values))
+    return act.id, act.at, *map(as_cell, _texts(act)), as_json_cell(act.values) if act.values else ""
 
 
 def _lines(rows: Iterable[Iterable[object]]) -> str:
