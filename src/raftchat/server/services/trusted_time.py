@@ -52,6 +52,8 @@ async def trusted_time(services: Services) -> TrustedTime:
         status = await services.link.status(services.config.status_timeout_ms)
     except (TimeoutError, ConnectionError):
         raise Problem("raft_process_silent") from None
+    if "Clock" not in status:  # The package was upgraded under a running 0.4.0, which then restarted this worker.
+        return TrustedTime(services.time_ms())
     if status["Clock"] is None:
         raise Problem("no_leader")
     return msgspec.convert(status["Clock"] | {"IsAlone": len(status["Members"]) == 1}, TrustedTime)
@@ -71,6 +73,7 @@ async def wait_until_stamps_are_safe(services: Services, doing: str) -> None:
                 return
             if domain and replica.state.domain.certificate(domain) is None:
                 return  # As after an import. Without its first certificate, nobody could reach the node.
+            # An expired certificate is no such exception: a clock that is months ahead makes every one look expired.
             if link.leader.node_id and not link.leads:
                 return
             with suppress(Problem):
