@@ -112,6 +112,8 @@ def test_the_page_opens_with_the_verdict_and_shows_disks_and_backups(new_context
     cluster[3].kill()
     expect(health).to_contain_text("Needs attention: no server may fail", timeout=15_000)
     expect(health.locator("code").first).to_have_text("systemctl restart raft-chat")
+    expect(health).to_contain_text("Server 3 ")
+    expect(health).not_to_contain_text(re.compile("[Nn]ode"))
     cluster[2].kill()
     expect(health).to_contain_text("Critical", timeout=15_000)
 

@@ -14,13 +14,17 @@ function verdictText({ Verdict, Survives }) {
   return Survives ? `Healthy: ${servers} may fail` : "Healthy, on a single server";
 }
 
+/** The API's nodes are servers on the page. Commands, quotes, paths and hosts stay as they are. @param {string} text */
+const withServers = (text) => text.replace(/`[^`]*`|“[^”]*”|(?:^| )[Nn]ode(?=s?(?:[ ',]|[.:](?: |$)))/g,
+  (found) => (/^[`“]/.test(found) ? found : found.replace("Node", "Server").replace("node", "server")));
+
 /** A remedy has its commands between backticks. @param {string} text */
 const withCode = (text) => text.split("`").map((part, at) => (at % 2 ? html`<code>${part}</code>` : part));
 
 /** @param {Problem} problem */
 const problemView = ({ Detail, Remedy, Since }) => html`<li>
-  <strong>${Detail}</strong>
-  <span>${withCode(Remedy)}</span>
+  <strong>${withServers(Detail)}</strong>
+  <span>${withCode(withServers(Remedy))}</span>
   ${Since && html`<small>Since ${momentText(new Date(Since))}</small>`}
 </li>`;
 
