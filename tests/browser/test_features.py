@@ -59,7 +59,7 @@ def test_page_works_without_each_feature_and_without_all(new_context, node):
 
 
 def test_dialogs_and_pages_open_after_a_failover_without_a_service_worker(new_context, new_cluster):
-    """A page on plain HTTP has none, and the tab is not touched before its node dies."""
+    """A page on plain HTTP has no service worker, and the tab is not touched before its node dies."""
     cluster = new_cluster(3)
     for node in cluster:
         node.command = [*node.command, "--public-urls", ",".join(each.url for each in cluster)]

@@ -177,7 +177,7 @@ def test_single_node_with_a_doubted_clock_refuses_expired_access_but_disables_no
     assert desk.state.accounts.named("bob").disabled, "the log's time has passed the end"
 
 
-def test_doubted_clock_delays_no_scheduled_message_that_is_due_after_the_start(desk):
+def test_doubted_clock_delays_no_scheduled_message_if_none_was_overdue_at_the_start(desk):
     desk.schedule("soon", 1.001)
     desk.on_day(1.001, NowMs=day(0), DoubtedFromMs=day(1))
     assert desk.posted() == ["soon"]

@@ -95,7 +95,7 @@ TYPE_MISTAKES = {
     ("command", "mistakes"), [(LINT, LINT_MISTAKES), (TYPES, TYPE_MISTAKES)], ids=["lint", "types"]
 )
 def test_each_mistake_in_a_new_file_is_reported(project: Path, command: list[str], mistakes: dict) -> None:
-    """One run finds them all, because each run takes seconds."""
+    """Plant all mistakes at once, because each run takes seconds."""
     done = check(project, command, {name: text for name, (text, _) in mistakes.items()})
     assert done.returncode == 1
     # In both tools, a report begins with the file's name, and its further lines are indented.

@@ -76,7 +76,7 @@ class Worker:
             assert not self._thread.is_alive(), "the worker did not end"
 
     def check_snapshot(self) -> None:
-        """The state survives encoding and decoding. It is read in the thread that may still apply entries."""
+        """Assert that the state survives encoding and decoding. It is read in the thread that applies entries."""
         encoded = self.call(self.server._replica.state.encode)
         assert ChatState.decode(encoded).encode() == encoded
 
