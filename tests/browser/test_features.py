@@ -48,8 +48,9 @@ def test_page_works_without_each_feature_and_without_all(new_context, node):
         enter(page, text := f"without {' '.join(removed)}.")
         row = page.locator(".message[data-id]", has_text=text)
         row.hover()
+        # Unlike the pointer, the focus stays with a row that moves while the room is still being drawn.
         for opener in (row.locator("[data-act=more]"), page.locator("#room-menu")):
-            opener.click()
+            opener.press("Enter")
             expect(page.get_by_role("menu")).to_be_visible()
             page.keyboard.press("Escape")
         open_main_menu(page)
