@@ -83,6 +83,8 @@ export const slots = {
   composerButtons: new Slot(),
   /** @type {Slot<import("./slot-items.js").SlashCommand>} For accounts. A bot that has the same command keeps it. */
   slashCommands: new Slot(),
+  /** @type {Slot<() => boolean>} Returns true to keep the draft from being sent, and then tells the user why. */
+  sendChecks: new Slot(),
   /** @type {Slot<(user: string) => boolean>} Whether an account reads a public room only after it was added. */
   invitedOnly: new Slot(),
 

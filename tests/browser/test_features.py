@@ -47,10 +47,10 @@ def test_page_works_without_each_feature_and_without_all(new_context, node):
         assert [name for name, sign in SIGNS.items() if not page.locator(sign).count()] == removed
         enter(page, text := f"without {' '.join(removed)}.")
         row = page.locator(".message[data-id]", has_text=text)
-        row.hover()
-        # Unlike the pointer, the focus stays with a row that moves while the room is still being drawn.
+        # The focus shows the row's buttons. Unlike the pointer, it stays with a row that moves while the room is drawn.
+        row.focus()
         for opener in (row.locator("[data-act=more]"), page.locator("#room-menu")):
-            opener.press("Enter")
+            opener.click()
             expect(page.get_by_role("menu")).to_be_visible()
             page.keyboard.press("Escape")
         open_main_menu(page)
@@ -114,7 +114,7 @@ def test_short_page_begins_below_the_header_whatever_features_add(page):
     assert shown["y"] == head["y"] + head["height"]
 
 
-@pytest.mark.parametrize("slow", ["**/assets/dialogs.*", "**/direct"])
+@pytest.mark.parametrize("slow", ["**/assets/dialogs.*", "**/direct"], ids=["code", "room"])
 def test_text_typed_while_a_direct_room_opens_is_not_posted_to_the_room_before(new_context, node, slow):
     register(node, "ada")
     register(node, "grace")
@@ -129,6 +129,9 @@ def test_text_typed_while_a_direct_room_opens_is_not_posted_to_the_room_before(n
     page.keyboard.type("between us\n")
     assert page.input_value("#message") == "between us"
     expect(page.locator("#notice")).to_contain_text("Not sent")
+    page.click("#message")
+    page.click("#send")
+    assert page.input_value("#message") == "between us"
     held[0].continue_()
     expect(page.locator("#title")).to_have_text("grace")
     expect(page.locator("#notice")).to_contain_text("Not sent")

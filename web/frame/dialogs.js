@@ -5,7 +5,7 @@ import { mountJoined } from "../dialogs/joined.js";
 import { Members } from "../dialogs/members.js";
 import { RoomSettings } from "../dialogs/settings.js";
 import { errorText } from "../text/words.js";
-import { holdEnter } from "../ui/hold-enter.js";
+import { holdSending } from "../ui/hold-sending.js";
 import { mountBrowse } from "./browse.js";
 import { mountCreate } from "./create.js";
 import { DirectDialog, openDirect } from "./direct.js";
@@ -27,7 +27,7 @@ export function buildDialogs(app) {
     jumpToDate: mountJump(app),
     newDirect: () => direct.show(),
     openDirect: (/** @type {string[]} */ users) =>
-      holdEnter(app, openDirect(app, users)).catch((problem) => app.notice(errorText(problem))),
+      holdSending(app, openDirect(app, users)).catch((problem) => app.notice(errorText(problem))),
     showDrafts: mountDrafts(app),
     showJoined: mountJoined(app),
     showMembers: () => members.show(app.store.room),

@@ -488,7 +488,7 @@ export class Composer {
   }
 
   #submit() {
-    if (this.#writing.defers(() => this.#submit())) return;
+    if (slots.sendChecks.first() || this.#writing.defers(() => this.#submit())) return;
     const text = withNarrowMentions(withClosedFence(this.#text));
     if (!this.#room || this.#refusal || byteLength(text) > TEXT_MAX_BYTES) return;
     const { thread, window, quotes } = this.#timeline;

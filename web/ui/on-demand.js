@@ -1,6 +1,6 @@
 // Loads code when it is first needed, or ahead of that: only the page's own node has it, and that node may fail.
 
-import { holdEnter } from "./hold-enter.js";
+import { holdSending } from "./hold-sending.js";
 
 /** @typedef {import("../app.js").App} App */
 
@@ -32,7 +32,7 @@ export function onDemand(app, load, { preloads = false } = {}) {
     let isCancelled = false;
     const cancel = (/** @type {KeyboardEvent} */ { key }) => (isCancelled ||= key === "Escape");
     addEventListener("keydown", cancel, true);
-    const loaded = await holdEnter(app, loadOnce());
+    const loaded = await holdSending(app, loadOnce());
     removeEventListener("keydown", cancel, true);
     if (isCancelled) return;
     if (!loaded) app.notice("This could not be loaded. Reload the page to try again.");
