@@ -23,7 +23,7 @@ def start(tmp_path):
         yield lambda seconds: server.start([script, str(seconds)], tmp_path, tmp_path / "output")
 
 
-def test_script_has_its_directory_session_and_exit_code_and_the_current_environment(start, tmp_path, monkeypatch):
+def test_forked_script_runs_like_a_subprocess_with_the_current_environment(start, tmp_path, monkeypatch):
     for colour in ("red", "blue"):
         monkeypatch.setenv("COLOUR", colour)
         assert start(0).wait(30) == 7

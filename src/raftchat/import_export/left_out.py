@@ -38,6 +38,6 @@ def left_out_of(state: ChatState) -> dict[str, list[str]]:
 
 
 def losses_in(left_out: Mapping[str, list[str]]) -> Iterator[Loss]:
-    """Yield the report's lines for an export's `LeftOut`. Raises TypeError or AttributeError if it is malformed."""
+    """Yield a `Loss` for each item that an export says it omitted. Raises TypeError or AttributeError if malformed."""
     for kind, names in left_out.items():
         yield from (Loss(_WHAT.get(kind, f"{kind}: not exported"), text(name)) for name in names)

@@ -22,8 +22,8 @@ from raftchat.server.services.services import Services
 log = logging.getLogger(__name__)
 
 _DELAY_FACTORS = {"two_voters": 6, "versions_differ": 6, "internal_error": 0}
-"""How many times `health_delay_ms` a problem must last before it is announced. The first two are planned work.
-An error has done its harm, and a restart forgets it."""
+"""How many times `health_delay_ms` a problem must last before it is announced; once, if it is not listed.
+Adding a server and upgrading take a while. An internal error is announced at once, because a restart clears it."""
 _COMPARISONS = ("clocks_apart", "versions_differ", "auth_differs", "sign_on_differs", "domain_differs")
 """These depend on the reports of all members."""
 
