@@ -150,7 +150,14 @@ async def crowd(team: Team, victim: Node, others: Sequence[Node]) -> None:
     for page in pages:
         assert page.heard == posted
         page.check(said, at_least)
-    assert [node.metrics()["raftchat_sockets_open"] for node in others] == [PAGES / 2] * 2
+
+    def open_sockets() -> list[float]:
+        return [node.metrics()["raftchat_sockets_open"] for node in others]
+
+    # A resuming socket is counted only once it has caught up with the log, which may be after its last post.
+    await eventually(lambda: open_sockets() == [PAGES / 2] * 2)
+    assert [page.name for page in pages if page.socket.lost.is_set()] == []
+    assert open_sockets() == [PAGES / 2] * 2
 
     def growth() -> list[float]:
         return [round(team.own_bytes(node) / level, 2) for node, level in zip(others, level_bytes, strict=True)]
