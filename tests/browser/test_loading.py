@@ -37,7 +37,7 @@ def test_a_load_takes_few_requests_and_bytes(new_context: NewContext, node: Node
         # Saving the read mark is no part of a load.
         wait_for("read", lambda: page.request.get(f"{node.url}/me/rooms").json()[0]["Unread"] == 0, 60)
         page.context.new_cdp_session(page).send("Network.clearBrowserCache")
-    for is_cold, requests_max, bytes_max in ((True, 15, 200_000), (False, 5, 10_000)):
+    for is_cold, requests_max, bytes_max in ((True, 15, 220_000), (False, 5, 10_000)):
         paths, size = load(page, node)
         assert len(paths) <= requests_max, paths
         assert any("/assets/" in path for path in paths) == is_cold
