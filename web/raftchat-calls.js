@@ -93,16 +93,16 @@ export class Calls {
     return this.#postOnce("me/reminders", key, { Message: text, At: at });
   }
 
-  /** All that wait or have failed. */
-  async scheduled() {
+  /** All that wait or have failed. With `failed`, only the latter. */
+  async scheduled({ failed = false } = {}) {
     /** @type {import("./protocol.js").Scheduled[]} */
     const found = [];
     for (let hasMore = true; hasMore; ) {
-      const response = await this.#response("GET", "me/scheduled", undefined, { after: found.at(-1)?.ID });
+      const response = await this.#response("GET", "me/scheduled", undefined, { after: found.at(-1)?.ID, failed: failed || undefined });
       found.push(...(await response.json()));
       hasMore = response.headers.has("Link");
     }
-    return found;
+    return found.filter((item) => !failed || item.Error); // 0.4.0 ignores the parameter
   }
 
   /** What is missing stays. `at: null` is now. @param {{ id: number, text?: string, at?: Date | string | null, room?: string }} change */

@@ -177,7 +177,6 @@ def walk_scheduling_and_calls(page: Page, folder: Path, screen: str) -> None:
     page.locator("#snackbar").get_by_role("button", name="Show").click()
     page.wait_for_selector(".scheduled li")
     shoot(page, folder / f"scheduled-{screen}")
-    page.keyboard.press("Escape")
     open_page(page, "profile")
     page.get_by_role("button", name="Set a status").click()
     page.get_by_role("button", name="On holiday").click()

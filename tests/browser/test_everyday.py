@@ -183,9 +183,6 @@ def test_dialogs_close_in_one_way(new_context, node):
         "#to-create",
         "#to-browse",
         "#to-direct",
-        "#to-drafts",
-        "#to-saved",
-        "#to-scheduled",
         "#switch",
         "#to-settings",
     ):

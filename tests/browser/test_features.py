@@ -16,7 +16,7 @@ SIGNS = {
     "cluster": "#cluster-page",
     "factors": "#two-step-page",
     "inbox": "#to-inbox",
-    "later": "#to-scheduled",
+    "later": "#to-later",
     "push": "#pause",
     "settings": "#profile-page",
     "sign-on": "#sign-on-page",
@@ -79,10 +79,13 @@ def test_dialogs_and_pages_open_after_a_failover_without_a_service_worker(new_co
     page.wait_for_load_state("networkidle")
     home.kill()
     expect(page.locator("#state[data-other=true]")).to_have_attribute("data-state", "live", timeout=30_000)
-    for opener in ("#to-create", "#to-browse", "#to-direct", "#to-saved", "#to-settings"):
+    for opener in ("#to-create", "#to-browse", "#to-direct", "#to-settings"):
         page.click(opener)
         expect(page.get_by_role("dialog")).to_be_visible()
         page.keyboard.press("Escape")
+    page.click("#to-later")
+    page.click("#later-scheduled")
+    expect(page.locator("#later-page")).to_contain_text("Nothing is scheduled")
     for name, text in {"cluster": "2 of 3", "people": "ada", "profile": "Edit profile", "account": "Log out"}.items():
         open_page(page, name)
         expect(page.locator(f"#{name}-page")).to_contain_text(text)
@@ -138,5 +141,6 @@ def test_text_typed_while_a_direct_room_opens_is_not_posted_to_the_room_before(n
     enter(page, "lunch?")
     expect(page.locator(".message[data-id]", has_text="lunch?")).to_be_visible()
     assert "between us" not in node.get("/rooms/general").text
-    page.click("#to-drafts")
-    expect(page.get_by_role("dialog")).to_contain_text("between us")
+    page.click("#to-later")
+    page.click("#later-drafts")
+    expect(page.locator("#later-page")).to_contain_text("between us")

@@ -124,9 +124,10 @@ def test_a_thread_s_draft_is_found_again(new_context, node):
     choose(row(page, root), "Reply in thread")
     page.fill("#thread-message", "half an answer")
     open_room(page, "elsewhere")
-    page.click("#to-drafts")
+    page.click("#to-later")
+    page.click("#later-drafts")
     assert_accessible(page)
-    page.get_by_role("button", name="Thread in general half an answer").press("Enter")
+    page.get_by_role("link", name="Thread in general half an answer").press("Enter")
     expect(page.locator("#thread-message")).to_have_value("half an answer")
     expect(page.locator("#thread-message")).to_be_focused()
 

@@ -30,8 +30,8 @@ def mark(message: Locator) -> Locator:
 def open_saved(page: Page) -> Locator:
     """Open the list, and return the texts of its messages."""
     show_sidebar(page)
-    page.press("#to-saved", "Enter")
-    return page.locator("#saved-dialog .result p")
+    page.press("#to-later", "Enter")
+    return page.locator("#later-page .result p")
 
 
 def test_a_message_is_saved_listed_opened_and_removed_by_keyboard(new_context: NewContext, node: Node) -> None:
@@ -49,7 +49,7 @@ def test_a_message_is_saved_listed_opened_and_removed_by_keyboard(new_context: N
     texts = open_saved(page)
     expect(texts).to_have_text(["the second", "the first"])
     assert_accessible(page)
-    for key in ("ArrowDown", "Tab", "Enter"):
+    for key in ("Tab", "ArrowDown", "Tab", "Enter"):
         page.keyboard.press(key)
     expect(texts).to_have_text(["the first"])
     page.keyboard.press("Enter")
@@ -60,7 +60,7 @@ def test_a_message_is_saved_listed_opened_and_removed_by_keyboard(new_context: N
     choose(row(page, first), "Remove from saved")
     expect(mark(row(page, first))).to_have_count(0)
     open_saved(page)
-    expect(page.locator("#saved-dialog")).to_contain_text("Nothing saved yet")
+    expect(page.locator("#later-page")).to_contain_text("Nothing saved yet")
     assert_accessible(page)
 
 
@@ -90,7 +90,7 @@ def test_threads_and_pins_save_too_and_another_tab_follows(new_context: NewConte
 
     other.get_by_role("button", name="Remove from saved").last.click()
     expect(mark(page.locator("#pins"))).to_have_count(0)
-    other.click("#saved-undo")
+    other.get_by_role("button", name="Undo").click()
     expect(mark(page.locator("#pins"))).to_be_visible()
     expect(texts).to_have_text(["an answer", "a question"])
 
@@ -141,7 +141,8 @@ def test_a_logout_removes_the_marks_the_list_and_the_action(new_context: NewCont
     other = page.context.new_page()
     other.goto(f"{node.url}/#//account")
     other.get_by_role("button", name="Log out", exact=True).click()
-    expect(page.locator("#to-saved, #saved-dialog li, .saved-mark")).to_have_count(0)
+    expect(page.locator("#to-later, #later-page li, .saved-mark")).to_have_count(0)
+    open_room(page, "general")
     row(page, id).get_by_role("button", name="More actions").press("Enter")
     expect(page.get_by_role("menu")).not_to_contain_text("Save")
 
@@ -155,7 +156,7 @@ def test_the_page_learns_of_saves_that_it_missed_while_its_node_was_down(
     page = as_ada(new_context().pages[0], cluster[1])
     ada = device(cluster[2], "Ada")
     texts = open_saved(page)
-    expect(page.locator("#saved-dialog")).to_contain_text("Nothing saved yet")
+    expect(page.locator("#later-page")).to_contain_text("Nothing saved yet")
     cluster[1].kill()
 
     def save() -> bool:
@@ -166,6 +167,7 @@ def test_the_page_learns_of_saves_that_it_missed_while_its_node_was_down(
     wait_for("saved", save, 60)
     cluster[1].start()
     expect(texts).to_have_text(["for later"])
+    open_room(page, "general")
     expect(row(page, id).locator(".saved-mark")).to_be_attached()
 
 
@@ -192,8 +194,8 @@ def test_with_older_nodes_the_page_works_and_says_that_saving_needs_the_upgrade(
         expect(page.locator("#room-page")).to_contain_text(UPGRADE)
         expect(page.locator(".saved-mark")).to_have_count(0)
         open_saved(page)
-        expect(page.locator("#saved-dialog")).to_contain_text(listed)
-        page.keyboard.press("Escape")
+        expect(page.locator("#later-page")).to_contain_text(listed)
+        open_room(page, "general")
 
     try_to_save("at the new node", "Nothing saved yet")
     new.kill()

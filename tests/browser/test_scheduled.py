@@ -18,6 +18,11 @@ def scheduled(ada):
     return ada("GET", "/me/scheduled").json()
 
 
+def open_scheduled(page):
+    page.click("#to-later")
+    page.click("#later-scheduled")
+
+
 def test_a_draft_with_its_file_is_scheduled_changed_and_sent(new_context, node):
     page = as_ada(new_context(timezone_id="Europe/Berlin").pages[0], node)
     ada, dialog = device(node, "Ada"), page.locator("#when-dialog")
@@ -52,7 +57,8 @@ def test_a_draft_with_its_file_is_scheduled_changed_and_sent(new_context, node):
     expect(item).to_contain_text("good day")
     item.get_by_role("button").click()
     page.get_by_role("menuitem", name="Send now").click()
-    expect(page.locator("#scheduled-dialog")).to_contain_text("Nothing is scheduled.")
+    expect(page.locator("#later-page")).to_contain_text("Nothing is scheduled")
+    page.go_back()
     expect(page.locator("#log [data-id]")).to_contain_text("good day")
     expect(page.locator("#log [data-id]")).to_contain_text("plan.txt")
 
@@ -64,9 +70,12 @@ def test_a_message_whose_room_is_gone_says_so_and_is_moved_to_another(new_contex
     ada = device(node, "Ada")
     ada("POST", "/me/scheduled", RoomName="deals", Message="the offer", At=f"{datetime.now(UTC).year + 2}-01-01T09:00Z")
     ada("DELETE", "/rooms/deals")
-    page.click("#to-scheduled")
+    expect(page.locator("#to-later")).to_have_text("Later Not sent")
+    page.reload()
+    page.click("#to-later .tag")
     item = page.locator(".scheduled li")
-    expect(item).to_contain_text("Not sent. That room was deleted.")
+    expect(item.locator(".tag, .form-error")).to_have_text(["Not sent", "That room was deleted."])
+    assert_accessible(page)
     item.get_by_role("button").click()
     expect(page.get_by_role("menuitem")).to_have_text(["Change", "Copy text", "Delete"])
     page.get_by_role("menuitem", name="Change").click()
@@ -75,6 +84,7 @@ def test_a_message_whose_room_is_gone_says_so_and_is_moved_to_another(new_contex
     page.select_option("#when-room", "general")
     page.get_by_role("button", name="Now", exact=True).click()
     expect(item).to_have_count(0)
+    expect(page.locator("#to-later")).to_have_text("Later")
     assert node.texts("general") == ["hello", "the offer"]
 
 
@@ -82,7 +92,7 @@ def test_a_change_that_comes_too_late_says_so_and_keeps_its_text(new_context, no
     page = as_ada(new_context().pages[0], node)
     ada, at = device(node, "Ada"), datetime.now(UTC) + timedelta(hours=1)
     id = ada("POST", "/me/scheduled", RoomName="general", Message="old", At=at.isoformat()).json()["ID"]
-    page.click("#to-scheduled")
+    open_scheduled(page)
     page.locator(".scheduled li").get_by_role("button").click()
     page.get_by_role("menuitem", name="Change").click()
     page.fill("#when-text", "new")
@@ -145,6 +155,18 @@ def test_reminders_of_a_note_and_of_a_message_reach_the_inbox(new_context, node)
     expect(page.locator("#inbox .linked-text")).to_have_text("Can you sign this?")
     expect(page.locator("#inbox")).to_contain_text("water the plants")
     assert node.texts("general") == ["Can you sign this?"]
+
+
+def test_a_listed_reminder_shows_its_message_until_that_is_deleted(new_context, node):
+    bob = Colleague(node, "Bob")
+    question = bob.say("Can you sign this?")
+    page, at = as_ada(new_context().pages[0], node), datetime.now(UTC) + timedelta(hours=1)
+    device(node, "Ada")("PUT", f"/me/saved/general/{question}", RemindAt=at.isoformat())
+    open_scheduled(page)
+    expect(page.locator(".scheduled .linked-text")).to_have_text("Can you sign this?")
+    bob.do("DELETE", f"/messages/{question}")
+    expect(page.locator(".scheduled li")).to_contain_text("The message was deleted")
+    expect(page.locator("#later-page")).not_to_contain_text("sign this")
 
 
 def test_a_status_and_a_pause_have_an_end(new_context, node):

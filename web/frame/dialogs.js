@@ -9,14 +9,12 @@ import { holdSending } from "../ui/hold-sending.js";
 import { mountBrowse } from "./browse.js";
 import { mountCreate } from "./create.js";
 import { DirectDialog, openDirect } from "./direct.js";
-import { mountDrafts } from "./drafts.js";
 import { mountInvite } from "./invite.js";
 import { mountJump, mountTitle, mountTopic } from "./room-forms.js";
-import { SavedDialog } from "./saved.js";
 
 /** Returns the functions that open them. @param {import("../app.js").App} app */
 export function buildDialogs(app) {
-  const [direct, members, saved] = [new DirectDialog(app), new Members(app), new SavedDialog(app)];
+  const [direct, members] = [new DirectDialog(app), new Members(app)];
   const settings = new RoomSettings({ ...app, members, hooks: new RoomHooks(app) });
   return {
     browseRooms: mountBrowse(app),
@@ -28,10 +26,8 @@ export function buildDialogs(app) {
     newDirect: () => direct.show(),
     openDirect: (/** @type {string[]} */ users) =>
       holdSending(app, openDirect(app, users)).catch((problem) => app.notice(errorText(problem))),
-    showDrafts: mountDrafts(app),
     showJoined: mountJoined(app),
     showMembers: () => members.show(app.store.room),
-    showSaved: () => saved.show(),
     showSettings: () => settings.show(app.store.room),
   };
 }

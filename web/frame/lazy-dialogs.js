@@ -1,9 +1,7 @@
 // The ways into the dialogs of dialogs.js, which are no part of the first load.
 
 import { slots } from "../slots.js";
-import { icon } from "../ui/icons.js";
 import { onDemand } from "../ui/on-demand.js";
-import { html } from "../ui/render.js";
 
 /** @param {import("../app.js").App} app */
 export function mountLazyDialogs(app) {
@@ -21,9 +19,4 @@ export function mountLazyDialogs(app) {
   app.showSettings = () => use((dialogs) => dialogs.showSettings());
 
   slots.roomActions.add((room) => [{ label: "Jump to date", icon: "calendar", run: () => app.jumpToDate(room) }], 30);
-  slots.sidebarEntries.add(() => html`
-    <button id="to-saved" type="button" aria-haspopup="dialog"
-      @click=${() => use((dialogs) => dialogs.showSaved())}>${icon("bookmark")}Saved</button>
-    <button id="to-drafts" type="button" aria-haspopup="dialog"
-      @click=${() => use((dialogs) => dialogs.showDrafts())}>${icon("edit")}Drafts</button>`, 20);
 }

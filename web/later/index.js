@@ -1,15 +1,22 @@
-// The feature "send later": scheduled messages and reminders.
+// The feature "later": scheduled messages and reminders, and the page that lists them beside saved messages and drafts.
 
+import { showPage } from "../frame/parts.js";
 import { slots } from "../slots.js";
+import { coalesced } from "../state/coalesce.js";
 import { icon } from "../ui/icons.js";
 import { onDemand } from "../ui/on-demand.js";
 import { html } from "../ui/render.js";
 
+const RETRY_MS = 5000;
+
 /** @param {import("../app.js").App} app */
 export function mountLater(app) {
   const { store, chat } = app;
-  const use = onDemand(app, () => import("./dialogs.js"));
+  const use = onDemand(app, () => import("./scheduling.js"), { preloads: true });
   chat.onFrame("scheduled", "Schedule", () => store.changed("scheduled"));
+  // A resumed stream does not repeat these frames.
+  for (const event of /** @type {const} */ (["hello", "reset"])) chat.on(event, () => store.changed("scheduled"));
+  addPage(app);
 
   slots.messageActions.add((room, message) => [
     store.account && { label: "Remind me", icon: "clock", run: () => use((dialogs) => dialogs.remindOfMessage(app, room, message)) },
@@ -22,7 +29,37 @@ export function mountLater(app) {
     <button class="icon-button" id="${prefix}later" type="button" aria-label="Send later" title="Send later"
       aria-haspopup="dialog" ?hidden=${!store.account || !isSendable}
       @click=${() => handOver((handed) => use((dialogs) => dialogs.sendLater(app, handed)))}>${icon("clock")}</button>`);
-  slots.sidebarEntries.add(() => html`
-    <button id="to-scheduled" type="button" aria-haspopup="dialog"
-      @click=${() => use((dialogs) => dialogs.showScheduled(app))}>${icon("clock")}Scheduled</button>`);
+}
+
+/** Adds the page, and its entry in the sidebar, which is marked while something could not be sent. @param {import("../app.js").App} app */
+function addPage(app) {
+  const { store, chat } = app;
+  /** @type {{ list: import("./page.js").ListName }} */
+  const chosen = { list: "saved" };
+  let failedFor = 0; // an account's ID, so that the next login does not inherit the mark
+  const show = (/** @type {boolean} */ scheduled) => {
+    if (scheduled) chosen.list = "scheduled";
+    showPage(store, "later");
+  };
+  const look = coalesced(async () => {
+    const { account } = store;
+    if (!account) return;
+    try {
+      failedFor = (await chat.scheduled({ failed: true })).length && account.ID;
+      store.changed("sidebar");
+    } catch (problem) {
+      if (/** @type {any} */ (problem).passing && store.connection.name === "open") setTimeout(look, RETRY_MS);
+    }
+  });
+  store.on("scheduled", look);
+  store.on("show-scheduled", () => show(true));
+  slots.pages.add({
+    name: "later", title: "Later", preloads: true,
+    load: async (draw) => new (await import("./page.js")).LaterPage(app, draw, chosen),
+  });
+  slots.sidebarEntries.add(() => {
+    const hasFailed = failedFor === store.account?.ID;
+    return html`<button id="to-later" type="button" title="Saved, drafts and scheduled" aria-current=${store.shown === "later" ? "page" : null}
+      @click=${() => show(hasFailed)}>${icon("bookmark")}Later ${hasFailed && html`<span class="tag bad">Not sent</span>`}</button>`;
+  }, 20);
 }

@@ -7,7 +7,7 @@ const RETRY_MS = 5000;
 const FRESH_MS = 5 * 60_000; // no frame tells that retention has removed a message
 
 /** @typedef {import("../text/links.js").Place} Place */
-/** @typedef {Place & { message: import("../protocol.js").Message | null, dueAt: number }} Entry `dueAt`: from then on, it is read again. */
+/** @typedef {Place & { message: import("../protocol.js").Message | null, dueAt: number, isKnown?: boolean }} Entry `dueAt`: from then on, it is read again. */
 
 const keyOf = (/** @type {Place} */ { room, id }) => `${id} ${room}`;
 
@@ -33,7 +33,7 @@ export class LinkedMessages {
     store.on("rights", (/** @type {string} */ room) => this.#forget(room));
     store.on("amended", (/** @type {Place & { message: import("../protocol.js").Message }} */ change) => {
       if (!this.#known.has(keyOf(change))) return;
-      this.#known.set(keyOf(change), { ...change, dueAt: now() + FRESH_MS });
+      this.#known.set(keyOf(change), { ...change, isKnown: true, dueAt: now() + FRESH_MS });
       store.changed("linked");
     });
     chat.on("reset", () => this.#forget());
@@ -49,6 +49,11 @@ export class LinkedMessages {
     return this.#known.get(keyOf(place))?.message ?? null;
   }
 
+  /** Whether the message is known to be deleted or hidden. @param {Place} place */
+  isGone(place) {
+    return Boolean(this.#known.get(keyOf(place))?.isKnown) && !this.get(place);
+  }
+
   /** Reads the message unless it is known and recent. @param {Place} place */
   async want(place) {
     const key = keyOf(place);
@@ -62,10 +67,10 @@ export class LinkedMessages {
     try {
       const cursor = { after: place.id - 1, ...(!this.#store.ready && { consistency: "local" }) };
       const [message] = (await this.#chat.messages(place.room, cursor, 1)).messages;
-      Object.assign(entry, { message: message?.ID === place.id ? message : null, dueAt: this.#now() + FRESH_MS });
+      Object.assign(entry, { message: message?.ID === place.id ? message : null, isKnown: true, dueAt: this.#now() + FRESH_MS });
     } catch (problem) {
       if (/** @type {any} */ (problem).passing) entry.dueAt = this.#now() + RETRY_MS;
-      else Object.assign(entry, { message: null, dueAt: this.#now() + FRESH_MS });
+      else Object.assign(entry, { message: null, isKnown: true, dueAt: this.#now() + FRESH_MS });
     }
     this.#fetching -= 1;
     this.#store.changed("linked");

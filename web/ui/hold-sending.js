@@ -2,7 +2,7 @@
 
 import { slots } from "../slots.js";
 
-const NOT_SENT = "Not sent, because what you chose had not opened yet. Your text is kept in Drafts.";
+const NOT_SENT = "Not sent, because what you chose had not opened yet. Your text is kept under Later › Drafts.";
 
 /** @typedef {Pick<import("../app.js").App, "notice">} App */
 

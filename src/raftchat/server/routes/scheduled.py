@@ -129,6 +129,7 @@ async def _remind(services: Services, request: Request) -> Response:
     parameters=[
         api.limit(_PAGE_MAX, _PAGE_MAX),
         api.query("after", api.INDEX, "Only those with a higher ID."),
+        api.flag("failed", "`true`: only those with an `Error`."),
         *api.CONSISTENCY,
     ],
 )
@@ -138,10 +139,13 @@ async def _list(services: Services, request: Request) -> Response:
     await settle_read(services, request)
     require_current(services, session)
     own = services.replica.state.schedule.rows.of_account(session.account.id, after)
+    if failed := query.flag("failed", strict=True):
+        own = (item for item in own if item.failure)
     found = list(islice((item for item in own if scheduling.may_see(session.rooms, item)), limit + 1))
     headers = []
     if len(found) > limit:
         following = {"after": found[limit - 1].id, "limit": limit} | ({"consistency": "local"} if query.local() else {})
+        following |= {"failed": "true"} if failed else {}
         headers.append((b"link", f'</me/scheduled?{urlencode(following)}>; rel="next"'.encode()))
     return json_response(services, orjson.dumps([_shown(services, item) for item in found[:limit]]), headers=headers)
 

@@ -21,7 +21,7 @@ def notice_of(services: Services, item: Item) -> Notice:
     """A reminder, or the notice of a failure. Neither copies a message, which may be deleted later. Raises Problem."""
     state, members = services.replica.state, {"Scheduled": item.id}
     if item.failure:
-        advice = "It waits under “Scheduled”, where you can change or delete it."
+        advice = "It waits under Later › Scheduled, where you can change or delete it."
         return Notice(f"**Not sent:** your message for {_place(state, item)}. {reason_of(item)} {advice}", members)
     note = state.schedule.rows.content(item.id).message
     if not item.saved_id:

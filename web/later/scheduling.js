@@ -1,16 +1,17 @@
-// Asks for the time of a scheduled message or a reminder, and saves it. `index.js` loads this file.
+// Asks for the time of a scheduled message or a reminder, and saves it.
 
-import { askWhen } from "../dialogs/when.js";
+import { askWhen, NOW } from "../dialogs/when.js";
+import { roomOf, titleOf } from "../frame/rooms.js";
 import { randomKey } from "../raftchat-request.js";
+import { postRefusal } from "../state/room-settings.js";
 import { excerpt } from "../text/excerpt.js";
+import { byName } from "../text/names.js";
 import { parseReminder } from "../text/reminder.js";
 import { whenText } from "../text/when-text.js";
 import { hideSnackbar, snackbar } from "../ui/snackbar.js";
-import { showList } from "./list.js";
-
-export const showScheduled = showList;
 
 /** @typedef {import("../app.js").App} App */
+/** @typedef {import("../protocol.js").Scheduled} Item */
 
 /** @type {unknown} */
 let unsubscribe;
@@ -24,7 +25,7 @@ async function once(state, attempt) {
     await attempt(state.key);
   } catch (problem) {
     const { status, code } = /** @type {any} */ (problem);
-    if (code === "key_reused") throw new Error("An earlier attempt got through. You can change it under “Scheduled”.", { cause: problem });
+    if (code === "key_reused") throw new Error("An earlier attempt got through. You can change it under Later › Scheduled.", { cause: problem });
     if (status < 500 && status) state.key = randomKey();
     throw problem;
   }
@@ -34,7 +35,8 @@ async function once(state, attempt) {
 function confirm(app, text) {
   // The next person at this browser must not see it.
   unsubscribe ??= app.store.on("owner", hideSnackbar);
-  snackbar(text, { label: "Show", run: () => showScheduled(app) });
+  app.store.changed("scheduled");
+  snackbar(text, { label: "Show", run: () => app.store.changed("show-scheduled") });
 }
 
 /** @param {App} app @param {import("../slot-items.js").HandedPost} handed */
@@ -71,4 +73,31 @@ export function remindOfMessage(app, room, message) {
     confirm(app, `Saved. You will be reminded ${whenText(remindAt)}.`);
   };
   askWhen(app, { title: "Remind me", yes: "Remind me", about: `“${excerpt(message, 120)}”`, save });
+}
+
+/** Its room or its thread is gone, so it can only go to a room that its writer chooses anew. @param {Item} item */
+export const hasLostPlace = ({ Error: code = "" }) => /^(room_not_found|room_became_public|message_not_found)$/.test(code);
+
+/** @param {App} app @param {Item} item */
+export function changeItem(app, item) {
+  const { ID: id, At, Kind, Message, Files, SavedID, RoomName = "" } = item;
+  const [before, chosen] = [new Date(At), hasLostPlace(item) ? "" : RoomName];
+  const save = async (/** @type {Date} */ at, /** @type {string} */ text, /** @type {string} */ room) => {
+    const moved = room && room !== chosen ? room : undefined;
+    const change = { id, at: at === NOW ? null : at === before ? undefined : at, text: SavedID ? undefined : text, room: moved };
+    await app.chat.changeScheduled(change).catch((problem) => {
+      if (!/^scheduled_(due|not_found)$/.test(problem.code)) throw problem;
+      throw new Error("Your change came too late: it was sent or deleted meanwhile.", { cause: problem });
+    });
+    app.store.changed("scheduled");
+  };
+  const { store } = app;
+  const names = [...store.rooms.keys()].filter((name) => roomOf(store, name).joined && !postRefusal(store, name, false));
+  /** @type {[string, string][]} */
+  const titles = [...new Set([...names, chosen])].filter(Boolean).map((name) => [name, titleOf(store, name)]);
+  const rooms = Kind === "message" ? { chosen, titles: titles.sort((a, b) => byName(a[1], b[1])) } : undefined;
+  const text = SavedID ? undefined : { label: Kind === "message" ? "Message" : "Note", value: Message, isOptional: Boolean(Files) };
+  const offersNow = Boolean(item.Error);
+  const at = offersNow && before <= new Date() ? undefined : before;
+  askWhen(app, { title: `Change the ${Kind}`, yes: "Save", at, offersNow, text, rooms, save });
 }

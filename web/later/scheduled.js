@@ -1,0 +1,134 @@
+// The list of the account's scheduled messages and reminders, to change or delete them.
+
+import { shownName } from "../files/kinds.js";
+import { roomIcon } from "../frame/parts.js";
+import { roomOf, titleOf } from "../frame/rooms.js";
+import { linkedView } from "../room/linked.js";
+import { coalesced } from "../state/coalesce.js";
+import { excerpt } from "../text/excerpt.js";
+import { whenText } from "../text/when-text.js";
+import { errorText } from "../text/words.js";
+import { rowMenu } from "../ui/controls.js";
+import { copyText } from "../ui/copy.js";
+import { permalink } from "../ui/element.js";
+import { icon } from "../ui/icons.js";
+import { html, keyed } from "../ui/render.js";
+import { snackbar } from "../ui/snackbar.js";
+import { changeItem, hasLostPlace, remindOfNote } from "./scheduling.js";
+
+const SHOWN_MAX = 200;
+
+/** @typedef {import("../protocol.js").Scheduled} Item */
+
+export class ScheduledList {
+  /** @type {Item[] | null} Those that have failed, then the others by their time. */
+  items = null;
+  #app;
+  #draw;
+  /** @type {object | null} Null while the page is hidden. An answer counts only for the visit that asked. */
+  #visit = null;
+  #error = "";
+  #load = coalesced(() => this.#read());
+
+  /** @param {import("../app.js").App} app @param {() => void} draw */
+  constructor(app, draw) {
+    this.#app = app;
+    this.#draw = draw;
+    app.store.on("scheduled", this.#load);
+  }
+
+  enter() {
+    this.#visit = {};
+    this.#load();
+  }
+
+  leave() {
+    [this.#visit, this.items, this.#error] = [null, null, ""];
+  }
+
+  get failedCount() {
+    return this.items?.filter((item) => item.Error).length;
+  }
+
+  async #read() {
+    const visit = this.#visit;
+    if (!visit) return;
+    try {
+      const found = await this.#app.chat.scheduled();
+      found.sort((a, b) => Number(!a.Error) - Number(!b.Error) || Date.parse(a.At) - Date.parse(b.At));
+      if (visit === this.#visit) [this.items, this.#error] = [found, ""];
+    } catch (problem) {
+      if (visit === this.#visit) this.#error = errorText(problem);
+    }
+    this.#draw();
+  }
+
+  /** @param {Promise<unknown>} request @param {string} done */
+  async #report(request, done) {
+    await request.then(() => snackbar(done), (problem) => this.#app.notice(errorText(problem)));
+    this.#app.store.changed("scheduled");
+  }
+
+  /** @param {Item} item */
+  async #remove({ ID, Kind, Message }) {
+    const app = this.#app;
+    const explain = `${Message && `“${excerpt({ Message }, 200)}” `}This cannot be undone.`;
+    if (Kind === "message" && !(await app.ask("Delete this scheduled message?", { explain, yes: "Delete", danger: true }))) return;
+    this.#report(app.chat.deleteScheduled(ID), "Deleted.");
+  }
+
+  /** @param {Item} item */
+  #actions(item) {
+    const app = this.#app;
+    const copy = async () => snackbar((await copyText(item.Message, app.find("later-page"))) ? "Copied." : "Could not copy.");
+    const sendNow = () => this.#report(app.chat.changeScheduled({ id: item.ID, at: null }), "It is being sent.");
+    return [
+      { label: "Change", icon: "edit", run: () => changeItem(app, item) },
+      item.Kind === "message" && !hasLostPlace(item) && { label: "Send now", icon: "send", run: sendNow },
+      item.Message && { label: "Copy text", icon: "copy", run: copy },
+      { label: "Delete", icon: "trash", danger: true, run: () => this.#remove(item) },
+    ];
+  }
+
+  /** The message that a reminder is about. It is read with the rights of this moment. @param {string} room @param {number} id */
+  #quote(room, id) {
+    const [{ store, linked }, place] = [this.#app, { room, id, href: permalink(room, id) }];
+    linked.want(place);
+    const [message, where] = [linked.get(place), (roomOf(store, room).direct ? "" : "#") + titleOf(store, room)];
+    if (message) return linkedView({ ...place, message, where }, 0);
+    if (linked.isGone(place)) return html`<p class="help">The message was deleted, or you can no longer read it.</p>`;
+    return html`<p><a href=${place.href}>A message in <bdi>${where}</bdi></a></p>`;
+  }
+
+  /** @param {Item} item */
+  #row(item) {
+    const { store } = this.#app;
+    const { At, Kind, Message, RoomName = "", SavedID, ReplyTo, Files = [], ErrorDetail } = item;
+    const [room, when] = [html`<bdi>${titleOf(store, RoomName)}</bdi>`, whenText(new Date(At))];
+    return html`<li><div>
+      <strong class="place">
+        ${Kind === "message" ? [roomIcon(store, roomOf(store, RoomName)), ReplyTo && "Reply in ", room] : [icon("bell"), "Reminder"]}
+        ${ErrorDetail && html`<span class="tag bad">Not sent</span>`}
+        <time datetime=${At}>${when}</time>
+      </strong>
+      ${SavedID && this.#quote(RoomName, SavedID)}
+      <p dir="auto">${excerpt({ Message }, 200)}</p>
+      ${Files.length > 0 && html`<small>${Files.map(shownName).join(", ")}</small>`}
+      ${ErrorDetail && html`<small><span class="form-error">${ErrorDetail}</span></small>`}
+    </div>${rowMenu(`the ${Kind} of ${when}`, false, () => this.#actions(item))}</li>`;
+  }
+
+  /** @param {unknown} empty Shown in place of no rows. */
+  view(empty) {
+    const [{ items }, error] = [this, this.#error];
+    return html`
+      <div id="scheduled-status" role="status">
+        ${error && html`<p class="status-line bad">${error} <button type="button" @click=${this.#load}>Try again</button></p>`}
+        ${!items && !error && html`<p class="status-line">Loading…</p>`}
+      </div>
+      ${items?.length === 0 && empty}
+      <ul class="later-list scheduled">${keyed(items?.slice(0, SHOWN_MAX) ?? [], (/** @type {Item} */ { ID }) => ID, this.#row.bind(this))}</ul>
+      ${items && items.length > SHOWN_MAX && html`<p class="status-line">These are the next ${SHOWN_MAX} of ${items.length.toLocaleString()}.</p>`}
+      <button id="new-reminder" type="button" aria-haspopup="dialog" @click=${() => remindOfNote(this.#app, "")}>${icon("plus")}New reminder</button>`;
+  }
+}
