@@ -593,6 +593,8 @@ export type File = {
   Height?: number;
   Preview?: string;
   PreviewSize?: number;
+  Thumbnail?: string;
+  ThumbnailSize?: number;
 };
 
 export type Found = {
@@ -1122,6 +1124,7 @@ export type Pictures = {
   Logo: string | null;
   Avatars: Record<string, string>;
   MaxUpload: number;
+  Thumbnails?: boolean;
 };
 
 export type PicturesChangedFrame = {

@@ -21,7 +21,7 @@ from raftchat.chat.commands import KIND_MEMBERSHIP, KIND_NOOP, KIND_POST, Comman
 from raftchat.chat.conversation.commands import pin
 from raftchat.chat.feature_level import FIRST, KNOWN, raise_level
 from raftchat.chat.files import commands as files
-from raftchat.chat.files.attachments import attachment
+from raftchat.chat.files.attachments import THUMBNAIL_LEVEL, attachment
 from raftchat.chat.hooks import commands as hooks
 from raftchat.chat.messages import leftovers, saved
 from raftchat.chat.messages.message import GUEST_LEVEL, MEMBERS_LEVEL, encode_post
@@ -146,6 +146,8 @@ class FullStory(Story):
     def _members(self):
         pick, level, message = self.random.choice, self.state.level, self._message()
         file = attachment(pick("123") * 64, TEXT, 10) | pick(({}, {"Preview": "4" * 64, "PreviewSize": 3}))
+        if "Preview" in file and level >= THUMBNAIL_LEVEL:
+            file |= {"Thumbnail": "5" * 64, "ThumbnailSize": 2}
         reply = {"ReplyTo": message, "Thread": self.state.conversation.root_of(self.key, message)}
         hook = {"Hook": {"ID": self._one_of(self.state.hooks.by_id)}}
         options = [reply, {"Mentions": [self._name(self.other)]}, {"Files": [file]}, hook] * (level >= MEMBERS_LEVEL)

@@ -218,3 +218,17 @@ def test_copies_of_a_running_node_restore_with_their_files(new_cluster: Callable
     with pytest.raises(CorruptFile, match="--up-to-fault"):
         restored(copy)
     assert len(restored(copy, up_to_fault=True).lost_files) == len(stored(node)) == 2
+
+
+def test_ten_photos_with_previews_and_thumbnails_reach_all_nodes_and_a_backup(
+    three_nodes: Cluster, tmp_path: Path
+) -> None:
+    with Person(leader := three_nodes.leader()) as person:
+        members = "Hash", "Preview", "Thumbnail"
+        photos = [{name: person.upload(f"{name} {n}".encode())["Hash"] for name in members} for n in range(10)]
+        person.post("/rooms/photos", json={"User": "ada", "Files": photos}).raise_for_status()
+    digests = {digest for photo in photos for digest in photo.values()}
+    wait_for("all copies", lambda: all(stored(node) == digests for node in three_nodes))
+    leader.stop()
+    backup(leader.data_dir, str(tmp_path / "copy"))
+    assert set(FileStore(str(tmp_path / "copy")).hashes()) == digests

@@ -7,7 +7,10 @@ from dataclasses import KW_ONLY, astuple, dataclass, field
 from datetime import datetime
 from typing import Any
 
-_FILE_MEMBERS = ("Hash", "Name", "Type", "Size", "Alt", "Width", "Height", "Preview", "PreviewSize")
+_FILE_MEMBERS = (
+    *("Hash", "Name", "Type", "Size", "Alt", "Width", "Height"),
+    *("Preview", "PreviewSize", "Thumbnail", "ThumbnailSize"),
+)
 
 Layout = Sequence[Mapping[str, Any]]
 """Blocks with buttons, menus and fields, as the API's JSON."""
@@ -28,6 +31,9 @@ class File:
     preview: str | None = None
     """The hash of a smaller picture."""
     preview_size_bytes: int | None = None
+    thumbnail: str | None = None
+    """The hash of a picture of about 20 KB, for lists of messages."""
+    thumbnail_size_bytes: int | None = None
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> File:

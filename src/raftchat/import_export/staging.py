@@ -17,7 +17,7 @@ from typing import Any, TypeVar
 import orjson
 
 from raftchat.chat.errors import Refused
-from raftchat.chat.files.attachments import SIGNATURE_BYTES, attachment, chosen_by_client, picture_type
+from raftchat.chat.files.attachments import RENDITIONS, SIGNATURE_BYTES, attachment, chosen_by_client, picture_type
 from raftchat.datadir.file_store import FileStore
 from raftchat.import_export.model import (
     DELETED,
@@ -141,7 +141,7 @@ class Staging:
         return None
 
     def _file(self, source: int, reader: Reader, given: dict[str, Any], where: str) -> dict[str, Any]:
-        """Store a file and its preview. Returns it as it is served, or with `Missing`; either keeps its `ID`."""
+        """Store a file and its renditions. Returns it as it is served, or with `Missing`; either keeps its `ID`."""
         found = given.get("Missing") or self._stored(source, reader, given["Path"], given.get("ID"))
         if isinstance(found, str) or given.get("Hash", found[0]) != found[0]:
             why = found if isinstance(found, str) else "its bytes have changed"
@@ -152,8 +152,9 @@ class Staging:
                 file |= chosen_by_client({"Hash": found[0], name: given.get(name)})
             except Refused:
                 self._add(source, reader, Loss(f"invalid {name} of a file", f"{given['Name']} in {where}"))
-        if given.get("PreviewPath") and type(preview := self._stored(source, reader, given["PreviewPath"])) is tuple:
-            file["Preview"], file["PreviewSize"] = preview
+        for name in RENDITIONS:
+            if (path := given.get(f"{name}Path")) and type(smaller := self._stored(source, reader, path)) is tuple:
+                file[name], file[f"{name}Size"] = smaller
         return file | {"ID": given.get("ID")}
 
     def _stored(self, source: int, reader: Reader, path: str, id: str | None = None) -> tuple[str, int] | str:

@@ -26,7 +26,7 @@ import threading
 from collections.abc import Callable, Sequence
 from typing import IO, Any, Protocol
 
-from raftchat.chat.files.attachments import ATTACHMENTS_MAX, is_digest, is_size
+from raftchat.chat.files.attachments import DIGESTS_MAX, is_digest, is_size
 from raftchat.ipc.file_requests import PIECE_MAX_BYTES, Holding
 from raftchat.peers.blocking_connection import READ_SIZE_BYTES, PeerStream
 from raftchat.peers.handshake import HandshakeFailed, Welcome
@@ -127,7 +127,7 @@ class FileServer:
     def _answer(self, welcome: Welcome, stream: socket.socket | TlsSocket, request: dict[str, Any]) -> None:
         mac = welcome.session.accepted if welcome.session is not None else None
         match request:
-            case {"Want": "keep", "Hashes": [*each]} if len(each) <= 2 * ATTACHMENTS_MAX and all(map(is_digest, each)):
+            case {"Want": "keep", "Hashes": [*each]} if len(each) <= DIGESTS_MAX and all(map(is_digest, each)):
                 stream.sendall(frame({"Holding": self._holder.keep(each, welcome.peer)}, mac))
             case {"Want": "check", "Hash": digest} if is_digest(digest):
                 stream.sendall(frame({}, mac))

@@ -11,7 +11,14 @@ from typing import Any
 from raftchat.chat.errors import Refused
 
 ATTACHMENTS_MAX = 10
-"""Files of one message, without their previews."""
+"""Files of one message, without their previews and thumbnails."""
+RENDITIONS = ("Preview", "Thumbnail")
+"""The members that name a smaller picture of a file. Its size is in `PreviewSize` or `ThumbnailSize`."""
+THUMBNAIL_LEVEL = 5
+DIGESTS_MAX = ATTACHMENTS_MAX * (1 + len(RENDITIONS))
+"""All that one message keeps on disk."""
+EXPORTED_PATHS = {"Hash": "Path"} | {name: f"{name}Path" for name in RENDITIONS}
+"""For each member with a digest, the member in which an export names the copy."""
 NAME_MAX_BYTES = 255
 ALT_MAX_BYTES = 1000
 PIXELS_MAX = 1_000_000
@@ -102,6 +109,8 @@ def chosen_by_client(given: Any) -> Attachment:
     chosen = {name: given[name] for name in names if given.get(name) not in (None, "")}
     if not is_digest(chosen.get("Hash")) or not is_digest(chosen.get("Preview", chosen["Hash"])):
         raise Refused("files_invalid", "Hash and Preview must be a SHA-256 in 64 lower-case hexadecimal digits.")
+    if is_digest(given.get("Thumbnail")):  # Anything else is a program's own member, which version 0.4 ignored.
+        chosen["Thumbnail"] = given["Thumbnail"]
     if "Name" in chosen:
         chosen["Name"] = checked_name(chosen["Name"])
     if type(alt := chosen.get("Alt", "")) is not str or len(alt.encode()) > ALT_MAX_BYTES:
@@ -113,12 +122,12 @@ def chosen_by_client(given: Any) -> Attachment:
 
 
 def sizes_of(attachments: list[Any]) -> dict[str, int]:
-    """Digest → size of a message's files and previews. Raises ValueError for a malformed element."""
+    """Digest → size of a message's files and their renditions. Raises ValueError for a malformed element."""
     sizes = {}
     for each in attachments:
         if type(each) is not dict:
             raise ValueError("each file must be a JSON object")
-        for digest, size in [("Hash", "Size"), *([("Preview", "PreviewSize")] if "Preview" in each else [])]:
+        for digest, size in [("Hash", "Size"), *((name, f"{name}Size") for name in RENDITIONS if name in each)]:
             if not is_digest(each.get(digest)) or not is_size(each.get(size)):
                 raise ValueError(f"each file must have a valid {digest} and {size}")
             sizes[each[digest]] = each[size]

@@ -26,7 +26,7 @@ from raftchat.chat.events import (
     TeamExported,
     VacuumMessages,
 )
-from raftchat.chat.files.attachments import sizes_of
+from raftchat.chat.files.attachments import EXPORTED_PATHS, sizes_of
 from raftchat.chat.files.commands import KIND_PICTURE, KIND_UPLOAD, LEVEL, LOGO, NoteUpload, SetPicture
 from raftchat.chat.files.references import References
 from raftchat.chat.files.uploads import GUESTS, WAITING_MAX, Upload, Uploads
@@ -243,7 +243,7 @@ class Files(TablePart):
     def _export_files(self, state: ChatState, exported: MessageExported) -> None:
         for file in exported.line.get("Files", ()):
             what = f"{file['Name']} in {exported.key.decode()}, message {exported.id}"
-            for digest, path in (("Hash", "Path"), ("Preview", "PreviewPath")):
+            for digest, path in EXPORTED_PATHS.items():
                 if digest in file and self.references.shows(exported.key, exported.id, file[digest]):
                     file[path] = exported.copy_file(file[digest], what)
 

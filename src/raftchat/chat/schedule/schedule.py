@@ -28,7 +28,7 @@ from raftchat.chat.events import (
     Restored,
     RoomRemoved,
 )
-from raftchat.chat.files.attachments import sizes_of
+from raftchat.chat.files.attachments import EXPORTED_PATHS, sizes_of
 from raftchat.chat.journal import Journal
 from raftchat.chat.keyspaces import Space
 from raftchat.chat.messages.saved import SavedChanged
@@ -242,7 +242,7 @@ class Schedule(TablePart):
             if item.failure:
                 line["Told"] = bool(item.is_told)
             for file in line.get("Files", ()):
-                for digest, path in (("Hash", "Path"), ("Preview", "PreviewPath")):
+                for digest, path in EXPORTED_PATHS.items():
                     if digest in file:
                         file[path] = exported.copy_file(file[digest], f"{file['Name']} of scheduled message {item.id}")
 

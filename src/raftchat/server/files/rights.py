@@ -7,7 +7,7 @@ from functools import partial
 from itertools import islice
 
 from raftchat.chat.accounts.accounts import Session
-from raftchat.chat.files.attachments import BINARY, Attachment
+from raftchat.chat.files.attachments import BINARY, RENDITIONS, Attachment
 from raftchat.chat.files.uploads import GUESTS
 from raftchat.server.http.problems import unreadable
 from raftchat.server.services.services import Services
@@ -58,5 +58,5 @@ def _in_messages(services: Services, session: Session | None, digest: str) -> It
             for file in fields.get("Files", ()):
                 if file["Hash"] == digest:
                     yield {name: file[name] for name in ("Hash", "Name", "Type", "Size")}
-                elif file.get("Preview") == digest:
-                    yield {"Hash": digest, "Name": "preview", "Type": BINARY, "Size": file["PreviewSize"]}
+                elif kind := next((name for name in RENDITIONS if file.get(name) == digest), None):
+                    yield {"Hash": digest, "Name": kind.lower(), "Type": BINARY, "Size": file[f"{kind}Size"]}

@@ -21,12 +21,14 @@ FILE = api.shape(
     Height=_PIXELS,
     Preview=HASH | {"description": "The hash of a smaller picture that the client uploaded, too."},
     PreviewSize=_SIZE,
+    Thumbnail=HASH | {"description": "Like `Preview`, but of about 20 KB, for lists of messages."},
+    ThumbnailSize=_SIZE,
 )
 GIVEN_FILES: Json = {
     "description": (
         f"An array of at most {ATTACHMENTS_MAX} files that the account uploaded within a day, or may read. Each is a"
-        " hash, or an object with `Hash` and any of `Name`, `Alt`, `Width`, `Height`, `Preview`. With files, `Message`"
-        " may be empty or missing. A value without any hash is ignored."
+        " hash, or an object with `Hash` and any of `Name`, `Alt`, `Width`, `Height`, `Preview`, `Thumbnail`."
+        " With files, `Message` may be empty or missing. A value without any hash is ignored."
     )
 }
 FORM: Json = {

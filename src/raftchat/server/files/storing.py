@@ -8,7 +8,15 @@ from typing import Any
 from raftchat.chat import keyspaces
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.errors import Refused
-from raftchat.chat.files.attachments import ATTACHMENTS_MAX, Attachment, chosen_by_client, is_digest, sizes_of
+from raftchat.chat.files.attachments import (
+    ATTACHMENTS_MAX,
+    RENDITIONS,
+    THUMBNAIL_LEVEL,
+    Attachment,
+    chosen_by_client,
+    is_digest,
+    sizes_of,
+)
 from raftchat.chat.files.commands import LEVEL
 from raftchat.chat.files.references import REFERENCES_MAX
 from raftchat.chat.files.uploads import GUESTS
@@ -30,7 +38,8 @@ async def named_files(services: Services, session: Session | None, key: bytes, g
     """The `Files` of a post to the room `key`, once a majority has promised to keep them. Raises Problem."""
     if len(given) > ATTACHMENTS_MAX:
         raise Problem("files_too_many", f"A message has at most {ATTACHMENTS_MAX} files.", kind="invalid_body")
-    await services.require_level(LEVEL)
+    has_thumbnail = any(type(each) is dict and is_digest(each.get("Thumbnail")) for each in given)
+    await services.require_level(THUMBNAIL_LEVEL if has_thumbnail else LEVEL)
     try:
         files = [_resolved(services, session, chosen_by_client(each)) for each in given]
     except Refused as refused:
@@ -47,8 +56,8 @@ def _resolved(services: Services, session: Session | None, chosen: Attachment) -
             raise Problem("file_unknown")
         return file
 
-    preview = {"PreviewSize": find(chosen["Preview"])["Size"]} if "Preview" in chosen else {}
-    return find(chosen["Hash"]) | chosen | preview
+    sizes = {f"{name}Size": find(chosen[name])["Size"] for name in RENDITIONS if name in chosen}
+    return find(chosen["Hash"]) | chosen | sizes
 
 
 def require_file_limits(services: Services, key: bytes, files: list[Attachment]) -> None:

@@ -8,7 +8,7 @@ from contextlib import asynccontextmanager
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.files.attachments import UNNAMED, picture_type
+from raftchat.chat.files.attachments import THUMBNAIL_LEVEL, UNNAMED, picture_type
 from raftchat.chat.files.commands import LOGO, remove_picture, set_picture
 from raftchat.config import Config
 from raftchat.server.access.administration import Manager, cluster_manager
@@ -26,7 +26,7 @@ from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.query import user_of_segment
-from raftchat.server.routes.request import own_session, settle_read
+from raftchat.server.routes.request import own_session, query_of, settle_read
 from raftchat.server.services.services import Services
 from raftchat.units import format_size
 
@@ -46,10 +46,14 @@ def formats(config: Config) -> str:
     answers=api.answer(api.ref("Pictures")),
     errors=(400, 401, 503),
     description="`GET /files/{hash}/{name}` serves them, under any name.",
-    parameters=api.CONSISTENCY,
+    parameters=[api.flag("limits", "`true`: adds `Thumbnails`, and leaves `Avatars` empty."), *api.CONSISTENCY],
 )
 async def _get_pictures(services: Services, request: Request) -> Response:
     await settle_read(services, request)
+    if query_of(services, request).flag("limits"):
+        state = services.replica.state
+        limits = {"MaxUpload": services.config.upload_max_bytes, "Thumbnails": state.level >= THUMBNAIL_LEVEL}
+        return json_response(services, {"Logo": state.files.logo, "Avatars": {}, **limits})
     return json_response(services, PictureFeed.of(services).body(services.visibility.people(session_of(request.scope))))
 
 
@@ -183,4 +187,5 @@ def _schemas(config: Config) -> Json:
         "Avatars": {"type": "object", "additionalProperties": HASH, "description": "By the account's name."},
         "MaxUpload": {"type": "integer", "description": "`--max-upload` of this node, in bytes."},
     }
-    return {"Pictures": api.shape(members)}
+    thumbnails = {"type": "boolean", "description": "Whether a file may have a `Thumbnail`: not during an upgrade."}
+    return {"Pictures": api.shape(members, Thumbnails=thumbnails)}
