@@ -14,7 +14,7 @@ from tests.chat.full_story import FullStory
 ENTRIES = 1000
 
 if __name__ == "__main__":
-    for seed in range(int(sys.argv[1])):
+    for seed in map(int, sys.argv[1:]):
         story, rows = FullStory(seed), []
         for index, time_ms, kind, key, value in story.entries(ENTRIES):
             advance(story.state, story.log, index, index)

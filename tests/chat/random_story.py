@@ -202,9 +202,9 @@ class Story:
         ]
 
 
-def stories(seeds: int) -> list[str]:
-    return [line for seed in range(seeds) for line in Story(seed).lines()]
+def stories(seeds) -> list[str]:
+    return [line for seed in seeds for line in Story(seed).lines()]
 
 
 if __name__ == "__main__":
-    print("\n".join(stories(int(sys.argv[1]))))
+    print("\n".join(stories(map(int, sys.argv[1:]))))

@@ -7,6 +7,7 @@ import os
 import shutil
 import subprocess
 import sys
+from itertools import pairwise
 
 import pytest
 
@@ -25,21 +26,27 @@ def printed_by_the_release(module, seeds, directory):
     subprocess.run(["tar", "-x", "-C", directory], input=archive, check=True)
     (directory / "tests/__init__.py").touch()
     shutil.copy(ROOT / f"tests/chat/{module}.py", directory / "tests/chat")
-    command = [sys.executable, "-m", f"tests.chat.{module}", str(seeds)]
+    command = [sys.executable, "-m", f"tests.chat.{module}", *map(str, seeds)]
     environment = os.environ | {"PYTHONPATH": str(LATEST.build())}
     return subprocess.check_output(command, cwd=directory, env=environment, text=True).rstrip("\n").split("\n")
 
 
-@pytest.mark.parametrize("seeds", [5, pytest.param(100, marks=pytest.mark.deep)])
+def in_batches(*ends):
+    """Run a test with the seeds up to each end, so that no run nears the timeout. All but the first are deep."""
+    deep = [pytest.param(range(*bounds), marks=pytest.mark.deep) for bounds in pairwise(ends)]
+    return pytest.mark.parametrize("seeds", [range(ends[0]), *deep], ids=map(str, ends))
+
+
+@in_batches(5, 25, 50, 75, 100)
 def test_each_entry_gives_the_released_bytes_refusal_and_hash(seeds, tmp_path):
     for line, theirs in zip(stories(seeds), printed_by_the_release("random_story", seeds, tmp_path), strict=True):
         assert line == theirs
 
 
-@pytest.mark.parametrize("seeds", [15, pytest.param(40, marks=pytest.mark.deep)])
+@in_batches(15, 30, 45)
 def test_replaying_the_last_releases_log_gives_the_same_refusals_and_state_hashes(seeds, tmp_path):
     applied = set()
-    for seed, line in enumerate(printed_by_the_release("print_story", seeds, tmp_path)):
+    for seed, line in zip(seeds, printed_by_the_release("print_story", seeds, tmp_path), strict=True):
         log, state = MemoryLog(), ChatState()
         for kind, key, value, time_ms, refusal, state_hash in json.loads(line):
             index = log.append(kind, bytes.fromhex(key), bytes.fromhex(value), time_ms)
