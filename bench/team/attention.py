@@ -28,6 +28,8 @@ PUSHES = f"@all to a phone each, and {POSTS} posts"
 
 
 async def attention(team: Team, certificate: Certificate) -> Rows:
+    # `@all` reaches only those who have joined, and nobody joins a room that appears after their first read mark.
+    await team.pages[0].post("general", TEXT)
     await team.measure_idle(2)
     for suffix, threads in (TENTH, range(THREADS // 10)), ("", range(THREADS // 10, THREADS)):
         await _add_history(team, threads)
