@@ -30,6 +30,7 @@ REFUSING = {
     "team.emoji.EMOJI_MAX": "emoji of the team",
     "schedule.schedule.OWN_MAX": "scheduled messages and reminders of one account",
     "rooms.my_rooms.CREATED_MAX": "public rooms that were created in the web client or with `Create`",
+    "rooms.sections.SECTIONS_MAX": "sections of one account",
     "rooms.access.MADE_MAX": "private rooms that one account made",
     "rooms.direct.OPENED_MAX": "direct rooms that one account opened",
     "rooms.direct.PEOPLE_MAX": "people in a direct room",
@@ -61,6 +62,7 @@ NEWEST = {
 SIZES = {
     "team.calls.TEMPLATE_MAX_CHARACTERS": "characters of the meeting service's URL",
     "rooms.settings.TITLE_MAX_CHARACTERS": "characters of a room's title",
+    "rooms.sections.NAME_MAX_CHARACTERS": "characters of a section's name",
     "conversation.mentions.MENTIONS_MAX_BYTES": "bytes of the names that one message mentions through groups",
     "rooms.topics.TOPIC_MAX_BYTES": "bytes of a topic",
     "accounts.profile_texts.DISPLAY_NAME_MAX": "characters of a display name",

@@ -17,6 +17,8 @@ import { mountPeople } from "./people/index.js";
 import { mountPush } from "./push/index.js";
 import { mountRoom } from "./room/index.js";
 import { followAddress } from "./route.js";
+import { mountSearch } from "./search/index.js";
+import { mountSections } from "./sections/index.js";
 import { mountSettings } from "./settings/index.js";
 import { mountSignOn } from "./sign-on/index.js";
 import { attention } from "./state/attention.js";
@@ -58,6 +60,8 @@ mountFactors(app);
 mountInbox(app);
 mountLater(app);
 mountPush(app);
+mountSearch(app);
+mountSections(app);
 mountSettings(app);
 mountSignOn(app, base, settings.SignOn);
 

@@ -79,6 +79,9 @@ export type Feeds = {
   scheduled: {
     Schedule: ScheduleFrame;
   };
+  sections: {
+    Sections: SectionsFrame;
+  };
 };
 
 /** By method, and by path with `{}` for each parameter. `null`: the answer has no body. */
@@ -90,6 +93,7 @@ export type Answers = {
     "me/passkeys/{}": null;
     "me/saved/{}/{}": null;
     "me/scheduled/{}": null;
+    "me/sections/{}": null;
     "me/sessions": null;
     "me/sessions/{}": null;
     "me/totp": null;
@@ -135,6 +139,7 @@ export type Answers = {
     "me/saved": Found[];
     "me/saved/{}": number[];
     "me/scheduled": Scheduled[];
+    "me/sections": Section[];
     "me/sessions": ListedSession[];
     "me/settings": OwnSettings;
     "me/sign-on": OwnSignOn;
@@ -187,6 +192,7 @@ export type Answers = {
   };
   PATCH: {
     "me/scheduled/{}": null;
+    "me/sections/{}": null;
     "rooms/{}/messages/{}": Edited;
     "team/bots/{}": Bot;
   };
@@ -972,6 +978,7 @@ export type MyRoom = {
   Starred: boolean;
   Notify: "all" | "mentions" | "nothing";
   ReadID: number;
+  Section?: string;
   Unread: number;
   Mentions: number;
   Direct: string[] | null;
@@ -1394,6 +1401,21 @@ export type Scheduled = {
   Source?: string;
   Error?: string;
   ErrorDetail?: string;
+};
+
+export type Section = {
+  ID: number;
+  Name: string;
+  Collapsed: boolean;
+  Rooms: string[];
+};
+
+export type SectionsFrame = {
+  Sections: SectionsVersion;
+};
+
+export type SectionsVersion = {
+  Version: string;
 };
 
 export type Session = {

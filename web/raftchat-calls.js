@@ -144,6 +144,22 @@ export class Calls {
     return this.#postOnce(`${roomPath(room)}/calls`, randomKey());
   }
 
+  // ---- sections; `setMyRoom` with `Section` creates and fills them
+
+  sections() {
+    return this.#call("GET", "me/sections");
+  }
+
+  /** What is missing stays. @param {{ id: number, name?: string, collapsed?: boolean }} change */
+  changeSection({ id, name, collapsed }) {
+    return this.#call("PATCH", `me/sections/${numeric(id)}`, { Name: name, Collapsed: collapsed });
+  }
+
+  /** @param {number} id */
+  deleteSection(id) {
+    return this.#call("DELETE", `me/sections/${numeric(id)}`);
+  }
+
   // ---- slash commands
 
   /** @param {string} room */

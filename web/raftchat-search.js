@@ -1,6 +1,9 @@
 // What raftchat.js needs for searching: the query of a page, its answer, and the marked parts of a result.
 
-export const pageQuery = ({ limit, before }) => ({ ...(limit && { limit }), ...(before && { before }) });
+import { Problem } from "./raftchat-request.js";
+
+export const pageQuery = ({ limit, before, after = 0, order = "" }) =>
+  ({ ...(limit && { limit }), ...(before && { before }), ...(after && { after }), ...(order && { order }) });
 
 // Dates in a search mean days of the local time zone. Today's offset is for nodes that do not know the zone.
 export const searchQuery = (q, page) => ({
@@ -10,9 +13,14 @@ export const searchQuery = (q, page) => ({
   ...pageQuery(page),
 });
 
-export async function resultPage(response) {
-  const before = /[?&]before=(\d+)/.exec(response.headers.get("Link") ?? "");
-  return { results: await response.json(), next: before && Number(before[1]) };
+export async function resultPage(response, order = "") {
+  const [link, results] = [response.headers.get("Link") ?? "", await response.json()];
+  const next = (order === "oldest" ? /[?&]after=(\d+)/ : /[?&]before=(\d+)/).exec(link);
+  // Nodes before 0.5.0 ignore the order.
+  if (order === "oldest" && ((link && !next) || results[0]?.Post.ID > results[1]?.Post.ID)) {
+    throw new Problem("This server cannot show the oldest results first until it is upgraded.");
+  }
+  return { results, next: next && Number(next[1]) };
 }
 
 // A result's text as [{ text, marked }]. Marks count code points, which JavaScript's strings do not.

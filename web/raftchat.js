@@ -291,14 +291,14 @@ export class RaftChat extends Calls {
   }
 
   // { results: [{ RoomName, Post, Marks }], next }, newest first. page: limit, and before: an earlier answer's `next`,
-  // which is null at the end. Throws Problem.
+  // which is null at the end. With order: "oldest", pass `next` as `after`. Throws Problem.
   async search(q, page = {}) {
-    return resultPage(await this.#open("search", searchQuery(q, page)));
+    return resultPage(await this.#open("search", searchQuery(q, page)), page.order);
   }
 
   // Like `search`, for the messages that mention the account.
   async mentions(page = {}) {
-    return resultPage(await this.request("me/mentions", pageQuery(page)));
+    return resultPage(await this.request("me/mentions", pageQuery(page)), page.order);
   }
 
   // The ID of the room's first message at or after a Date, or else of its last one. null: it has none.

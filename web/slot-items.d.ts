@@ -32,6 +32,11 @@ export type PageEntry = {
   { create(draw: () => void): Page } | { load(draw: () => void): Promise<Page> }
 );
 
+/** Its `rooms` leave their usual sections, unless they are starred. `buttons` stand beside its title. */
+export type SidebarSection = { id: string; title: string; rooms: string[]; isCollapsed: boolean; toggle(): unknown; buttons: unknown };
+
+export type Search = { text: string; chips: import("./frame/chips.js").Chip[] };
+
 /** A message in a timeline. An ephemeral one has an `offer` in place of an ID. */
 export type Placed = {
   timeline: { room: string };

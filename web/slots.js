@@ -37,11 +37,15 @@ class Slot {
 export const slots = {
   /** @type {Slot<import("./slot-items.js").PageEntry>} The pages that are not rooms, the sections of settings included. */
   pages: new Slot(),
+  /** @type {Slot<(search: import("./slot-items.js").Search) => void>} Shows all results of the quick switcher's search. */
+  searchPages: new Slot(),
 
   // The sidebar. `store.changed("sidebar")` draws it again.
 
   /** @type {Slot<() => View>} Above the rooms, for an account. */
   sidebarEntries: new Slot(),
+  /** @type {Slot<() => import("./slot-items.js").SidebarSection[]>} Between "Starred" and "Rooms". */
+  sidebarSections: new Slot(),
   /** @type {Slot<() => View>} Below the rooms. Only the first one is shown. */
   sidebarOffers: new Slot(),
   /** @type {Slot<() => View>} Below the account's name. */

@@ -4,7 +4,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.support.browser.page import enter, log_in, open_main_menu, open_page, open_room, visit, visit_as
-from tests.support.nodes.people import register
+from tests.support.nodes.people import device, register
 from tests.support.waiting import wait_for
 from tests.support.web_layers import features
 
@@ -18,6 +18,8 @@ SIGNS = {
     "inbox": "#to-inbox",
     "later": "#to-later",
     "push": "#pause",
+    "search": "#search-page",
+    "sections": "[id^=section-own]",
     "settings": "#profile-page",
     "sign-on": "#sign-on-page",
 }
@@ -28,6 +30,8 @@ def test_page_works_without_each_feature_and_without_all(new_context, node):
     lines = features()
     assert lines.keys() == SIGNS.keys()
     register(node, "ada", Role="admin")
+    node.must_post("general", "hello")
+    device(node, "ada")("PUT", "/me/rooms/general", Section="Work")
     page = visit(new_context().pages[0], node)
     address = page.evaluate("document.querySelector('script[type=module]').src")
     whole, removed = page.request.get(address).text(), []
@@ -44,6 +48,7 @@ def test_page_works_without_each_feature_and_without_all(new_context, node):
             log_in(page, node, "ada")
         open_room(page, "general")
         expect(page.locator("#to-people")).to_be_visible()
+        expect(page.locator(SIGNS["sections"])).to_have_count(int("sections" not in removed))
         assert [name for name, sign in SIGNS.items() if not page.locator(sign).count()] == removed
         enter(page, text := f"without {' '.join(removed)}.")
         row = page.locator(".message[data-id]", has_text=text)
@@ -89,6 +94,10 @@ def test_dialogs_and_pages_open_after_a_failover_without_a_service_worker(new_co
     for name, text in {"cluster": "2 of 3", "people": "ada", "profile": "Edit profile", "account": "Log out"}.items():
         open_page(page, name)
         expect(page.locator(f"#{name}-page")).to_contain_text(text)
+    page.click("#switch")
+    page.fill("#switcher-name", "hello")
+    page.get_by_role("option", name="Show all results").click()
+    expect(page.locator("#search-results mark")).to_have_text(["hello"])
 
 
 def test_dialog_that_cannot_be_loaded_says_so_and_opens_at_the_next_try(page):

@@ -213,18 +213,18 @@ def test_a_phone_shows_direct_messages_first_and_what_is_unread_below(new_contex
     show_sidebar(page)
     expect(page.locator("#rooms h2")).to_have_text(["Direct messages", "Rooms"])
     expect(page.locator("#rooms a").first).to_have_text("Ben1")
-    expect(page.locator("#unread-below")).to_be_visible()
+    expect(page.locator("#out-of-view .name")).to_have_text(["room-19"])
     assert_accessible(page)
-    page.tap("#unread-below")
+    room_link(page, "room-19").scroll_into_view_if_needed()
     expect(room_link(page, "room-19")).to_be_in_viewport()
-    expect(page.locator("#unread-below")).to_be_hidden()
+    expect(page.locator("#out-of-view")).to_be_hidden()
 
     page.get_by_role("button", name="Rooms", exact=True).tap()
     page.reload()
     show_sidebar(page)
     expect(page.locator("#rooms .name")).to_have_text(["Ben", "general", "room-19"])
     page.get_by_role("button", name="Rooms", exact=True, expanded=False).press("Enter")
-    expect(page.locator("#rooms .name")).to_have_count(22)
+    expect(page.locator("#rooms a")).to_have_count(22)
 
 
 @pytest.mark.deep

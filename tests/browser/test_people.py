@@ -145,7 +145,7 @@ def test_search_mentions_and_dates_lead_to_their_message(new_context: NewContext
     expect(results.locator("time")).to_have_text(re.compile(r"^\d+:\d\d"))  # today's needs no date
     expect(results.locator("mark")).to_have_text(["Café", "nine"])
     expect(results.locator("p")).to_have_text("😀 the Café <i>opens</i> at nine, @Ada")
-    press(page, "Enter")
+    press(page, "ArrowDown", "Enter")
     expect(page.locator(f'.message[data-id="{wanted}"]')).to_be_in_viewport()
     press(page, "Control+k")
     expect(results).to_have_count(1)

@@ -27,7 +27,7 @@ from raftchat.chat.messages import leftovers, saved
 from raftchat.chat.messages.message import GUEST_LEVEL, MEMBERS_LEVEL, encode_post
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms import access_commands as access
-from raftchat.chat.rooms import direct, trash
+from raftchat.chat.rooms import direct, sections, trash
 from raftchat.chat.rooms.my_rooms import Mark, set_marks
 from raftchat.chat.rooms.record_rows import NOTIFY
 from raftchat.chat.rooms.settings import ChangeSettings
@@ -95,6 +95,7 @@ class FullStory(Story):
             groups += [self._health, self._trash, self._join_tokens, self._domain, self._habits, self._vacuum]
             groups += [self._schedule, self._externals, self._factors, self._answers] * 2
         groups += [self._audit] * (level >= 5)
+        groups += [self._sections] * (level >= sections.LEVEL)
         found = [each for each in random.choice(groups)() if _level_for(each) <= level]
         if not found:
             return []
@@ -135,6 +136,7 @@ class FullStory(Story):
             *state.push.of,
             *sender,
             *grouped,
+            *filter(state.sections.of, state.accounts.by_id),
             *state.externals.rooms,
             *state.factors.by_account,
         ]
@@ -205,6 +207,16 @@ class FullStory(Story):
             threads.mark_thread(key, message, self.account, pick(MAYBE), self._message()),
             *[threads.MarkThreadUnread(message, self.account, pick((0, message))).command(key)]
             * (self.state.level > 3),
+        ]
+
+    def _sections(self):
+        pick, own = self.random.choice, self.state.sections.of
+        by = pick([self.account, *filter(own, self.state.accounts.by_id)])
+        return [
+            sections.AddSection(by, pick("ab"), pick((True, False))).command(),
+            *(sections.MoveRoom(by, name).command(self.key) for name in ("", "a", TEXT)),
+            sections.ChangeSection(by, self._one_of(own(by)), pick((None, "a", "c")), pick(MAYBE)).command(),
+            sections.RemoveSection(by, self._one_of(own(by))).command(),
         ]
 
     def _private_rooms(self):

@@ -94,6 +94,8 @@ class Team:
         layout = [{"Type": "controls", "Controls": [{"Type": "datetime", "Name": "when"}]}]
         control = self.must("POST", "/rooms/hall", {"Message": "when?", "Layout": layout}, self.bot)["ID"]
         self.ids = [self.message, answer, later, control, self.hook["ID"]]
+        self.must("PUT", "/me/rooms/hall", {"Section": "Work"})
+        self.ids.append(self.must("GET", "/me/sections")[0]["ID"])
         bob = token_of(self.node, "bob")
         self.sockets = [
             self.socket(token, compact=compact) for token in (self.ada, bob) for compact in ("true", "false")

@@ -32,6 +32,7 @@ from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms import access_commands as access
 from raftchat.chat.rooms.direct import new_key, open_direct
 from raftchat.chat.rooms.my_rooms import Mark, create_room, set_marks
+from raftchat.chat.rooms.sections import MoveRoom
 from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.rooms.trash import TrashRoom
 from raftchat.chat.schedule.commands import Add, Content, Fail
@@ -198,6 +199,7 @@ class RandomTeam(Team):
     def _choose(self, name, id, room):
         choices = {"read_id": 1}, {"joined": True}, {"joined": False}, {"starred": True}, {"notify": "all"}
         self.mark(name, room, **self.random.choice(choices))
+        self.do(MoveRoom(id, f"section {len(room) % 2}").command(room))
 
     def _set_up(self, name, id, room):
         by_owner = room in self.state.access.rooms

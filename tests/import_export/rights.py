@@ -90,6 +90,8 @@ class _Visitor:
         for room in self._get("/me/rooms"):
             is_joined = room["Joined"] and "Invited" not in room  # That lasts only while something is unread.
             yield right("has in its list", room["Name"], (is_joined, room["Starred"], room["Notify"]))
+            yield right("has in a section", room["Name"], room.get("Section"))
+        yield from (right("has the section", each["Name"], each["Collapsed"]) for each in self._get("/me/sections"))
         yield from (right("can restore", room["Name"]) for room in self._get("/team/trash"))
         for item in self._get("/me/scheduled"):
             yield right("has a failed message for" if "Error" in item else "will post to", item["RoomName"])

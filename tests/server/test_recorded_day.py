@@ -200,6 +200,9 @@ def live(day: Day) -> None:
     last = day.ask("ada", "POST /rooms/attic", Message="dust")["ID"]
     day.ask("ada", "PUT /rooms/attic/retention", MaxMessages=1)
     day.commit(remove_room(b"attic", last))
+    day.commit(raise_level(5))
+    day.open("sections", "ada", "room=lab&sections=true")
+    day.ask("ada", "PUT /me/rooms/lab", Section="Projects")
 
 
 def use_a_bot(day: Day) -> None:

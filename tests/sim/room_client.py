@@ -14,7 +14,7 @@ from raftchat.chat.accounts.profiles import set_profile
 from raftchat.chat.attention.push import WARNING_LEVEL, AddDevice, WarnDevices
 from raftchat.chat.commands import Command
 from raftchat.chat.messages.saved import save
-from raftchat.chat.rooms import settings
+from raftchat.chat.rooms import sections, settings
 from raftchat.chat.rooms.direct import open_direct
 from raftchat.chat.rooms.my_rooms import LEVEL, Mark, create_room, set_marks
 from raftchat.chat.rooms.record_rows import NOTIFY
@@ -80,6 +80,9 @@ class RoomClient(Client):
             if random.random() < 0.3:
                 batch.append(Post(len(self.tries) + 1, record=pack(*self._of_level_4())))
                 self.tries.append(batch[-1])
+        if sessions and all(node.maintenance.state.level >= sections.LEVEL for node in simulation.up()):
+            batch.append(Post(len(self.tries) + 1, record=pack(*self._section(random.choice(sessions)[0]))))
+            self.tries.append(batch[-1])
         self._send(self._somebody(), batch)
         self._wait(batch, self._act)
 
@@ -110,6 +113,16 @@ class RoomClient(Client):
         if known and random.random() < 0.5:
             return WarnDevices([(random.choice(known), random.randrange(3))]).command()
         return AddDevice(f"endpoint-{random.randrange(3)}", "key", "secret", "page", session=session).command()
+
+    def _section(self, account: int) -> Command:
+        random = self._random
+        known = [id for node in self._simulation.up() for id in node.maintenance.state.sections.of(account)]
+        if not known or random.random() < 0.6:
+            return sections.MoveRoom(account, random.choice(("", "a", "b"))).command(self._room().encode())
+        id = random.choice(known)
+        return random.choice(
+            (sections.ChangeSection(account, id, "b", True), sections.RemoveSection(account, id))
+        ).command()
 
     def _social(self) -> Command:
         random, accounts = self._random, self._simulation.account_client.accounts

@@ -41,6 +41,7 @@ from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.rooms.direct import open_direct
 from raftchat.chat.rooms.my_rooms import Mark, create_room, set_marks
 from raftchat.chat.rooms.rooms import RichPost
+from raftchat.chat.rooms.sections import AddSection
 from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.rooms.topics import set_topic
 from raftchat.chat.rooms.trash import Trashed, TrashRoom
@@ -122,6 +123,7 @@ COMMANDS += (
     accounts.register("ext", "hash", Role.EXTERNAL, By(9, "::1")),
     AddPasskey(9, "::1", Credential("id", "key", "localhost", ""), Challenge("nonce", 50_000), []).command(),
 )
+COMMANDS += (AddSection(9, "Projects").command(),)
 ONLY_ROWS = ["saved", "threads"]
 STATELESS = ["clock"]
 NO_BOTS = dict.fromkeys(("Bots", "BotPasses", "BotPlaces"))
@@ -219,7 +221,7 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
         ({"StatusEnds": None, "TeamEmoji": None, "Calls": None}, ["status_ends", "emoji", "calls"]),
         (
             dict.fromkeys(("Private", "Accounts", "MyRooms", "Direct", "Profiles", "ResetLinks", "SignOn", "Renewals"))
-            | dict.fromkeys(("Trash", "Groups", "Externals", "Factors", "Alerts"))
+            | dict.fromkeys(("Trash", "Groups", "Externals", "Factors", "Alerts", "Sections"))
             | NO_BOTS,
             [
                 "accounts",
@@ -239,6 +241,7 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
                 "factors",
                 "alerts",
                 "audit",
+                "sections",
             ],
         ),
         (dict.fromkeys(("Externals", "Factors", "Alerts")), ["externals", "factors", "alerts"]),

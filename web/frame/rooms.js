@@ -12,9 +12,16 @@ const UNLISTED = { unread: 0, mentions: 0, lastID: 0, role: "", joined: false, s
 export const roomOf = (store, name) => store.rooms.get(name) ?? UNLISTED;
 export const isMuted = (room) => room.notify === "nothing";
 export const hasUnread = (room) => Boolean(room.unread || room.some);
+export const isBold = (store, name) => store.threadNews.has(name) || (hasUnread(roomOf(store, name)) && !isMuted(roomOf(store, name)));
 export const roomIconName = (room) =>
   room.isNotes ? "edit" : room.direct ? "users" : room.archived ? "archive" : room.role ? "lock" : "hash";
 export const badgeText = (count, more = false) => Math.min(count, COUNT_MAX) + (more || count > COUNT_MAX ? "+" : "");
+
+// The number beside a room: its unread direct messages or mentions, with those in threads.
+export function badgeCount(store, name) {
+  const room = roomOf(store, name);
+  return (store.threadNews.get(name)?.length ?? 0) + (room.direct && !isMuted(room) ? room.unread : room.mentions);
+}
 
 // A direct room is called after the other people in it.
 export function titleOf(store, name) {
@@ -74,14 +81,16 @@ export function titleSorter(store) {
 const isKept = (name, room) => room.joined && !isUnused(name, room) && (!(room.archived || room.closed) || hasUnread(room));
 
 // The names in each section of the sidebar. The open room is listed even if it is not joined.
-export function sections(store, sorted, byActivity) {
+// own: as of `slots.sidebarSections`.
+export function sections(store, sorted, byActivity, own = []) {
   const listed = new Set();
   store.rooms.forEach((room, name) => (room.starred || isKept(name, room) || store.threadNews.has(name)) && listed.add(name));
   if (store.room && !store.timeline.refused && !store.barred && !isForeign(store, store.room)) listed.add(store.room);
-  const found = { starred: [], rooms: [], direct: [] };
+  const found = { starred: [], rooms: [], direct: [], ...Object.fromEntries(own.map(({ id }) => [id, []])) };
+  const chosen = new Map(own.flatMap(({ id, rooms }) => rooms.map((name) => [name, id])));
   for (const name of sorted(listed)) {
     const { starred, direct } = roomOf(store, name);
-    found[starred ? "starred" : direct ? "direct" : "rooms"].push(name);
+    found[starred ? "starred" : chosen.get(name) ?? (direct ? "direct" : "rooms")].push(name);
   }
   for (const section of byActivity ? Object.keys(found) : ["direct"]) {
     const dated = found[section].map((name) => ({ name, id: roomOf(store, name).lastID }));

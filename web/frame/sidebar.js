@@ -14,11 +14,11 @@ import { icon } from "../ui/icons.js";
 import { nameView, statusView } from "../ui/person-name.js";
 import { html, keyed, memo, render } from "../ui/render.js";
 import { showMainMenu, showRoomMenu } from "./menus.js";
+import { OutOfView } from "./out-of-view.js";
 import { goTo, roomIcon } from "./parts.js";
 import {
-  badgeText, describe, hasUnread, isMuted, partnerOf, roomIconName, roomOf, sections, titleOf, titleSorter,
+  badgeCount, badgeText, describe, isBold, isMuted, partnerOf, roomIconName, roomOf, sections, titleOf, titleSorter,
 } from "./rooms.js";
-import { UnreadBelow } from "./unread-below.js";
 
 const STEP = 200; // rows drawn at first, and added whenever the end of the list comes near
 const DIRECT_MAX = 8; // the latest conversations; years of them would push the rooms out of view
@@ -26,14 +26,15 @@ const DIRECT_MAX = 8; // the latest conversations; years of them would push the 
 export function mountSidebar(app) {
   const { store, session, find } = app;
   const sorted = titleSorter(store);
-  let groups = null;
+  let listed = []; // the rooms of all sections below the direct messages
   let names = []; // of all sections, from top to bottom
   let limit = STEP;
   let drafts = roomsWithDraft(store.owner);
   let visited = ""; // the room whose row had the focus last
   let showsAllDirect = false;
   const folded = new Set(read("rooms.folded", []));
-  const below = new UnreadBelow(() => drawSoon());
+  let showsOnlyUnread = read("rooms.unread", false);
+  const outOfView = new OutOfView(app, () => drawSoon());
 
   const nameAt = (target) => target?.closest("#rooms li")?.dataset.room;
   const tabStop = () => find("rooms").querySelector('a[tabindex="0"]');
@@ -59,84 +60,104 @@ export function mountSidebar(app) {
     focus(names[to] ?? names[at]);
   };
 
-  const heading = (id, title, buttons) => {
-    const fold = () => {
+  const scrollTo = (name) => {
+    limit = Math.max(limit, listed.indexOf(name) + STEP);
+    focus(name);
+    tabStop()?.scrollIntoView({ block: "center" });
+  };
+
+  // A section that everybody has, in the shape of those of `slots.sidebarSections`.
+  const builtIn = (id, title, buttons) => {
+    const toggle = () => {
       if (!folded.delete(id)) folded.add(id);
       write("rooms.folded", [...folded]);
       draw();
     };
-    return html`<div class="section">
-      <h2 id="section-${id}">
-        <button type="button" aria-expanded=${!folded.has(id)} @click=${fold}>${icon("down")}${title}</button>
-      </h2>
-      ${buttons}
-    </div>`;
+    return { id, title, buttons, toggle, isCollapsed: folded.has(id) };
+  };
+  const toggleUnread = () => {
+    write("rooms.unread", (showsOnlyUnread = !showsOnlyUnread));
+    draw();
+    find("only-unread").focus();
   };
   const allDirectButton = (count) => {
     const toggle = () => {
       showsAllDirect = !showsAllDirect;
       draw();
     };
-    return count > DIRECT_MAX && !folded.has("direct") && html`
+    return count > DIRECT_MAX && !folded.has("direct") && !showsOnlyUnread && html`
       <button id="all-direct" type="button" @click=${toggle}>${showsAllDirect ? "Show fewer" : `Show all ${count}`}</button>`;
-  };
-  // A folded section keeps its unread rooms, and the open one.
-  const shorten = (id, length) => {
-    const stays = (name, n) => (n < length && !folded.has(id)) || name === store.room || isBold(store, name);
-    groups[id] = groups[id].filter(stays);
   };
 
   function draw() {
     const focused = nameAt(document.activeElement);
-    groups = sections(store, sorted, read("rooms.order", "name") === "activity");
-    const [directCount, hasStarred] = [groups.direct.length, groups.starred.length > 0];
-    for (const id in groups) shorten(id, id === "direct" && !showsAllDirect ? DIRECT_MAX : Infinity);
-    names = [...groups.direct, ...groups.starred, ...groups.rooms];
-    const stop = [visited, store.room].find((name) => names.includes(name)) ?? names[0];
-    const isDrawn = (name, n) => n < limit || name === stop || name === store.room || roomOf(store, name).mentions;
-    const list = (id, members) => html`<ul aria-labelledby="section-${id}" ?hidden=${!members.length}>
-      ${keyed(members, (name) => name, (name) => row(store, name, name === stop, openMenu, drafts.has(name)))}
-    </ul>`;
-    const section = (id, title, button) => [heading(id, title, button), list(id, groups[id])];
+    const own = slots.sidebarSections.all().flat();
+    const groups = sections(store, sorted, read("rooms.order", "name") === "activity", own);
     const buttons = [
       iconButton({ id: "to-browse", sign: "search", label: "Browse rooms", opens: "dialog", run: app.browseRooms }),
       iconButton({ id: "to-create", sign: "plus", label: "New room", opens: "dialog", run: () => app.createRoom(), hidden: isExternal(store.account) }),
     ];
+    const [direct, directCount] = [builtIn("direct", "Direct messages", directButton(app)), groups.direct.length];
+    const others = [...(groups.starred.length ? [builtIn("starred", "Starred")] : []), ...own, builtIn("rooms", "Rooms", buttons)];
+    // A collapsed section keeps its unread rooms, and the open one.
+    for (const { id, isCollapsed } of [direct, ...others]) {
+      const length = isCollapsed || showsOnlyUnread ? 0 : id === "direct" && !showsAllDirect ? DIRECT_MAX : Infinity;
+      groups[id] = groups[id].filter((name, n) => n < length || name === store.room || isBold(store, name));
+    }
+    listed = others.flatMap(({ id }) => groups[id]);
+    names = [...groups.direct, ...listed];
+    const stop = [visited, store.room].find((name) => names.includes(name)) ?? names[0];
+    const undrawn = new Set(listed.slice(limit).filter((name) => name !== stop && name !== store.room && !badgeCount(store, name)));
+    const endsIn = others.find(({ id }) => groups[id].includes(listed[limit]))?.id ?? "rooms";
+    const section = ({ id, title, buttons, isCollapsed, toggle }) => html`
+      <div class="section" ?hidden=${showsOnlyUnread && !groups[id].length && id !== "direct" && id !== "rooms"}>
+        <h2 id="section-${id}">
+          <button type="button" aria-expanded=${!isCollapsed} @click=${toggle}>${icon("down")}<bdi>${title}</bdi></button>
+        </h2>
+        ${buttons}
+      </div>
+      <ul aria-labelledby="section-${id}" ?hidden=${!groups[id].length}>
+        ${keyed(groups[id].filter((name) => !undrawn.has(name)), (name) => name, (name) => row(store, name, name === stop, openMenu, drafts.has(name)))}
+      </ul>
+      ${id === endsIn && html`<div id="rooms-end"></div>`}`;
     const view = html`
       <nav class="rooms" id="rooms" aria-label="Rooms" ?hidden=${store.barred} @keydown=${onKey}
         @contextmenu=${openMenu}>
-        ${store.account && slots.sidebarEntries.all()}
-        ${store.mayDirect && [section("direct", "Direct messages", directButton(app)), allDirectButton(directCount)]}
-        ${hasStarred && section("starred", "Starred")}
-        ${heading("rooms", "Rooms", buttons)}
-        ${list("rooms", groups.rooms.filter(isDrawn))}
-        <div id="rooms-end"></div>
-        ${newRoomsButton(app)}
+        <button class="icon-button" id="only-unread" type="button" aria-label="Show only unread rooms"
+          title="Show only unread rooms" aria-pressed=${showsOnlyUnread} @click=${toggleUnread}>${icon("filter")}</button>
+        <div id="entries">${store.account && slots.sidebarEntries.all()}</div>
+        <div id="direct-list">${store.mayDirect && [section(direct), allDirectButton(directCount)]}</div>
+        <div id="room-list">
+          ${keyed(others, ({ id }) => id, (each) => html`<div>${section(each)}</div>`)}
+          <button id="all-rooms" type="button" ?hidden=${!showsOnlyUnread} @click=${toggleUnread}>Show read rooms too</button>
+          ${newRoomsButton(app)}
+        </div>
+        ${outOfView.view(names, [...undrawn].find((name) => isBold(store, name)), scrollTo)}
       </nav>
-      ${below.view(focus)}
       ${slots.sidebarOffers.first()}
       ${foot(app)}
     `;
     render(view, find("side"));
     // A room that moves to another section gets a new row.
     if (focused && document.activeElement === document.body) tabStop()?.focus();
-    below.watch(find("rooms"));
+    outOfView.watch();
     // Observing anew reports an end that is still near.
     end.disconnect();
-    if (limit < groups.rooms.length || (store.roomsAfter !== null && !folded.has("rooms"))) end.observe(find("rooms-end"));
+    if (limit < listed.length || (store.roomsAfter !== null && !folded.has("rooms") && !showsOnlyUnread)) end.observe(find("rooms-end"));
   }
 
   const drawSoon = soon(draw);
   const extend = (entries) => {
     if (!entries.at(-1).isIntersecting) return;
-    if (limit >= groups.rooms.length) return session.moreRooms();
+    if (limit >= listed.length) return session.moreRooms();
     limit += STEP;
     drawSoon();
   };
-  const end = new IntersectionObserver(extend, { scrollMargin: "400px" });
+  // The end may lie in any section, so it also counts when it was scrolled past.
+  const end = new IntersectionObserver(extend, { scrollMargin: "1000000px 0px 400px" });
   // A room beyond the drawn rows stands at their end. Scrolling there would draw the whole list.
   const reveal = soon(() => {
-    if (groups.rooms.indexOf(store.room) < limit) tabStop()?.scrollIntoView({ block: "nearest" });
+    if (listed.indexOf(store.room) < limit) tabStop()?.scrollIntoView({ block: "nearest" });
   });
 
   const markDrafts = () => {
@@ -173,8 +194,6 @@ export function mountSidebar(app) {
   draw();
 }
 
-const isBold = (store, name) => store.threadNews.has(name) || (hasUnread(roomOf(store, name)) && !isMuted(roomOf(store, name)));
-
 function newRoomsButton({ store, browseRooms }) {
   const { length } = unseenRooms(store);
   return html`<button id="to-new-rooms" type="button" aria-haspopup="dialog" ?hidden=${!length} @click=${browseRooms}>
@@ -192,7 +211,7 @@ function row(store, name, isTabStop, openMenu, hasDraft) {
   const partner = partnerOf(store, room);
   const isOnline = store.online.has(partner);
   const inThreads = store.threadNews.get(name)?.length ?? 0;
-  const count = inThreads + (room.direct && !isMuted(room) ? unread : mentions);
+  const count = badgeCount(store, name);
   const isDraft = hasDraft && !isCurrent;
   const looks = [isDraft, inThreads, title, partner && people.revision, isOnline, room.archived];
   return memo([...looks, unread, some, mentions, notify, role, isCurrent, isTabStop], () => html`

@@ -1,6 +1,6 @@
 // Ctrl+K: one field that finds rooms, people and messages. It also lists the user's mentions.
 
-import { isExternal } from "../ui/external.js";
+import { slots } from "../slots.js";
 import { Finder, HERE, MENTIONS } from "../state/finder.js";
 import { people } from "../state/people.js";
 import { withOtherForms } from "../text/word-forms.js";
@@ -119,19 +119,14 @@ export class Switcher {
 
   // While the server is asked, the people and messages that are shown belong to an earlier text.
   async #enter() {
-    const { store, session, createRoom } = this.#app;
+    const { store, session } = this.#app;
     const [option, text] = [this.#options[this.#selected], this.#text];
     if (option && (!this.#finder.busy || this.#picked || /^(room|chip)/.test(option.key))) return this.#choose(option);
     const [name] = await Promise.all([session.named(text), this.#finder.finish()]);
-    if (!this.#dialog.open || text !== this.#text || this.#chips.length) return;
-    if (store.rooms.has(name) || name === store.room) this.#choose({ run: () => goTo(store, name) });
+    if (!this.#dialog.open || text !== this.#text) return;
+    if (!this.#chips.length && (store.rooms.has(name) || name === store.room)) this.#choose({ run: () => goTo(store, name) });
     else if (this.#options[0]?.key.startsWith("person")) this.#choose(this.#options[0]);
-    else if (this.#offersRoom) this.#choose({ run: () => createRoom(name) });
-  }
-
-  get #offersRoom() {
-    if (isExternal(this.#app.store.account)) return false;
-    return !this.#options.length && !this.#chips.length && !/[:"*]/.test(this.#text);
+    else if (this.#options[0]?.kind === "all") this.#choose(this.#options[0]);
   }
 
   #choose({ key, kind, run }) {
@@ -155,7 +150,7 @@ export class Switcher {
     if (this.#options.length) return "";
     if (typed && (isRoom || people.size)) return `Nothing found. ${isRoom ? "No room" : "Nobody"} is called “${typed}”.`;
     if (this.#text.trim() === MENTIONS) return "Nobody has mentioned you yet.";
-    return this.#offersRoom ? "Nothing found. Press Enter to create a room." : "Nothing found.";
+    return "Nothing found.";
   }
 
   #chipOption({ chip, rest }) {
@@ -183,6 +178,9 @@ export class Switcher {
     const isNew = (name) => !rooms.some(({ partner }) => partner === name);
     const more = { key: "more", kind: "more", view: "Show older messages", run: () => this.#more() };
     const messages = [...results.map((result) => messageOption(this.#app, result)), ...(next ? [more] : [])];
+    const [showAll] = slots.searchPages.items;
+    const view = html`${icon("search")}Show all results`;
+    if (showAll && messages.length) messages.unshift({ key: "all", kind: "all", view, run: () => showAll({ text: this.#text, chips: this.#chips }) });
     return [
       [this.#unfinished?.isRoom ? "Search in" : "Search by person", this.#unfinished?.offers.map((offer) => this.#chipOption(offer)) ?? []],
       ["Rooms", rooms],

@@ -25,6 +25,8 @@ export class Finder {
   problem = "";
   widened = ""; // the search for other forms of the words, if the results are its
   busy = false;
+  order = "newest"; // or "oldest"
+  findsPeople = true;
   #app;
   #changed;
   #text = "";
@@ -102,7 +104,7 @@ export class Finder {
     const query = asQuery(text).split(" ").map((term) => (term === HERE ? `in:${store.room}` : term)).join(" ");
     const found = { results: [], next: before };
     do {
-      const options = { limit: PAGE, before: found.next };
+      const options = { limit: PAGE, ...(this.order === "oldest" ? { order: "oldest", after: found.next } : { before: found.next }) };
       const list = query === SAVED ? chat.saved(options) : query === MENTIONS && chat.mentions(options);
       const { results, next } = await (list || chat.search(query, options));
       found.results.push(...results);
@@ -113,7 +115,7 @@ export class Finder {
 
   async #findPeople() {
     const { store, chat } = this.#app;
-    if (!store.mayDirect || this.#text.includes(":")) return [];
+    if (!this.findsPeople || !store.mayDirect || this.#text.includes(":")) return [];
     const found = await findPeople(chat, cleanName(this.#text).replace(/^@/, ""), PEOPLE_MAX).catch(() => []);
     return found.map(({ User }) => User).filter((name) => name !== store.name);
   }

@@ -51,3 +51,6 @@ class Space(IntEnum):
     AUDIT_RECORD = 48
     AUDIT_ALLOWANCE = 49
     AUDIT_SURPLUS = 50
+
+    SECTION_OF_ROOM = 56
+    SECTIONS_WITH_ROOM = 57

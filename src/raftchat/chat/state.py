@@ -58,6 +58,7 @@ from raftchat.chat.rooms.my_rooms import MyRooms
 from raftchat.chat.rooms.removed_rooms import RemovedRooms
 from raftchat.chat.rooms.room import Room
 from raftchat.chat.rooms.rooms import Rooms
+from raftchat.chat.rooms.sections import Sections
 from raftchat.chat.rooms.settings import RoomSettings
 from raftchat.chat.rooms.topics import Topics
 from raftchat.chat.rooms.trash import Trash
@@ -128,6 +129,7 @@ class ChatState:
     alerts: Alerts
     answers: Answers
     audit: Audit
+    sections: Sections
 
     def __init__(self) -> None:
         self.applied_index = 0

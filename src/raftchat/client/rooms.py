@@ -7,7 +7,7 @@ from typing import Any
 
 from raftchat.client.connection import Connection, only_given, read_params
 from raftchat.client.paths import room_path, segment
-from raftchat.client.types import MyRoom, Room, RoomMember, RoomPage, RoomSettings
+from raftchat.client.types import MyRoom, Room, RoomMember, RoomPage, RoomSettings, Section
 
 
 class RoomCalls(Connection):
@@ -44,11 +44,30 @@ class RoomCalls(Connection):
         notify: str | None = None,
         read_id: int | None = None,
         back: bool = False,
+        section: str | None = None,
     ) -> MyRoom:
-        """Change what is given. A lower `read_id` counts only with `back`."""
-        body = only_given({"Joined": joined, "Starred": starred, "Notify": notify, "ReadID": read_id})
+        """Change what is given. A lower `read_id` counts only with `back`.
+
+        `section`: the name of a section, which is created if needed. An empty one takes the room out of its section.
+        """
+        body = only_given(
+            {"Joined": joined, "Starred": starred, "Notify": notify, "ReadID": read_id, "Section": section}
+        )
         response = await self._request("PUT", f"/me{room_path(room)}", json=body, params={"back": back})
         return MyRoom.from_json(response.json())
+
+    async def sections(self) -> tuple[Section, ...]:
+        """The sections into which your account has sorted its rooms, oldest first."""
+        return tuple(map(Section.from_json, await self._get("/me/sections")))
+
+    async def change_section(self, section_id: int, *, name: str | None = None, collapsed: bool | None = None) -> None:
+        """Rename, collapse or expand a section."""
+        body = only_given({"Name": name, "Collapsed": collapsed})
+        await self._request("PATCH", f"/me/sections/{int(section_id)}", json=body)
+
+    async def delete_section(self, section_id: int) -> None:
+        """Remove a section. You stay in its rooms."""
+        await self._request("DELETE", f"/me/sections/{int(section_id)}")
 
     async def create_room(self, room: str) -> None:
         """Create a public room that stays without messages."""

@@ -26,13 +26,21 @@ class Found:
 
 class SearchCalls(Connection):
     def search(
-        self, query: str, *, before: int | None = None, utc_offset_minutes: int = 0, time_zone: str | None = None
+        self,
+        query: str,
+        *,
+        before: int | None = None,
+        utc_offset_minutes: int = 0,
+        time_zone: str | None = None,
+        oldest_first: bool = False,
     ) -> AsyncIterator[Found]:
         """The messages that match, newest first, such as `'deploy* -staging from:zoe'`. `before`: only lower IDs.
 
         Dates are days in `time_zone`, such as "Europe/Berlin". A node that does not know it uses the offset.
+        `oldest_first` turns the order around, on nodes of version 0.5.0 or later.
         """
-        return self._found("/search", {"q": query, "utc_offset": utc_offset_minutes, "time_zone": time_zone}, before)
+        params = {"q": query, "utc_offset": utc_offset_minutes, "time_zone": time_zone}
+        return self._found("/search", params | {"order": "oldest" if oldest_first else None}, before)
 
     def mentions(self, *, before: int | None = None) -> AsyncIterator[Found]:
         """The messages that mention your account, newest first."""

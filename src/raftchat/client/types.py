@@ -271,11 +271,28 @@ class MyRoom:
     unread: int
     """Messages of others above `read_id`, up to `room.last_id`. At most 1000."""
     mentions: int
+    section: str = ""
+    """The name of your section that has the room, if any."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> MyRoom:
-        members = "Joined", "Starred", "Notify", "ReadID", "Unread", "Mentions"
+        members = "Joined", "Starred", "Notify", "ReadID", "Unread", "Mentions", "Section"
+        value = {"Section": "", **value}
         return cls(Room.from_json(value), *(value[member] for member in members))
+
+
+@dataclass(frozen=True, slots=True)
+class Section:
+    """One of the sections into which your account sorts its rooms."""
+
+    id: int
+    name: str
+    collapsed: bool
+    rooms: tuple[str, ...]
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Section:
+        return cls(value["ID"], value["Name"], value["Collapsed"], tuple(value["Rooms"]))
 
 
 @dataclass(frozen=True, slots=True)

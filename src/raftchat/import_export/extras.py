@@ -1,4 +1,4 @@
-"""Writes an import's groups, emoji, meeting service, scheduled messages and reminders. They follow its messages."""
+"""Writes an import's sections, groups, emoji, meeting service, scheduled messages and reminders."""
 
 from __future__ import annotations
 
@@ -15,6 +15,7 @@ from raftchat.import_export.history import History
 from raftchat.import_export.model import Emoji, Group, Lose, Scheduled, Team
 from raftchat.import_export.new_log import NewLog
 from raftchat.import_export.roster import Roster
+from raftchat.import_export.sections import add_sections
 from raftchat.import_export.staging import Staging
 from raftchat.slack_text.emoji_names import emoji_of
 from raftchat.units import rfc3339
@@ -30,6 +31,7 @@ class Extras:
     def add_all(self) -> None:
         """Of several exports, the first that has a name keeps it."""
         staging = self._staging
+        add_sections(self._log, staging, self._roster, self._lose)
         for source, group in staging.items(Group):
             if why := self._add_group(source, group):
                 self._lose(f"group: {why}", group.name)

@@ -86,6 +86,7 @@ class JsonlReader:
             person.external = line.get("Role") == "external"
             person.until_ms = max(1, _ms(line["Until"])) if line.get("Until") else 0
             person.factors = dict(line["Factors"]) if line.get("Factors") else None
+            person.sections = line.get("Sections")
             person.password_hash = text(line.get("PasswordHash"))
             person.avatar = _file(line["Avatar"]) if line.get("Avatar") else None
             person.profile = profile_of(**dict(zip(Profile._fields, map(line.get, MEMBERS), strict=True)))

@@ -71,6 +71,8 @@ class Person:
     quiet_days: int = 0
     """As from `quiet.day_bits`."""
     status_until_ms: int = 0
+    sections: Any = None
+    """As raft-chat's export has them. They may be malformed."""
     is_cluster: bool = False
     """The bot that sends notices and reminders."""
     external: bool = False

@@ -30,10 +30,10 @@ from raftchat.search.query import IS_EDIT, Query
 
 log = logging.getLogger(__name__)
 
-_STEP_BYTES = 32 * 1024
+STEP_BYTES = 32 * 1024
 """Records that are compared in one step."""
 
-_Hits = Sequence[tuple[int, bytes, bool]]
+Hits = Sequence[tuple[int, bytes, bool]]
 
 
 class Reader(Protocol):
@@ -98,6 +98,11 @@ class Search:
         """All IDs from here on are searched. It does not depend on hits, so it reveals none. None: all is done."""
 
     @property
+    def cursor(self) -> int | None:
+        """The last ID that was searched, beyond which a search that was cut short goes on. None: all is done."""
+        return self.resume_before
+
+    @property
     def has_advanced(self) -> bool:
         return self.resume_before != self._before
 
@@ -156,17 +161,16 @@ class Search:
         if self._first_id <= number < self._before and number not in self._taken and self.is_current(found):
             if self._not_by and any(self._not_by in each.value for each in self._reader.entries(entry, entry)):
                 return
-            heapq.heappush(self._best, found)
             self._taken.add(number)
-            if len(self._best) > self._limit:
-                self._taken.remove(heapq.heappop(self._best).id)
+            self._keep(found)
 
-    def _in_segment(self, segment: Mapped, records: Records, index: IndexFile) -> Iterator[_Hits]:
-        try:
-            runs = index.runs(segment)
-        except Damaged as error:
-            _discard(segment, index, error)
-            runs = []
+    def _keep(self, found: Found) -> None:
+        heapq.heappush(self._best, found)
+        if len(self._best) > self._limit:
+            self._taken.remove(heapq.heappop(self._best).id)
+
+    def _in_segment(self, segment: Mapped, records: Records, index: IndexFile) -> Iterator[Hits]:
+        runs = runs_of(segment, index)
         yield from self._scan(segment, *after(segment, runs), len(segment.data))
         while runs and not self._is_done(runs[-1].last_index):
             run = runs.pop()
@@ -174,7 +178,7 @@ class Search:
             try:
                 yield from self._in_run(records, index, run, first_index)
             except Damaged as error:
-                _discard(segment, index, error)
+                discard_index(segment, index, error)
                 yield from self._scan(segment, start, first_index, run.end)
             except CorruptLog:
                 # The index may be wrong, or the page may be full before the damage.
@@ -182,41 +186,60 @@ class Search:
             self.resume_before = min(self._before, first_index)
             yield ()
 
-    def _in_run(self, records: Records, index: IndexFile, run: Run, first_index: int) -> Iterator[_Hits]:
+    def _in_run(self, records: Records, index: IndexFile, run: Run, first_index: int) -> Iterator[Hits]:
         candidates = index.candidates(run, self._clauses if first_index < self._before else [IS_EDIT, *self._clauses])
         if below := candidates.bit_length():
             steps, bits = index.steps(run), candidates.to_bytes((below + 7) // 8, "little")
             while below:
-                hits, below = self._matcher.among(records, steps, bits, below, _STEP_BYTES)
+                hits, below = self._matcher.among(records, steps, bits, below, STEP_BYTES)
                 yield hits
 
-    def _scan(self, segment: Mapped, offset: int, first_index: int, end: int) -> Iterator[_Hits]:
+    def _scan(self, segment: Mapped, offset: int, first_index: int, end: int) -> Iterator[Hits]:
         """Without an index. Records can only be walked forwards, so they are first divided into pieces."""
-        records, pieces = Records(segment), []
-        while offset < end:
-            size_bytes = min(_STEP_BYTES, end - offset)
-            try:
-                stop, next_index = records.skip(offset, first_index, size_bytes)
-            except CorruptLog:
-                stop, next_index = records.skip_damaged(offset, first_index, size_bytes)
-            if stop == offset:
-                break
-            # A piece may have damaged records only.
-            pieces.append((offset, stop, first_index, max(first_index, next_index - 1)))
-            offset, first_index = stop, next_index
+        pieces = []
+        for piece in pieces_of(segment, offset, first_index, end):
+            pieces.append(piece)
             yield ()
         for start, stop, first, last in reversed(pieces):
             if self._is_done(last):
                 return
             if first < self._before or self._state.changes.any_between(first, last):
-                piece = Records(segment)
-                hits = self._matcher.scan(piece, start, stop)
-                if piece.has_damage:
-                    raise CorruptLog(segment.path, None, f"a record between bytes {start} and {stop} is damaged")
-                yield hits
+                yield self._in_piece(segment, start, stop)
             self.resume_before = min(self._before, first)
 
+    def _in_piece(self, segment: Mapped, start: int, stop: int) -> Hits:
+        piece = Records(segment)
+        hits = self._matcher.scan(piece, start, stop)
+        if piece.has_damage:
+            raise CorruptLog(segment.path, None, f"a record between bytes {start} and {stop} is damaged")
+        return hits
 
-def _discard(segment: Mapped, index: IndexFile, error: Damaged) -> None:
+
+def pieces_of(segment: Mapped, offset: int, first_index: int, end: int) -> Iterator[tuple[int, int, int, int]]:
+    """Divide records into pieces for one step each. Yield their start and end offsets, and first and last indexes."""
+    records = Records(segment)
+    while offset < end:
+        size_bytes = min(STEP_BYTES, end - offset)
+        try:
+            stop, next_index = records.skip(offset, first_index, size_bytes)
+        except CorruptLog:
+            stop, next_index = records.skip_damaged(offset, first_index, size_bytes)
+        if stop == offset:
+            break
+        # A piece may have damaged records only.
+        yield offset, stop, first_index, max(first_index, next_index - 1)
+        offset, first_index = stop, next_index
+
+
+def runs_of(segment: Mapped, index: IndexFile) -> list[Run]:
+    """Return the runs of a segment's term index. A damaged index is discarded, and has none."""
+    try:
+        return index.runs(segment)
+    except Damaged as error:
+        discard_index(segment, index, error)
+        return []
+
+
+def discard_index(segment: Mapped, index: IndexFile, error: Damaged) -> None:
     log.warning("The term index of a segment is corrupt and will be rebuilt: %s", error, extra={"path": segment.path})
     index.discard()

@@ -14,6 +14,7 @@ from starlette.responses import Response
 
 from raftchat.chat.rooms.my_rooms import OWN_RECORDS_MAX, RECORDS_MAX, Mark
 from raftchat.chat.rooms.record_rows import NOTIFY
+from raftchat.chat.rooms.sections import NAME_MAX_CHARACTERS
 from raftchat.config import Config
 from raftchat.server.access.identity import require_current
 from raftchat.server.access.respond import json_response
@@ -27,6 +28,7 @@ from raftchat.server.http.security import Headers
 from raftchat.server.http.shape import Rule, Shape, given, schema_of
 from raftchat.server.routes.request import client_of, own_session, query_of, room_of
 from raftchat.server.routes.rooms import details_shape, page_parameters
+from raftchat.server.routes.sections import move_room
 from raftchat.server.services.services import Services
 from raftchat.server.services.time_slices import TimeSlices
 from raftchat.server.views.rooms import my_room_json, my_rooms_page
@@ -50,6 +52,13 @@ class MyRoomChange(Shape):
             "Messages up to this ID are read. Initially, messages older than the account count as read.",
             code="read_id_invalid",
             digits_only=True,
+        ),
+    ] = UNSET
+    section: Annotated[
+        str | UnsetType,
+        Rule(
+            f"The name of the account's section that has the room, of at most {NAME_MAX_CHARACTERS} characters. A new"
+            " name creates a section, and an empty one takes the room out. Sockets hear of it with `sections=true`."
         ),
     ] = UNSET
 
@@ -95,7 +104,7 @@ async def _get_my_rooms(services: Services, request: Request) -> Response:
 @api.Route(
     "PUT /me/rooms/{room}",
     "putMyRoom",
-    "Join, leave, star or mute a room, or mark it as read",
+    "Join, leave, star or mute a room, move it to a section, or mark it as read",
     answers=api.answer(api.ref("MyRoom"), "Committed"),
     errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
     description=(
@@ -124,8 +133,11 @@ async def _put_my_room(services: Services, request: Request) -> Response:
         read_id=given(change.read_id),
         back=back,
     )
-    if not mark.only_reads:
+    if not mark.only_reads or change.section is not UNSET:
         services.post_limit.check(request.scope.get("client"), session)
+    if change.section is not UNSET:
+        # This comes first, so that a refusal of it leaves the rest unchanged.
+        await move_room(services, session, key, change.section)
     left = None
     if mark.joined is False and session.account.is_external:
         # They cannot see a public room once they have left it.
@@ -151,4 +163,6 @@ def _schemas(config: Config) -> Json:
         | {"description": "Those of them whose `Mentions` have the account or, if it has joined, a group."},
         "Direct": {"type": ["array", "null"], "items": {"type": "string"}},
     }
-    return {"MyRoom": details_shape(config, chosen | derived)}
+    shape = details_shape(config, chosen | derived)
+    shape["required"].remove("Section")
+    return {"MyRoom": shape}

@@ -36,7 +36,9 @@ _OFFSET_MAX = timedelta(days=1, microseconds=-1)
 """Python's offsets are below a whole day."""
 _OFFSET = {"type": "integer", "minimum": -_UTC_OFFSET_MAX_MINUTES, "maximum": _UTC_OFFSET_MAX_MINUTES, "default": 0}
 _RESULTS = api.answer(
-    {"type": "array", "items": api.ref("Found")}, "Newest first", headers=api.INDEX_HEADER | api.LINK_HEADER
+    {"type": "array", "items": api.ref("Found")},
+    "Newest first, unless `order` is `oldest`",
+    headers=api.INDEX_HEADER | api.LINK_HEADER,
 )
 _WORDS = api.query(
     "q",
@@ -52,6 +54,8 @@ def _paging(config: Config) -> list[Json]:
     return [
         api.limit(config.search_limit_default, config.search_limit_max),
         api.query("before", api.INDEX, "Only messages with a lower ID."),
+        api.query("after", api.INDEX, "Only messages with a higher ID."),
+        api.query("order", {"type": "string", "enum": ["newest", "oldest"], "default": "newest"}, "Which come first."),
         *api.CONSISTENCY,
     ]
 
@@ -106,11 +110,15 @@ async def _get_my_mentions(services: Services, request: Request) -> Response:
 async def _results(services: Services, request: Request, given: Query, wanted: language.Query, path: str) -> Response:
     config, session = services.config, session_of(request.scope)
     most, before = given.limit(config.search_limit_default, config.search_limit_max), given.position("before")
-    body, next_before, index = await search_page(services, session, client_of(request), wanted, before, most)
+    if (order := given.text("order")) not in (None, "newest", "oldest"):
+        raise Problem("invalid_query", "order must be newest or oldest.")
+    wanted.first_id, is_oldest = max(wanted.first_id, (given.position("after") or 0) + 1), order == "oldest"
+    body, cursor, index = await search_page(services, session, client_of(request), wanted, before, most, is_oldest)
     headers: Headers = []
-    if next_before is not None:
-        kept = {name: value for name in ("q", "time_zone", "utc_offset", "consistency") if (value := given.text(name))}
-        following = urlencode({**kept, "before": next_before, "limit": most}, quote_via=quote)
+    if cursor is not None:
+        names = "q", "time_zone", "utc_offset", "consistency", "order", "before", "after"
+        kept = {name: value for name in names if (value := given.text(name))}
+        following = urlencode({**kept, "after" if is_oldest else "before": cursor, "limit": most}, quote_via=quote)
         headers.append((b"link", f'<{path}?{following}>; rel="next"'.encode()))
     response = json_response(services, body, headers=headers)
     response.headers["x-raft-index"] = str(index)

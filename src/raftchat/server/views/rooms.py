@@ -112,6 +112,8 @@ async def my_room_json(
         shown["New"] = True
     if key in state.directs.people and not record.joined and record.left_at > room.last_id:
         shown["Closed"] = True
+    if section := state.sections.name_for(session.account.id, key):
+        shown["Section"] = section
     invited = unread.last_personal > record.left_at
     if invited and not record.joined and key not in state.access.rooms:
         shown["Invited"] = True

@@ -12,6 +12,7 @@ from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.messages.change_rows import Change
 from raftchat.search import query as language
 from raftchat.search.find import Found, Search
+from raftchat.search.oldest_first import OldestFirst
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.query import INDEX_MAX
 from raftchat.server.services.read_queue import Requester
@@ -38,9 +39,11 @@ async def search_page(
     wanted: language.Query,
     before: int | None,
     most: int,
+    oldest_first: bool = False,
 ) -> tuple[bytes, int | None, int]:
     """The results as JSON, the `before` of the next page if there may be one, and the index that they cover.
 
+    With `oldest_first`, the second value is the next page's `after`.
     Raises Problem `unreadable`, and as `ReadQueue.run`.
     """
     replica = services.replica
@@ -48,10 +51,11 @@ async def search_page(
     with reading():
         # One more tells whether there is another page.
         below = INDEX_MAX if before is None else before
-        search = Search(replica.reader, replica.state, wanted, sees, before=below, limit=most + 1)
+        kind = OldestFirst if oldest_first else Search
+        search = kind(replica.reader, replica.state, wanted, sees, before=below, limit=most + 1)
         page = _Page(services, search, wanted, most)
         await services.searches.run(client, page.find)
-        return page.body(), page.next_before, index
+        return page.body(), page.cursor, index
 
 
 class _Page:
@@ -63,7 +67,7 @@ class _Page:
         self._wanted = wanted
         self._most = most
         self._rows: list[tuple[Found, Change | None, bytes]] = []
-        self.next_before: int | None = None
+        self.cursor: int | None = None
 
     async def find(self, slices: TimeSlices) -> None:
         services, search = self._services, self._search
@@ -76,7 +80,7 @@ class _Page:
                     break
                 await slices.pause_if_due()
         found = search.found()
-        self.next_before = found[self._most - 1].id if len(found) > self._most else search.resume_before
+        self.cursor = found[self._most - 1].id if len(found) > self._most else search.cursor
         for one in found[: self._most]:
             if search.is_current(one):
                 self._rows.append((one, services.replica.state.changes.of(one.id), self._row(one)))

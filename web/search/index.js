@@ -1,0 +1,31 @@
+// The feature "search": a page for all results of a search, and the way back to it from one of them.
+
+import { showPage } from "../frame/parts.js";
+import { slots } from "../slots.js";
+import { icon } from "../ui/icons.js";
+import { html } from "../ui/render.js";
+
+/**
+ * @typedef {object} Handover What the page shares with the rest of the feature.
+ * @property {import("../slot-items.js").Search | null} search The one that the page is to begin with.
+ * @property {string} room The room of the result that was opened, until the user goes elsewhere.
+ */
+
+/** @param {import("../app.js").App} app */
+export function mountSearch(app) {
+  const { store } = app;
+  /** @type {Handover} */
+  const handover = { search: null, room: "" };
+  slots.pages.add({
+    name: "search", title: "Search", preloads: true,
+    load: async (draw) => new (await import("./page.js")).SearchPage(app, draw, handover),
+  });
+  slots.searchPages.add((search) => {
+    handover.search = search;
+    showPage(store, "search");
+  });
+  store.on("room", () => store.room === handover.room || (handover.room = ""));
+  slots.headerButtons.add(({ hidden }) => !hidden && handover.room && html`
+    <button id="to-results" type="button" aria-label="Back to the results" title="Back to the results"
+      @click=${() => showPage(store, "search")}>${icon("previous")}Results</button>`, 0);
+}

@@ -1,0 +1,213 @@
+// The search page. It keeps its results and its place while one of them is read in its room.
+
+import { asCommand } from "../frame/chips.js";
+import { messageOption } from "../frame/found.js";
+import { Finder } from "../state/finder.js";
+import { people } from "../state/people.js";
+import { excerpt } from "../text/excerpt.js";
+import { hasMouse, permalink, soon } from "../ui/element.js";
+import { guestTag } from "../ui/guest-tag.js";
+import { icon } from "../ui/icons.js";
+import { isComposed } from "../ui/keys.js";
+import { authorView } from "../ui/person-name.js";
+import { html, keyed, memo } from "../ui/render.js";
+import { Context } from "./context.js";
+import { filtersView, orderButton } from "./filters.js";
+import { EMPTY, fromSwitcher, keep, kept, textOf } from "./query.js";
+
+/** @typedef {import("../protocol.js").Found} Found */
+/** @typedef {import("./query.js").Query} Query */
+
+const HELP = 'You can also type "an exact phrase", -without, from:name, in:room, before:2026-12-31, after: or on:.';
+const CONTEXT_LENGTH = 160;
+
+export class SearchPage {
+  #app;
+  #draw;
+  #handover;
+  #finder;
+  #context;
+  #nearView;
+  #query = EMPTY;
+  #isShown = false;
+  #top = 0;
+  #openedID = 0;
+
+  /** @param {import("../app.js").App} app @param {() => void} draw @param {import("./index.js").Handover} handover */
+  constructor(app, draw, handover) {
+    this.#app = app;
+    this.#handover = handover;
+    const root = app.find("search-page");
+    this.#nearView = new IntersectionObserver((entries) => {
+      const near = new Set(entries.filter((each) => each.isIntersecting).map(({ target }) => target.id));
+      for (const result of this.#results) if (near.has(`found-${result.Post.ID}`)) this.#context.request(result);
+    }, { root, rootMargin: "400px" });
+    this.#draw = () => {
+      draw();
+      this.#nearView.disconnect();
+      if (!this.#finder.busy) for (const link of this.#links) this.#nearView.observe(link);
+    };
+    const redraw = () => this.#isShown && this.#draw();
+    this.#finder = Object.assign(new Finder(app, redraw), { findsPeople: false });
+    this.#context = new Context(app.chat, soon(redraw));
+    root.addEventListener("scroll", () => this.#isShown && (this.#top = root.scrollTop));
+    for (const topic of ["rooms", "people"]) app.store.on(topic, soon(redraw));
+    this.#followChanges();
+  }
+
+  enter() {
+    const { store, find } = this.#app;
+    const { search } = this.#handover;
+    this.#isShown = true;
+    this.#handover.search = null;
+    const query = search ? fromSwitcher(store, search) : this.#query === EMPTY && kept(store);
+    if (query) this.#change(query);
+    this.#draw();
+    const opened = find(`found-${this.#openedID}`);
+    (opened ?? (hasMouse() ? find("search-text") : null))?.focus({ preventScroll: true });
+    find("search-page").scrollTop = this.#top;
+  }
+
+  leave() {
+    this.#isShown = false;
+    this.#draw();
+  }
+
+  view() {
+    if (!this.#isShown) return null;
+    const [results, query, { busy, problem, next }] = [this.#results, this.#query, this.#finder];
+    const change = (/** @type {Partial<Query>} */ changed) => this.#change(changed);
+    const command = asCommand(query.text);
+    return html`<div @keydown=${(/** @type {KeyboardEvent} */ event) => this.#onKey(event)}>
+      <div role="search">
+        <div class="filter">${icon("search")}
+          <input id="search-text" type="search" aria-label="Search messages" placeholder="Search messages" maxlength="999"
+            dir="auto" autocomplete="off" autocapitalize="none" enterkeyhint="search" .value=${query.text}
+            @input=${(/** @type {any} */ { target }) => this.#change({ text: target.value }, { isTyping: true })} />
+        </div>
+        ${filtersView(this.#app, query, results, change)}
+      </div>
+      <div class="filters">
+        <p class="note ${problem && "bad"}" id="search-status" role="status">${this.#status}</p>
+        ${command && html`<button type="button" @click=${() => change({ text: command })}>Search for ${command}</button>`}
+        ${problem && html`<button type="button" @click=${() => this.#retry()}>Try again</button>`}
+        ${orderButton(query, change)}
+      </div>
+      <ol id="search-results" aria-label="Results" aria-busy=${busy}>
+        ${keyed(results, (/** @type {Found} */ { Post }) => Post.ID, (/** @type {Found} */ result) => this.#resultView(result))}
+      </ol>
+      ${next !== null && problem && html`<p class="note bad">${problem}</p>`}
+      <button id="search-more" type="button" ?hidden=${next === null} aria-disabled=${busy}
+        @click=${() => this.#more()}>${results.length ? "Show more results" : "Search further"}</button>
+      ${!results.length && !busy && html`<p class="note">${HELP}</p>`}
+    </div>`;
+  }
+
+  /** Keeps the results in step with edits, deletions, rights and the login, also while the page is hidden. */
+  #followChanges() {
+    const [{ store, chat }, finder] = [this.#app, this.#finder];
+    const dropRoom = (/** @type {string} */ room) => finder.drop((/** @type {Found} */ { RoomName }) => RoomName === room);
+    store.on("lost", dropRoom);
+    store.on("rights", (/** @type {string} */ room) => store.rooms.has(room) || dropRoom(room));
+    chat.on("deleted", (_, id) => {
+      this.#context.amend(id);
+      finder.drop((/** @type {Found} */ { Post }) => Post.ID === id);
+    });
+    chat.on("edited", (_, message) => {
+      this.#context.amend(message.ID, message);
+      if (this.#results.some(({ Post }) => Post.ID === message.ID)) finder.refresh();
+    });
+    chat.on("reset", () => this.#query === EMPTY || this.#change({}));
+    store.on("connection", () => store.state === "live" && finder.problem && this.#retry());
+    // The quick switcher may hand over a search while this page is shown.
+    store.on("chosen", () => this.#isShown && this.#handover.search && this.enter());
+    store.on("logout", () => keep(store, EMPTY));
+    let account = store.account?.ID;
+    store.on("account", () => {
+      if (account === store.account?.ID) return;
+      [account, this.#query, this.#handover.room] = [store.account?.ID, EMPTY, ""];
+      finder.ask("");
+      this.#context.clear();
+    });
+  }
+
+  /** @returns {Found[]} */
+  get #results() {
+    return this.#finder.results.filter(({ RoomName, Post }) => Post.ID > this.#expiredID(RoomName));
+  }
+
+  /** @param {string} room */
+  #expiredID(room) {
+    return this.#app.store.rooms.get(room)?.expiredID ?? 0;
+  }
+
+  get #links() {
+    return [...(this.#app.find("search-results")?.querySelectorAll("a") ?? [])];
+  }
+
+  get #status() {
+    const [{ length }, { busy, problem, next, widened }] = [this.#results, this.#finder];
+    if (busy || problem) return busy ? "Searching…" : problem;
+    if (!length) return textOf(this.#query).trim() && (next ? "Nothing found so far." : "Nothing found.");
+    const count = `${length}${next ? "+" : ""} message${length > 1 || next ? "s" : ""}`;
+    return widened ? `No message has exactly these words. ${count} with other forms of them` : count;
+  }
+
+  /** Begins a new search. @param {Partial<Query>} change */
+  #change(change, { isTyping = false } = {}) {
+    this.#query = { ...this.#query, ...change };
+    this.#top = this.#openedID = 0;
+    keep(this.#app.store, this.#query);
+    this.#context.clear();
+    this.#finder.order = this.#query.order;
+    this.#finder.ask(textOf(this.#query));
+    if (!isTyping) this.#finder.finish();
+    this.#draw();
+  }
+
+  #retry() {
+    this.#finder.refresh();
+    this.#draw();
+  }
+
+  async #more() {
+    const [{ length }, loading] = [this.#results, this.#finder.more()];
+    this.#draw();
+    await loading;
+    if (document.activeElement?.matches("#search-more, body")) this.#links[length]?.focus();
+  }
+
+  /** @param {KeyboardEvent} event */
+  #onKey(event) {
+    const { find } = this.#app;
+    const stops = [find("search-text"), ...this.#links];
+    const at = stops.indexOf(/** @type {HTMLElement} */ (event.target));
+    if (at < 0 || isComposed(event)) return;
+    if (event.key === "Enter" && at === 0) {
+      const offer = find("search-offers").querySelector("button");
+      if (offer) offer.click();
+      else this.#change({});
+      if (!hasMouse()) find("search-page").focus(); // The keyboard would cover the results.
+    } else if (/^Arrow(Up|Down)$/.test(event.key)) {
+      event.preventDefault();
+      stops[at + (event.key === "ArrowUp" ? -1 : 1)]?.focus();
+    }
+  }
+
+  /** @param {Found} result */
+  #resultView(result) {
+    const { RoomName, Post: { ID } } = result;
+    const around = this.#context.of(ID);
+    const [before, after] = (around ?? []).map((each) => (each && each.ID > this.#expiredID(RoomName) ? each : undefined));
+    // A line that is still being read keeps its space, so that the results do not move.
+    const line = (/** @type {typeof before} */ message) => html`<p class="around" ?hidden=${around && !message}>
+      ${message && html`${guestTag(message)}<b>${authorView(message)}</b> <bdi>${excerpt(/** @type {any} */ (message), CONTEXT_LENGTH)}</bdi>`}</p>`;
+    const open = () => ([this.#openedID, this.#handover.room, this.#top] = [ID, RoomName, this.#app.find("search-page").scrollTop]);
+    const { rooms, titleChanges } = this.#app.store;
+    return memo([result, around, before, after, people.revision, titleChanges, rooms.has(RoomName)], () => html`<li>
+      ${line(before)}
+      <a class="result" id="found-${ID}" href=${permalink(RoomName, ID)} @click=${open}>${messageOption(this.#app, result).view}</a>
+      ${line(after)}
+    </li>`);
+  }
+}

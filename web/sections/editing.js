@@ -1,0 +1,75 @@
+// The menus and the dialog that create, fill, rename and remove sections.
+
+import { FormDialog } from "../dialogs/form-dialog.js";
+import { roomOf, titleOf } from "../frame/rooms.js";
+import { errorText } from "../text/words.js";
+import { showMenu } from "../ui/menu.js";
+
+/** @typedef {import("../protocol.js").Section} Section */
+
+const NAME = {
+  name: "name",
+  label: "Name",
+  hint: "Only you see your sections, on all your devices. They are sorted by name.",
+  maxlength: 60,
+  codes: /^section_(invalid|exists)/,
+};
+
+/** @param {import("../app.js").App} app @param {import("./list.js").Sections} sections */
+export function buildEditing({ store, chat, notice, find, ask }, sections) {
+  const failed = (/** @type {unknown} */ problem) => notice(errorText(problem));
+  /** @type {{ title: string, yes: string, send(name: string): unknown } | undefined} */
+  let task;
+  const dialog = new FormDialog({
+    name: "section-form",
+    title: () => task?.title,
+    yes: () => task?.yes,
+    fields: (/** @type {import("../ui/form.js").Form} */ form) => form.field(NAME),
+    send: (/** @type {{ name: string }} */ { name }) => task?.send(name),
+    done: () => notice(""),
+    failed,
+  });
+  store.on("account", () => store.account || dialog.discard());
+  const askName = (/** @type {typeof task} */ given, name = "") => {
+    task = given;
+    dialog.show();
+    Object.assign(/** @type {HTMLInputElement} */ (find("section-form-name")), { value: name }).select();
+  };
+
+  /** @param {string} room */
+  function showMove(room) {
+    const { starred, direct } = roomOf(store, room);
+    // With its star, the room would stay in "Starred".
+    const move = (/** @type {string} */ Section) => chat.setMyRoom(room, { Section, ...(starred && { Starred: false }) });
+    const create = () => askName({ title: "New section", yes: "Create", send: move });
+    if (!sections.all.length) return create();
+    const current = sections.all.find(({ Rooms }) => Rooms.includes(room))?.Name ?? "";
+    const choice = (/** @type {string} */ name, label = name) =>
+      ({ label, radio: true, checked: name === current && !starred, run: () => move(name).catch(failed) });
+    return showMenu(document.activeElement, [
+      { heading: `Move ${titleOf(store, room)} to` },
+      ...sections.all.map(({ Name }) => choice(Name)),
+      choice("", direct ? "Direct messages" : "Rooms"),
+      "-",
+      { label: "New section", icon: "plus", run: create },
+    ], "Move to section");
+  }
+
+  /** @param {EventTarget | null} opener @param {Section} section */
+  function showOptions(opener, { ID: id, Name, Rooms }) {
+    const rename = () => askName({ title: "Rename section", yes: "Save", send: (name) => chat.changeSection({ id, name }) }, Name);
+    const remove = async () => {
+      const explain = "You stay in its rooms, and they return to their usual place in the sidebar.";
+      if (Rooms.length && !(await ask(`Remove the section ${Name}?`, { explain, yes: "Remove", danger: true }))) return;
+      find("section-rooms").querySelector("button")?.focus({ preventScroll: true });
+      await chat.deleteSection(id).catch(failed);
+    };
+    showMenu(opener, [
+      { heading: Name },
+      { label: "Rename", icon: "edit", run: rename },
+      { label: "Remove section", icon: "trash", danger: true, run: remove },
+    ]);
+  }
+
+  return { showMove, showOptions };
+}

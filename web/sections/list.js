@@ -1,0 +1,72 @@
+// The account's sections. The stream tells their version, and they are read when it changes. Does not know the document.
+
+import { coalesced } from "../state/coalesce.js";
+import { byName } from "../text/names.js";
+
+/** @typedef {import("../protocol.js").Section} Section */
+
+const RETRY_MS = 3000;
+
+export class Sections {
+  /** @type {Section[]} In order of name. */
+  all = [];
+  #app;
+  #wanted = "";
+  #known = "";
+  /** @type {Map<number, boolean>} What the user has collapsed or expanded, until the cluster has it. */
+  #chosen = new Map();
+
+  /** @param {Pick<import("../app.js").App, "store" | "chat">} app */
+  constructor(app) {
+    const { store, chat } = (this.#app = app);
+    chat.onFrame("sections", "Sections", ({ Sections: { Version } }) => {
+      this.#wanted = Version;
+      this.#load();
+    });
+    let account = store.account?.ID;
+    store.on("account", () => {
+      if (account && account !== store.account?.ID) [this.all, this.#known] = [[], ""];
+      account = store.account?.ID;
+      this.#load();
+    });
+  }
+
+  /** @param {Section} section */
+  isCollapsed({ ID, Collapsed }) {
+    return this.#chosen.get(ID) ?? Collapsed;
+  }
+
+  /** Collapses or expands a section at once. If the cluster does not take that, it is undone and rejects. @param {Section} section */
+  async toggle(section) {
+    const [{ store, chat }, id] = [this.#app, section.ID];
+    const isSending = this.#chosen.has(id);
+    this.#chosen.set(id, !this.isCollapsed(section));
+    store.changed("sidebar");
+    if (isSending) return;
+    try {
+      // One request at a time, so that quick clicks cannot overtake each other.
+      for (let collapsed; collapsed !== this.#chosen.get(id); ) {
+        collapsed = Boolean(this.#chosen.get(id));
+        await chat.changeSection({ id, collapsed });
+        for (const each of this.all) if (each.ID === id) each.Collapsed = collapsed;
+      }
+    } finally {
+      this.#chosen.delete(id);
+      store.changed("sidebar");
+    }
+  }
+
+  #load = coalesced(async () => {
+    const [{ store, chat }, version] = [this.#app, this.#wanted];
+    const account = store.account?.ID;
+    if (!account || version === this.#known) return;
+    try {
+      const all = version ? await chat.sections() : [];
+      if (account !== store.account?.ID) return;
+      [this.all, this.#known] = [all.sort((a, b) => byName(a.Name, b.Name)), version];
+      store.changed("sidebar");
+    } catch (problem) {
+      if (/** @type {any} */ (problem).passing) setTimeout(this.#load, RETRY_MS);
+    }
+  });
+}
