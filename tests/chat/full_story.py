@@ -194,6 +194,11 @@ class FullStory(Story):
             found.append(direct.open_direct(direct.new_key(self.random.randbytes), people))
         if not message:
             return found
+        # Few messages have replies, and only their threads can become unread.
+        answered = [
+            (room, id) for room in ROOMS for id, last in self.state.threads.last_replies(room, 0, 2**62) if last
+        ]
+        thread_key, root = pick(answered or [(key, message)])
         deleter = self._one_of([*self.state.purges.by_id, LOOPBACK])
         return [
             *found,
@@ -205,8 +210,7 @@ class FullStory(Story):
             pin(key, pick(self.state.conversation.pins(key) or [message]), self.account, on=False),
             threads.BeginThread(message, sorted(people)).command(key),
             threads.mark_thread(key, message, self.account, pick(MAYBE), self._message()),
-            *[threads.MarkThreadUnread(message, self.account, pick((0, message))).command(key)]
-            * (self.state.level > 3),
+            *[threads.MarkThreadUnread(root, self.account, pick((0, message))).command(thread_key)] * 3 * (level > 3),
         ]
 
     def _sections(self):
