@@ -60,6 +60,10 @@ NEWEST = {
     "files.tickets.TICKETS_MAX": "uploads through Slack's API that are not completed",
 }
 SIZES = {
+    "links.preview.TITLE_MAX_CHARACTERS": "characters of the title in a link's preview; a longer one is shortened",
+    "links.preview.DESCRIPTION_MAX_CHARACTERS": "characters of its description; a longer one is shortened",
+    "links.preview.PICTURE_MAX_BYTES": "size of its picture; a larger one is left out",
+    "links.preview.PICTURE_MAX_PIXELS": "width or height of that picture",
     "team.calls.TEMPLATE_MAX_CHARACTERS": "characters of the meeting service's URL",
     "rooms.settings.TITLE_MAX_CHARACTERS": "characters of a room's title",
     "rooms.sections.NAME_MAX_CHARACTERS": "characters of a section's name",

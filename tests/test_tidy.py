@@ -72,6 +72,7 @@ MAY_IMPORT = {
     "server.views": {"chat", "ipc", "log", "search", "server.http", "server.services"},
     "server.routes": {
         "server.mcp",
+        "server.links",
         "server.health",
         "server.domain",
         *("server.actions", "server.views", "server.hooks", "server.outgoing", "server.oidc", "server.push"),
@@ -99,6 +100,7 @@ MAY_IMPORT = {
         "server.services",
         "server.access",
     },
+    "server.links": {"chat", "server.services", "server.outgoing"},
     "server.oidc": BELOW_DRIVERS | {"server.outgoing", "text_files"},
     "server.push": {
         "chat",

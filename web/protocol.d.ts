@@ -62,6 +62,9 @@ export type Feeds = {
     Withdrawn: WithdrawnFrame;
     Click: ClickFrame;
   };
+  previews: {
+    LinkPreviews: LinkPreviewsFrame;
+  };
   me: {
     MyRoom: MyRoomFrame;
     Account: AccountFrame;
@@ -103,6 +106,7 @@ export type Answers = {
     "rooms/{}/hooks/{}": null;
     "rooms/{}/members/{}": null;
     "rooms/{}/messages/{}": null;
+    "rooms/{}/messages/{}/link-preview": null;
     "rooms/{}/messages/{}/reactions/{}": null;
     "rooms/{}/people/{}": null;
     "rooms/{}/pins/{}": null;
@@ -174,6 +178,7 @@ export type Answers = {
     "team/factors": FactorRuleStatus;
     "team/groups": Group[];
     "team/health": ClusterHealth;
+    "team/link-previews": LinkPreviewSettings;
     "team/nodes": string[];
     "team/people": {
       Version: string;
@@ -216,6 +221,10 @@ export type Answers = {
     "me/bots/{}/threads": AssistantThread;
     "me/devices": Device;
     "me/devices/{}/test": PushTest;
+    "me/link-previews": {
+      Preview: LinkPreview;
+      Token: string;
+    };
     "me/login-code": LoginCode;
     "me/notifications": Notification;
     "me/offers": OfferResult;
@@ -288,6 +297,7 @@ export type Answers = {
     "team/emoji/{}": Emoji;
     "team/factors": FactorRuleStatus;
     "team/groups/{}": Group;
+    "team/link-previews": LinkPreviewSettings;
     "team/logo": {
       Hash: string;
     };
@@ -784,6 +794,32 @@ export type LinkFacts = {
   Until?: string;
 };
 
+export type LinkPreview = {
+  URL: string;
+  Host: string;
+  Title: string;
+  Description?: string;
+  Picture?: {
+    Hash: string;
+    Size: number;
+    Width: number;
+    Height: number;
+  };
+};
+
+export type LinkPreviewSettings = {
+  On: boolean;
+  Allowed: string[];
+};
+
+export type LinkPreviewsFrame = {
+  LinkPreviews: LinkPreviewsState;
+};
+
+export type LinkPreviewsState = {
+  On: boolean;
+};
+
 export type ListVersion = {
   Version: string;
 };
@@ -930,6 +966,7 @@ export type Message = {
     ID: number;
   };
   Call?: string;
+  LinkPreview?: LinkPreview;
   Layout?: Layout;
   Fallback?: boolean;
   Source?: string;
@@ -1396,6 +1433,7 @@ export type Scheduled = {
   ReplyTo?: number;
   ThreadOnly?: boolean;
   Files?: File[];
+  LinkPreview?: LinkPreview;
   Layout?: Layout;
   Fallback?: boolean;
   Source?: string;

@@ -80,11 +80,11 @@ export class Calls {
   // ---- scheduled messages and reminders
 
   /**
-   * @param {{ room: string, text: string, at: Date | string, replyTo?: number, threadOnly?: boolean, files?: object[],
+   * @param {{ room: string, text: string, at: Date | string, replyTo?: number, threadOnly?: boolean, files?: object[], linkPreview?: string,
    *   key?: string }} message
    */
-  schedule({ room, text, at, replyTo, threadOnly, files, key = randomKey() }) {
-    const body = { RoomName: room, Message: text, At: at, ReplyTo: replyTo, ThreadOnly: threadOnly, Files: files };
+  schedule({ room, text, at, replyTo, threadOnly, files, linkPreview, key = randomKey() }) {
+    const body = { RoomName: room, Message: text, At: at, ReplyTo: replyTo, ThreadOnly: threadOnly, Files: files, LinkPreview: linkPreview };
     return this.#postOnce("me/scheduled", key, body);
   }
 
@@ -128,6 +128,25 @@ export class Calls {
 
   emoji() {
     return this.#call("GET", "team/emoji");
+  }
+
+  /** Its `Token` is for `linkPreview` of `send` and `schedule`. @param {string} url As the message's text has it. */
+  fetchLinkPreview(url) {
+    return this.#call("POST", "me/link-previews", { URL: url });
+  }
+
+  /** @param {MessageKey} message */
+  removeLinkPreview({ room, id }) {
+    return this.#call("DELETE", `${roomPath(room)}/messages/${numeric(id)}/link-preview`);
+  }
+
+  linkPreviewSettings() {
+    return this.#call("GET", "team/link-previews");
+  }
+
+  /** @param {{ on?: boolean, allowed?: string[] }} change */
+  setLinkPreviewSettings({ on, allowed }) {
+    return this.#call("PUT", "team/link-previews", { On: on, Allowed: allowed });
   }
 
   callService() {

@@ -749,7 +749,7 @@ export class RaftChat extends Calls {
   }
 
   // Queues a post and retries it until a node accepts or refuses it; see the event "outbox". Returns the entry.
-  // message: { room, text, user: optional when logged in, replyTo: an ID, threadOnly, files }.
+  // message: { room, text, user: optional when logged in, replyTo: an ID, threadOnly, files, linkPreview: a token }.
   // keepUnreadAfter: a reply that is posted this many ms later, or more, does not mark its thread as read.
   // The entry keeps other members too.
   send(message) {
@@ -777,10 +777,10 @@ export class RaftChat extends Calls {
   }
 
   // { ID, PostedAt }
-  async #post({ key, room, user, text, replyTo, threadOnly, files, keepUnreadAfter, at = this.#io.now() }) {
+  async #post({ key, room, user, text, replyTo, threadOnly, files, linkPreview, keepUnreadAfter, at = this.#io.now() }) {
     const ThreadOnly = threadOnly || undefined;
     const KeepUnread = (replyTo && this.#io.now() - at >= keepUnreadAfter) || undefined;
-    const body = JSON.stringify({ Message: text, User: user, ReplyTo: replyTo, ThreadOnly, KeepUnread, Files: files });
+    const body = JSON.stringify({ Message: text, User: user, ReplyTo: replyTo, ThreadOnly, KeepUnread, Files: files, LinkPreview: linkPreview });
     const options = { method: "POST", body, headers: { "Idempotency-Key": key } };
     return (await this.#open(`rooms/${encodeURIComponent(room)}`, {}, options)).json();
   }

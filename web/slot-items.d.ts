@@ -54,6 +54,13 @@ export type HandedPost = {
   done(): void;
 };
 
+export type ComposerPart = (composer: { prefix: string; draw(): void; focus(): void }) => {
+  /** Called at each draw, except during an edit. `place` names the draft's owner, room and thread. */
+  view(text: string, place: string): unknown;
+  /** What it adds to the post, as `chat.send` and `chat.schedule` take it. */
+  members(): object;
+};
+
 export type Draft = {
   /** Keeps element IDs apart from those of other composers. */
   prefix: string;

@@ -76,13 +76,15 @@ export const slots = {
   messageBodies: new Slot(),
   /** @type {Slot<(placed: import("./slot-items.js").Placed) => Node | null>} Controls that keep their state between draws. */
   messageControls: new Slot(),
-  /** @type {Slot<(message: Partial<Message>) => View>} Below a message's text. Drawn again only when the message changes. */
+  /** @type {Slot<(message: Partial<Message>, tabIndex: number) => View>} Below a message's text. Drawn again only when the message changes. */
   messageParts: new Slot(),
   /** @type {Slot<(timeline: import("./state/timeline.js").Timeline) => View>} Below the last message. */
   timelineFooters: new Slot(),
 
-  // The composer.
+  // The composer. `store.changed("composer")` draws it again.
 
+  /** @type {Slot<import("./slot-items.js").ComposerPart>} Above the field. It is called once for each composer. */
+  composerParts: new Slot(),
   /** @type {Slot<(draft: import("./slot-items.js").Draft) => View>} Beside the field. */
   composerButtons: new Slot(),
   /** @type {Slot<import("./slot-items.js").SlashCommand>} For accounts. A bot that has the same command keeps it. */
@@ -101,6 +103,8 @@ export const slots = {
 
   // Logging in, and accounts.
 
+  /** @type {Slot<{ view(): View, save(values: Record<string, string>): unknown }>} In the form of setup. `save` reports its own failure. */
+  setupQuestions: new Slot(),
   /** @type {Slot<import("./slot-items.js").LoginProvider>} Only the first one is used. */
   loginProviders: new Slot(),
   /** @type {Slot<import("./slot-items.js").SecondFactor>} Only the first one is used. */

@@ -36,6 +36,11 @@ async def resolve(host: str, port: int) -> list[str]:
     return _addresses(await asyncio.get_running_loop().getaddrinfo(host, port, type=socket.SOCK_STREAM))
 
 
+def resolve_blocking(host: str, port: int) -> list[str]:
+    """Like `resolve`, in the calling thread."""
+    return _addresses(socket.getaddrinfo(host, port, type=socket.SOCK_STREAM))
+
+
 def lookup(host: str) -> list[str]:
     """Like `resolve`, but it blocks, and is empty if the name has no record. Raises socket.gaierror."""
     try:
@@ -107,7 +112,7 @@ async def open_socket(addresses: Sequence[str], port: int) -> socket.socket:
 
 def create_connection(host: str, port: int, timeout_s: float) -> socket.socket:
     """Like `socket.create_connection`, which would spend the whole timeout on each dead address. It blocks."""
-    addresses = _addresses(socket.getaddrinfo(host, port, type=socket.SOCK_STREAM))
+    addresses = resolve_blocking(host, port)
     if len(addresses) == 1:
         return socket.create_connection((addresses[0], port), timeout_s)
     try:

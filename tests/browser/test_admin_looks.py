@@ -29,6 +29,7 @@ SETTINGS = {
     "groups": "#add-group",
     "emoji": "#add-emoji",
     "calls": "#calls-url",
+    "links": "#links-allowed",
     "audit": "#audit li",
     "retention": "#retention-fields:enabled",
     "cluster": "#members li",

@@ -44,6 +44,7 @@ def test_settings_are_in_two_places(new_context, node):
             "Bots",
             "Emoji",
             "Calls",
+            "Link previews",
             "Retention",
             "Push services",
             "Audit log",

@@ -17,6 +17,7 @@ SIGNS = {
     "factors": "#two-step-page",
     "inbox": "#to-inbox",
     "later": "#to-later",
+    "links": "#links-page",
     "push": "#pause",
     "search": "#search-page",
     "sections": "[id^=section-own]",

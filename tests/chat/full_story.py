@@ -23,6 +23,7 @@ from raftchat.chat.feature_level import FIRST, KNOWN, raise_level
 from raftchat.chat.files import commands as files
 from raftchat.chat.files.attachments import THUMBNAIL_LEVEL, attachment
 from raftchat.chat.hooks import commands as hooks
+from raftchat.chat.links.state import SetLinkPreviews
 from raftchat.chat.messages import leftovers, saved
 from raftchat.chat.messages.message import GUEST_LEVEL, MEMBERS_LEVEL, encode_post
 from raftchat.chat.retention.policy import Policy
@@ -154,7 +155,12 @@ class FullStory(Story):
         hook = {"Hook": {"ID": self._one_of(self.state.hooks.by_id)}}
         options = [reply, {"Mentions": [self._name(self.other)]}, {"Files": [file]}, hook] * (level >= MEMBERS_LEVEL)
         options += [reply | {"ThreadOnly": bool(message)}, {"Guest": True}] * (level >= GUEST_LEVEL)
+        options += [{"LinkPreview": self._link_preview()}] * (level >= 5)
         return {name: value for each in options if self.random.random() < 0.25 for name, value in each.items()}
+
+    def _link_preview(self):
+        picture = {"Hash": self.random.choice("15") * 64, "Size": 10, "Width": 20, "Height": 20}
+        return {"URL": URL, "Host": "example.org", "Title": TEXT} | self.random.choice(({}, {"Picture": picture}))
 
     def _post_or_other(self):
         if self.random.random() < 0.1:
@@ -351,6 +357,8 @@ class FullStory(Story):
         saved_id, saved_key = next(state.saved.below(self.account, self.log.last_index + 1), (1, key))
         attached = pick(([], [attachment(pick("123") * 64, TEXT, 10)]))
         content = schedule.Content(TEXT * pick((1, 99)), self._message(), pick((True, False)), attached)
+        if state.level >= 5:
+            content.link_preview = pick(({}, self._link_preview()))
         return [
             *(schedule.Add(self.account, at_ms, content).command(room) for room in (key, key, b"")),
             schedule.Add(self.account, at_ms, schedule.Content(), saved_id).command(saved_key),
@@ -367,9 +375,11 @@ class FullStory(Story):
 
     def _habits(self):
         pick, name, now_ms = self.random.choice, self.random.choice(NAMES[-6:]), self.state.applied_time_ms
+        previews = SetLinkPreviews(self.by.account, "a" * 64, pick((None, True, False)), pick((None, [], [URL])))
         return [
             set_group(name, pick((None, [], *[[self.account, self.other]] * 3))).command(),
             SetEmoji(pick("ab"), pick((None, (pick("12") * 64, 10)))).command(),
+            *[previews.command()] * (self.state.level >= 5),
             SetCalls(pick(("", URL))).command(),
             *[profiles.set_profile(self.account, status=pick((None, "", "a", "b")), status_until_ms=now_ms + 1)] * 2,
             quiet.SetQuiet(self.account, quiet_days=pick((0, 96))).command(),

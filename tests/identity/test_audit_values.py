@@ -78,6 +78,8 @@ ACTS = [
     ("PUT /team/groups/ops", {"Users": ["eve"]}, "set group", {"Users": ["eve"], "Added": ["eve"], "Removed": ["bob"]}),
     ("DELETE /team/groups/ops", None, "remove group", None),
     ("PUT /team/profile", {"Name": "Acme", "Closed": True}, "name and close team", {"Name": "Acme", "Closed": True}),
+    ("PUT /team/link-previews", {"On": False}, "turn link previews", {"On": False}),
+    ("PUT /team/link-previews", {"Allowed": ["10.0.0.0/8"]}, "allow link previews", {"Allowed": ["10.0.0.0/8"]}),
     ("PUT /team/calls", {"URL": CALLS}, "set calls", {"URL": CALLS}),
     ("PUT /team/push", {"On": False}, "turn pushes", {"On": False}),
     ("PUT /team/push", {"Contact": "mailto:it@example.org"}, "set push contact", {"Contact": "mailto:it@example.org"}),

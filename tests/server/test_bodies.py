@@ -55,6 +55,8 @@ BODIES: dict[tuple[str, str], Any] = {
     ("post", "/me/reminders"): {"Message": "grün", "At": "2030-01-01T00:00Z"},
     ("patch", "/me/scheduled/{id}"): {"Message": "grün"},
     ("put", "/team/groups/{name}"): {"Users": ["zoe"]},
+    ("put", "/team/link-previews"): {"On": False},
+    ("post", "/me/link-previews"): {"URL": ""},
     ("put", "/team/calls"): {"URL": ""},
     ("put", "/me/activity"): {"Active": True},
     ("post", "/me/devices"): {"endpoint": "https://push.example.org/a", "keys": {"p256dh": POINT, "auth": "A" * 22}},

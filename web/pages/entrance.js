@@ -180,14 +180,15 @@ export class SetupPage extends LinkPage {
 
   choices({ MayClose }) {
     const { nodeAuth } = this.app.store;
-    return closedChoice({ id: "setup-closed", closed: true, nodeAuth, warning: MayClose ? "" : TOO_OLD });
+    const closed = closedChoice({ id: "setup-closed", closed: true, nodeAuth, warning: MayClose ? "" : TOO_OLD });
+    return [closed, ...slots.setupQuestions.items.map((question) => question.view())];
   }
 
   chosen({ closed }) {
     return { closed: Boolean(closed) };
   }
 
-  async arrived({ team }) {
+  async arrived({ team, ...answers }) {
     const { store, session, chat, notice, invite } = this.app;
     // Else the first room could have no topic, and would leave the list. If this fails, its first message creates it.
     if (!store.rooms.has(store.room)) session.createRoom(store.room).catch(() => {});
@@ -196,6 +197,7 @@ export class SetupPage extends LinkPage {
     } catch (problem) {
       notice(`The team's name was not saved. ${errorText(problem)} You can set it under Team in the main menu.`);
     }
+    for (const question of slots.setupQuestions.items) await question.save(answers);
     invite({ withDefaults: true });
   }
 }

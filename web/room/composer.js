@@ -48,6 +48,7 @@ export class Composer {
   #writing;
   #outsiders;
   #toolbar;
+  #parts;
   #stored = null;
   #timeline;
   #prefix;
@@ -95,6 +96,7 @@ export class Composer {
     });
     this.#toolbar = new Toolbar(app.store, this.#writing, () => this.#draw());
     this.#outsiders = new Outsiders(app, { draw: () => this.#draw(), focus: () => this.focus(), showError: (text) => this.showError(text) });
+    this.#parts = slots.composerParts.all({ prefix, draw: () => this.#draw(), focus: () => this.focus() });
     this.#timeline = timeline;
     this.#prefix = prefix;
     this.#form.id = `${prefix}composer`;
@@ -222,7 +224,7 @@ export class Composer {
       this.#store.on("uploads", soon(draw)),
       this.#store.on("people", () => this.#completion.peopleChanged()),
       this.#store.on("arrived", (arrival) => this.#dropIfSent(arrival)),
-      ...["account", "user", "connection"].map((topic) => this.#store.on(topic, draw)),
+      ...["account", "user", "connection", "composer"].map((topic) => this.#store.on(topic, draw)),
     ];
     this.#touch.addEventListener("change", draw, { signal });
     addEventListener("pagehide", () => this.#persist(), { signal });
@@ -326,6 +328,7 @@ export class Composer {
     render(html`
       ${this.#notices()}
       <div id="${prefix}hint" aria-live="polite">${!this.#refusal && (writing.view(this.#text, state) ?? this.#outsiders.view(this.#room))}</div>
+      ${!this.#edit && !this.#refusal && this.#parts.map((part) => part.view(this.#draft, `${this.#owner} ${this.#place}`))}
       ${completion.view()}
       <div class="compose-box" ?hidden=${this.#refusal}>
         ${this.#reply && !this.#edit && this.#replyBar()}
@@ -535,7 +538,7 @@ export class Composer {
     const text = withNarrowMentions(withClosedFence(this.#draft));
     if (pageCommandIn(text)) return this.#submit();
     const threadOnly = this.#timeline.thread ? !this.#isShared : this.#reply?.threadOnly;
-    const post = { room: this.#room, text: text.trim() && text, replyTo: this.#replyMembers()?.replyTo, threadOnly };
+    const post = { room: this.#room, text: text.trim() && text, replyTo: this.#replyMembers()?.replyTo, threadOnly, ...this.#partMembers() };
     const [local, removeText] = [unsent.draft(place), this.#draftRemover(owner, place, this.#draft)];
     if (needsCheck(this.#timeline, text) && !(await mayPost(app, this.#timeline, text, !threadOnly))) return;
     const done = () => {
@@ -569,7 +572,7 @@ export class Composer {
   }
 
   #send(text) {
-    const members = { ...this.#replyMembers(), ...this.tray.take() };
+    const members = { ...this.#replyMembers(), ...this.tray.take(), ...this.#partMembers() };
     if (this.#timeline.thread) members.threadOnly = !this.#isShared;
     this.#isShared = false;
     this.#sent = text;
@@ -579,6 +582,10 @@ export class Composer {
     this.#session.send(text.trim() && text, this.#room, members, this.#timeline);
     this.#outsiders.check(this.#room, text);
     this.#onSend();
+  }
+
+  #partMembers() {
+    return Object.assign({}, ...this.#parts.map((part) => part.members()));
   }
 
   // In a thread whose first message was deleted, a reply to its latest one stays in the thread.

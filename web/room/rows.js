@@ -38,7 +38,7 @@ const hookIcon = ({ Icon }) => html`<span class="avatar hook" data-initials=${Ic
 export function messageContent(message, time, grouped, { me, rooms }, quote = null, tabIndex = 0, linked = [], layout = null) {
   const { Message, Mentions, Hook, EditedAt } = message;
   const quoted = linked.map(({ href }) => href);
-  const [byProgram, parts] = [isByProgram(message), slots.messageParts.all(message)];
+  const [byProgram, parts] = [isByProgram(message), slots.messageParts.all(message, tabIndex)];
   const inputs = [Message, me, byProgram, mentioned(Mentions), linkCount(message, rooms), EditedAt, teamLists.revision, ...quoted];
   const text = () => {
     const edited = EditedAt && !(byProgram && message.Source) && fullText(new Date(EditedAt));

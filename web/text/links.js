@@ -9,7 +9,7 @@ const LOOKS_LIKE_URL = /^(?:https?:\/\/|www\.|(?:[\p{L}\p{N}-]{1,63}\.){1,8}\p{L
 /** @typedef {{ room: string, id: number }} Place `id` is 0 for the room itself. */
 
 /** @param {string} text */
-function parse(text) {
+export function parseURL(text) {
   try {
     return new URL(text);
   } catch {
@@ -23,7 +23,7 @@ function parse(text) {
  * @param {string} href
  */
 export function urlParts(href) {
-  const url = parse(href);
+  const url = parseURL(href);
   if (!url) return ["", href, ""];
   const isHonest = href.toLowerCase().startsWith(url.origin) && !url.username && !/[\p{Cf}\\]/u.test(href);
   const whole = isHonest ? href : url.origin + url.pathname + url.search + url.hash;
@@ -41,8 +41,8 @@ export function urlParts(href) {
 export function unexpectedHost(label, href) {
   const shown = label.replace(/\p{Cf}/gu, "").trim();
   if (!LOOKS_LIKE_URL.test(shown)) return "";
-  const claimed = parse(HTTPS + shown.replace(/^https?:\/\//i, "").split(/[\s/…]/, 1)[0]);
-  const host = parse(href)?.hostname ?? "";
+  const claimed = parseURL(HTTPS + shown.replace(/^https?:\/\//i, "").split(/[\s/…]/, 1)[0]);
+  const host = parseURL(href)?.hostname ?? "";
   const bare = (name = "") => name.replace(/^www\./, "");
   return !claimed?.username && bare(claimed?.hostname) === bare(host) ? "" : host;
 }
@@ -52,7 +52,7 @@ export function unexpectedHost(label, href) {
  * @returns {Place | null}
  */
 export function placeOf(href, pages) {
-  const url = href.includes("#/") ? parse(href) : null;
+  const url = href.includes("#/") ? parseURL(href) : null;
   const [, name, id = 0] = /^#\/([^/]+)(?:\/([1-9]\d{0,14}))?$/.exec(url?.hash ?? "") ?? [];
   if (!url || !name || !pages.some((page) => page.origin === url.origin && page.pathname === url.pathname)) return null;
   try {

@@ -41,6 +41,8 @@ def ended_by_restore(state: ChatState) -> Iterator[str]:
         yield f"turned off: hooks ({len(state.hooks.by_id)}); `raft-chat hook outgoing --on` also starts incoming ones"
     if state.push.is_on and state.push.key:
         yield "turned off: pushes; turn them on in the web client, under Team settings › Push services"
+    if state.link_previews.is_on:
+        yield "turned off: link previews; turn them on with `raft-chat previews --on`"
     if state.domain:
         yield "paused: orders of certificates; resume them with `raft-chat certificate order`"
 

@@ -19,6 +19,7 @@ from raftchat import _log
 from raftchat.backup.copies import Copy, RecoveryCandidate
 from raftchat.chat.files.attachments import sizes_of
 from raftchat.chat.files.commands import KIND_PICTURE, SetPicture
+from raftchat.chat.links.preview import pictures_of
 from raftchat.chat.messages.message import members_in
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
@@ -71,7 +72,8 @@ def _is_whole(snapshot_path: str, store: FileStore) -> bool:
 def _files_of(entry: _log.Entry) -> Iterable[str]:
     with suppress(ValueError):  # The state ignores the files of a malformed post, too.
         if entry.kind != KIND_PICTURE:
-            return sizes_of(members_in(entry.value).get("Files", []))
+            members = members_in(entry.value)
+            return sizes_of([*members.get("Files", []), *pictures_of(members.get("LinkPreview"))])
         if digest := SetPicture.parse(entry).hash:
             return [digest]
     return []

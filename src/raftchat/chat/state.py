@@ -45,6 +45,7 @@ from raftchat.chat.health import Health
 from raftchat.chat.hooks.registry import Hooks
 from raftchat.chat.join_tokens import JoinTokens
 from raftchat.chat.journal import Journal
+from raftchat.chat.links.state import LinkPreviews
 from raftchat.chat.long_json import LongObject, dumps
 from raftchat.chat.messages.leftovers import Leftovers
 from raftchat.chat.messages.message_edits import Changes
@@ -130,6 +131,7 @@ class ChatState:
     answers: Answers
     audit: Audit
     sections: Sections
+    link_previews: LinkPreviews
 
     def __init__(self) -> None:
         self.applied_index = 0

@@ -31,6 +31,7 @@ COMMANDS = {
     "key": "raftchat.cli.key",
     "member": "raftchat.cli.member",
     "post": "raftchat.cli.post",
+    "previews": "raftchat.cli.previews",
     "restore": "raftchat.cli.restore",
     "room": "raftchat.cli.room",
     "search": "raftchat.cli.search",
@@ -47,7 +48,7 @@ COMMANDS = {
 }
 """Subcommand → its module, which defines the command under its own name."""
 COMMAND_GROUPS = {
-    "Chat": ("post", "tail", "search", "room", "emoji"),
+    "Chat": ("post", "tail", "search", "room", "emoji", "previews"),
     "People and programs": ("invite", "user", "factor", "token", "hook", "bot"),
     "Nodes": ("serve", "status", "member", "service", "certificate", "key", "version"),
     "Data": ("backup", "restore", "verify", "trust", "import", "export"),

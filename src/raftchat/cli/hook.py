@@ -7,9 +7,8 @@ from urllib.parse import quote
 
 import click
 
-from raftchat.chat.addresses import allow_list
-from raftchat.chat.errors import Refused
 from raftchat.cli import api, lookalikes, output
+from raftchat.cli.allow_list import allow_options, change_settings
 from raftchat.cli.api import example
 from raftchat.cli.param_types import Number
 from raftchat.console import terminal
@@ -128,27 +127,13 @@ def remove(url: str, room: str, number: int) -> None:
     output.echo(f"Hook {number} is removed.")
 
 
-def _entries(ctx: click.Context, param: click.Parameter, given: tuple[str, ...]) -> set[str]:
-    try:
-        return set(allow_list(list(given)))
-    except Refused as refused:
-        raise click.BadParameter(refused.detail, ctx, param) from None
-
-
 @hook.command(
     epilog=example(
         "raft-chat hook outgoing --allow http://bot:8000 --allow 172.18.0.0/16", "raft-chat hook outgoing --on"
     )
 )
 @api.url_option
-@click.option(
-    "--allow",
-    metavar="ADDRESS",
-    multiple=True,
-    callback=_entries,
-    help="Allow an origin, or an internal network that an allowed name leads to. May be repeated.",
-)
-@click.option("--deny", metavar="ADDRESS", multiple=True, callback=_entries, help="Take an entry off the list.")
+@allow_options
 @click.option(
     "--on/--off",
     "enabled",
@@ -160,15 +145,7 @@ def outgoing(url: str, allow: set[str], deny: set[str], enabled: bool | None) ->
 
     For administrators.
     """
-    change: dict[str, Any] = {} if enabled is None else {"Enabled": enabled}
-    with api.exit_on_error():
-        policy = api.require_object(url, api.ask(url, _POLICY), "Allowed", "Enabled")
-        if missing := deny - set(policy["Allowed"]):
-            raise api.RequestFailed(f"{min(missing)} is not on the list")
-        if allow or deny:
-            change["Allowed"] = sorted({*policy["Allowed"], *allow} - deny)
-        if change:
-            policy = api.require_object(url, api.send(url, _POLICY, "PUT", change), "Allowed", "Enabled")
-    output.echo(f"Outgoing hooks are {'on' if policy['Enabled'] else 'off'}. Allowed:")
-    for entry in policy["Allowed"] or ["nothing"]:
+    is_on, allowed = change_settings(url, _POLICY, "Enabled", enabled, allow, deny)
+    output.echo(f"Outgoing hooks are {'on' if is_on else 'off'}. Allowed:")
+    for entry in allowed or ["nothing"]:
         output.echo(f"  {entry}")

@@ -45,14 +45,14 @@ def outgoing_options(function: F) -> F:
                 "--ca-file",
                 type=GivenPath(dir_okay=False),
                 callback=_absolute,
-                help="PEM file of further authorities that hooks, pushes, sign-on and ACME trust.",
+                help="PEM file of further authorities that hooks, pushes, previews, sign-on and ACME trust.",
             ),
             option(
                 "--outgoing-proxy",
                 type=_ProxyUrl(),
                 default="",
                 show_default=False,
-                help="HTTP proxy through which hooks, pushes, sign-on and ACME reach public addresses.",
+                help="HTTP proxy through which hooks, pushes, previews, sign-on and ACME reach public addresses.",
             ),
             option(
                 "--outgoing-proxy-login-file",

@@ -25,6 +25,7 @@ from raftchat.client.errors import ClientError, Problem, Refused, Unknown, Unrea
 from raftchat.client.factors import FactorRule, Factors, Passkey, TotpSecret
 from raftchat.client.hooks import Delivery, Hook, HookPolicy
 from raftchat.client.inbox import InboxItem, MyThread
+from raftchat.client.link_previews import FetchedPreview, LinkPreviewSettings
 from raftchat.client.people import Grant, SoleRoom, UserHook
 from raftchat.client.push import Device, PushAnswer, PushService, PushSettings
 from raftchat.client.schedule import Scheduled
@@ -91,6 +92,7 @@ __all__ = [
     "Event",
     "FactorRule",
     "Factors",
+    "FetchedPreview",
     "File",
     "Found",
     "Grant",
@@ -99,6 +101,7 @@ __all__ = [
     "HookPolicy",
     "InboxItem",
     "Invite",
+    "LinkPreviewSettings",
     "LoopClock",
     "MarkRefused",
     "Message",

@@ -15,6 +15,7 @@ from raftchat.client.habits import HabitCalls
 from raftchat.client.hooks import HookCalls, Hooks
 from raftchat.client.inbox import InboxCalls
 from raftchat.client.interactions import InteractionCalls
+from raftchat.client.link_previews import LinkPreviewCalls
 from raftchat.client.messages import MessageCalls
 from raftchat.client.people import PeopleCalls
 from raftchat.client.push import PushCalls
@@ -33,6 +34,7 @@ class Client(
     InboxCalls,
     ScheduleCalls,
     HabitCalls,
+    LinkPreviewCalls,
     FactorCalls,
     PushCalls,
     FileCalls,

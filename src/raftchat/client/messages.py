@@ -49,6 +49,7 @@ class MessageCalls(Connection):
         files: Sequence[File] = (),
         layout: Layout = (),
         keep_unread: bool = False,
+        link_preview: str | None = None,
     ) -> Posted: ...
 
     @overload
@@ -64,6 +65,7 @@ class MessageCalls(Connection):
         files: Sequence[File] = (),
         layout: Layout = (),
         keep_unread: bool = False,
+        link_preview: str | None = None,
     ) -> Posted: ...
 
     @_user_may_come_first  # type: ignore[misc]  # The decorator adds the second overload.
@@ -79,11 +81,13 @@ class MessageCalls(Connection):
         files: Sequence[File] = (),
         layout: Layout = (),
         keep_unread: bool = False,
+        link_preview: str | None = None,
     ) -> Posted:
         """Post once, however many attempts it takes. A guest gives a name as `user`.
 
         With `thread_only`, a reply stays in its thread and does not make the room unread. `layout`: a bot's buttons.
         With `keep_unread`, a reply does not mark its thread as read for your account.
+        `link_preview`: a token from `fetch_link_preview`. If it is stale, the message goes without a preview.
         After Unknown, post again with its `key`. Raises ValueError unless a key has 1 to 255 visible ASCII characters.
         """
         key = self._key(key)
@@ -95,6 +99,7 @@ class MessageCalls(Connection):
             "KeepUnread": keep_unread or None,
             "Files": [file.to_json() for file in files] or None,
             "Layout": list(layout) or None,
+            "LinkPreview": link_preview,
         }
         body = json.dumps(only_given(given)).encode()
         headers = {"Idempotency-Key": key, "Content-Type": "application/json"}

@@ -45,10 +45,12 @@ class ScheduleCalls(Connection):
         reply_to: int | None = None,
         thread_only: bool = False,
         files: Sequence[File] = (),
+        link_preview: str | None = None,
     ) -> int:
         """Have the cluster post a message at that time. Returns its ID in `scheduled`."""
         optional = {
             "ReplyTo": reply_to,
+            "LinkPreview": link_preview,
             "ThreadOnly": thread_only or None,
             "Files": [f.to_json() for f in files] or None,
         }

@@ -98,6 +98,8 @@ class Message:
     """Of a placeholder for a thread's first message: `deleted` or `expired`. Its user and text are empty."""
     keep_unread: bool = False
     """This reply did not mark its thread as read for its author."""
+    link_preview: Mapping[str, Any] | None = field(default=None, hash=False)
+    """`URL`, `Host` and `Title` of a link in the text, and perhaps `Description` and `Picture`."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Message:
@@ -119,6 +121,7 @@ class Message:
             scheduled=value.get("Scheduled"),
             reminder=value.get("Reminder"),
             call=value.get("Call"),
+            link_preview=value.get("LinkPreview"),
             layout=tuple(value.get("Layout", ())),
             fallback=value.get("Fallback", False),
             source=value.get("Source"),
@@ -141,6 +144,7 @@ class Message:
             "KeepUnread": self.keep_unread,
             "Mentions": list(self.mentions),
             "Files": [file.to_json() for file in self.files],
+            "LinkPreview": self.link_preview,
             "Hook": self.hook,
             "Scheduled": self.scheduled,
             "Reminder": self.reminder,

@@ -12,6 +12,7 @@ from raftchat.chat.team import calls, emoji, groups
 from raftchat.chat.text import room_key
 from raftchat.import_export.bot_members import checked_members
 from raftchat.import_export.history import History
+from raftchat.import_export.link_previews import add_preview_settings
 from raftchat.import_export.model import Emoji, Group, Lose, Scheduled, Team
 from raftchat.import_export.new_log import NewLog
 from raftchat.import_export.roster import Roster
@@ -43,6 +44,7 @@ class Extras:
         for source, item in staging.items(Scheduled):
             if why := self._add_scheduled(source, item):
                 self._lose(f"scheduled message or reminder: {why}", f"{item.user}, {rfc3339(item.at_ms).decode()}")
+        add_preview_settings(self._log, (team.link_previews for _, team in staging.items(Team)), self._lose)
         if template := next((team.call_url for _, team in staging.items(Team) if team.call_url), ""):
             try:
                 self._log.append(calls.set_calls(template).command())
@@ -97,7 +99,7 @@ class Extras:
             failure, about = failure or "message_not_found", _NO_MESSAGE
         more = checked_members(item.of_bot, text, self._log.config, self._lose, f"scheduled by {item.user}")
         of_bot = more.get("Layout", []), "Fallback" in more, more.get("Source", "")
-        content = Content(text, about, item.thread_only, files, *of_bot)
+        content = Content(text, about, item.thread_only, files, *of_bot, link_preview=item.link_preview or {})
         refusal = self._log.commit(Add(account.id, item.at_ms, content).command(key))
         if failure and not refusal:
             self._log.append(Fail(self._log.last_index, 0, failure, item.is_told).command())

@@ -15,6 +15,7 @@ from raftchat.chat.conversation.commands import is_emoji, pin, react
 from raftchat.chat.conversation.mentions import EVERYBODY, fitting, mentions_in
 from raftchat.chat.events import MessageImported
 from raftchat.chat.files.attachments import ATTACHMENTS_MAX
+from raftchat.chat.links.preview import if_linked
 from raftchat.chat.messages.message import encode_post
 from raftchat.chat.team.emoji import name_in
 from raftchat.import_export.bot_members import checked_members
@@ -95,6 +96,7 @@ class History:
         members: dict[str, Any] = {**self._thread(key, copies), "Hook": message.hook}
         id = self._log.last_index + 1
         members["Guest"], members["Call"] = message.guest, message.call
+        members["LinkPreview"] = if_linked(message.link_preview, text, self._log.config.message_size_max_bytes)
         if message.of_bot:
             members |= checked_members(message.of_bot, text, self._log.config, self._lose, _where(key, message))
         if message.reminds_of and (saved_id := self.id_of((source, *message.reminds_of))):
@@ -115,6 +117,7 @@ class History:
         for piece, shown in zip_longest(_pieces(text, self._log.config.message_size_max_bytes), files):
             self._log.append(Command(KIND_POST, key, encode_post(user, piece or "", {**members, "Files": shown})))
             members.pop("Mentions", None)
+            members.pop("LinkPreview", None)
         if self._log.last_index > id:
             self._lose("long message: split into several", _where(key, message))
         if len(copies) > 1:

@@ -47,6 +47,7 @@ _READ_HERE = frozenset(
     (
         *("RoomName", "Room", "ID", "PostedAt", "EditedAt", "User", "Message", "ReplyTo", "Thread", "Pinned", "Guest"),
         *("Hook", "Mentions", "Reactions", "Files", "ThreadOnly", "Namesakes", "Call", "Reminder", "FirstMessage"),
+        "LinkPreview",
         *bot_members.NAMES,
     )
 )
@@ -123,6 +124,7 @@ def _head(line: dict[str, Any]) -> Iterator[Item]:
     team.call_url, team.require_factor = text(line.get("CallURL")), text(line.get("RequireFactor"))
     team.barred_sign_ons = convert(line.get("BarredSignOns", []), list[Digest])
     team.push = line.get("Push")
+    team.link_previews = line.get("LinkPreviews")
     yield team
     yield from (Group(name, [*map(text, users)]) for name, users in (line.get("Groups") or {}).items())
     yield from (Emoji(name, _file(picture)) for name, picture in (line.get("Emoji") or {}).items())
@@ -137,6 +139,7 @@ def _scheduled(user: str, given: dict[str, Any]) -> Scheduled:
     )
     item.ref = str(given.get("SavedID") or given.get("ReplyTo") or "")
     item.thread_only, item.files = bool(given.get("ThreadOnly")), [_file(one) for one in given.get("Files") or ()]
+    item.link_preview = given.get("LinkPreview")
     item.of_bot = _picked(given, bot_members.NAMES)
     item.failure = text(given.get("Error"))
     if not re.fullmatch(f"({FAILURE_PATTERN})?", item.failure):
@@ -217,6 +220,7 @@ def _message(room: str, post: dict[str, Any], number: int) -> Message:
     for reaction in post.get("Reactions") or ():
         message.reactions += [(text(reaction["Emoji"]), text(user)) for user in reaction["Users"]]
     message.files = [_file(one) for one in post.get("Files") or ()]
+    message.link_preview = post.get("LinkPreview")
     message.of_bot = _picked(post, bot_members.NAMES)
     message.others = {name: value for name, value in post.items() if name not in _READ_HERE}
     return message

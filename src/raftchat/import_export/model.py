@@ -43,6 +43,8 @@ class Team:
     require_factor: str = ""
     barred_sign_ons: list[str] = field(default_factory=list)
     """As `SignOn.barred`."""
+    link_previews: Any = None
+    """As the field `LinkPreviews` of an export. It is not checked yet."""
     push: Any = None
     """The settings of pushes, as the field `Push` of an export has them. They are not checked yet."""
 
@@ -143,6 +145,8 @@ class Message:
     """Set if a program wrote it."""
     guest: bool = False
     call: str = ""
+    link_preview: Any = None
+    """As it is served, with a `Path` in its picture. Staging checks it."""
     of_bot: dict[str, Any] = field(default_factory=dict)
     """For `bot_members.py`."""
     reminds_of: tuple[str, str] | None = None
@@ -196,6 +200,8 @@ class Scheduled:
     thread_only: bool = False
     files: list[dict[str, Any]] = field(default_factory=list)
     failure: str = ""
+    link_preview: Any = None
+    """As that of a `Message`."""
     is_told: bool = False
     """Its writer has had the notice of that failure."""
     of_bot: dict[str, Any] = field(default_factory=dict)

@@ -19,6 +19,7 @@ import orjson
 from raftchat.chat.errors import Refused
 from raftchat.chat.files.attachments import RENDITIONS, SIGNATURE_BYTES, attachment, chosen_by_client, picture_type
 from raftchat.datadir.file_store import FileStore
+from raftchat.import_export.link_previews import checked_preview
 from raftchat.import_export.model import (
     DELETED,
     UNREADABLE,
@@ -105,6 +106,7 @@ class Staging:
         elif isinstance(item, Emoji) and item.picture:
             item.picture = self._picture(source, reader, item.picture, f"the emoji {item.name}")
         elif isinstance(item, Scheduled):
+            item.link_preview = self._preview(source, reader, item.link_preview, f"{item.user}'s scheduled message")
             item.files = [self._file(source, reader, file, f"{item.user}'s scheduled message") for file in item.files]
             self._db.execute("INSERT OR IGNORE INTO parents VALUES (?, ?, ?)", (source, item.room, item.ref))
         row = type(item).__name__, source, orjson.dumps(item)
@@ -117,6 +119,7 @@ class Staging:
             self._add(source, reader, Loss("message dated before 1970 or in the future", where))
             return
         message.files = [self._file(source, reader, file, where) for file in message.files]
+        message.link_preview = self._preview(source, reader, message.link_preview, where)
         for parent in filter(None, (message.reply_to, message.thread)):
             self._db.execute("INSERT OR IGNORE INTO parents VALUES (?, ?, ?)", (source, message.room, parent))
         if message.reminds_of:
@@ -132,6 +135,13 @@ class Staging:
             self._db.execute(
                 f"UPDATE messages SET user = ?, body = ? {_ONE_MESSAGE}", (new.user, orjson.dumps(new), *ref)
             )
+
+    def _preview(self, source: int, reader: Reader, given: Any, where: str) -> dict[str, Any] | None:
+        try:
+            return checked_preview(given, lambda file: self._picture(source, reader, file, where)) if given else None
+        except ValueError:
+            self._add(source, reader, Loss("preview of a link: invalid", where))
+            return None
 
     def _picture(self, source: int, reader: Reader, given: dict[str, Any], where: str) -> dict[str, Any] | None:
         file = self._file(source, reader, given, where)
@@ -239,4 +249,4 @@ def _merged(first: Message, later: Message) -> Message:
     edited = other if other.edited_ms > base.edited_ms else base
     theirs = {file["ID"]: file for file in other.files if file["ID"]}
     files = [theirs.get(file["ID"], file) if _is_hidden(file) else file for file in base.files]
-    return replace(base, text=edited.text, edited_ms=edited.edited_ms, files=files)
+    return replace(base, text=edited.text, edited_ms=edited.edited_ms, files=files, link_preview=edited.link_preview)

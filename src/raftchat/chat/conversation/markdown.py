@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator
 
-from raftchat.chat.conversation.markdown_inline import pieces_of, without_marks
+from raftchat.chat.conversation.markdown_inline import links_of, pieces_of, without_marks
 from raftchat.chat.patterns import lazy_pattern
 
 _TRIES_MAX = 2000
@@ -56,6 +56,12 @@ def texts_with_at(message: str, *, quotes_too: bool) -> Iterator[str]:
     for paragraph in _Blocks(_lines_of(message), 0, quotes_too, "@").paragraphs():
         if "@" in paragraph and not isinstance(paragraph, _Literal):
             yield from (piece for piece in pieces_of(paragraph) if "@" in piece)
+
+
+def has_link(message: str, url: str) -> bool:
+    """Whether the web client shows a link to exactly this URL. It shows none in code. Takes linear time."""
+    paragraphs = _Blocks(_lines_of(message), 0, True, url).paragraphs() if url in message else ()
+    return any(url in each and not isinstance(each, _Literal) and url in links_of(each) for each in paragraphs)
 
 
 def one_line(message: str) -> str:

@@ -80,6 +80,19 @@ def pieces_of(text: str) -> list[str]:
     return rewritten(text, lambda mark: _BREAK, lambda token, typed: _BREAK).split(_BREAK)
 
 
+def links_of(text: str) -> list[str]:
+    """The URLs of a paragraph's links, as they were typed."""
+    links = []
+
+    def note(token: re.Match[str], typed: str) -> str:
+        if url := typed if token["url"] else token["href"] or token["bracketed"]:
+            links.append(url.strip("<>"))
+        return ""
+
+    rewritten(text, lambda mark: "", note)
+    return links
+
+
 def without_marks(text: str, *, in_link: bool = False) -> str:
     """The characters that the web client shows. Struck words keep their `~~`."""
 

@@ -22,6 +22,8 @@ from raftchat.table.table import Table
 
 REFERENCES_MAX = 500_000
 """Files and previews in all messages, below feature level 3. Workers refuse further ones."""
+LINK_POSITION = 200
+"""Of the picture of a link's preview, behind all files of its message. Lists of files leave it out."""
 
 _REFERENCE = Struct("<32sQQ")
 """Digest, message ID and size, in a snapshot below feature level 3."""
@@ -72,7 +74,8 @@ class References:
 
     def messages_below(self, key: bytes, before: int, floor: int = 0) -> Iterator[int]:
         """The room's messages with files and floor ≤ ID < before, the newest first. Reads little more than is taken."""
-        return map(_first, groupby(self._in_room.scan(key, start=(floor,), stop=(before,), reverse=True), _first))
+        rows = self._in_room.scan(key, start=(floor,), stop=(before,), reverse=True)
+        return map(_first, groupby((row for row in rows if row[1] != LINK_POSITION), _first))
 
     def shows(self, key: bytes, message_id: int, digest: str) -> bool:
         return any(raw.hex() == digest for _, raw, _ in self._in_room.scan(key, message_id))
@@ -85,7 +88,7 @@ class References:
         count, size_bytes = self._rooms.get(key) or (0, 0)
         return count, size_bytes
 
-    def add(self, key: bytes, message_id: int, digest: str, size_bytes: int) -> None:
+    def add(self, key: bytes, message_id: int, digest: str, size_bytes: int, *, is_of_link: bool = False) -> None:
         """A message shows each file at most once."""
         raw, (count, room_bytes) = bytes.fromhex(digest), self._totals(key)
         if is_new := not any(self._uses.scan(raw)):
@@ -94,7 +97,8 @@ class References:
             room_bytes += size_bytes
         self._count += 1
         self._rooms.put((key,), (count + 1, room_bytes))
-        self._in_room.put((key, message_id, self._in_room.count(key, message_id)), (raw, size_bytes))
+        position = LINK_POSITION if is_of_link else self._in_room.count(key, message_id)
+        self._in_room.put((key, message_id, position), (raw, size_bytes))
         self._uses.put((raw, key, message_id))
         self._by_age.put((message_id, key))
 
@@ -108,6 +112,14 @@ class References:
     def forget_message(self, key: bytes, message_id: int) -> None:
         if self._by_age.get(message_id, key) is not None:
             self._remove(key, message_id, message_id + 1)
+
+    def forget_link_picture(self, key: bytes, message_id: int) -> None:
+        """Drop a message's reference to the picture of its link, and keep those to its files."""
+        if self._in_room.get(key, message_id, LINK_POSITION) is not None:
+            *files, _ = self._in_room.scan(key, message_id)
+            self._remove(key, message_id, message_id + 1)
+            for _, raw, size_bytes in files:
+                self.add(key, message_id, raw.hex(), size_bytes)
 
     def limit_room(self, key: bytes, max_bytes: int, budget: Budget) -> None:
         """Drop the references of the room's oldest messages until its files fit, or the budget is spent."""
@@ -128,7 +140,7 @@ class References:
         count = before
         for message_id, position, raw, size_bytes in self._in_room.scan(key, start=(start,), stop=(stop,)):
             count -= 1
-            if not position:
+            if position in (0, LINK_POSITION):
                 self._by_age.remove(message_id, key)
             self._uses.remove(raw, key, message_id)
             # A scan steps over removed rows. They gather at the beginning of a room, and fill removed rooms.

@@ -28,7 +28,7 @@ from raftchat.chat.events import (
 )
 from raftchat.chat.files.attachments import EXPORTED_PATHS, sizes_of
 from raftchat.chat.files.commands import KIND_PICTURE, KIND_UPLOAD, LEVEL, LOGO, NoteUpload, SetPicture
-from raftchat.chat.files.references import References
+from raftchat.chat.files.references import LINK_POSITION, References
 from raftchat.chat.files.uploads import GUESTS, WAITING_MAX, Upload, Uploads
 from raftchat.chat.journal import Journal
 from raftchat.chat.keyspaces import Space
@@ -132,8 +132,8 @@ class Files(TablePart):
 
     def salvage(self, state: ChatState, remains: Remains) -> str:
         before, self.references = len(self.references), References(state.table, self._on_change)
-        for key, message_id, _, digest, size_bytes in remains.rows(Space.FILES_IN_ROOM):
-            self.references.add(key, message_id, digest.hex(), size_bytes)
+        for key, message_id, position, digest, size_bytes in remains.rows(Space.FILES_IN_ROOM):
+            self.references.add(key, message_id, digest.hex(), size_bytes, is_of_link=position == LINK_POSITION)
         lost = before - len(self.references)
         return f"{lost} files and previews of messages" if lost else ""
 

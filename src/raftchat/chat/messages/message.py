@@ -23,6 +23,7 @@ MEMBERS: dict[str, type] = {
     "KeepUnread": bool,
     "Mentions": list,
     "Files": list,
+    "LinkPreview": dict,
     "Hook": dict,
     "Scheduled": int,
     "Reminder": dict,
@@ -39,7 +40,7 @@ MEMBERS: dict[str, type] = {
 that it does not know, so a new one needs a feature level. Only imported posts store `EditedAt`."""
 MEMBERS_LEVEL = 2
 GUEST_LEVEL = 3
-_FROM_STATE = ("ReplyTo", "Thread", "ThreadOnly", "KeepUnread", "Mentions", "Guest", "NewBots")
+_FROM_STATE = ("ReplyTo", "Thread", "ThreadOnly", "KeepUnread", "Mentions", "LinkPreview", "Guest", "NewBots")
 """These may resolve differently when a client repeats its request."""
 
 _RECORD_EXTRA_BYTES = 48 + 24 + 8
@@ -68,12 +69,19 @@ def post_value(body: Any, config: Config, members: Members | None = None) -> byt
         raise _not_a_string("User", body)
     text = checked_text(text, config, members)
     check_user(user, config)
-    return fitting_record(encode_post(user, text, members), config)
+    value = encode_post(user, text, members)
+    if members and not _fits_record(value, config):  # A preview must not cost the message.
+        value = encode_post(user, text, {**members, "LinkPreview": None})
+    return fitting_record(value, config)
+
+
+def _fits_record(value: bytes, config: Config) -> bool:
+    return len(value) <= config.record_size_max_bytes - config.name_size_max_bytes - _RECORD_EXTRA_BYTES
 
 
 def fitting_record(value: bytes, config: Config) -> bytes:
     """A text always fits, but not beside any layout. Raises Refused `message_too_long`."""
-    if len(value) > config.record_size_max_bytes - config.name_size_max_bytes - _RECORD_EXTRA_BYTES:
+    if not _fits_record(value, config):
         raise Refused("message_too_long", "The message and its layout are too large together.")
     return value
 

@@ -7,6 +7,7 @@ from typing import Annotated, Any
 from msgspec import Meta, field
 
 from raftchat.chat.files.attachments import sizes_of
+from raftchat.chat.links.preview import pictures_of
 from raftchat.chat.values import Natural, Omittable, Positive, Requested, Value
 
 KIND_SCHEDULE = 61
@@ -29,9 +30,14 @@ class Content(Value):
     layout: list[dict[str, Any]] = field(default_factory=list)
     fallback: bool = False
     source: str = ""
+    link_preview: dict[str, Any] = field(default_factory=dict)
 
     def __post_init__(self) -> None:
-        sizes_of(self.files)
+        self.file_sizes()
+
+    def file_sizes(self) -> dict[str, int]:
+        """Digest → size of all that must be kept for it. Raises ValueError for a malformed file."""
+        return sizes_of([*self.files, *pictures_of(self.link_preview)])
 
 
 class ScheduleAct(Requested, tag_field="Act"):

@@ -28,9 +28,10 @@ from raftchat.chat.events import (
     Restored,
     RoomRemoved,
 )
-from raftchat.chat.files.attachments import EXPORTED_PATHS, sizes_of
+from raftchat.chat.files.attachments import EXPORTED_PATHS
 from raftchat.chat.journal import Journal
 from raftchat.chat.keyspaces import Space
+from raftchat.chat.links.preview import pictures_of
 from raftchat.chat.messages.saved import SavedChanged
 from raftchat.chat.part import TablePart, command, on
 from raftchat.chat.remains import Remains
@@ -129,7 +130,7 @@ class Schedule(TablePart):
         if self._counts[given.by] >= OWN_MAX:
             return "too_many_scheduled"
         self._store(state, Item(entry.index, given.by, given.at_ms, entry.key, given.saved_id), given.content)
-        for digest in sizes_of(given.content.files):
+        for digest in given.content.file_sizes():
             state.files.end_upload(digest, given.by)
         return None
 
@@ -139,7 +140,7 @@ class Schedule(TablePart):
             return "time_in_past"
         content, key = self.rows.content(item.id), item.key
         if given.message not in (None, content.message):  # As in an edit, a new text replaces the layout too.
-            content = Content(given.message or "", content.reply_to, content.thread_only, content.files)
+            content = replace(content, message=given.message or "", layout=[], fallback=False, source="")
         if entry.key and not item.is_reminder:
             content, key = replace(content, reply_to=0, thread_only=False), entry.key
         self.rows.put_content(item.id, content)
@@ -155,8 +156,8 @@ class Schedule(TablePart):
         self.rows.put(item)
         self.rows.put_content(item.id, content)
         self._counts[item.account] += 1
-        if content.files:
-            self._keep_files(state, item.id, item.account, sizes_of(content.files))
+        if sizes := content.file_sizes():
+            self._keep_files(state, item.id, item.account, sizes)
         self._note(item)
 
     def _replace(self, old: Item, new: Item) -> None:
@@ -241,6 +242,8 @@ class Schedule(TablePart):
             lines.append(line := described(item, self.rows.content(item.id)))
             if item.failure:
                 line["Told"] = bool(item.is_told)
+            for picture in pictures_of(line.get("LinkPreview")):
+                picture["Path"] = exported.copy_file(picture["Hash"], f"a picture of scheduled message {item.id}")
             for file in line.get("Files", ()):
                 for digest, path in EXPORTED_PATHS.items():
                     if digest in file:

@@ -14,6 +14,7 @@ from raftchat.chat.accounts.account_commands import LOOPBACK
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.commands import Command, delete_message, edit_message, parse_change
 from raftchat.chat.errors import Refused
+from raftchat.chat.links.preview import if_linked
 from raftchat.ipc.outcome import Failure, Posted
 from raftchat.server.access.administration import room_manager
 from raftchat.server.access.commits import outcome_of
@@ -21,7 +22,7 @@ from raftchat.server.access.identity import require_current
 from raftchat.server.access.rights import auth_open, login_required, require_room, require_unarchived
 from raftchat.server.actions.message_fields import Draft, conversation_members
 from raftchat.server.actions.reach import Message, find_message, message_not_found, reach_message, stored_message
-from raftchat.server.actions.writing import Writer, failed, propose
+from raftchat.server.actions.writing import Writer, failed, logged_in, propose
 from raftchat.server.http.problems import Kind, Problem, declare, refused_body, refused_command
 from raftchat.server.services.services import Services
 
@@ -41,23 +42,41 @@ async def edit(
     key: bytes | None = None,
 ) -> Posted:
     """Give the writer's own message new content. `read_draft` is called only for an account. Raises Problem."""
-    session = writer.session
-    require_room(session, room)
-    if services.auth == "open":
-        raise auth_open()
-    if session is None:
-        raise login_required()
+    session = _editor(services, writer, room)
     draft = await read_draft()
     found = await reach_message(services, writer, room, message_id)
-    require_unarchived(services, room)
-    if not _is_author(services, session, found):
-        raise Problem("not_author", "Only the account that posted a message may edit it.")
-    if message_id in services.replica.state.answers.open:
-        raise Problem("answer_open")
+    _require_editable(services, session, room, found)
     command = edit_command(services, session, room, found, session.account.id, draft)
     if (posted := await _commit(services, session, command, key)) is None:
         raise message_not_found(room, message_id)
     return posted
+
+
+async def remove_link_preview(services: Services, writer: Writer, room: bytes, message_id: int) -> None:
+    """Edit the writer's own message so that it has no preview, and is otherwise the same. Raises Problem."""
+    session = _editor(services, writer, room)
+    found = await reach_message(services, writer, room, message_id)
+    _require_editable(services, session, room, found)
+    if "LinkPreview" in found.members:
+        kept = found.members | dict.fromkeys(("LinkPreview", "EditedAt", "Streaming"))
+        command = edit_command(services, session, room, found, session.account.id, Draft(found.text, "", kept))
+        await _commit(services, session, command, None)
+
+
+def _editor(services: Services, writer: Writer, room: bytes) -> Session:
+    """Return the session of a writer who can have own messages in this room. Raises Problem."""
+    require_room(writer.session, room)
+    if services.auth == "open":
+        raise auth_open()
+    return logged_in(writer)
+
+
+def _require_editable(services: Services, session: Session, room: bytes, found: Message) -> None:
+    require_unarchived(services, room)
+    if not _is_author(services, session, found):
+        raise Problem("not_author", "Only the account that posted a message may edit it.")
+    if found.id in services.replica.state.answers.open:
+        raise Problem("answer_open")
 
 
 def edit_command(
@@ -67,6 +86,7 @@ def edit_command(
     state, text = services.replica.state, draft.text
     members = {name: member for name, member in found.members.items() if name not in _OF_CONTENT}
     members |= {**conversation_members(services, session, room, {"Message": text}, draft.mentioning), **draft.members}
+    members["LinkPreview"] = if_linked(members.get("LinkPreview"), text, services.config.message_size_max_bytes)
     added = set(members.get("Mentions", ())).difference(found.members.get("Mentions", ()))
     new_bots = [
         id for id, bot in state.bots.by_id.items() if bot.account.name in added and state.level >= _NEW_BOTS_LEVEL

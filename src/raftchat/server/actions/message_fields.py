@@ -22,6 +22,7 @@ from raftchat.chat.state import ChatState
 from raftchat.chat.team.groups import Group
 from raftchat.chat.text import check_text
 from raftchat.server.actions.following import Following
+from raftchat.server.actions.link_previews import named_preview, names_preview
 from raftchat.server.actions.reach import thread_of
 from raftchat.server.files.storing import named_files, names_files
 from raftchat.server.http.problems import Problem, refused_body, upgrade_pending
@@ -65,6 +66,11 @@ async def layout_members(services: Services, session: Session | None, body: dict
     return {"Layout": checked, "Fallback": body.get("Fallback") is True}
 
 
+def has_awaited_members(body: dict[str, Any]) -> bool:
+    """Whether the body has members that only `prepare_members` can resolve."""
+    return names_files(body) or has_layout(body) or names_preview(body)
+
+
 def needs_preparing(body: Any) -> bool:
     """Whether this decoded body refers to something that may just have been made through another node.
 
@@ -72,7 +78,7 @@ def needs_preparing(body: Any) -> bool:
     """
     if type(body) is not dict:
         return False
-    if "ReplyTo" in body or names_files(body) or has_layout(body):
+    if "ReplyTo" in body or has_awaited_members(body):
         return True
     return type(text := body.get("Message")) is str and may_mention(text)
 
@@ -87,7 +93,11 @@ async def prepare_members(
         except Problem:
             services.replica.level_overdue = True
     members = await layout_members(services, session, body)
-    return members | ({"Files": await named_files(services, session, room, body["Files"])} if names_files(body) else {})
+    if names_files(body):
+        members["Files"] = await named_files(services, session, room, body["Files"])
+    if names_preview(body):
+        members["LinkPreview"] = await named_preview(services, session, room, body, members.get("Files", []))
+    return members
 
 
 def conversation_members(

@@ -40,13 +40,13 @@ from raftchat.server.actions.joining import Joining
 from raftchat.server.actions.message_fields import (
     Draft,
     conversation_members,
-    has_layout,
+    has_awaited_members,
     needs_preparing,
     prepare_members,
 )
 from raftchat.server.actions.writing import Writer, failed, propose
 from raftchat.server.files.receiving import IncomingFile
-from raftchat.server.files.storing import names_files, require_file_limits, store_on_majority
+from raftchat.server.files.storing import require_file_limits, store_on_majority
 from raftchat.server.http.problems import Problem, refused_body
 from raftchat.server.services.services import Services
 
@@ -202,7 +202,7 @@ def check_caught_up(services: Services, writer: Writer, room: bytes, body: Any) 
     """`prepare_caught_up` without a task. None: the post must also wait for its files or for a feature level."""
     members: Members | None = None
     if needs_preparing(body):
-        if names_files(body) or has_layout(body) or services.replica.state.level < MEMBERS_LEVEL:
+        if has_awaited_members(body) or services.replica.state.level < MEMBERS_LEVEL:
             return None
         _require_right(services, writer.session, room)
         members = {}

@@ -9,6 +9,7 @@ import orjson
 
 from raftchat.chat.errors import Refused
 from raftchat.chat.files.attachments import sizes_of
+from raftchat.chat.links.preview import if_linked
 from raftchat.chat.messages.message import checked_text
 from raftchat.chat.schedule.commands import LEVEL, Add, Cancel, Change, Content
 from raftchat.chat.schedule.rows import Item
@@ -17,6 +18,7 @@ from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import require_current
 from raftchat.server.access.rights import auth_open, require_all_rooms, require_room
 from raftchat.server.actions import posting
+from raftchat.server.actions.link_previews import within_file_limits
 from raftchat.server.actions.reach import thread_of
 from raftchat.server.actions.writing import Writer, commit_keyed, logged_in
 from raftchat.server.files.storing import require_file_limits
@@ -127,6 +129,8 @@ def post_value_of(services: Services, item: Item, content: Content) -> bytes:
     require_file_limits(services, item.key, content.files)
     members = {"Files": content.files, "Scheduled": item.id}
     members |= {"Layout": content.layout, "Fallback": content.fallback, "Source": content.source}
+    preview = if_linked(content.link_preview, content.message, services.config.message_size_max_bytes)
+    members["LinkPreview"] = within_file_limits(services, item.key, preview, content.files)
     return posting.check_as(services, account, item.key, {"Message": "", **msgspec.to_builtins(content)}, members)
 
 

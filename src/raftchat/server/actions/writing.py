@@ -39,7 +39,7 @@ def admit(services: Services, caller: Caller) -> Writer:
 
 
 def admit_piece(caller: Caller) -> Writer:
-    """`admit` for a piece of a streamed answer. The answer was counted when it began, and its size is bounded."""
+    """`admit` without counting, for what belongs to a post and has its own bounds: a streamed piece, or a preview."""
     require_writable(caller.session)
     return Writer(caller.session, caller.address, caller.place)
 

@@ -9,6 +9,7 @@ from itertools import islice
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.files.attachments import BINARY, RENDITIONS, Attachment
 from raftchat.chat.files.uploads import GUESTS
+from raftchat.chat.links.preview import pictures_of
 from raftchat.server.http.problems import unreadable
 from raftchat.server.services.services import Services
 
@@ -55,6 +56,9 @@ def _in_messages(services: Services, session: Session | None, digest: str) -> It
                 fields = services.replica.stored_fields(key, message_id) or {}
             except Exception as error:
                 raise unreadable() from error
+            for picture in pictures_of(fields.get("LinkPreview")):
+                if picture["Hash"] == digest:
+                    yield {"Hash": digest, "Name": "preview", "Type": BINARY, "Size": picture["Size"]}
             for file in fields.get("Files", ()):
                 if file["Hash"] == digest:
                     yield {name: file[name] for name in ("Hash", "Name", "Type", "Size")}

@@ -1,4 +1,4 @@
-"""The HTTP client by which a node calls other servers, for hooks, pushes and sign-on. It follows no redirects.
+"""The HTTP client by which a node calls other servers, for hooks, pushes, sign-on and links. It follows no redirects.
 
 A name is resolved once, and the connection goes to the very address that was checked, also through a proxy. The one
 exception is `--outgoing-proxy-resolves`.
@@ -11,7 +11,7 @@ import os
 import socket
 import ssl
 from base64 import b64encode
-from collections.abc import AsyncIterator, Callable
+from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager, suppress
 from functools import partial
 from http.client import responses
@@ -31,6 +31,7 @@ _contexts: dict[str, ssl.SSLContext] = {}
 """By --ca-file."""
 
 Headers = list[tuple[str, str]]
+Resolver = Callable[[str, int], Awaitable[list[str]]]
 
 
 class Failed(OSError):
@@ -46,6 +47,7 @@ class Connection:
         self._transport, self._reader = transport, reader
         self._http = h11.Connection(h11.CLIENT)
         self._size_bytes = 0
+        self.answer_max_bytes = _ANSWER_SIZE_MAX_BYTES
 
     async def ask(self, method: str, target: Target, headers: Headers, body: bytes = b"") -> h11.Response:
         """Send a request, and return the head of its answer."""
@@ -65,6 +67,7 @@ class Connection:
         while not isinstance(event := await self._next_event(), h11.Response):
             if not isinstance(event, h11.InformationalResponse):
                 raise h11.RemoteProtocolError("no answer")
+            await asyncio.sleep(0)  # Thousands of these can arrive at once.
         return event
 
     async def read(self) -> bytes:
@@ -76,8 +79,8 @@ class Connection:
         while (event := self._http.next_event()) is h11.NEED_DATA:
             data = await self._reader.read(65536)
             self._size_bytes += len(data)
-            if self._size_bytes > _ANSWER_SIZE_MAX_BYTES:
-                raise Failed(f"The answer is larger than {_ANSWER_SIZE_MAX_BYTES >> 20} MiB.")
+            if self._size_bytes > self.answer_max_bytes:
+                raise Failed(f"The answer is larger than {self.answer_max_bytes >> 20} MiB.")
             # Parsing an endless row of "100 Continue" would hold up the worker.
             if self._size_bytes - len(data) >= 65536 and self._http.their_state is h11.SEND_RESPONSE:
                 raise h11.RemoteProtocolError("no answer")
@@ -145,7 +148,9 @@ async def calling(whom: str, timeout_s: float) -> AsyncIterator[None]:
     raise Failed(why)
 
 
-async def connect(config: Config, target: Target, may_use: Callable[[str], bool]) -> Connection:
+async def connect(
+    config: Config, target: Target, may_use: Callable[[str], bool], resolve: Resolver | None = None
+) -> Connection:
     """Connect to an address of the target that `may_use` accepts, or raise InternalAddress. Use it within `calling`."""
     tls = await _context(config.ca_file) if target.scheme == "https" else None
 
@@ -161,7 +166,7 @@ async def connect(config: Config, target: Target, may_use: Callable[[str], bool]
     found = []
     try:
         async with asyncio.timeout(_OPTIONAL_LOOKUP_TIMEOUT_S if by_name else None):
-            found = await dialling.resolve(target.host, target.port)
+            found = await (resolve or dialling.resolve)(target.host, target.port)
     except (socket.gaierror, TimeoutError):
         if not config.outgoing_proxy or tls is None:
             raise

@@ -26,6 +26,10 @@ def posted_schemas() -> dict[str, Json]:
             " replies that nobody sends at this moment. Left out until all nodes run 0.5.0."
         },
         "Files": GIVEN_FILES,
+        "LinkPreview": {
+            "description": "A `Token` from `POST /me/link-previews`. Left out if it is stale or another account's, or"
+            " if the text does not have its link outside code."
+        },
         **layout_schemas(),
     }
 
@@ -61,6 +65,7 @@ def served_schemas() -> dict[str, Json]:
         "Reminder": api.shape({"RoomName": {"type": "string"}, "ID": api.ID})
         | {"description": "The saved message that this reminds of."},
         "Call": {"type": "string", "description": "The URL of the meeting that it invites to. An edit removes it."},
+        "LinkPreview": {"type": "object", **api.ref("LinkPreview")},
         "Layout": {"type": "array", **api.ref("Layout")},
         "Fallback": {"type": "boolean", "description": "`Layout` is shown in place of the text, not below it."},
         "Source": {"type": "string", "description": "JSON: the blocks, attachments and metadata given to Slack's API."},

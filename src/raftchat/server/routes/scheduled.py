@@ -197,7 +197,7 @@ def _schemas(config: Config) -> Json:
             ReplyTo=api.ID | {"description": "The message that it will answer."},
             ThreadOnly={"type": "boolean"},
             Files=api.array("File"),
-            **{name: served_schemas()[name] for name in ("Layout", "Fallback", "Source")},
+            **{name: served_schemas()[name] for name in ("LinkPreview", "Layout", "Fallback", "Source")},
             Error=text | {"description": "The code of why it was not posted."},
             ErrorDetail=text | {"description": "The same in words."},
         ),

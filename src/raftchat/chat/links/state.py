@@ -1,0 +1,118 @@
+"""Whether nodes fetch previews of links (kind 75). Also keeps a preview's picture as long as its message shows it."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+import msgspec
+import orjson
+
+from raftchat.chat.entries import Entry
+from raftchat.chat.events import (
+    AccountDeleted,
+    MessageDeleted,
+    MessageEdited,
+    MessageExported,
+    MessagesRemoved,
+    ReadersChanged,
+    Restored,
+    RoomRemoved,
+    TeamExported,
+)
+from raftchat.chat.journal import Journal
+from raftchat.chat.links.preview import pictures_of
+from raftchat.chat.part import Part, command, on
+from raftchat.chat.rooms.rooms import RichPost
+from raftchat.chat.values import Digest, Omittable, Requested
+
+if TYPE_CHECKING:
+    from raftchat.chat.state import ChatState
+
+KIND_LINK_PREVIEWS = 75
+LEVEL = 5
+
+
+class SetLinkPreviews(Requested):
+    """Changes the team's settings. What is left out stays."""
+
+    kind = KIND_LINK_PREVIEWS
+    by: int
+    key: Digest
+    """Random. It replaces the old key, so nothing that was fetched under the old settings can be posted."""
+    on: Omittable[bool] = None
+    allowed: Omittable[list[str]] = None
+
+
+class LinkPreviewsChanged(NamedTuple):
+    """An event: an administrator has changed the settings."""
+
+
+class LinkPreviews(Part):
+    member = "LinkPreviews"
+    # A preview is erased with its message's text, and its picture with the message's files.
+    unaffected_by = (AccountDeleted, ReadersChanged, MessageDeleted, MessagesRemoved, RoomRemoved)
+
+    def __init__(self, journal: Journal) -> None:
+        super().__init__(journal)
+        self.key = ""
+        """Seals a fetched preview until it is posted, through any node. Empty while previews are off."""
+        self.allowed: list[str] = []
+        """The intranet's origins and networks that members may get previews of (`chat/addresses.py`)."""
+
+    def __bool__(self) -> bool:
+        return bool(self.key or self.allowed)
+
+    @property
+    def is_on(self) -> bool:
+        return bool(self.key)
+
+    @command(KIND_LINK_PREVIEWS, since_level=LEVEL, may_change_rights=False)
+    def _apply(self, state: ChatState, entry: Entry) -> str | None:
+        given = SetLinkPreviews.parse(entry)
+        if state.accounts.session_ended(given.session, entry.time_ms):
+            return "token_invalid"
+        if not state.accounts.may_administer(given.by):
+            return "admin_only"
+        is_on = self.is_on if given.on is None else given.on
+        self.key = given.key if is_on else ""
+        if given.allowed is not None:
+            self.allowed = given.allowed
+        self._journal.note(LinkPreviewsChanged())
+        return None
+
+    @on(RichPost)
+    def _keep_picture(self, state: ChatState, post: RichPost) -> None:
+        entry, files = post.entry, state.files
+        for picture in pictures_of(post.members.get("LinkPreview")):
+            if not files.references.shows(entry.key, entry.index, picture["Hash"]):
+                files.references.add(entry.key, entry.index, picture["Hash"], picture["Size"], is_of_link=True)
+            author = state.accounts.named(str(orjson.loads(b"{%b}" % entry.value).get("User")))
+            files.end_upload(picture["Hash"], None if author is None else author.id)
+            files.enforce(state, entry.key, state.vacuum.first_budget(state))
+
+    @on(MessageEdited)
+    def _release_picture(self, state: ChatState, edited: MessageEdited) -> None:
+        if state.files.references and "LinkPreview" not in orjson.loads(edited.entry.value):
+            state.files.references.forget_link_picture(edited.entry.key, edited.id)
+
+    @on(Restored)
+    def _turn_off(self, state: ChatState, restored: Restored) -> None:
+        self.key = ""
+
+    @on(TeamExported)
+    def _export_settings(self, state: ChatState, exported: TeamExported) -> None:
+        if self and exported.is_whole:
+            exported.line["LinkPreviews"] = {"On": self.is_on, "Allowed": self.allowed}
+
+    @on(MessageExported)
+    def _export_picture(self, state: ChatState, exported: MessageExported) -> None:
+        for picture in pictures_of(exported.line.get("LinkPreview")):
+            if state.files.references.shows(exported.key, exported.id, picture["Hash"]):
+                what = f"the picture of a link in {exported.key.decode()}, message {exported.id}"
+                picture["Path"] = exported.copy_file(picture["Hash"], what)
+
+    def to_json(self) -> dict[str, Any]:
+        return {"Key": self.key, "Allowed": self.allowed}
+
+    def load(self, value: Any, state: ChatState) -> None:
+        self.key, self.allowed = msgspec.convert((value["Key"], value["Allowed"]), tuple[str, list[str]])

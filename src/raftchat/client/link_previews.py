@@ -1,0 +1,46 @@
+"""The client's calls about previews of links."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, field
+from typing import Any
+
+from raftchat.client.connection import Connection, only_given
+from raftchat.client.paths import message_path
+
+
+@dataclass(frozen=True, slots=True)
+class FetchedPreview:
+    token: str
+    """For `link_preview` of `post` and `schedule`."""
+    preview: Mapping[str, Any] = field(hash=False)
+    """What the message will have as its `link_preview`."""
+
+
+@dataclass(frozen=True, slots=True)
+class LinkPreviewSettings:
+    on: bool
+    allowed: tuple[str, ...]
+    """The origins and networks of the intranet that members get previews of."""
+
+
+class LinkPreviewCalls(Connection):
+    async def fetch_link_preview(self, url: str) -> FetchedPreview:
+        """Have a node fetch the preview of a link, to post it with a text that has exactly this URL."""
+        answer = (await self._request("POST", "/me/link-previews", json={"URL": url})).json()
+        return FetchedPreview(answer["Token"], answer["Preview"])
+
+    async def remove_link_preview(self, room: str, message_id: int) -> None:
+        """Remove the preview from your message. This counts as an edit."""
+        await self._request("DELETE", f"{message_path(room, message_id)}/link-preview")
+
+    async def link_preview_settings(self) -> LinkPreviewSettings:
+        """Whether links get previews, and which internal ones. For administrators."""
+        answer = await self._get("/team/link-previews")
+        return LinkPreviewSettings(answer["On"], tuple(answer["Allowed"]))
+
+    async def set_link_preview_settings(self, *, on: bool | None = None, allowed: Iterable[str] | None = None) -> None:
+        """Change the settings that are given. For administrators."""
+        change = only_given({"On": on, "Allowed": None if allowed is None else [*allowed]})
+        await self._request("PUT", "/team/link-previews", json=change)

@@ -1,0 +1,55 @@
+// The feature "links": the preview of a link while one writes, its card in the message, and the team's switch.
+
+import { slots } from "../slots.js";
+import { messageRights } from "../state/rights.js";
+import { errorText } from "../text/words.js";
+import { iconButton } from "../ui/controls.js";
+import { html } from "../ui/render.js";
+import { cardView } from "./card.js";
+import { previewsChoice } from "./choice.js";
+import { DraftPreview } from "./draft.js";
+
+/** @param {import("../app.js").App} app */
+export function mountLinks(app) {
+  const { store, chat } = app;
+  // A new object with each frame, because a change of the settings makes fetched previews stale.
+  let settings = { On: false };
+  chat.onFrame("previews", "LinkPreviews", ({ LinkPreviews }) => {
+    settings = LinkPreviews;
+    store.changed("composer");
+  });
+
+  slots.composerParts.add(({ prefix, draw, focus }) => {
+    const draft = new DraftPreview((url) => chat.fetchLinkPreview(url), draw);
+    const remove = () => {
+      draft.dismiss();
+      focus();
+    };
+    return {
+      members: () => ({ linkPreview: draft.fetched?.Token }),
+      view(text, place) {
+        draft.follow(settings.On && store.account ? text : "", place, settings);
+        const { fetched, failure } = draft;
+        return html`<div class="link-draft" aria-live="polite">${(fetched || failure) && html`
+          ${fetched ? cardView(chat, fetched.Preview, -1) : html`<small>No preview. ${errorText(failure)}</small>`}
+          ${iconButton({ id: `${prefix}no-preview`, sign: "close", label: fetched ? "Remove preview" : "Dismiss", run: remove })}`}</div>`;
+      },
+    };
+  });
+  slots.messageParts.add(({ LinkPreview }, tabIndex) => LinkPreview && cardView(chat, LinkPreview, tabIndex));
+  slots.messageActions.add((room, message) => [
+    message.LinkPreview && messageRights(store, { Guest: false, ...message }).edit && {
+      label: "Remove preview", icon: "close",
+      run: () => chat.removeLinkPreview({ room, id: message.ID }).catch((problem) => app.notice(errorText(problem))),
+    },
+  ]);
+  slots.setupQuestions.add({
+    view: () => previewsChoice("setup-previews", false),
+    save: ({ previews }) => previews && chat.setLinkPreviewSettings({ on: true })
+      .catch((problem) => app.notice(`Link previews are still off. ${errorText(problem)}`)),
+  });
+  slots.pages.add({
+    name: "links", title: "Link previews", icon: "link", place: "team",
+    load: async (draw) => new (await import("./page.js")).LinksPage(app, draw),
+  }, 70);
+}
