@@ -95,7 +95,9 @@ def test_websocket_takes_a_token_but_no_written_preview(team):
     with team.socket(team.yan) as socket:
         for given, stored in ((fetch(team)["Token"], PREVIEW), (PREVIEW, None)):
             socket.send(json.dumps({"RoomName": NAME, "Message": NEWS, "LinkPreview": given}))
-            assert json.loads(socket.recv(10))["Post"].get("LinkPreview") == stored
+            while "Post" not in (frame := json.loads(socket.recv(10))):
+                assert "Error" not in frame
+            assert frame["Post"].get("LinkPreview") == stored
 
 
 def test_made_up_foreign_or_expired_preview_is_left_out_and_the_message_posted(team):
@@ -134,6 +136,7 @@ def test_preview_needs_its_link_in_the_text_and_outside_code(team):
 
 
 def test_post_that_is_repeated_after_its_preview_went_stale_is_one_message(team):
+    team.worker.call(team.worker.raft.know_keys)
     token, key = fetch(team)["Token"], {"Idempotency-Key": "once"}
     first = post(team, token, headers=key)
     settle(team, Allowed=[])

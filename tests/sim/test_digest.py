@@ -33,6 +33,7 @@ from raftchat.chat.health import GoodBackup, NoteBackup
 from raftchat.chat.hooks.commands import create_hook
 from raftchat.chat.join_tokens import CreateToken
 from raftchat.chat.keyspaces import Space
+from raftchat.chat.links.state import SetLinkPreviews
 from raftchat.chat.messages.message import members_in
 from raftchat.chat.messages.saved import save
 from raftchat.chat.retention.policy import Policy
@@ -118,6 +119,7 @@ COMMANDS += (
     SetProfile(9, status="away", status_until_ms=50_000).command(),
     set_group("ops", [9, 10]).command(),
     SetEmoji("party", ("a" * 64, 100)).command(),
+    SetLinkPreviews(9, "a" * 64, on=True).command(),
     set_calls("https://meet.example.org/{id}").command(),
     team.set_closed(By(9, "::1"), closed=True),
     accounts.register("ext", "hash", Role.EXTERNAL, By(9, "::1")),
@@ -215,6 +217,7 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
         ({"Tickets": None}, ["tickets"]),
         ({"Makers": None}, ["makers"]),
         ({"Topics": None}, ["topics"]),
+        ({"LinkPreviews": None}, ["link_previews"]),
         ({"Hooks": None}, ["hooks"]),
         ({"Schedule": None}, ["schedule"]),
         ({"Groups": None}, ["accounts", "groups"]),

@@ -64,7 +64,8 @@ _CHANGED_BY = {
     KIND_RETENTION: {"policies", "vacuum", *_handling(PolicyChanged)},
     KIND_DELETE: {"changes", *_handling(MessageDeleted)},
     KIND_POST: {"vacuum", *_handling(RoomAppeared, RichPost)},
-    **{kind: {OWNERS[kind]} for kind in (KIND_EDIT, KIND_PIN, KIND_CREATE_ROOM)},
+    KIND_EDIT: {"changes", "files"},
+    **{kind: {OWNERS[kind]} for kind in (KIND_PIN, KIND_CREATE_ROOM)},
     KIND_REACTION: {OWNERS[KIND_REACTION], *_handling(ReactionChanged)},
     KIND_MARKS: {OWNERS[KIND_MARKS], *_handling(MarkedBack, Joined)},
 }
