@@ -104,6 +104,7 @@ REFUSED_LATER = {
     "/me/scheduled/{id}": "scheduled_not_found",
     "/me/sections/{id}": "section_not_found",
     "/rooms/{room}/answers/{id}": "not_author",
+    "/me/link-previews": "link_previews_off",
     "/me/offers": "offer_ended",
     **dict.fromkeys(("/me/bots/{user}/shortcuts", "/me/bots/{user}/threads"), "not_offered"),
     "/rooms/{room}/messages/{id}/clicks": "not_offered",
@@ -116,7 +117,7 @@ class House:
 
     def __init__(self, worker: Worker) -> None:
         self.worker = worker
-        worker.call(lambda: worker.raft.append(worker.server._services.pack(*raise_level(4))))
+        worker.call(lambda: worker.raft.append(worker.server._services.pack(*raise_level(5))))
         link = invite("code", 86_400_000, 0, [], By(LOCAL_ADMIN, ""))
         worker.call(lambda: worker.raft.append(worker.server._services.pack(*link)))
         worker.call(worker.raft.commit)

@@ -4,6 +4,7 @@ import { hrefsIn, parseURL } from "../text/links.js";
 import { blocks } from "../text/markdown.js";
 import { withClosedFence } from "../writing/code.js";
 
+const PASTED_MIN_CHARACTERS = 8;
 const PASTED_MS = 100;
 const TYPED_MS = 1000;
 
@@ -53,9 +54,10 @@ export class DraftPreview {
     const url = linksIn(text).find((link) => !this.#dismissed.get(place)?.includes(link)) ?? "";
     if (isSameDraft && url === this.#wanted.url) return;
     // Half a link would be a request to somebody else, such as example.co on the way to example.com.
-    const isTyped = text.length - known.text.length < "http://a".length && (text.startsWith(known.text) || known.text.startsWith(text));
+    const added = text.length - known.text.length;
+    const isTyped = added < PASTED_MIN_CHARACTERS && (text.startsWith(known.text) || known.text.startsWith(text));
     const isUnfinished = isTyped && !/\s/.test(text.slice(text.indexOf(url)));
-    this.#want(isUnfinished && (text !== known.text || !this.#wanted.url) ? "" : url, text.length - known.text.length >= url.length ? PASTED_MS : TYPED_MS);
+    this.#want(isUnfinished && (text !== known.text || !this.#wanted.url) ? "" : url, added >= url.length ? PASTED_MS : TYPED_MS);
   }
 
   /** Removes the preview. Only a link that is added later gets another. */
