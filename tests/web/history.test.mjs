@@ -388,3 +388,13 @@ for (const order of ["answer, frame", "frame, answer"]) {
     assert.equal(store.timeline.window.find(own.ID), undefined, "a quote of it must not say that it was deleted");
   });
 }
+
+test("a thread that closes while it loads and catches up does not freeze the tab", async () => {
+  const { chat, session } = page(1);
+  const asked = held(chat);
+  const thread = session.openTimeline("here", 0, 1);
+  const caughtUp = thread.history.catchUp();
+  thread.close();
+  await asked[0].answer();
+  assert.equal(await caughtUp, null);
+});

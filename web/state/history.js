@@ -211,7 +211,7 @@ export class History {
   async catchUp({ quietly = false } = {}) {
     const timeline = this.#timeline;
     const { room, window } = timeline;
-    while (this.#wanted?.room === room && this.#wanted.done) {
+    while (room === timeline.room && this.#wanted?.room === room && this.#wanted.done) {
       // The previous node may never answer.
       if (this.#wanted.node !== this.#chat.node) return this.loadAgain();
       await this.#wanted.done;
