@@ -12,7 +12,7 @@ import { mountNotice } from "./frame/shell.js";
 import { mountInbox } from "./inbox/index.js";
 import { mountLater } from "./later/index.js";
 import { mountLinks } from "./links/index.js";
-import { keepPageFiles } from "./offline/index.js";
+import { mountOffline } from "./offline/index.js";
 import { mountPages } from "./pages/index.js";
 import { mountPeople } from "./people/index.js";
 import { mountPush } from "./push/index.js";
@@ -26,6 +26,7 @@ import { attention } from "./state/attention.js";
 import { Engine } from "./state/engine.js";
 import { keepLoginAlive } from "./state/keep-alive.js";
 import { mountBrand } from "./team/brand.js";
+import { closeOverlaysOnBack } from "./ui/back.js";
 
 const base = new URL("./", document.baseURI);
 const settings = JSON.parse(document.querySelector('meta[name="settings"]')?.content || "{}");
@@ -45,6 +46,7 @@ const app = {
   find: (id) => document.getElementById(id),
 };
 
+closeOverlaysOnBack();
 Object.assign(app, mountDialogs());
 app.notice = mountNotice(app);
 app.notifier = mountNotify(app);
@@ -70,6 +72,6 @@ mountSignOn(app, base, settings.SignOn);
 mountPages(app);
 mountRoom(app);
 mountFrame(app);
-keepPageFiles(app);
+mountOffline(app);
 followAddress(app);
 engine.start(settings);

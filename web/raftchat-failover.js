@@ -47,6 +47,16 @@ export class Failover {
     }
   }
 
+  /** Moves to a node that is ready, unless the current one is. For a client without a stream, which would do that. */
+  async ensureReady() {
+    const own = this.#client.current();
+    const ifReady = async (/** @type {URL} */ node) => ((await this.#probe(node)) === null ? Promise.reject(new Error("not ready")) : node);
+    const asked = ifReady(own);
+    if (await Promise.race([asked.catch(() => null), this.#pause(DOUBT_MS)])) return;
+    const found = await Promise.any([asked, ...this.#client.others(own).map(ifReady)]).catch(() => own);
+    if (found !== own && this.#client.current() === own) this.#client.moveTo(found);
+  }
+
   /** The stream is open at this node, so requests that wait elsewhere are repeated here. @param {URL} node */
   arrived(node) {
     for (const repeat of [...this.#waiting]) repeat(node);

@@ -136,6 +136,10 @@ export class Stream {
     return this.#started;
   }
 
+  get isBarred() {
+    return this.#barred;
+  }
+
   // Whether frames come as they should.
   get isHeard() {
     return this.#socket !== null && this.#socket === this.#heardFrom && !this.#expected?.isLate;

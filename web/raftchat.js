@@ -419,6 +419,7 @@ export class RaftChat extends Calls {
       for (const [name, value] of Object.entries(query)) url.searchParams.set(name, value);
       return url;
     };
+    if (!node && options.method === "POST" && this.#showsLogin) await this.#failover.ensureReady();
     const first = node ?? this.node;
     const url = urlAt(first);
     const logins = this.#logins;
@@ -451,6 +452,11 @@ export class RaftChat extends Calls {
     };
     if (!this.#pageToken.value) return renew();
     return send().catch((problem) => (problem.code === "token_invalid" ? renew() : Promise.reject(problem)));
+  }
+
+  // A page of a cluster that waits for a login. It has no stream that would notice a failed node.
+  get #showsLogin() {
+    return this.#stream.isBarred && !this.#account && Boolean(this.#nodes.home) && this.nodes.length > 1;
   }
 
   #hasCookieCopy(node) {
@@ -656,8 +662,11 @@ export class RaftChat extends Calls {
   async #logIn(path, body) {
     // The browser keeps only the home node's cookie: a login elsewhere would end with the next reload.
     if (this.#nodes.isElsewhere) await this.#goHome(HOME_ANSWER_MS).catch(() => {});
+    if (this.#showsLogin) await this.#failover.ensureReady();
     const node = this.node;
-    const { Token, ...account } = await this.#call("POST", path, body);
+    const options = { method: "POST", body: JSON.stringify(body) };
+    const response = await this.request(path, {}, options, TIMEOUT_MS, this.#showsLogin ? node : null);
+    const { Token, ...account } = await response.json();
     this.#logins += 1;
     this.#isForeign = !this.#nodes.isHome(node);
     this.#token = Token;

@@ -3,6 +3,7 @@
 
 import { pageNamed, slots } from "./slots.js";
 import { read, write } from "./state/storage.js";
+import { updateEntry } from "./ui/back.js";
 import { permalink } from "./ui/element.js";
 
 const decode = (text) => {
@@ -37,7 +38,7 @@ function leavePrivateRoomAtLogout({ store, session }) {
     const open = [...store.rooms].filter(([, { role }]) => !role).map(([name]) => name);
     const room = open.includes("general") ? "general" : (open[0] ?? "general");
     lost = "";
-    if (store.page === "room") history.replaceState(null, "", permalink(room));
+    if (store.page === "room") updateEntry({ room: null, shown: null }, permalink(room));
     write("room", room);
     session.open(room);
   });
@@ -50,14 +51,14 @@ export function followAddress({ store, session }) {
     store.setPage(page);
     if (page !== "room") return;
     // Going back to this entry must lead to this room, not to the one visited last.
-    if (!location.hash) history.replaceState(null, "", permalink(room));
+    if (!location.hash) updateEntry({}, permalink(room));
     write("room", room);
     session.open(room, id);
   };
   addEventListener("hashchange", open);
   leavePrivateRoomAtLogout({ store, session });
   store.on("resolved", (room) => {
-    history.replaceState(null, "", permalink(room, parseRoute(location.hash, room).id));
+    updateEntry({}, permalink(room, parseRoute(location.hash, room).id));
     open();
   });
   open();

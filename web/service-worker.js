@@ -8,6 +8,8 @@ const HOME = worker.registration.scope;
 const ASSETS = `${HOME}web/assets/`;
 const CACHE = `page ${HOME}`;
 const PATIENCE_MS = 2000;
+const SINGLE_NODE_PATIENCE_MS = 10_000; // the kept page has no other node to go to, and may be of an older version
+const FIRST_LOAD_ONLY = "X-First-Load-Only"; // a header of the kept page
 const ASSET_NAME = /[\w-]+\.[0-9a-f]{16}\.\w+/g;
 const ANY_ENCODING = { cacheName: CACHE, ignoreVary: true };
 
@@ -54,31 +56,46 @@ async function subscribeAgain() {
   await fetch(`${HOME}me/devices`, { method: "POST", headers: { "Content-Type": "application/json" }, body });
 }
 
-/** Stores the page last, so that the kept one always has all its files. @param {Response} page */
-async function keep(page) {
+/**
+ * Stores the page and its files. The page comes last, so that the kept one always has them.
+ * @param {Response} page @param {boolean} isFirstLoadOnly Leaves out what scripts load on demand.
+ */
+async function store(page, isFirstLoadOnly) {
   const cache = await caches.open(CACHE);
-  const text = await page.clone().text();
+  const text = await page.text();
   if (page.status !== 200 || page.redirected || !text.includes('<meta name="settings"')) return;
   const names = new Set(text.match(ASSET_NAME));
   for (const name of names) {
     if (!(await cache.match(ASSETS + name, ANY_ENCODING))) await cache.add(ASSETS + name);
-    const asset = /\.(js|css)$/.test(name) ? await cache.match(ASSETS + name, ANY_ENCODING) : null;
+    const asset = name.endsWith(".css") || (name.endsWith(".js") && !isFirstLoadOnly) ? await cache.match(ASSETS + name, ANY_ENCODING) : null;
     for (const named of (await asset?.text())?.match(ASSET_NAME) ?? []) names.add(named);
   }
-  await cache.put(HOME, page);
+  const kept = new Response(text, { headers: page.headers });
+  if (isFirstLoadOnly) kept.headers.set(FIRST_LOAD_ONLY, "true");
+  await cache.put(HOME, kept);
   const isOld = (/** @type {Request} */ { url }) => url !== HOME && !names.has(url.slice(ASSETS.length));
   await Promise.all((await cache.keys()).filter(isOld).map((request) => cache.delete(request)));
 }
+
+let latestWish = ""; // a page asks again when it learns of other nodes, and the fetches may overtake each other
+let storing = Promise.resolve();
+
+/**
+ * Stores one page at a time, because each deletes the files that it does not need.
+ * @param {Response} page @param {boolean} isFirstLoadOnly
+ */
+const keep = (page, isFirstLoadOnly) => (storing = storing.then(() => store(page, isFirstLoadOnly)).catch(() => {}));
 
 /** @param {{ request: Request, waitUntil(work: Promise<unknown>): void }} event */
 async function pageFor(event) {
   const fetched = fetch(event.request);
   const kept = await caches.match(HOME, ANY_ENCODING).catch(() => null);
   if (!kept) return fetched;
+  const isSingleNode = kept.headers.has(FIRST_LOAD_ONLY);
   // An answer that comes too late is still kept, for the next load.
-  event.waitUntil(fetched.then((page) => keep(page.clone())).catch(() => {}));
+  event.waitUntil(fetched.then((page) => keep(page.clone(), isSingleNode)).catch(() => {}));
   const answered = fetched.then((page) => (page.status >= 500 ? kept : page), () => kept);
-  return Promise.race([answered, new Promise((resolve) => setTimeout(resolve, PATIENCE_MS, kept))]);
+  return Promise.race([answered, new Promise((resolve) => setTimeout(resolve, isSingleNode ? SINGLE_NODE_PATIENCE_MS : PATIENCE_MS, kept))]);
 }
 
 /** Its name has a hash of its content, so a kept one is never old. @param {Request} request */
@@ -93,7 +110,9 @@ worker.addEventListener("fetch", (/** @type {any} */ event) => {
   else if (url.startsWith(ASSETS)) event.respondWith(assetFor(event.request));
 });
 worker.addEventListener("message", (/** @type {any} */ event) => {
-  if (event.data === "keep") event.waitUntil(fetch(HOME).then(keep).catch(() => {}));
+  if (event.data !== "keep" && event.data !== "keep first load") return;
+  latestWish = event.data;
+  event.waitUntil(fetch(HOME).then((page) => keep(page, latestWish !== "keep"), () => {}));
 });
 worker.addEventListener("install", () => worker.skipWaiting());
 worker.addEventListener("push", (/** @type {any} */ event) => event.waitUntil(show(parse(event.data))));

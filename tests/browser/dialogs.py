@@ -33,7 +33,8 @@ def add_learner(page: Page, number: int) -> None:
 
 def settings(page: Page) -> Locator:
     """Open the dialog, as far as it is known what may be done."""
-    press(page.get_by_role("button", name="Room settings"))
+    press(page.locator("#to-settings"))
+    press(page.get_by_role("menuitem", name="Room settings"))
     dialog = page.get_by_role("dialog", name="Settings for")
     expect(dialog.locator("#settings-facts")).to_be_visible()
     return dialog

@@ -47,4 +47,8 @@ def row(page: Page, id: int) -> Locator:
 
 def choose(message: Locator, label: str) -> None:
     message.get_by_role("button", name="More actions").press("Enter")
-    message.page.get_by_role("menuitem", name=label, exact=True).press("Enter")
+    item, more = (message.page.get_by_role("menuitem", name=name, exact=True) for name in (label, "More…"))
+    more.wait_for()
+    if not item.count():
+        more.press("Enter")
+    item.press("Enter")

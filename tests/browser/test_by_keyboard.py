@@ -6,6 +6,7 @@ import httpx2
 import pytest
 from playwright.sync_api import Page, Route, expect
 
+from tests.browser.messages import choose
 from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import enter, visit
 from tests.support.nodes.cluster import Node
@@ -105,8 +106,7 @@ def test_a_text_is_copied_over_plain_http_too(new_context: NewContext, node: Nod
     assert not page.evaluate("'clipboard' in navigator")
     link = f"{page.url}/{node.history('general')[0]['ID']}"
     for item, copied in (("Copy text", TEXT), ("Copy link", link)):
-        page.get_by_role("button", name="More actions").press("Enter")
-        page.get_by_role("menuitem", name=item).press("Enter")
+        choose(page.locator(".message"), item)
         expect(page.locator(".toast")).to_have_text("Copied")
         expect(page.get_by_role("button", name="More actions")).to_be_focused()
         page.fill("#message", "")

@@ -38,7 +38,7 @@ def test_a_stranger_is_kept_out_or_marked(new_context: NewContext, node: Node) -
     ada.get_by_label("Team name").fill("Acme")
     sign_up(ada, "setup", "Ada")
     expect(ada.get_by_text("This link works only on this computer")).to_contain_text("--host 0.0.0.0")
-    ada.get_by_role("button", name="Done").click()
+    ada.click("#invite-link-close")
     enter(ada, "Our plans")
     expect(ada.locator(".message[data-id] .text")).to_have_text(["Our plans"])
     is_asked_to_log_in(stranger)

@@ -11,7 +11,7 @@ from playwright.sync_api import Page, expect
 from raftchat.join_token import JoinToken
 from tests.browser.dialogs import act, add_learner, answer
 from tests.support.browser.fixtures import NewContext
-from tests.support.browser.page import open_page, visit
+from tests.support.browser.page import open_page, open_settings, visit
 from tests.support.nodes.cluster import Cluster, Node, command, with_limits
 from tests.support.waiting import wait_for
 
@@ -124,7 +124,7 @@ def test_a_deleted_room_leaves_open_tabs_and_is_restored(new_context, page, node
     other = visit(new_context().pages[0], node, "/#/ops")
     expect(other.locator("#log .text")).to_have_text(["in ops"])
     visit(page, node, "/#/ops")
-    page.click("#to-settings")
+    open_settings(page)
     page.get_by_role("button", name="Delete room").click()
     expect(page.locator("#confirm-explain")).to_contain_text("An administrator can restore it for seven days.")
     page.click("#confirm-yes")

@@ -251,5 +251,6 @@ def test_a_message_leads_to_its_rooms_and_its_author(new_context: NewContext, no
     page.get_by_role("dialog", name="About Ben").get_by_role("button", name="Mention").click()
     expect(page.locator("#message")).to_have_value("@Ben ")
     expect(page.locator("#message")).to_be_focused()
-    choose(row(page, said), "Message Ben")
+    choose(row(page, said), "About the author")
+    page.get_by_role("dialog").get_by_role("button", name="Message", exact=True).click()
     expect(page.locator("#title")).to_have_text("Ben")

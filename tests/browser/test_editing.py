@@ -93,17 +93,10 @@ def test_a_message_is_deleted_after_a_question(new_context: NewContext, node: No
     for text in ("one", "two", "three"):
         enter(page, text)
     texts(other, ["one", "two", "three"])
-    assert menu_of(other, "two") == [
-        "Reply in thread",
-        "Reply in room",
-        "Quote",
-        "Forward",
-        "Copy text",
-        "Copy link",
-        "Mark as unread",
-    ]
-    other.get_by_role("menuitem", name="Quote").click()
-    expect(other.locator("#message")).to_have_value("> two\n\n")
+    assert menu_of(other, "two") == ["Reply in thread", "Copy link", "Mark as unread", "More…"]
+    other.get_by_role("menuitem", name="More…").click()
+    expect(other.get_by_role("menuitem")).to_have_text(["Reply in room", "Forward", "Copy text"])
+    other.keyboard.press("Escape")
     menu_of(page, "two")
     page.get_by_role("menuitem", name="Delete").click()
     expect(page.get_by_role("dialog")).to_contain_text("“two”")

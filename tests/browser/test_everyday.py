@@ -14,6 +14,7 @@ from tests.support.browser.page import (
     open_main_menu,
     open_page,
     open_room,
+    open_settings,
     room_link,
     visit,
     visit_as,
@@ -188,8 +189,9 @@ def test_dialogs_close_in_one_way(new_context, node):
         "#to-settings",
     ):
         for close in (lambda: shown.get_by_role("button", name="Close").click(), lambda: page.mouse.click(3, 3)):
-            page.click(opener)
+            open_settings(page) if opener == "#to-settings" else page.click(opener)
             expect(shown).to_have_count(1)
+            expect(shown.locator("button:text-is('Cancel'), button:text-is('Done')")).to_have_count(0)
             close()
             expect(shown).to_have_count(0)
     # Neither typed text nor a new secret goes by a stray click.
@@ -202,7 +204,7 @@ def test_dialogs_close_in_one_way(new_context, node):
         expect(page.locator(kept)).to_be_visible()
 
 
-def test_a_phone_gives_the_text_its_width_and_the_gear_the_room_s_menu(new_context, node):
+def test_a_phone_gives_the_text_its_width_and_has_the_room_s_menu(new_context, node):
     node.must_post("general", "hello")
     page = as_ada(new_context(**PHONE).pages[0], node)
     page.fill("#message", "a thought")

@@ -4,9 +4,12 @@ import subprocess
 import time
 
 import pytest
+from playwright.sync_api import expect
 
-from tests.browser.failing_hosts import BROWSERS, survive, visitor
+from tests.browser.failing_hosts import BROWSERS, chromium_page, survive, visitor
 from tests.support.nodes.internet import DOMAIN, FAULTS, Internet, needs_internet
+from tests.support.nodes.people import PASSWORD
+from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.browser, pytest.mark.process, pytest.mark.timeout(300), needs_internet]
 
@@ -84,3 +87,18 @@ def test_without_a_majority_a_reload_does_not_say_that_the_login_is_gone(net, pl
             time.sleep(0.2)
         net.machines[1].start()
         ada.wait_live()
+
+
+@pytest.mark.deep
+def test_a_first_login_works_although_the_host_of_the_page_hangs(net, playwright, tmp_path):
+    victim = next(each for each in net.machines if each is not net.leader())
+    net.put_first(victim)
+    with chromium_page(net, tmp_path, playwright) as page:
+        page.goto(f"https://{DOMAIN}/")
+        page.fill("#login-user", "ada")
+        page.fill("#login-password", PASSWORD)
+        wait_for("the page is kept", lambda: page.evaluate("caches.match('/').then(Boolean)"), 30)
+        with net.fault("hanging", victim):
+            page.keyboard.press("Enter")
+            expect(page.locator("#to-account")).to_have_text("ada")
+            expect(page.locator("#state[data-other=true]")).to_have_attribute("data-state", "live")

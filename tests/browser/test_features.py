@@ -3,7 +3,16 @@
 import pytest
 from playwright.sync_api import expect
 
-from tests.support.browser.page import enter, log_in, open_main_menu, open_page, open_room, visit, visit_as
+from tests.support.browser.page import (
+    enter,
+    log_in,
+    open_main_menu,
+    open_page,
+    open_room,
+    open_settings,
+    visit,
+    visit_as,
+)
 from tests.support.nodes.people import device, register
 from tests.support.waiting import wait_for
 from tests.support.web_layers import features
@@ -55,7 +64,7 @@ def test_page_works_without_each_feature_and_without_all(new_context, node):
         row = page.locator(".message[data-id]", has_text=text)
         # The focus shows the row's buttons. Unlike the pointer, it stays with a row that moves while the room is drawn.
         row.focus()
-        for opener in (row.locator("[data-act=more]"), page.locator("#room-menu")):
+        for opener in (row.locator("[data-act=more]"), page.locator("#to-settings")):
             opener.click()
             expect(page.get_by_role("menu")).to_be_visible()
             page.keyboard.press("Escape")
@@ -86,7 +95,7 @@ def test_dialogs_and_pages_open_after_a_failover_without_a_service_worker(new_co
     home.kill()
     expect(page.locator("#state[data-other=true]")).to_have_attribute("data-state", "live", timeout=30_000)
     for opener in ("#to-create", "#to-browse", "#to-direct", "#to-settings"):
-        page.click(opener)
+        open_settings(page) if opener == "#to-settings" else page.click(opener)
         expect(page.get_by_role("dialog")).to_be_visible()
         page.keyboard.press("Escape")
     page.click("#to-later")

@@ -6,7 +6,7 @@ import pytest
 from playwright.sync_api import Locator, Page, expect
 
 from tests.support.browser.fixtures import NewContext
-from tests.support.browser.page import create_room, enter, log_in, open_account, open_main_menu, visit
+from tests.support.browser.page import create_room, enter, log_in, open_account, open_main_menu, open_settings, visit
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import PASSWORD, register
 
@@ -73,7 +73,7 @@ def closes(page: Page, opener: Locator, dialog: str) -> None:
 def test_a_dialog_that_closes_leaves_the_focus_where_it_is_of_use(page: Page, node: Node) -> None:
     register(node, "Ada")
     log_in(page, node, "Ada")
-    for opener, dialog in (("#to-settings", "#settings-dialog"), ("#switch", "#switcher"), ("#main-menu", ".popup")):
+    for opener, dialog in (("#to-create", "#create-dialog"), ("#switch", "#switcher"), ("#main-menu", ".popup")):
         closes(page, page.locator(opener), dialog)
         expect(page.locator(opener)).to_be_focused()
         page.keyboard.type("typed on")
@@ -91,7 +91,7 @@ def test_a_dialog_that_closes_leaves_the_focus_where_it_is_of_use(page: Page, no
         expect(page.locator("#message")).to_have_value("abc")
     # What opened it goes with the room.
     create_room(page, "board", private=True)
-    page.click("#to-settings")
+    open_settings(page)
     page.get_by_role("button", name="Delete room").click()
     page.click("#confirm-yes")
     expect(page.locator("#settings-dialog")).to_be_hidden()

@@ -10,7 +10,7 @@ from playwright.sync_api import expect
 from tests.browser.looks import PHONE, looks_right
 from tests.browser.signing_up import ELSEWHERE, sign_up
 from tests.support.browser.fixtures import NewContext
-from tests.support.browser.page import enter, open_page
+from tests.support.browser.page import enter, open_page, open_settings
 from tests.support.nodes.cluster import Cluster
 from tests.support.nodes.people import asked, setup_link, token_of
 
@@ -30,9 +30,9 @@ def test_an_administrator_and_a_colleague_get_in(new_context: NewContext, new_cl
     expect(ada.get_by_role("img", name="QR code")).to_be_visible()
     looks_right(ada)
     first = ada.input_value("#invite-value")
-    ada.get_by_role("button", name="Done").click()
+    ada.click("#invite-link-close")
     expect(ada.locator("#empty h2")).to_have_text("Welcome to Acme")
-    ada.click("#to-settings")
+    open_settings(ada)
     ada.get_by_role("button", name="Add a topic").click()
     ada.keyboard.type("For everybody\n")
     expect(ada.locator("#settings-topic-why")).to_have_text("For everybody")

@@ -212,7 +212,7 @@ def test_an_external_person_is_invited_tagged_and_kept_to_her_rooms(node, new_co
     looks_right(ada)
     ada.locator("#external-dialog").get_by_role("button", name="Create link").click()
     eve.goto(ada.locator("#invite-value").input_value())
-    ada.get_by_role("button", name="Done").click()
+    ada.click("#invite-link-close")
     expect(eve.locator("#invite-page")).to_contain_text("invited you to some of its rooms, until")
     for label, value in ("Your name", "eve"), ("Password", PASSWORD), ("Repeat password", PASSWORD):
         eve.locator("#invite-form").get_by_label(label, exact=True).fill(value)
@@ -240,7 +240,7 @@ def test_an_external_person_is_invited_tagged_and_kept_to_her_rooms(node, new_co
     expect(eve.locator("#title")).to_have_text("design")
     eve.goto(f"{node.url}/#/launch")
     expect(eve.get_by_text("This is not one of your rooms")).to_be_visible()
-    for control in ("#message", "#to-settings", "#to-pins", "#to-files", "#room-menu"):
+    for control in ("#message", "#to-settings", "#to-pins", "#to-files"):
         expect(eve.locator(control)).to_be_hidden()
     expect(room_link(eve, "launch")).to_have_count(0)
 

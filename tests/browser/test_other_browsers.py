@@ -90,6 +90,7 @@ def use_dialogs(browser: Browser) -> None:
     browser.type(".emoji-picker input", f"rocket{ENTER}")
     browser.until("return document.querySelector('#message').value.includes('🚀')")
     browser.click("#to-settings")
+    browser.click("[role=menuitem]", "Room settings")
     browser.type("dialog[open] button", ESCAPE)
     browser.until(NO_DIALOG)
 

@@ -52,7 +52,7 @@ def service(node: Node) -> Iterator[PushService]:
 
 
 def browser_of(new_context: NewContext, phone: Phone) -> Page:
-    context = new_context()
+    context = new_context(service_workers="allow")
     context.add_init_script(BROWSER.replace("SUBSCRIPTION", f"({json.dumps(phone.subscription)})"))
     return context.pages[0]
 

@@ -36,9 +36,10 @@ def test_a_member_sees_the_title_and_may_write_only_what_the_room_takes(new_cont
     root("PUT", "/rooms/tmp-2/settings", Archived=True)
     expect(page.locator("#read-only")).to_contain_text("archived")
     row(page, news).get_by_role("button", name="More actions").press("Enter")
-    expect(page.get_by_role("menuitem", name="Copy text")).to_be_visible()
-    for label in ("Reply in thread", "Reply in room", "Add reaction", "Pin"):
-        expect(page.get_by_role("menuitem", name=label, exact=True)).to_have_count(0)
+    for label in ("Reply in thread", "Add reaction"):
+        expect(page.get_by_role("menu")).not_to_contain_text(label)
+    page.get_by_role("menuitem", name="More…").click()
+    expect(page.get_by_role("menuitem")).to_have_text(["Forward", "Copy text", "About the author"])
 
 
 @pytest.mark.deep

@@ -5,6 +5,8 @@ from __future__ import annotations
 import pytest
 from playwright.sync_api import Locator, Page, expect
 
+from tests.browser.looks import PHONE, looks_right
+from tests.browser.messages import Colleague, as_ada
 from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import log_in, visit
 from tests.support.nodes.cluster import Node
@@ -96,3 +98,24 @@ def test_enter_begins_a_line_and_the_button_sends(phone: Page, node: Node) -> No
     phone.keyboard.type("from an attached keyboard")
     phone.keyboard.press("Control+Enter")
     expect(phone.locator(".message[data-id]")).to_have_count(2)
+
+
+def test_a_newcomer_is_welcomed_and_nothing_covers_the_text_or_the_menu_icon(
+    new_context: NewContext, node: Node
+) -> None:
+    node.must_post("general", "hello")
+    page = as_ada(new_context(**PHONE).pages[0], node)
+    expect(page.locator("#welcome")).to_be_in_viewport()
+    looks_right(page)
+    page.get_by_role("button", name="Not now").tap()
+    expect(page.locator("#welcome")).to_have_count(0)
+    page.goto("about:blank")
+    ben = Colleague(node, "Ben")
+    ids = [ben.say(f"{'@Ada' * (n == 0)} " + "a line of a long message " * 8) for n in range(30)]
+    visit(page, node, f"/#/general/{ids[12]}")
+    for bar in (".catch-up", "#newest"):
+        expect(page.locator(bar)).to_be_visible()
+    above, text, below = (page.locator(part).bounding_box() for part in (".catch-up", "#scroll", "#newest"))
+    assert above["y"] + above["height"] <= text["y"] < text["y"] + text["height"] <= below["y"]
+    assert page.locator("#menu[data-count]").evaluate("menu => getComputedStyle(menu, '::after').position") == "static"
+    looks_right(page)

@@ -85,6 +85,12 @@ def test_assets_are_immutable_under_their_own_hash_only(shared: Worker) -> None:
         assert (other_version.status_code, other_version.headers["cache-control"]) == (404, "no-store")
 
 
+def test_a_browser_gets_the_whole_page_although_it_has_a_copy(shared: Worker) -> None:
+    """Under split DNS, Chrome blocks the WebSocket of a page from its cache."""
+    headers = {"Accept": "text/html,*/*;q=0.8", "If-None-Match": shared.client.get("/").headers["etag"]}
+    assert shared.client.get("/", headers=headers).status_code == 200
+
+
 def test_gzip_goes_only_to_those_who_accept_it(shared: Worker) -> None:
     plain = shared.client.get("/", headers={"Accept-Encoding": "identity"})
     accepting = ("gzip", "br, GZIP ; q=0.5", "*", "x-gzip")

@@ -83,5 +83,6 @@ test("a local time names its city, and an unknown zone shows nothing", () => {
   const noon = new Date("2026-07-01T09:00:00Z");
   assert.match(localTime("Europe/Tallinn", noon), /^12:00.* in Tallinn$/);
   assert.match(localTime("Asia/Calcutta", noon), /:30.* in Kolkata$/);
+  assert.match(localTime("UTC", noon), /9:00.* UTC$/);
   assert.equal(localTime("Mars/Base", noon), "");
 });

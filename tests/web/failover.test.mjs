@@ -49,6 +49,20 @@ test("names that the stream tells bring a heartbeat each second, and one that is
   assert.deepEqual([world.sockets.length, chat.nodes.map(String)], [2, [HOME, `${NAMES[1]}/`]]);
 });
 
+test("a page that shows the login sends the password once, to a node that has answered", async () => {
+  const world = new World();
+  const chat = new RaftChat({ nodes: [HOME], home: HOME, io: world.io });
+  chat.setNodeNames(NAMES);
+  chat.identify();
+  chat.rooms().catch(() => {});
+  for (const path of ["/me", "/rooms"]) await answer(world, path, 401, { code: "login_required" });
+  chat.login({ user: "ada", password: "secret" });
+  await world.pass(2000);
+  assert.equal(asked(world, "/login").length, 0);
+  await answer(world, "n2.chat.example.org/readyz");
+  assert.deepEqual(asked(world, "/login").map(({ url }) => url.origin), [NAMES[1]]);
+});
+
 test("a silent node is left for the one that is ready, and a post that waits is repeated there", async () => {
   const { world, chat } = streaming();
   await beats(world, 5);
@@ -184,6 +198,7 @@ function serviceWorker() {
     registration: { scope: HOME },
     caches: { match, open: async () => cache },
     fetch,
+    Response,
   });
   const load = async (url, mode = "navigate") => {
     let [response, work] = [null, null];
@@ -193,7 +208,7 @@ function serviceWorker() {
     if (network.page) await work;
     return text;
   };
-  const keep = () => new Promise((waitUntil) => listeners.message({ data: "keep", waitUntil }));
+  const keep = (data = "keep") => new Promise((waitUntil) => listeners.message({ data, waitUntil }));
   return { network, load, keep, names: () => [...stored.keys()].map((url) => url.split("/").pop()).sort() };
 }
 
@@ -212,4 +227,15 @@ test("the worker answers with the kept page only if the host does not, and keeps
   assert.deepEqual(names(), ["", NEW]);
   assert.equal(await load(`${HOME}rooms/general`), undefined);
   assert.equal(await load(`${HOME}files/a/b.png`, "no-cors"), undefined);
+});
+
+test("for a single node the worker keeps only the first load, and an upgrade replaces it", async () => {
+  const { network, load, keep, names } = serviceWorker();
+  await keep("keep first load");
+  await load(HOME);
+  assert.deepEqual(names(), ["", OLD]);
+  network.page = new Response(pageOf(NEW));
+  assert.equal(await load(HOME), pageOf(NEW));
+  network.page = null;
+  assert.equal(await load(HOME), pageOf(NEW));
 });

@@ -151,7 +151,7 @@ export class Surfaces {
         ${open.drawn.element}
         <p class="status-line bad" id="bot-form-status" role="status">${open.problem}</p>
         <div class="buttons trailing">
-          <button type="button" dir="auto" @click=${() => this.#cancel(false)}>${Close || (this.#forms.length > 1 ? "Back" : Submit ? "Cancel" : "Close")}</button>
+          ${(Close || this.#forms.length > 1) && html`<button type="button" dir="auto" @click=${() => this.#cancel(false)}>${Close || "Back"}</button>`}
           ${Submit && html`<button class="yes" type="submit" dir="auto" aria-disabled=${open.isBusy}>${Submit}</button>`}
         </div>
       </form>`;

@@ -1,4 +1,5 @@
-// Every dialog closes by Escape, by the cross at its top, and by a click beside it.
+// Every dialog has a cross at its top, and no "Cancel" or "Done" below; only a question has both of its answers.
+// Escape, Back and a click beside the dialog do what the cross does.
 
 import { iconButton } from "../ui/controls.js";
 import { html } from "../ui/render.js";

@@ -8,6 +8,7 @@ export class Confirm {
   #asked = null;
   #form = new Form("confirm-form", () => this.#dialog.draw());
   #dialog = new Dialog({
+    name: "confirm",
     id: "confirm",
     titleID: "confirm-question",
     aboutID: "confirm-explain",
@@ -33,8 +34,7 @@ export class Confirm {
       resolve(field ? values.password : more ? values : true);
       this.#dialog.close();
     };
-    return this.#form.view(agree, html`
-      <h2 id="confirm-question">${question}</h2>
+    return [this.#dialog.heading(question), this.#form.view(agree, html`
       <p class="help" id="confirm-explain">${explain}</p>
       ${field && this.#form.field({ ...NEW_PASSWORD, label: field })}
       ${more}
@@ -42,6 +42,6 @@ export class Confirm {
         <button id="confirm-no" type="button" @click=${() => this.#dialog.close()}>${no}</button>
         <button class="yes ${danger && "danger"}" id="confirm-yes" type="submit">${yes}</button>
       </div>
-    `);
+    `)];
   }
 }

@@ -19,7 +19,6 @@ export class FormDialog {
         ${fields(form)}
         ${form.status()}
         <div class="buttons trailing">
-          <button type="button" @click=${() => this.dialog.close()}>Cancel</button>
           ${form.submitButton(textOf(yes))}
         </div>
       `)}

@@ -1,5 +1,7 @@
 // What the header says about the connection. Does not know the document.
 
+import { socket } from "../offline/blocked-socket.js";
+
 const TEXTS = {
   live: "Live",
   waiting: "Reconnecting. Your messages will be sent.",
@@ -20,6 +22,7 @@ export function connectionReporter(store) {
     const isConnecting = state === "connecting";
     connectingSince = isConnecting ? (connectingSince ?? now) : null;
     if (!isConnecting) isDown = state === "closed";
+    if (isDown && socket.needsReload) return { text: "Offline: the network may have changed", countdown: "", quiet: false };
     if (isDown) {
       const seconds = Math.ceil((connection.retryAt - now) / 1000);
       return { text: OFFLINE, countdown: seconds > 0 ? ` in ${seconds} s` : "…", quiet: false };

@@ -70,7 +70,6 @@ export function mountCreate({ store, session, chat, find }) {
       </p>
       <p class="bad" id="create-status" role="alert" ?hidden=${!problem}>${problem}</p>
       <div class="acts">
-        <button type="button" @click=${() => dialog.close()}>Cancel</button>
         ${anyway && html`<button id="create-anyway" type="button" @click=${(event) => submit(event, true)}>
           Create ${anyway} anyway</button>`}
         ${similar && html`<button class="yes" id="create-open" type="button" @click=${() => go(similar)}>

@@ -157,7 +157,6 @@ export class DirectDialog {
       <ul aria-label="People">${keyed(names, (name) => name, row)}</ul>
       <div class="filters">${chosen.size ? [...chosen].map(chip) : notes}</div>
       <div class="acts">
-        <button type="button" @click=${() => this.#dialog.close()}>Cancel</button>
         <button class="yes" type="submit">Open conversation</button>
       </div>
     </form>${closeButton(this.#dialog)}`;

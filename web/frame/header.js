@@ -1,5 +1,6 @@
 // The header above a room or page, and the title of the tab.
 
+import { socket } from "../offline/blocked-socket.js";
 import { pageNamed, slots } from "../slots.js";
 import { externalRoomTag, isForeign } from "../ui/external.js";
 import { coalesced } from "../state/coalesce.js";
@@ -25,7 +26,6 @@ export function mountHeader(app) {
   const report = connectionReporter(store);
   const memberCount = memberCounter(app, draw);
   const drawTab = tabDrawer(store);
-  const narrow = matchMedia("(max-width: 720px)"); // there the room's own menu button has no space
   let timer = 0;
 
   const connection = () => {
@@ -37,12 +37,12 @@ export function mountHeader(app) {
       <span>
         <span id="state-text" role="status">${text}</span><span id="state-in" aria-hidden="true">${countdown}</span>
       </span>
-      <button id="state-now" type="button" ?hidden=${state !== "closed"} @click=${() => chat.wake()}>Try now</button>
+      ${socket.needsReload && !quiet
+        ? html`<button type="button" @click=${() => location.reload()}>Reload</button>`
+        : html`<button id="state-now" type="button" ?hidden=${state !== "closed"} @click=${() => chat.wake()}>Try now</button>`}
     </div>`;
   };
   const openMenu = (event) => showRoomMenu(app, event.currentTarget, store.room);
-  const settings = { id: "to-settings", sign: "gear", label: "Room settings", run: () => app.showSettings() };
-  const options = { label: "Options", opens: "menu", run: openMenu };
 
   function draw() {
     const hidden = store.shown !== "room" || isForeign(store, store.room);
@@ -57,7 +57,6 @@ export function mountHeader(app) {
         <h1 class="title" id="title" dir="auto">${partner ? nameView(partner) : title}</h1>
         ${statusView(people.get(partner))}
         ${!hidden && !partner && externalRoomTag(room)}
-        ${iconButton({ id: "room-menu", sign: "down", label: "Room options", opens: "menu", run: openMenu, hidden })}
         <button id="to-members" type="button" aria-haspopup="dialog" aria-label="Members ${members}" title="Members"
           ?hidden=${hidden || !room.role || room.direct}
           @click=${() => app.showMembers()}>${icon("users")}${members}</button>
@@ -73,7 +72,7 @@ export function mountHeader(app) {
         ${icon("search")}<span>Search</span><kbd>${shortcut}</kbd>
       </button>
       ${slots.headerButtons.all({ hidden, partner })}
-      ${iconButton({ ...settings, opens: "dialog", hidden, ...((room.direct || narrow.matches) && options) })}
+      ${iconButton({ id: "to-settings", sign: "more", label: "Room options", opens: "menu", run: openMenu, hidden })}
     `;
     render(view, find("head"));
     if (title) drawTab(`${title} · ${teamName(store)}`);
@@ -82,7 +81,6 @@ export function mountHeader(app) {
 
   for (const topic of ["room", "page", "connection", "team", "header"]) store.on(topic, draw);
   for (const topic of ["rooms", "inbox", "presence", "people"]) store.on(topic, soon(draw));
-  narrow.addEventListener("change", draw);
   setInterval(draw, CLOCK_MS);
   draw();
 }

@@ -1,6 +1,7 @@
 // Which page is shown, the skip button, the notice, and the sidebar as a drawer on narrow screens.
 
 import { slots } from "../slots.js";
+import { setOverlay } from "../ui/back.js";
 import { iconButton } from "../ui/controls.js";
 import { icon } from "../ui/icons.js";
 import { html, render } from "../ui/render.js";
@@ -12,6 +13,7 @@ export function mountShell({ store, find }) {
   const setDrawer = (open) => {
     if (open === isOpen()) return;
     side.classList.toggle("open", open);
+    setOverlay(side, open, close);
     find("shade").hidden = !open;
     find("main").inert = open;
     opener.setAttribute("aria-expanded", open);

@@ -10,13 +10,13 @@ async function reload() {
   // Without a server, the browser's error page would replace the notice.
   const answer = await fetch("./", { method: "HEAD", cache: "no-store" }).catch(() => null);
   if (!answer?.ok) return void setTimeout(reload, DELAYS_MS.at(-1));
-  history.replaceState({ loadAttempts: attempts + 1 }, "");
+  history.replaceState({ ...history.state, loadAttempts: attempts + 1 }, "");
   location.reload();
 }
 
 if (getComputedStyle(notice).display === "none") {
   notice.remove();
-  if (attempts) history.replaceState(null, "");
+  if (attempts) history.replaceState({ ...history.state, loadAttempts: 0 }, "");
 } else if (!notice.matches(".too-old")) {
   notice.classList.add("certain");
   notice.querySelector("a").addEventListener("click", (event) => {

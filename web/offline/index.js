@@ -1,17 +1,55 @@
-// Has the service worker keep the page's files, so that a reload works while the page's host does not answer.
+// Keeps the page usable while its host does not answer, or after the device has moved to another network.
 
-import { activeRegistration } from "./registration.js";
+import { slots } from "../slots.js";
+import { write } from "../state/storage.js";
+import { watchForBlockedSocket } from "./blocked-socket.js";
+import { activeRegistration, home } from "./registration.js";
 
-/** @param {import("../app.js").App} app */
-export function keepPageFiles({ chat }) {
-  let isAsked = false;
-  chat.on("hello", () => {
-    // With one node, a page without its host would be of no use.
-    if (isAsked || chat.nodes.length < 2 || !navigator.serviceWorker) return;
-    isAsked = true;
+/** @typedef {import("../app.js").App} App */
+
+/** Has the service worker keep the page's files, for a reload. Returns the function that asks it. @param {App} app */
+function fileKeeper({ chat }) {
+  let asked = "";
+  return () => {
+    // Without another node, the views that are loaded on demand would have nothing to show.
+    const wish = chat.nodes.length > 1 ? "keep" : "keep first load";
+    if (wish === asked || !navigator.serviceWorker) return;
+    asked = wish;
     activeRegistration().then(
-      ({ active }) => active?.postMessage("keep"),
-      () => (isAsked = false),
+      ({ active }) => active?.postMessage(wish),
+      () => (asked = ""),
     );
+  };
+}
+
+/** Asks the page's host for the nodes' own names. Before a login, no stream tells them. @param {App} app */
+async function learnNodeNames({ chat }) {
+  if (location.protocol !== "https:") return;
+  const urls = await fetch(`${home()}web/nodes.json`).then((answer) => answer.json()).catch(() => null);
+  if (!Array.isArray(urls)) return;
+  write("nodes", urls);
+  chat.setNodeNames(urls);
+}
+
+/** A page that was loaded offline does not know its account yet, and must not take it for a guest. @param {App} app */
+function waitForAccount({ store, find, notice }) {
+  let isTold = false;
+  store.on("identified", () => {
+    find("app").classList.toggle("unidentified", store.isUnidentified);
+    if (isTold) notice("");
   });
+  slots.sendChecks.add(() => {
+    isTold = store.isUnidentified && !store.account;
+    if (isTold) notice("Not sent, because the page has not reached a server yet. Your text is kept.");
+    return isTold;
+  });
+}
+
+/** @param {App} app */
+export function mountOffline(app) {
+  const keepFiles = fileKeeper(app);
+  app.chat.on("frame", (frame) => ("Hello" in frame || "Nodes" in frame) && keepFiles());
+  app.chat.on("login", () => learnNodeNames(app).then(keepFiles));
+  waitForAccount(app);
+  watchForBlockedSocket(app);
 }

@@ -3,7 +3,8 @@
 const WORKER = "web/service-worker.js";
 
 // The page's CSP lets only a policy name a script. This one is private, and names one file.
-const policy = /** @type {any} */ (globalThis).trustedTypes?.createPolicy("push", { createScriptURL: () => WORKER });
+const workerURL = (/** @type {string} */ version) => (version ? `${WORKER}?${Number(version)}` : WORKER);
+const policy = /** @type {any} */ (globalThis).trustedTypes?.createPolicy("push", { createScriptURL: workerURL });
 export const home = () => new URL("./", document.baseURI).href;
 
 /** Not the one of another cluster at a shorter path of this origin. */
@@ -12,12 +13,23 @@ export async function ownRegistration() {
   return registration?.scope === home() ? registration : null;
 }
 
-export async function activeRegistration() {
-  const registration = await navigator.serviceWorker.register(policy?.createScriptURL("") ?? WORKER, { scope: home() });
+/** Registers the worker, and waits until it is active. @param {string} version Another one installs it anew. */
+async function register(version) {
+  const registration = await navigator.serviceWorker.register(policy?.createScriptURL(version) ?? workerURL(version), { scope: home() });
   // `navigator.serviceWorker.ready` could be that other cluster's.
   const coming = registration.installing ?? registration.waiting;
-  while (!registration.active && coming && coming.state !== "redundant") {
+  while (coming?.state.startsWith("install")) {
     await new Promise((resolve) => coming.addEventListener("statechange", resolve, { once: true }));
   }
   return registration;
+}
+
+export async function activeRegistration() {
+  const registration = await ownRegistration();
+  return registration?.active ? registration : register("");
+}
+
+/** Installs the worker again, if there is one. Unlike unregistering, that keeps the subscription to pushes. */
+export async function reinstallWorker() {
+  if (navigator.serviceWorker && (await ownRegistration())) await register(String(Date.now()));
 }

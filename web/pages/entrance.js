@@ -5,6 +5,7 @@ import { untilText } from "../ui/external.js";
 import { OR } from "../ui/login-parts.js";
 import { cleanName } from "../text/names.js";
 import { errorText } from "../text/words.js";
+import { updateEntry } from "../ui/back.js";
 import { hasMouse, permalink } from "../ui/element.js";
 import { Form, NAME, NEW_PASSWORD, passwordMismatch, REPEAT_PASSWORD } from "../ui/form.js";
 import { html } from "../ui/render.js";
@@ -89,7 +90,7 @@ class LinkPage {
     }
     if (!(await this.#form.run(getIn))) return false;
     // The back button must not lead to a spent link.
-    history.replaceState(null, "", permalink(room));
+    updateEntry({}, permalink(room));
     dispatchEvent(new HashChangeEvent("hashchange"));
     this.arrived?.(values);
     return true;

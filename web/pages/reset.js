@@ -5,6 +5,7 @@ import { slots } from "../slots.js";
 import { read } from "../state/storage.js";
 import { logo, teamName } from "../team/brand.js";
 import { errorText } from "../text/words.js";
+import { updateEntry } from "../ui/back.js";
 import { hasMouse, permalink } from "../ui/element.js";
 import { Form, NEW_PASSWORD, passwordMismatch, REPEAT_PASSWORD } from "../ui/form.js";
 import { OR } from "../ui/login-parts.js";
@@ -68,7 +69,7 @@ export class ResetPage {
     if (errors) return this.#form.reject(errors);
     if (!(await this.#form.run(() => this.#getIn(values.password)))) return false;
     // The back button must not lead to a spent link.
-    history.replaceState(null, "", permalink(read("room", "general")));
+    updateEntry({}, permalink(read("room", "general")));
     dispatchEvent(new HashChangeEvent("hashchange"));
     showGrants(this.#app, undefined, "reset");
     return true;

@@ -1,9 +1,9 @@
 // What the page shows of people: their list, one's own profile and status, and the offers to complete them.
 
 import { showPage } from "../frame/parts.js";
-import { partnerOf, roomOf } from "../frame/rooms.js";
+import { partnerOf } from "../frame/rooms.js";
 import { slots } from "../slots.js";
-import { people, shownName } from "../state/people.js";
+import { people } from "../state/people.js";
 import { icon } from "../ui/icons.js";
 import { onDemand } from "../ui/on-demand.js";
 import { html } from "../ui/render.js";
@@ -29,13 +29,7 @@ export function mountPeople(app) {
     <button id="to-people" type="button" aria-current=${store.shown === "people" ? "page" : null}
       @click=${() => showPage(store, "people")}>${icon("users")}People</button>`, 90);
   slots.sidebarOffers.add(mountZoneOffer(app));
-  slots.sidebarOffers.add(mountWelcome(app));
+  mountWelcome(app);
   slots.mainMenu.add(() => [store.account && { label: "Set a status", icon: "smile", id: "to-status", run: app.editStatus }]);
   slots.headerNotes.add((room) => partnerView(people.get(partnerOf(store, room))));
-  // If the author of an unmarked message is a guest, the server says so.
-  slots.messageActions.add((room, { User, Hook, Guest }) => {
-    const isOther = store.mayDirect && !Hook && !Guest && User !== store.name && !people.get(User)?.Disabled;
-    const isHere = partnerOf(store, roomOf(store, room)) === User;
-    return [isOther && !isHere && { label: `Message ${shownName(User)}`, icon: "user", run: () => app.openDirect([User]) }];
-  }, 20);
 }

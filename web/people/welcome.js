@@ -1,5 +1,6 @@
 // Welcomes a newcomer, and asks for the name and the picture by which colleagues know them.
 
+import { slots } from "../slots.js";
 import { people } from "../state/people.js";
 import { read, write } from "../state/storage.js";
 import { teamName } from "../team/brand.js";
@@ -7,9 +8,11 @@ import { html } from "../ui/render.js";
 
 const NEW_MS = 7 * 86_400_000;
 
-/** Returns the view. @param {import("../app.js").App} app */
+/** @param {import("../app.js").App} app */
 export function mountWelcome({ store, files, find }) {
+  const narrow = matchMedia("(max-width: 720px)"); // there the sidebar is a closed drawer
   let missing = "";
+  const draw = () => ["sidebar", "header"].forEach((topic) => store.changed(topic));
   const answered = () => `welcome.answered.${store.account?.ID}`;
   const look = () => {
     const { account } = store;
@@ -17,16 +20,17 @@ export function mountWelcome({ store, files, find }) {
     const lacks = person ? [!person.DisplayName && "your name", !files.avatars.has(account.User) && "a picture"] : [];
     const before = missing;
     missing = lacks.filter(Boolean).join(" and ");
-    if (missing !== before) store.changed("sidebar");
+    if (missing !== before) draw();
   };
   const dismiss = () => {
     write(answered(), true);
-    find("to-account").focus();
+    find(narrow.matches ? "menu" : "to-account").focus();
     look();
   };
   for (const topic of ["people", "account", "team"]) store.on(topic, look);
+  narrow.addEventListener("change", draw);
 
-  return () => missing && html`
+  const view = () => missing && html`
     <section class="offer" id="welcome" aria-labelledby="welcome-title">
       <h2 id="welcome-title">Welcome to <bdi>${teamName(store)}</bdi></h2>
       <p>Add ${missing}, so that the others know you.</p>
@@ -35,4 +39,7 @@ export function mountWelcome({ store, files, find }) {
         <button type="button" @click=${dismiss}>Not now</button>
       </div>
     </section>`;
+  slots.sidebarOffers.add(() => !narrow.matches && view());
+  // An empty room has a welcome of its own.
+  slots.headerButtons.add(({ hidden }) => narrow.matches && !hidden && store.rooms.get(store.room)?.lastID > 0 && view(), 100);
 }

@@ -8,7 +8,7 @@ import { messageRights } from "../state/rights.js";
 import { asMention } from "../text/escaping.js";
 import { excerpt } from "../text/excerpt.js";
 import { errorText } from "../text/words.js";
-import { permalink } from "../ui/element.js";
+import { hasMouse, permalink } from "../ui/element.js";
 import { showMenu } from "../ui/menu.js";
 import { reactionText, saveLabel } from "./conversation.js";
 import { pickEmoji } from "./emoji.js";
@@ -57,10 +57,6 @@ export class MessageActions {
 
   edit(message) {
     this.#composer.edit(message);
-  }
-
-  quote({ Message }) {
-    this.#composer.append(`${Message.trimEnd().replace(/^/gm, "> ")}\n\n`);
   }
 
   reply(message) {
@@ -145,27 +141,34 @@ export class MessageActions {
     const isSaved = this.isSaved(message);
     const save = () => this.#setSaved(message, !isSaved);
     const remove = () => this.#delete(room, message);
-    this.#closeMenu = showMenu(opener, [
-      // A phone's sheet may cover the message.
-      matchMedia("(max-width: 720px)").matches && { heading: excerpt(message, 32) },
+    const copyLink = { label: "Copy link", icon: "link", run: () => this.#view.copy(link) };
+    const copyText = { label: "Copy text", icon: "copy", run: () => this.#view.copy(message.Message) };
+    // A phone's sheet may cover the message.
+    const heading = matchMedia("(max-width: 720px)").matches && { heading: excerpt(message, 32) };
+    const show = (items) => (this.#closeMenu = showMenu(opener, [heading, ...items]));
+    const rare = [
+      !thread && this.canWrite && { label: "Reply in room", icon: "reply", run: () => this.reply(message) },
+      thread && { label: "Show in room", icon: "hash", run: () => this.#app.beside.showInRoom(ThreadOnly ? Thread : ID) },
+      { label: "Forward", icon: "forward", run: () => this.#forward(room, message) },
+      hasMouse() ? copyText : copyLink,
+      this.mayReact && { label: Pinned ? "Unpin" : "Pin", icon: "pin", run: () => this.#togglePin(room, message) },
+      Reactions?.length && { label: "Who reacted", icon: "users", run: () => this.#showReactions(message, opener) },
+      this.hasAccount && { label: "About the author", icon: "user", run: () => this.author(message, opener) },
+    ];
+    show([
       this.mayReact && matchMedia("(max-width: 720px), (hover: none)").matches && { signs: quickReactions(message, this) },
       this.mayReact && { label: "Add reaction", icon: "react", run: () => this.react(message, opener) },
-      Reactions?.length && { label: "Who reacted", icon: "users", run: () => this.#showReactions(message, opener) },
       !thread && { label: this.threadLabel, icon: "thread", run: () => this.thread(message) },
-      this.canWrite && { label: thread ? "Reply" : "Reply in room", icon: "reply", run: () => this.reply(message) },
-      thread && { label: "Show in room", icon: "hash", run: () => this.#app.beside.showInRoom(ThreadOnly ? Thread : ID) },
-      this.mayReact && { label: Pinned ? "Unpin" : "Pin", icon: "pin", run: () => this.#togglePin(room, message) },
+      thread && this.canWrite && { label: "Reply", icon: "reply", run: () => this.reply(message) },
+      // A finger cannot select the text: a long press opens this menu.
+      hasMouse() ? copyLink : copyText,
+      "-",
+      (!ThreadOnly || this.hasAccount) && { label: "Mark as unread", icon: "unread", run: () => this.#markUnread(room, message) },
       this.hasAccount && { label: saveLabel(isSaved), icon: "bookmark", run: save },
       ...slots.messageActions.all(room, message).flat(),
-      this.hasAccount && { label: "About the author", icon: "user", run: () => this.author(message, opener) },
+      { label: "More…", icon: "more", run: () => show(rare) },
       "-",
       this.mayEdit(message) && { label: "Edit message", icon: "edit", run: () => this.edit(message) },
-      this.canWrite && { label: "Quote", icon: "quote", run: () => this.quote(message) },
-      { label: "Forward", icon: "forward", run: () => this.#forward(room, message) },
-      { label: "Copy text", icon: "copy", run: () => this.#view.copy(message.Message) },
-      { label: "Copy link", icon: "link", run: () => this.#view.copy(link) },
-      (!ThreadOnly || this.hasAccount) && { label: "Mark as unread", icon: "unread", run: () => this.#markUnread(room, message) },
-      "-",
       this.#rights(message).delete && { label: "Delete message", icon: "trash", danger: true, run: remove },
     ]);
   }

@@ -3,6 +3,7 @@
 
 import { titleOf } from "../frame/rooms.js";
 import { errorText } from "../text/words.js";
+import { setOverlay, updateEntry } from "../ui/back.js";
 import { element, hasMouse, soon } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { isComposed } from "../ui/keys.js";
@@ -66,8 +67,8 @@ export class SideView {
     store.on("thread", ({ thread, id }) => this.open(thread, id));
     store.on("threads", () => this.shown && render(this.#view(), this.#root));
     store.on("page", () => this.#cover());
-    store.on("chosen", () => this.covers && this.#forget());
-    store.on("rooms", () => (store.barred || store.timeline.refused) && this.#forget());
+    store.on("chosen", () => (this.covers ? this.close() : this.shown && updateEntry({ room: this.#room, shown: this.shown })));
+    store.on("rooms", () => (store.barred || store.timeline.refused) && this.close());
   }
 
   get composer() {
@@ -85,9 +86,7 @@ export class SideView {
   // target: the ID of a reply that is to be seen.
   open(shown, target = 0) {
     if (!this.#root.contains(document.activeElement)) this.#opener = document.activeElement;
-    const state = { room: this.#app.store.room, shown };
-    if (this.#narrow.matches && !this.shown) history.pushState({ ...state, isOwnEntry: true }, "");
-    else history.replaceState({ ...history.state, ...state }, "");
+    updateEntry({ room: this.#app.store.room, shown });
     if (target && shown === this.shown) this.#content.show(target);
     this.#show(shown, target);
     // On a touch screen, the keyboard would cover what is to be read.
@@ -95,9 +94,9 @@ export class SideView {
   }
 
   close() {
-    if (!this.shown || !history.state?.isOwnEntry) return this.#forget();
+    if (!this.shown) return;
+    updateEntry({ room: null, shown: null });
     this.#show(null);
-    history.back();
   }
 
   // Shows a message among the others of the room.
@@ -109,14 +108,10 @@ export class SideView {
 
   #cover() {
     this.#page.classList.toggle("covered", this.covers);
-    this.#app.find("head").classList.toggle("replaced", this.covers && this.#app.store.shown === "room");
+    const isOnTop = this.covers && this.#app.store.shown === "room";
+    this.#app.find("head").classList.toggle("replaced", isOnTop);
+    setOverlay(this.#root, isOnTop, () => this.close());
     this.#roomView.setCovered(this.covers);
-  }
-
-  #forget() {
-    if (!this.shown) return;
-    history.replaceState(null, "");
-    this.#show(null);
   }
 
   #followHistory() {

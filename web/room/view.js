@@ -162,12 +162,10 @@ export class RoomView {
           ${slots.timelineFooters.all(timeline)}
         </div>
       </div>
-      <div class="overlay">
-        <div role="status">${this.#toast && html`<p class="toast">${this.#toast}</p>`}</div>
-        <button class="yes newest" id="${prefix}newest" type="button"
-          ?hidden=${following || !(below || window.hasNewer || this.#isFar)}
-          @click=${() => this.#jumpToEnd()}>${below ? `${below} new ↓` : "Jump to latest ↓"}</button>
-      </div>`;
+      <div class="overlay" role="status">${this.#toast && html`<p class="toast">${this.#toast}</p>`}</div>
+      <button class="newest" id="${prefix}newest" type="button"
+        ?hidden=${following || !(below || window.hasNewer || this.#isFar)}
+        @click=${() => this.#jumpToEnd()}>${below ? `${below} new ↓` : "Jump to latest ↓"}</button>`;
   }
 
   #draw() {
@@ -350,8 +348,7 @@ export class RoomView {
   #reportRead() {
     const { following, window } = this.#timeline;
     if (!this.#isSeen || !window.messages.length) return;
-    const bar = this.#root.querySelector(".catch-up");
-    const [top, bottom] = [bar ? bottomOf(bar) : topOf(this.#scroll), bottomOf(this.#scroll)];
+    const [top, bottom] = [topOf(this.#scroll), bottomOf(this.#scroll)];
     const [first, count] = [this.#rowsAbove(top + GLIMPSE_PX), this.#rowsAbove(bottom)];
     // A row may be higher than the view.
     const isCut = this.#rows[count] && topOf(this.#rows[count]) < bottom - GLIMPSE_PX;

@@ -90,7 +90,6 @@ export class NewInvite {
         ${qrCode(QR)}
         <div class="buttons trailing">
           <a class="button" href="#//team" @click=${() => this.#result.close()}>Logo and invites</a>
-          <button type="button" @click=${() => this.#result.close()}>Done</button>
         </div>
       </div>`;
   }

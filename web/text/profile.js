@@ -14,14 +14,14 @@ export const statusEmoji = (status = "") => EMOJI.exec(status)?.[0] ?? "";
 /** "until Mon 9:00". Empty if the status has no end. @param {{ StatusUntil?: string }} person */
 export const statusEnd = ({ StatusUntil }) => (StatusUntil ? `until ${whenText(new Date(StatusUntil))}` : "");
 
-/** "11:46 in Tallinn". Empty if the browser does not know the zone. @param {string | undefined} timeZone */
+/** "11:46 in Tallinn", or "8:46 UTC". Empty if the browser does not know the zone. @param {string | undefined} timeZone */
 export function localTime(timeZone, now = new Date()) {
   if (!timeZone) return "";
   try {
-    const time = now.toLocaleTimeString(undefined, { timeStyle: "short", timeZone });
     const city = timeZone.slice(timeZone.lastIndexOf("/") + 1).replaceAll("_", " ");
     const isPlace = timeZone.includes("/") && !timeZone.startsWith("Etc/");
-    return isPlace ? `${time} in ${RENAMED.get(city) ?? city}` : `${time} local time`;
+    if (!isPlace) return now.toLocaleTimeString(undefined, { hour: "numeric", minute: "2-digit", timeZoneName: "short", timeZone });
+    return `${now.toLocaleTimeString(undefined, { timeStyle: "short", timeZone })} in ${RENAMED.get(city) ?? city}`;
   } catch {
     return "";
   }

@@ -71,6 +71,8 @@ def new_context(launch: Callable[..., Browser]) -> Iterator[NewContext]:
     complaints: list[str] = []
 
     def make(*, arguments: Sequence[str] = (), **options: object) -> BrowserContext:
+        # A service worker takes time to install, and hides requests from `page.route`.
+        options.setdefault("service_workers", "block")
         context = launch(*arguments).new_context(**options)  # type: ignore[arg-type]
         contexts.append(context)
         context.on("weberror", lambda error: complaints.append(str(error.error)))

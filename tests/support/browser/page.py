@@ -85,8 +85,7 @@ def open_account(page: Page) -> None:
 
 def open_settings(page: Page) -> None:
     page.click("#to-settings")
-    if page.get_attribute("#to-settings", "aria-haspopup") == "menu":
-        page.get_by_role("menuitem", name="Room settings").click()
+    page.get_by_role("menuitem", name="Room settings").click()
 
 
 def choose_for_room(page: Page, room: str, label: str) -> None:

@@ -89,11 +89,11 @@ class Network:
 
 
 @contextlib.contextmanager
-def network(node_url: str) -> Iterator[Network]:
+def network(node_url: str, host: str = "127.0.0.1", port: int = 0) -> Iterator[Network]:
     """Between the node and whoever uses the network's URL."""
     between = Network(node_url)
-    with _served(between.serve) as port:
-        between.url = f"http://127.0.0.1:{port}/"
+    with _served(between.serve, host=host, port=port) as bound:
+        between.url = f"http://[{host}]:{bound}/" if ":" in host else f"http://{host}:{bound}/"
         yield between
 
 
@@ -108,17 +108,27 @@ def https_proxy(node_url: str, certificate: Certificate) -> Iterator[str]:
 
 
 @contextlib.contextmanager
-def _served(handler: Handler, context: ssl.SSLContext | None = None) -> Iterator[int]:
+def _served(
+    handler: Handler, context: ssl.SSLContext | None = None, host: str = "127.0.0.1", port: int = 0
+) -> Iterator[int]:
     """Its port. In a thread of its own, as Playwright has a loop in this one."""
     loop = asyncio.new_event_loop()
     thread = threading.Thread(target=loop.run_forever, daemon=True)
     thread.start()
 
+    writers: list[asyncio.StreamWriter] = []
+
+    async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        writers.append(writer)
+        await handler(reader, writer)
+
     async def start() -> asyncio.Server:
-        return await asyncio.start_server(handler, "127.0.0.1", 0, ssl=context)
+        return await asyncio.start_server(serve, host, port, ssl=context)
 
     async def stop(server: asyncio.Server) -> None:
         server.close()
+        for writer in writers:
+            writer.transport.abort()
         left = asyncio.all_tasks(loop) - {asyncio.current_task(loop)}
         for task in left:
             task.cancel()

@@ -1,7 +1,8 @@
 """Serves the web client from memory: the page at `/`, its assets at `/web/assets/…`, and each source file at `/web/…`.
 
-Adds `web/settings.json`, which tells the client the other nodes and the ways to log in. `server/web_bundle/` makes the
-page and its assets at first use. The client's URLs are relative, so it also works behind a proxy with a path prefix.
+Adds `web/settings.json`, which tells the client the other nodes and the ways to log in, and `web/nodes.json` with the
+nodes' own names under `--domain`. `server/web_bundle/` makes the page and its assets at first use. The client's URLs
+are relative, so it also works behind a proxy with a path prefix.
 """
 
 from __future__ import annotations
@@ -12,7 +13,7 @@ import mimetypes
 import os
 import re
 import zlib
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from hashlib import sha256
 from importlib.resources.abc import Traversable
 from pathlib import Path
@@ -91,7 +92,8 @@ def accepts_gzip(request: Request) -> bool:
 
 
 class WebClient:
-    def __init__(self, directory: Traversable, config: Config) -> None:
+    def __init__(self, directory: Traversable, config: Config, node_urls: Callable[[], list[str]]) -> None:
+        self._node_urls = node_urls
         # Read at start: an upgrade may replace the directory while this process runs.
         self._sources = dict(_read(str(directory)))
         settings: dict[str, object] = {"Nodes": list(config.public_urls), "Auth": config.auth}
@@ -112,7 +114,10 @@ class WebClient:
         extra_slashes=True,
     )
     async def index(self, request: Request) -> Response:
-        return self._serve(request, (await self._bundled())[PAGE])
+        # After a 304, Chrome takes the page to come from the address of its cached copy. If that was public and the
+        # name now leads to a private one (split DNS), it blocks the page's WebSocket. Browsers ask for HTML by name.
+        is_navigation = "text/html" in request.headers.get("accept", "")
+        return self._serve(request, (await self._bundled())[PAGE], always_whole=is_navigation)
 
     @api.Route("GET /web/{path:path}", access=api.Access.STATELESS, extra_slashes=True)
     async def file(self, request: Request) -> Response:
@@ -125,6 +130,9 @@ class WebClient:
                 # Its scope is the page's folder, wherever a proxy has put that.
                 response.headers["Service-Worker-Allowed"] = "../"
             return response
+        if name == "nodes.json":
+            # It needs no login, so that the login can fail over. DNS and the certificates publish these names anyway.
+            return self._serve(request, _File(name, orjson.dumps(self._node_urls())))
         if name == _EMOJI_NAMES:
             self._emoji_names = self._emoji_names or asyncio.get_running_loop().run_in_executor(None, _emoji_names)
             return self._serve(request, await asyncio.shield(self._emoji_names))
@@ -145,14 +153,14 @@ class WebClient:
     def _bundle(self) -> dict[str, _File]:
         return {name: _File(name, body, compress=True) for name, body in bundle(self._sources).items()}
 
-    def _serve(self, request: Request, file: _File) -> Response:
+    def _serve(self, request: Request, file: _File, *, always_whole: bool = False) -> Response:
         gzipped = file.gzipped if accepts_gzip(request) else None
         etag = f'"{file.digest}-gz"' if gzipped else f'"{file.digest}"'
         headers = {**self._headers, "ETag": etag, "Cache-Control": file.cache_control}
         if file.gzipped:
             headers["Vary"] = "Accept-Encoding"
         given = {tag.strip().removeprefix("W/") for tag in request.headers.get("if-none-match", "").split(",")}
-        if etag in given or "*" in given:
+        if not always_whole and (etag in given or "*" in given):
             return Response(status_code=304, headers=headers)
         headers["Content-Type"] = file.content_type
         if gzipped:

@@ -1,0 +1,107 @@
+"""The page without its host, and on a laptop that moves between networks."""
+
+from collections.abc import Callable
+from contextlib import ExitStack
+
+import pytest
+from playwright.sync_api import Page, expect
+
+from tests.browser.messages import as_ada
+from tests.support.browser.fixtures import NewContext
+from tests.support.nodes.cluster import Cluster, Node, free_port
+from tests.support.nodes.people import PASSWORD, register
+from tests.support.stand_ins.proxy import network
+from tests.support.waiting import wait_for
+
+pytestmark = [pytest.mark.browser, pytest.mark.process]
+
+
+def wait_until_kept(page: Page) -> None:
+    wait_for("the page is kept", lambda: page.evaluate("caches.match('/', { ignoreVary: true }).then(Boolean)"), 30)
+
+
+def expect_live(page: Page) -> None:
+    expect(page.locator("#state")).to_have_attribute("data-state", "live", timeout=40_000)
+
+
+def test_a_reload_without_the_only_server_keeps_the_draft(
+    new_context: NewContext, new_cluster: Callable[..., Cluster]
+) -> None:
+    node = new_cluster(1).start()[1]
+    page = as_ada(new_context(service_workers="allow").pages[0], node)
+    wait_until_kept(page)
+    page.fill("#message", "from the train")
+    node.stop()
+    page.context.new_cdp_session(page).send("Network.clearBrowserCache")
+    page.reload()
+    expect(page.locator("#state-text")).to_contain_text("Offline")
+    expect(page.locator("#message")).to_have_value("from the train")
+    page.press("#message", "Enter")
+    expect(page.locator("#notice")).to_contain_text("Your text is kept")
+    expect(page.locator("#user")).to_be_hidden()
+    node.start()
+    expect(page.locator("#to-account")).to_have_text("Ada")
+    page.press("#message", "Enter")
+    expect(page.locator(".message[data-id] .text")).to_have_text(["from the train"])
+    assert node.history("general")[0]["User"] == "Ada"
+
+
+def test_the_login_fails_over_with_and_without_a_reload(
+    new_context: NewContext, new_cluster: Callable[..., Cluster]
+) -> None:
+    cluster = new_cluster(3, "--auth", "required")
+    for node in cluster:
+        node.command = [*node.command, "--public-urls", ",".join(each.url for each in cluster)]
+    home = cluster.start().followers()[0]
+    register(home, "ada", Role="admin")
+    pages = [new_context(service_workers="allow").pages[0] for _ in range(2)]
+    for page in pages:
+        page.goto(home.url)
+        wait_until_kept(page)
+    home.kill()
+    pages[1].reload()
+    for page in pages:
+        page.fill("#login-user", "ada")
+        page.fill("#login-password", PASSWORD)
+        page.keyboard.press("Enter")
+        expect(page.locator("#to-account")).to_have_text("ada")
+        expect_live(page)
+
+
+@pytest.mark.parametrize("service_workers", ["allow", "block"])
+def test_split_dns_does_not_leave_the_page_offline(new_context: NewContext, node: Node, service_workers: str) -> None:
+    """`localhost` has two addresses. Chromium is told that one is public and one private, and one listens at a time."""
+    port = free_port()
+    url, spaces = (
+        f"http://localhost:{port}/",
+        f"--ip-address-space-overrides=[::1]:{port}=public,127.0.0.1:{port}=local",
+    )
+    kept_open, reopened = (new_context(arguments=[spaces], service_workers=service_workers).pages[0] for _ in range(2))
+    with ExitStack() as at_home:
+        try:
+            at_home.enter_context(network(node.url, "::1", port))
+        except OSError:
+            pytest.skip("there is no IPv6 loopback")
+        for page in (kept_open, reopened):
+            page.goto(url)
+            expect_live(page)
+            if service_workers == "allow":
+                wait_until_kept(page)
+        kept_open.fill("#message", "a draft")
+        reopened.goto("about:blank")
+    with network(node.url, "127.0.0.1", port):
+        reopened.goto(url)
+        expect_live(reopened)
+        reload = kept_open.locator("#state").get_by_role("button", name="Reload")
+        expect(reload.or_(kept_open.locator("#state[data-state=live]"))).to_be_attached(timeout=60_000)
+        if not reload.count():
+            pytest.skip("this Chromium does not block the socket")
+        reload.click()
+        expect_live(kept_open)
+        expect(kept_open.locator("#message")).to_have_value("a draft")
+        # The cure lasts: the next load's first socket opens.
+        sockets: list[object] = []
+        reopened.on("websocket", lambda socket: sockets.append(socket))
+        reopened.reload()
+        expect_live(reopened)
+        assert len(sockets) == 1

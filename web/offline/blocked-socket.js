@@ -1,0 +1,48 @@
+// Recovers when the browser blocks the page's own WebSocket, as Chrome does under split DNS.
+//
+// A page that came from a public address may not open a socket to a private one (Local Network Access), although its
+// requests to the same name pass. A page that the service worker has served counts as coming from where that worker was
+// installed. So both must be fetched again. A script cannot see why a socket failed, and has to go by the symptom.
+
+import { read, write } from "../state/storage.js";
+import { home, reinstallWorker } from "./registration.js";
+
+const FAILURES_MIN = 3; // fewer can be a node that has just started
+const PROBE_TIMEOUT_MS = 5000;
+
+export const socket = { needsReload: false };
+
+const mayBeBlocked = async () => (await navigator.permissions.query(/** @type {any} */ ({ name: "local-network" }))).state !== "granted";
+const isHostReady = async () => (await fetch(`${home()}readyz`, { signal: AbortSignal.timeout(PROBE_TIMEOUT_MS) })).ok;
+
+/** @param {import("../app.js").App} app */
+export function watchForBlockedSocket({ store, chat }) {
+  // Behind a proxy without WebSockets the symptom is the same, and reloading must not become a loop.
+  let hasWorked = read("socket.worked", false);
+  let outage = { failures: 0 };
+  let [isConnectingHome, isUsed] = [false, false];
+  for (const use of ["keydown", "pointerdown", "input", "drop"]) addEventListener(use, () => (isUsed = true), { capture: true, once: true });
+
+  const reset = () => {
+    outage = { failures: 0 };
+    socket.needsReload = false;
+  };
+  const onFailure = async () => {
+    const during = outage;
+    if (!(await mayBeBlocked()) || !(await isHostReady())) return reset();
+    if (++during.failures !== FAILURES_MIN) return;
+    await reinstallWorker();
+    if (during !== outage) return;
+    write("socket.worked", false);
+    socket.needsReload = true;
+    // A reload would lose a form's text or a chosen file, so somebody who has used the page is asked.
+    if (isUsed || read("socket.worked", false)) store.changed("header");
+    else location.reload();
+  };
+  chat.on("hello", () => write("socket.worked", (hasWorked = true)));
+  chat.on("state", ({ name, node }) => {
+    if (name === "open" || name === "login") reset();
+    if (name === "waiting" && isConnectingHome && hasWorked) onFailure().catch(reset);
+    isConnectingHome = name === "connecting" && node.href === home();
+  });
+}
