@@ -279,9 +279,7 @@ def test_the_first_frame_of_a_room_has_the_rows_in_view_at_their_final_place(pag
     for path, target in (("", ids[0]), (f"/{ids[30]}", ids[30]), (f"/{ids[-3]}", ids[-3]), ("", ids[-1])):
         first, later = page.evaluate(ROWS_IN_VIEW, f"#/short{path}")
         assert str(target) in first
-        # "Jump to latest" may since have taken the space of the last rows.
-        assert {id: first.get(id) for id in later} == pytest.approx(later, abs=1)
-        assert min(first, key=int) in later
+        assert first == pytest.approx(later, abs=1)
         expect(page.locator(".message[hidden]")).to_have_count(0)
         if target == ids[0]:
             expect(room_link(page, "short")).not_to_have_attribute("data-unread", "0")

@@ -116,6 +116,7 @@ def test_a_newcomer_is_welcomed_and_nothing_covers_the_text_or_the_menu_icon(
     for bar in (".catch-up", "#newest"):
         expect(page.locator(bar)).to_be_visible()
     above, text, below = (page.locator(part).bounding_box() for part in (".catch-up", "#scroll", "#newest"))
-    assert above["y"] + above["height"] <= text["y"] < text["y"] + text["height"] <= below["y"]
+    assert above["y"] + above["height"] <= text["y"]
+    assert (below["width"], below["y"] + below["height"]) == pytest.approx((text["width"], text["y"] + text["height"]))
     assert page.locator("#menu[data-count]").evaluate("menu => getComputedStyle(menu, '::after').position") == "static"
     looks_right(page)

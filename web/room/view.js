@@ -17,6 +17,7 @@ import { keepingFocus, moveFocus } from "./walk.js";
 
 const END_PX = 40; // this close to the end counts as the end
 const FAR_PX = 300; // from here on, a button leads back to the end
+const NEWEST_PX = 40; // that button's height
 const PRELOAD_PX = 900;
 const ROW_MIN_PX = 24; // no row is lower
 const GLIMPSE_PX = 20; // a row of which less is in view was not seen
@@ -141,7 +142,7 @@ export class RoomView {
 
   #view() {
     const timeline = this.#timeline;
-    const { problem, loading, following, below, window } = timeline;
+    const { problem, loading, below, window } = timeline;
     const { prefix, label, empty } = this.#options;
     const now = new Date();
     const days = layOut(timeline, [...this.#store.outbox.values()], now, this.#app.commands.ephemerals);
@@ -164,7 +165,7 @@ export class RoomView {
       </div>
       <div class="overlay" role="status">${this.#toast && html`<p class="toast">${this.#toast}</p>`}</div>
       <button class="newest" id="${prefix}newest" type="button"
-        ?hidden=${following || !(below || window.hasNewer || this.#isFar)}
+        ?hidden=${!this.#offersEnd}
         @click=${() => this.#jumpToEnd()}>${below ? `${below} new ↓` : "Jump to latest ↓"}</button>`;
   }
 
@@ -241,6 +242,11 @@ export class RoomView {
   get #fromEnd() {
     const { scrollHeight, scrollTop, clientHeight } = this.#scroll;
     return scrollHeight - scrollTop - clientHeight;
+  }
+
+  get #offersEnd() {
+    const { following, below, window } = this.#timeline;
+    return !following && (below > 0 || window.hasNewer || this.#isFar);
   }
 
   // How many rows end at or above `y`.
@@ -348,7 +354,7 @@ export class RoomView {
   #reportRead() {
     const { following, window } = this.#timeline;
     if (!this.#isSeen || !window.messages.length) return;
-    const [top, bottom] = [topOf(this.#scroll), bottomOf(this.#scroll)];
+    const [top, bottom] = [topOf(this.#scroll), bottomOf(this.#scroll) - (this.#offersEnd ? NEWEST_PX : 0)];
     const [first, count] = [this.#rowsAbove(top + GLIMPSE_PX), this.#rowsAbove(bottom)];
     // A row may be higher than the view.
     const isCut = this.#rows[count] && topOf(this.#rows[count]) < bottom - GLIMPSE_PX;
