@@ -14,6 +14,7 @@ type Events = {
   myroom: [record: api.MyRoom, index: number];
   hello: [hello: api.StreamStart];
   reset: [reset: api.StreamGap];
+  state: [state: { name: string; node: URL; retryAt: number | null }];
   login: [];
 };
 

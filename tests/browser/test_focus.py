@@ -6,7 +6,16 @@ import pytest
 from playwright.sync_api import Locator, Page, expect
 
 from tests.support.browser.fixtures import NewContext
-from tests.support.browser.page import create_room, enter, log_in, open_account, open_main_menu, open_settings, visit
+from tests.support.browser.page import (
+    choose_for_room,
+    create_room,
+    enter,
+    log_in,
+    open_account,
+    open_main_menu,
+    open_room,
+    visit,
+)
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import PASSWORD, register
 
@@ -91,7 +100,8 @@ def test_a_dialog_that_closes_leaves_the_focus_where_it_is_of_use(page: Page, no
         expect(page.locator("#message")).to_have_value("abc")
     # What opened it goes with the room.
     create_room(page, "board", private=True)
-    open_settings(page)
+    open_room(page, "general")
+    choose_for_room(page, "board", "Room settings")
     page.get_by_role("button", name="Delete room").click()
     page.click("#confirm-yes")
     expect(page.locator("#settings-dialog")).to_be_hidden()

@@ -46,6 +46,7 @@ def test_a_reload_without_the_only_server_keeps_the_draft(
     assert node.history("general")[0]["User"] == "Ada"
 
 
+@pytest.mark.deep
 def test_the_login_fails_over_with_and_without_a_reload(
     new_context: NewContext, new_cluster: Callable[..., Cluster]
 ) -> None:
@@ -68,7 +69,7 @@ def test_the_login_fails_over_with_and_without_a_reload(
         expect_live(page)
 
 
-@pytest.mark.parametrize("service_workers", ["allow", "block"])
+@pytest.mark.parametrize("service_workers", ["allow", pytest.param("block", marks=pytest.mark.deep)])
 def test_split_dns_does_not_leave_the_page_offline(new_context: NewContext, node: Node, service_workers: str) -> None:
     """`localhost` has two addresses. Chromium is told that one is public and one private, and one listens at a time."""
     port = free_port()

@@ -40,6 +40,10 @@ export class Dialog {
     this.open = false;
     this.#element.close();
     this.draw();
+    // Emptying the dialog can make Chromium lose the caret of the field that has got the focus back.
+    const field = document.querySelector("textarea:focus");
+    field?.blur();
+    field?.focus();
     this.#closed();
   }
 

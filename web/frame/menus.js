@@ -55,12 +55,14 @@ export function showRoomMenu(app, opener, name) {
     notifier.state() === "off" && { label: "Turn on notifications in this browser", run: notifier.toggle },
     "-",
   ];
+  // In the open room, the focus stays with the opener.
+  const enter = () => (store.shown !== "room" || store.room !== name) && goTo(store, name);
   const openSettings = () => {
-    goTo(store, name);
+    enter();
     app.showSettings();
   };
   const showJoined = () => {
-    goTo(store, name);
+    enter();
     app.showJoined();
   };
   const people = store.account && !room.role && { label: "People in this room", icon: "users", run: showJoined };
