@@ -72,6 +72,9 @@ export type Feeds = {
   nodes: {
     Nodes: NodesFrame;
   };
+  notifications: {
+    Notifications: NotificationsFrame;
+  };
   removals: {
     Removed: RemovedFrame;
   };
@@ -280,6 +283,7 @@ export type Answers = {
     "me/password": null;
     "me/profile": Profile;
     "me/rooms/{}": MyRoom;
+    "me/rooms/{}/done": null;
     "me/saved/{}/{}": null;
     "me/settings": OwnSettings;
     "me/threads/{}/{}": MyThread;
@@ -718,7 +722,7 @@ export type InboxCount = {
 export type InboxItem = {
   RoomName: string;
   Post: Message;
-  Reason: "direct" | "mention" | "reply";
+  Reason: "direct" | "mention" | "keyword" | "reply";
   Read: boolean;
 };
 
@@ -733,6 +737,11 @@ export type Invite = {
   State: "valid" | "expired" | "used up" | "void";
   Role?: "external" | "member";
   Until?: string;
+};
+
+export type Keyword = {
+  Text: string;
+  After: number;
 };
 
 export type LastBackup = {
@@ -1026,6 +1035,7 @@ export type MyRoom = {
   Retention?: RoomLimits;
   Notes?: boolean;
   New?: boolean;
+  DoneID?: number;
   Invited?: boolean;
   Closed?: boolean;
   Topic?: string;
@@ -1101,6 +1111,17 @@ export type Notification = {
   Show: boolean;
 };
 
+export type NotificationChoices = {
+  Keywords: Keyword[];
+  Notify: "all" | "mentions" | "nothing";
+  NameInMuted: boolean;
+  Sound: "chime" | "none" | "system";
+};
+
+export type NotificationsFrame = {
+  Notifications: NotificationChoices;
+};
+
 export type OfferResult = {
   Mistakes: Record<string, string>;
   Closes: "" | "all" | "form";
@@ -1112,6 +1133,10 @@ export type OwnSettings = {
   QuietTo?: string;
   PausedUntil?: string | null;
   QuietDays?: ("monday" | "tuesday" | "wednesday" | "thursday" | "friday" | "saturday" | "sunday")[];
+  Keywords?: string[];
+  Notify?: "all" | "mentions" | "nothing";
+  NameInMuted?: boolean;
+  Sound?: "chime" | "none" | "system";
 };
 
 export type OwnSettingsFrame = {
@@ -1347,6 +1372,7 @@ export type Room = {
   Retention?: RoomLimits;
   Notes?: boolean;
   New?: boolean;
+  DoneID?: number;
   Invited?: boolean;
   Closed?: boolean;
   Topic?: string;

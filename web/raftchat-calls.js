@@ -271,18 +271,24 @@ export class Calls {
 
   /**
    * { results: [{ RoomName, Post, Reason, Read }], next, index }, newest first. `next` is the next page's `before`.
-   * @param {{ unread?: boolean, limit?: number, before?: number | null }} [page]
+   * With `collapse`, a page leaves out a thread's older replies.
+   * @param {{ unread?: boolean, collapse?: boolean, limit?: number, before?: number | null }} [page]
    * @returns {Promise<ResultPage<"me/inbox"> & { index: number }>}
    */
-  async inbox({ unread, limit, before } = {}) {
-    const query = { unread: unread || undefined, ...pageQuery({ limit, before }) };
+  async inbox({ unread, collapse, limit, before } = {}) {
+    const query = { unread: unread || undefined, collapse, ...pageQuery({ limit, before }) };
     const response = await this.#response("GET", "me/inbox", undefined, query);
     return { ...(await resultPage(response)), index: indexOf(response) };
   }
 
-  /** The unread messages of the inbox; at most 100. */
-  async inboxCount() {
-    return (await this.#call("GET", "me/inbox/count")).Unread;
+  /** The unread messages of the inbox; at most 100. @param {{ collapse?: boolean }} [options] Count a thread once. */
+  async inboxCount({ collapse } = {}) {
+    return (await this.#call("GET", "me/inbox/count", undefined, { collapse })).Unread;
+  }
+
+  /** Marks a room's items of the inbox as read, and leaves the room unread. @param {string} room @param {number} doneId */
+  markDone(room, doneId) {
+    return this.#call("PUT", `me/rooms/${part(room)}/done`, { DoneID: doneId });
   }
 
   /** In all rooms and threads. @param {{ upTo?: number }} [options] Such as the `index` of `inbox`. */
@@ -436,7 +442,7 @@ export class Calls {
     return this.#call("PUT", `${accountPath(user)}/profile`, body);
   }
 
-  /** { TimeZone, QuietFrom, QuietTo, PausedUntil } */
+  /** { TimeZone, QuietFrom, QuietTo, PausedUntil }, and the other settings unless they have their defaults. */
   settings() {
     return this.#call("GET", "me/settings");
   }
@@ -444,11 +450,12 @@ export class Calls {
   /**
    * What is missing stays. Quiet hours are times such as "19:00", or empty. `pausedUntil: null` ends a pause.
    * @param {{ timeZone?: string, quietFrom?: string, quietTo?: string, quietDays?: string[],
-   *   pausedUntil?: Date | string | null }} settings
+   *   pausedUntil?: Date | string | null, keywords?: string[], notify?: "all" | "mentions" | "nothing",
+   *   nameInMuted?: boolean, sound?: "system" | "chime" | "none" }} settings
    */
-  setSettings({ timeZone, quietFrom, quietTo, quietDays, pausedUntil }) {
+  setSettings({ timeZone, quietFrom, quietTo, quietDays, pausedUntil, keywords, notify, nameInMuted, sound }) {
     const body = { TimeZone: timeZone, QuietFrom: quietFrom, QuietTo: quietTo, QuietDays: quietDays, PausedUntil: pausedUntil };
-    return this.#call("PUT", "me/settings", body);
+    return this.#call("PUT", "me/settings", { ...body, Keywords: keywords, Notify: notify, NameInMuted: nameInMuted, Sound: sound });
   }
 
   /** [{ User }] of the accounts that have a stream with `presence`. */

@@ -131,7 +131,7 @@ class Team:
 
         await each(self.pages[:POSTERS], post)
 
-    def _cpu_s(self) -> dict[tuple[int, int], float]:
+    def cpu_s(self) -> dict[tuple[int, int], float]:
         """By node and process. The clock of a process counts nanoseconds, where /proc counts hundredths."""
         return {
             (node.id, process.pid): time.clock_gettime(~process.pid << 3 | 2)
@@ -149,14 +149,14 @@ class Team:
         """What `work` costs until the sockets are quiet, divided by `times`. It may return a remark."""
         traffic = self.traffic
         traffic.size_bytes, traffic.frames, traffic.refusals = 0, 0, Counter()
-        before, began_s = self._cpu_s(), time.monotonic()
+        before, began_s = self.cpu_s(), time.monotonic()
         remark = await work
         wall_s, frames = time.monotonic() - began_s, -1
         while frames != traffic.frames:
             frames = traffic.frames
             await asyncio.sleep(_QUIET_S)
         spent: Counter[int] = Counter()
-        for process, now_s in self._cpu_s().items():
+        for process, now_s in self.cpu_s().items():
             spent[process[0]] += now_s - before.get(process, 0)
         elapsed_s = time.monotonic() - began_s
         by_node_s = {node: (cpu_s - self._idle.get(node, 0) * elapsed_s) / times for node, cpu_s in spent.items()}

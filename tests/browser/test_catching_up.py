@@ -51,7 +51,7 @@ def test_conversations_are_answered_in_place_and_leave_when_done(morning, node):
     mention = morning.say("general", "@Ada look")
     open_page(page, "inbox")
     room, thread, direct = map(morning.card, ("general", "Thread in general", "Bob"))
-    texts = ["@Ada look", "Who is on call?", "I am", "until six", "Lunch?", "Yes"]
+    texts = ["Lunch?", "Yes", "@Ada look", "Who is on call?", "I am", "until six"]
     expect(page.locator("#inbox .text")).to_have_text(texts)
     expect(thread.locator(".divider + .message")).to_contain_text("I am")
     assert_accessible(page)
@@ -74,9 +74,9 @@ def test_conversations_are_answered_in_place_and_leave_when_done(morning, node):
     expect(direct.locator(".text").last).to_have_text("When?")
     page.keyboard.type("noon")
     expect(direct.get_by_role("textbox")).to_have_value("At noon")
-    expect(page.locator("#inbox h2")).to_have_text(["general", "Thread in general", "Bob"])
+    expect(page.locator("#inbox h2")).to_have_text(["Bob", "general", "Thread in general"])
     for _ in range(3):
-        page.get_by_role("button", name="Done").first.press("Enter")
+        page.get_by_role("button", name="Done").last.press("Enter")
     expect(page.get_by_text("Nothing new for you")).to_be_visible()
     wait_for("all is read", lambda: not unread(ada))
     page.get_by_role("button", name="Undo").click()

@@ -58,7 +58,7 @@ def test_replies_stay_in_their_thread_and_reach_who_asked(new_context: NewContex
     expect(line).to_contain_text("2 replies 2 new Last at")
     expect(line.locator(".avatar")).to_have_attribute("data-user", "Ben")
     expect(room).to_have_text(["Move the export?"])
-    expect_inbox(page, 2)
+    expect_inbox(page, 1)
     wait_for("the room's mark passes them", lambda: get(page, node, "/me/rooms")[0]["ReadID"] == last, 30)
 
     row(page, asked).hover()
@@ -111,8 +111,8 @@ def test_the_inbox_lists_counts_and_marks_without_a_request_for_each_message(
 
     page.press("#to-inbox", "Enter")
     texts = page.locator("#inbox .text")
-    expect(texts).to_have_text(["@all lunch", "psst", "Who is on call?", "I am"])
-    expect(page.locator("#inbox h2")).to_have_text(["ops", "Ben", "Thread in ops"])
+    expect(texts).to_have_text(["psst", "@all lunch", "Who is on call?", "I am"])
+    expect(page.locator("#inbox h2")).to_have_text(["Ben", "ops", "Thread in ops"])
     assert_accessible(page)
     page.locator("#inbox a").first.focus()
     for key in ("ArrowDown", "ArrowDown", "Enter"):
@@ -129,7 +129,7 @@ def test_the_inbox_lists_counts_and_marks_without_a_request_for_each_message(
     say("ops", "@Ada one more")
     expect(texts).to_have_text(["@all lunch", "@Ada one more", "psst"])
     page.click("#inbox-unread")
-    expect(texts).to_have_text(["@Ada one more", "psst"])
+    expect(texts).to_have_text(["psst", "@Ada one more"])
     page.click("#inbox-read")
     expect(page.get_by_text("Nothing new for you")).to_be_visible()
     expect_inbox(page, 0)
@@ -167,7 +167,7 @@ def test_a_window_that_nobody_looks_at_reads_nothing_and_rings(new_context: NewC
     ada("PUT", "/me/settings", PausedUntil=(datetime.now(UTC) + timedelta(hours=1)).isoformat())
     claimed = {"Claimed": {"ID": ben.say("At night", ReplyTo=asked, ThreadOnly=True), "Notify": False}}
     wait_for("the claim's answer", lambda: page.wait_for_timeout(50) or claimed in frames)
-    expect_inbox(page, 2)
+    expect_inbox(page, 1)
 
     page.clock.fast_forward("04:00")
     ben.say("While she is away")

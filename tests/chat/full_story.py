@@ -15,6 +15,8 @@ from raftchat.chat.accounts import names, profiles, purges, renewals, reset_link
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, LOOPBACK, By, Role, SessionKind
 from raftchat.chat.addresses import target_of
 from raftchat.chat.attention import push, quiet, threads
+from raftchat.chat.attention.done_marks import MarkDone
+from raftchat.chat.attention.preferences import SetPreferences
 from raftchat.chat.bots import answers, bot_passes, bot_places, bots
 from raftchat.chat.bots.options import Options
 from raftchat.chat.commands import KIND_MEMBERSHIP, KIND_NOOP, KIND_POST, Command
@@ -30,7 +32,7 @@ from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms import access_commands as access
 from raftchat.chat.rooms import direct, sections, trash
 from raftchat.chat.rooms.my_rooms import Mark, set_marks
-from raftchat.chat.rooms.record_rows import NOTIFY
+from raftchat.chat.rooms.record_rows import NOTIFY, ONLY_MENTIONS
 from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.schedule import commands as schedule
 from raftchat.chat.schedule.clock import Tick
@@ -92,6 +94,7 @@ class FullStory(Story):
         if level >= 3:
             groups += [self._people, self._attention, self._bots, self._push, self._reset_links]
             groups += [self._sign_on, self._bot_sockets] * 2
+        groups += [self._notifications] * (level >= 5)
         if level >= 4:
             groups += [self._health, self._trash, self._join_tokens, self._domain, self._habits, self._vacuum]
             groups += [self._schedule, self._externals, self._factors, self._answers] * 2
@@ -383,6 +386,15 @@ class FullStory(Story):
             SetCalls(pick(("", URL))).command(),
             *[profiles.set_profile(self.account, status=pick((None, "", "a", "b")), status_until_ms=now_ms + 1)] * 2,
             quiet.SetQuiet(self.account, quiet_days=pick((0, 96))).command(),
+        ]
+
+    def _notifications(self):
+        pick = self.random.choice
+        return [
+            SetPreferences(self.account, pick(([], ["a"], ["b", "a", "a"])), pick(NOTIFY)).command(),
+            SetPreferences(self.account, name_in_muted=pick((True, False)), sound=pick(("system", "none"))).command(),
+            set_marks([Mark(self.account, self.session, self.key.decode(), notify=ONLY_MENTIONS)]),
+            *[MarkDone(self.account, pick((0, self.log.last_index))).command(self.key)] * 2,
         ]
 
     def _externals(self):

@@ -18,6 +18,7 @@ NOT_COMPARED = {
     *("accounts.revision", "files.pictures_revision"),  # They tell a process that its caches are stale.
     *("accounts._audit", "access._audit"),  # Another part.
     "accounts._alike",  # A cache.
+    "preferences.revision",  # It tells the index of keywords that it is stale.
     "accounts._expiries",  # A heap that may keep ended sessions.
     "room_settings.refused_posts",  # Only for the answers to requests.
 }

@@ -5,6 +5,7 @@ from __future__ import annotations
 from datetime import UTC, datetime
 from typing import Any
 
+from raftchat.chat.feature_level import raise_level
 from raftchat.client import AllRead, Arrival, PushAnswer, Settings, SyncClient, SyncStream, ThreadChanged
 from tests.support.server.pushes import Away, away
 from tests.support.stand_ins.push_service import Phone
@@ -42,6 +43,17 @@ def test_the_inbox_threads_and_quiet_hours_with_their_events(away: Away) -> None
         yan.mark_all_read(up_to=reply)
         assert (next_of(stream, AllRead), list(yan.inbox(unread=True))) == (AllRead(reply), [])
         assert not yan.set_thread("a", reply, following=False).following
+
+
+def test_client_sets_keywords_and_marks_their_messages_as_done(away: Away) -> None:
+    away.commit(raise_level(5))
+    with SyncClient(str(away.worker.client.base_url), token=away.bob) as bob:
+        chosen = bob.set_settings(keywords=["outage"], notify="all", name_in_muted=True, sound="none")
+        assert chosen == Settings("", "", "", None, (), ("outage",), "all", True, "none")
+        found = away.write(away.zoe, "an outage")
+        assert [each.reason for each in bob.inbox(collapse=True)] == ["keyword"]
+        bob.mark_done("a", found)
+        assert bob.inbox_count(collapse=True) == 0
 
 
 def test_client_gets_placeholders_of_deleted_first_messages_on_request(away: Away) -> None:

@@ -44,6 +44,7 @@ BODIES = {
     "put /me/profile": {"Status": "away"},
     "patch /me/scheduled/{id}": {"Message": "changed"},
     "put /me/rooms/{room}": {"Starred": True},
+    "put /me/rooms/{room}/done": {"DoneID": 1},
     "put /me/threads/{room}/{id}": {"Following": True},
     "put /rooms/{room}/settings": {"Title": "Hall"},
     "put /team/profile": {"Name": "Team"},

@@ -10,13 +10,14 @@ import pytest
 
 from raftchat.chat.accounts import account_commands
 from raftchat.chat.accounts.names import guards
+from raftchat.chat.attention.preferences import SetPreferences
 from raftchat.chat.attention.quiet import SetQuiet
 from raftchat.chat.attention.threads import BeginThread, accounts_in, mark_thread
 from raftchat.chat.bots import bots
 from raftchat.chat.commands import delete_message
 from raftchat.chat.health import CreateSender
 from raftchat.chat.rooms.direct import new_key, open_direct
-from raftchat.chat.rooms.record_rows import NOTIFY
+from raftchat.chat.rooms.record_rows import NOTIFY, ONLY_MENTIONS
 from tests.import_export.lived_in import ADMIN, NAMES, Team
 from tests.support.storage.exports import Outcome, lines, said, slack
 
@@ -60,6 +61,16 @@ def test_the_cluster_keeps_its_own_account_and_nobody_gets_a_link_for_it(team):
     assert state.directs.key_of({state.health.sender.id, state.accounts.named("ada").id}) in state.rooms
     assert (state.health.sender.disabled, state.bots.by_id) == (False, {})
     assert not [path for path in (team.folder / "data").glob("import-*") if "raft-chat" in path.read_text()]
+
+
+def test_keywords_and_other_choices_of_notifications_stay(team):
+    team.post("ada")
+    team.do(SetPreferences(team.ids["ada"], ["on call", "障害"], "all", True, "chime").command())
+    team.mark("ada", b"a", notify=ONLY_MENTIONS)
+    state = team.moved()[1]
+    chosen = {"Keywords": ["on call", "障害"], "Notify": "all", "NameInMuted": True, "Sound": "chime"}
+    assert state.preferences.of(state.accounts.named("ada").id).to_json() == chosen
+    assert choices(state) == choices(team.state)
 
 
 def test_a_pause_of_notifications_stays(team):

@@ -19,6 +19,7 @@ from raftchat.chat.team.calls import set_calls
 from raftchat.server.access.identity import digest_of, new_token
 from raftchat.server.outgoing import sender
 from raftchat.server.push import backlog, devices
+from raftchat.server.services.services import Services
 from tests.support.rest import problem
 from tests.support.server import changes
 from tests.support.server.faults import plant
@@ -90,6 +91,69 @@ def test_what_is_read_deleted_muted_or_lost_while_it_waits_is_not_pushed(away: A
     assert not away.service.got, "somebody who uses a page is given time to see a message there"
     away.ask("PUT", "/me/activity", away.yan, {"Active": False})
     assert away.texts_until_last() == ["@yan unread"]
+
+
+@pytest.mark.parametrize("change", ["time", "settings"])
+def test_a_push_that_waited_is_judged_by_the_time_and_settings_of_its_sending(
+    away: Away, monkeypatch: pytest.MonkeyPatch, change: str
+) -> None:
+    def queued() -> bool:
+        return away.worker.call(lambda: any(each.queues for each in BACKLOGS))
+
+    def in_hours(hours: int) -> str:
+        return time.strftime("%H:%M", time.gmtime(time.time() + hours * 3600))
+
+    away.ask("PUT", "/me/settings", away.yan, {"QuietFrom": in_hours(1), "QuietTo": in_hours(3)})
+    away.ask("PUT", "/me/activity", away.yan, {"Active": True})
+    away.write(away.zoe, "@yan before the quiet hours")
+    wait_for("it waits", queued)
+    if change == "time":
+        monkeypatch.setattr(Services, "time_ms", lambda _: int(time.time() + 2 * 3600) * 1000)
+    else:
+        away.ask("PUT", "/me/settings", away.yan, {"QuietFrom": in_hours(-1)})
+    away.ask("PUT", "/me/activity", away.yan, {"Active": False})
+    wait_for("it is judged", lambda: not queued())
+    assert not away.service.got
+
+
+def test_pushes_follow_keywords_names_in_muted_rooms_the_default_and_the_sound(away: Away) -> None:
+    away.commit(raise_level(5))
+    for room in "abc":
+        away.say(room, "an old outage")
+    away.set("b", Notify="nothing")
+    away.ask("PUT", "/me/settings", away.yan, {"Keywords": ["outage"], "NameInMuted": True, "Sound": "none"})
+    for room, text in ("a", "outages"), ("a", "an\nOutage"), ("b", "@all outage"), ("b", "@yan look"):
+        away.write(away.zoe, text, room)
+    assert away.texts_until_last() == ["an Outage", "@yan look"]
+    assert away.phone.pushes[-1]["notification"].items() >= {"silent": True, "app_badge": 3}.items()
+    away.ask("PUT", "/me/settings", away.yan, {"Notify": "all"})
+    away.set("a", Notify="mentions")
+    for room in "abc":
+        away.write(away.zoe, room, room)
+    assert wait_for("a plain message", lambda: away.phone.texts[3:]) == ["c"]
+
+
+def test_a_new_leader_pushes_keywords_of_a_compacted_segment_by_their_last_edit(away: Away) -> None:
+    away.commit(raise_level(5))
+    away.ask("PUT", "/me/settings", away.yan, {"Keywords": ["outage"]})
+    with away.following():
+        _, gained, lost = (away.write(away.zoe, text) for text in ("outage one", "outgae two", "outage three"))
+        for id, text in (gained, "outage two"), (lost, "all is well"):
+            away.ask("PATCH", f"/rooms/a/messages/{id}", away.zoe, {"Message": text})
+        compact_all(away.worker)
+    assert away.texts_until_last() == ["outage one", "outage two"]
+
+
+def test_a_keyword_late_in_a_streamed_answer_is_pushed(away: Away) -> None:
+    token = new_token(bytes(32))
+    tokens = Tokens(digest_of(token.encode()).hex(), "a" * 64)
+    away.commit(raise_level(5), create_bot("robot", [], tokens, By(LOCAL_ADMIN, "")))
+    away.ask("PUT", "/me/settings", away.yan, {"Keywords": ["outage"]})
+    away.say("a", "hello")
+    id = away.ask("POST", "/rooms/a/answers", token, {"Text": "An"}).json()["ID"]
+    wait_for("its beginning is read", lambda: away.worker.call(lambda: any(each.read_index >= id for each in BACKLOGS)))
+    away.ask("POST", f"/rooms/a/answers/{id}", token, {"Text": " outage", "End": True})
+    assert wait_for("a push", lambda: away.phone.texts) == ["An outage"]
 
 
 def test_a_message_that_stays_unread_is_pushed_to_somebody_at_a_page(

@@ -203,6 +203,8 @@ def live(day: Day) -> None:
     day.commit(raise_level(5))
     day.open("sections", "ada", "room=lab&sections=true")
     day.ask("ada", "PUT /me/rooms/lab", Section="Projects")
+    day.open("notifications", "bob", "notifications=true")
+    day.ask("bob", "PUT /me/settings", Keywords=["outage"], Sound="chime")
 
 
 def use_a_bot(day: Day) -> None:

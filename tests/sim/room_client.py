@@ -11,6 +11,8 @@ from typing import TYPE_CHECKING
 from raftchat.chat import domain, health, join_tokens
 from raftchat.chat.accounts.account_commands import SessionKind, begin_session, bind_to_session
 from raftchat.chat.accounts.profiles import set_profile
+from raftchat.chat.attention import preferences
+from raftchat.chat.attention.done_marks import MarkDone
 from raftchat.chat.attention.push import WARNING_LEVEL, AddDevice, WarnDevices
 from raftchat.chat.commands import Command
 from raftchat.chat.messages.saved import save
@@ -83,6 +85,9 @@ class RoomClient(Client):
         if sessions and all(node.maintenance.state.level >= sections.LEVEL for node in simulation.up()):
             batch.append(Post(len(self.tries) + 1, record=pack(*self._section(random.choice(sessions)[0]))))
             self.tries.append(batch[-1])
+        if all(node.maintenance.state.level >= preferences.LEVEL for node in simulation.up()):
+            batch.append(Post(len(self.tries) + 1, record=pack(*self._notifications())))
+            self.tries.append(batch[-1])
         self._send(self._somebody(), batch)
         self._wait(batch, self._act)
 
@@ -105,6 +110,12 @@ class RoomClient(Client):
                 domain.Forget("name").command(),
             )
         )
+
+    def _notifications(self) -> Command:
+        random, account = self._random, self._random.choice(self._simulation.account_client.accounts)
+        if random.random() < 0.5:
+            return MarkDone(account, self._simulation.committed.last_index).command(self._room().encode())
+        return preferences.SetPreferences(account, random.sample("abc", 2), random.choice(NOTIFY)).command()
 
     def _device(self, session: tuple[int, int]) -> Command:
         """Accounts take endpoints from each other, so a warning may name a device that is gone."""

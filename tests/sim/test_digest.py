@@ -16,6 +16,8 @@ from raftchat.chat.accounts.renewals import Token, Use
 from raftchat.chat.accounts.reset_links import NewLogin, create_link
 from raftchat.chat.accounts.sign_on import Arrival, Continue, Import
 from raftchat.chat.apply import apply_command, apply_runs
+from raftchat.chat.attention.done_marks import MarkDone
+from raftchat.chat.attention.preferences import SetPreferences
 from raftchat.chat.attention.push import SetKey
 from raftchat.chat.attention.quiet import SetQuiet
 from raftchat.chat.attention.read_before import ReadAll
@@ -117,6 +119,8 @@ COMMANDS += (
     TrashRoom(10).command(b"old"),
     Add(9, 50_000, Content("later")).command(b"kept"),
     SetProfile(9, status="away", status_until_ms=50_000).command(),
+    SetPreferences(9, ["outage"], "all", True, "chime").command(),
+    MarkDone(9, 1).command(b"kept"),
     set_group("ops", [9, 10]).command(),
     SetEmoji("party", ("a" * 64, 100)).command(),
     SetLinkPreviews(9, "a" * 64, on=True).command(),

@@ -24,6 +24,7 @@ const CALLS = [
   ["sections", [], "GET /me/sections"],
   ["changeSection", [{ id: 7, collapsed: false }], 'PATCH /me/sections/7 {"Collapsed":false}'],
   ["deleteSection", [7], "DELETE /me/sections/7"],
+  ["markDone", ["a", 9], 'PUT /me/rooms/a/done {"DoneID":9}'],
   ["markAllRead", [{ upTo: 9 }], "POST /me/read?up_to=9"],
   ["myThreads", ["a b", [3, 4]], "GET /me/threads/a%20b?ids=3%2C4"],
   ["setThread", [{ ...message, following: false }], 'PUT /me/threads/a%20b/7 {"Following":false}'],

@@ -3,6 +3,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
+import { byUrgency, conversationsOf } from "../../web/inbox/conversations.js";
+import { Listing } from "../../web/inbox/listing.js";
 import { Attention, IDLE_MS } from "../../web/state/attention.js";
 import { Inbox } from "../../web/state/inbox.js";
 import { roomPage } from "../../web/state/room-pages.js";
@@ -110,4 +112,24 @@ test("attention ends without the focus or without use, and returns with either",
   hasFocus = false;
   for (const event of ["blur", "pointermove"]) page.dispatchEvent(new Event(event));
   assert.deepEqual(told, [true, false, true, false]);
+});
+
+test("a long thread counts once, and displaces no older mention", (t) => {
+  const { store, tell } = connected(t);
+  tell("message", "r", mention(3));
+  tell("MyThread", { ID: 2, Following: true, ReadID: 0 });
+  for (let id = 4; id < 300; id++) tell("message", "r", quiet(id));
+  assert.deepEqual([store.inboxCount, store.quietCount], [2, 1]);
+});
+
+test("the inbox's page finds a direct message behind more replies than it loads", async () => {
+  const inbox = async ({ before, collapse }) => {
+    const id = (before ?? 1000) - 1;
+    const item = collapse ? { RoomName: "dm", Post: ID(3), Reason: "direct" } : { RoomName: "r", Post: quiet(id), Reason: "reply" };
+    return { results: [item], next: collapse ? null : id, index: 1000 };
+  };
+  const listing = new Listing({ inbox }, true);
+  await listing.refresh();
+  await listing.extend(10);
+  assert.deepEqual(byUrgency(conversationsOf(listing.items.values())).map(({ room }) => room), ["dm", "r"]);
 });

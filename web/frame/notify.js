@@ -7,10 +7,12 @@ import { attention } from "../state/attention.js";
 import { claims } from "../state/claims.js";
 import { coalesced } from "../state/coalesce.js";
 import { authorName } from "../state/people.js";
+import { hasKeyword, isSilenced, preferencesOf } from "../state/preferences.js";
 import { read, storedAs, write } from "../state/storage.js";
 import { excerpt } from "../text/excerpt.js";
+import { chime } from "../ui/chime.js";
 import { permalink } from "../ui/element.js";
-import { isMuted, roomOf, titleOf } from "./rooms.js";
+import { roomOf, titleOf } from "./rooms.js";
 
 const TEXT_MAX = 200;
 const READ_ELSEWHERE_MS = 1500; // a node may hold a read mark for a second
@@ -19,8 +21,7 @@ const STEP_MS = 1200; // the timers of hidden tabs are up to a second late
 const WAITING_MAX = 20; // of a flood, only the newest notify
 const LOCK = storedAs("notifier");
 
-const isWanted = (room, mentioned) =>
-  !isMuted(room) && (mentioned || room.direct || (room.joined && room.notify === "all"));
+const isWanted = (room, mentioned) => mentioned || room.direct || (room.joined && room.notify === "all");
 
 // Returns { state(), toggle() }. The state is "on", "off", "blocked" or "unavailable".
 export function mountNotify({ store, chat, threads, notice }) {
@@ -56,7 +57,8 @@ export function mountNotify({ store, chat, threads, notice }) {
 
   const isDue = ({ room: name, message, mentioned }) => {
     const room = roomOf(store, name);
-    const isCandidate = isWanted(room, mentioned || threads.follows(message.Thread)) && !threads.isRead(name, message);
+    const isMeant = mentioned || threads.follows(message.Thread) || hasKeyword(store, name, message);
+    const isCandidate = isWanted(room, isMeant) && !isSilenced(store, name, message) && !threads.isRead(name, message);
     // Looking at a room does not show what stays in its threads.
     return isCandidate && tabs.notifies(message.ThreadOnly ? null : name) && state() === "on";
   };
@@ -65,9 +67,10 @@ export function mountNotify({ store, chat, threads, notice }) {
     const author = isByProgram(message) ? `${authorName(message)} (bot)` : `${message.Guest ? "(guest) " : ""}${authorName(message)}`;
     const title = direct?.length <= 2 ? author : `${author} in ${titleOf(store, name)}`;
     const fragment = permalink(name, message.ID);
-    if (slots.notifiers.first({ title, body: excerpt(message, TEXT_MAX), id: message.ID, fragment, silent: !mayRing })) return;
     const isPersonal = mentioned || direct || threads.follows(message.Thread);
-    const silent = !mayRing || (shown.has(name) && !isPersonal);
+    const sound = preferencesOf(store)?.Sound;
+    const silent = !mayRing || (shown.has(name) && !isPersonal) || sound === "none" || (sound === "chime" && chime());
+    if (slots.notifiers.first({ title, body: excerpt(message, TEXT_MAX), id: message.ID, fragment, silent })) return;
     // A push of this message has the same tag, and so replaces it.
     const note = make(title, { body: excerpt(message, TEXT_MAX), tag: `message-${message.ID}`, silent: silent || null });
     if (!note) return;

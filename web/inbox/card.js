@@ -9,6 +9,7 @@ import { linksOf } from "../room/linked.js";
 import { onLongPress } from "../room/long-press.js";
 import { daysView } from "../room/rows.js";
 import { keepingFocus, moveFocus } from "../room/walk.js";
+import { isUnsupported } from "../state/room-changes.js";
 import { isDirect } from "../state/room-settings.js";
 import { copyText } from "../ui/copy.js";
 import { element, permalink, soon } from "../ui/element.js";
@@ -27,6 +28,7 @@ const TOPICS = ["saved", "threads", "ephemeral", "rows", "linked", "people", "pr
  * @property {(item: Item) => boolean} isUnread
  * @property {() => boolean} isComplete No older unread items are left to load.
  * @property {(card: Card) => void} done
+ * @property {(problem: unknown) => void} fail
  * @property {(text: string) => void} say
  */
 
@@ -104,8 +106,31 @@ export class Card {
     this.root.querySelector("a")?.focus();
   }
 
-  /** Returns the function that undoes it, which throws Problem. Undefined if nothing was unread. */
-  markRead(last = this.#lastShownID) {
+  /**
+   * Marks the card's messages as read, but not the others of their room. Throws Problem.
+   * @returns {Promise<{ text: string, undo?: () => Promise<unknown> }>} What to tell the user.
+   */
+  async finish(last = this.#lastShownID) {
+    const [{ store, inbox }, { room }, items] = [this.#app, this.#conversation, this.#unread];
+    const { unread, some, doneID } = roomOf(store, room);
+    if (this.#isWhole || (unread <= items.length && !some)) return { text: "Marked as read.", undo: this.#markRead(last) };
+    const text = "Done. The room stays unread.";
+    if (!items.length) return { text };
+    try {
+      await inbox.markDone(room, last);
+    } catch (/** @type {any} */ problem) {
+      if (!isUnsupported(problem)) throw problem;
+      // The cluster has an older node.
+      return { text: "Marked the room as read up to here.", undo: this.#markRead(last) };
+    }
+    // The room's new record may come later than this answer.
+    const show = (/** @type {boolean} */ Read) => items.forEach((item) => Object.assign(item, { Read }));
+    show(true);
+    return { text, undo: () => inbox.markDone(room, doneID).then(() => show(false)) };
+  }
+
+  /** Returns the function that undoes it, which throws Problem. Undefined if nothing was unread. @param {number} last */
+  #markRead(last) {
     const { store, session, threads } = this.#app;
     const { room, thread } = this.#conversation;
     const [unread] = this.#unread;
@@ -117,6 +142,14 @@ export class Card {
 
   get #unread() {
     return this.#conversation.items.filter(this.#host.isUnread);
+  }
+
+  /** Whether it may have unread items that are not loaded. */
+  get #mayHaveMore() {
+    const { room, thread, items } = this.#conversation;
+    if (this.#host.isComplete()) return false;
+    if (thread || items.some(({ Reason }) => Reason === "reply")) return true;
+    return roomOf(this.#app.store, room)[this.#isWhole ? "unread" : "mentions"] > this.#unread.length;
   }
 
   get #lastItem() {
@@ -154,7 +187,7 @@ export class Card {
 
   #answered() {
     this.isAnswered = true;
-    if (!this.#timeline.hasUnseen) this.markRead(this.#lastItem.Post.ID);
+    if (!this.#timeline.hasUnseen) this.finish(this.#lastItem.Post.ID).catch(this.#host.fail);
   }
 
   #draw() {
@@ -200,15 +233,15 @@ export class Card {
   #head() {
     const { store } = this.#app;
     const [{ room, thread }, unread] = [this.#conversation, this.#unread];
-    const mentions = unread.some(({ Reason }) => Reason === "mention");
-    const covers = this.#isWhole ? "Mark as read" : "Mark the room as read up to here";
+    const has = (/** @type {string} */ reason) => unread.some(({ Reason }) => Reason === reason);
+    const why = has("mention") ? "mentions you" : has("keyword") && "has your keyword";
     return html`<header>
       <h2 id=${this.#id}><a href=${permalink(room, (unread[0] ?? this.#lastItem).Post.ID)}>
         ${roomIcon(store, roomOf(store, room))}<span>${thread > 0 && "Thread in "}<bdi>${titleOf(store, room)}</bdi></span>
       </a></h2>
-      <small>${unread.length > 0 && `${unread.length} new`}${mentions && html`<span class="why"> · mentions you</span>`}</small>
+      <small>${unread.length > 0 && `${unread.length}${this.#mayHaveMore ? "+" : ""} new`}${why && html`<span class="why"> · ${why}</span>`}</small>
       ${(unread.length > 0 || this.isAnswered) && html`
-        <button class="done" type="button" title=${covers} aria-describedby=${this.#id}
+        <button class="done" type="button" title="Mark these messages as read" aria-describedby=${this.#id}
           @click=${() => this.#host.done(this)}>${icon("check")}Done</button>`}
     </header>`;
   }

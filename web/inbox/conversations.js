@@ -4,6 +4,7 @@
 // was also sent to the room can be in two.
 
 const SHOWN_WHEN_READ = 3; // items
+const REASONS = ["direct", "mention", "keyword", "reply"];
 
 /**
  * @typedef {import("../protocol.js").Message} Message
@@ -28,6 +29,15 @@ export function conversationsOf(items) {
     }
   }
   return [...found.values()].reverse();
+}
+
+/**
+ * Direct messages first, then mentions, keywords and replies. Within each, the order stays.
+ * @param {Conversation[]} conversations
+ */
+export function byUrgency(conversations) {
+  const rankOf = (/** @type {Conversation} */ { items }) => REASONS.findIndex((reason) => items.some(({ Reason }) => Reason === reason));
+  return [...conversations].sort((a, b) => rankOf(a) - rankOf(b));
 }
 
 /** The ID at which a conversation begins on the page. @param {Item[]} items @param {Item[]} unread */

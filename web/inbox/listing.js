@@ -54,6 +54,8 @@ export class Listing {
       this.#add(results);
       this.next = next;
     }
+    // A long thread must not hide the direct messages and mentions behind it.
+    if (this.#onlyUnread && this.next) this.#add((await this.#page(this.next, true)).results);
   }
 
   /** Returns whether it is an item. @param {number} id @param {Item["Post"] | null} message Null: it was deleted. */
@@ -71,9 +73,9 @@ export class Listing {
     for (const [id, { RoomName }] of this.items) if (this.#seenRooms.has(RoomName) && !rooms.has(RoomName)) this.items.delete(id);
   }
 
-  /** @param {number | null} before */
-  #page(before) {
-    return this.#chat.inbox({ unread: this.#onlyUnread, limit: PAGE, before });
+  /** @param {number | null} before @param {boolean} [collapse] */
+  #page(before, collapse) {
+    return this.#chat.inbox({ unread: this.#onlyUnread, limit: PAGE, before, collapse });
   }
 
   /** @param {Item[]} items */

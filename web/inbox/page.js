@@ -1,4 +1,4 @@
-// The inbox: direct messages, mentions, and replies in followed threads, as conversations. Looking marks nothing here.
+// The inbox: direct messages, mentions, keywords and replies in followed threads, as conversations. Looking marks nothing here.
 
 import { NEXT_UNREAD_KEYS, nextPlace, goToNextUnread } from "../room/next-unread.js";
 import { coalesced } from "../state/coalesce.js";
@@ -8,7 +8,7 @@ import { soon } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { html, keyed } from "../ui/render.js";
 import { Card } from "./card.js";
-import { conversationsOf } from "./conversations.js";
+import { byUrgency, conversationsOf } from "./conversations.js";
 import { Listing } from "./listing.js";
 
 const STEP = 10; // conversations; each costs a request
@@ -39,6 +39,7 @@ export class InboxPage {
     isUnread: ({ Read, RoomName, Post }) => !Read && !this.#app.threads.isRead(RoomName, Post),
     isComplete: () => !this.#listing?.next || (!this.#onlyUnread && !this.#app.inbox.mayHaveBefore(this.#listing.next)),
     done: (card) => this.#done(card),
+    fail: (problem) => this.#fail(problem),
     say: (text) => this.#say({ text }),
   };
 
@@ -96,14 +97,16 @@ export class InboxPage {
     const before = this.#cards;
     this.#listing?.keepRooms(this.#app.store.rooms);
     const isInUse = (/** @type {Card | undefined} */ card) => card !== finished && (card?.isAnswered || card?.root.matches(":focus-within"));
-    const listed = conversationsOf(this.#isLoaded && this.#listing ? this.#listing.items.values() : [])
+    const all = conversationsOf(this.#isLoaded && this.#listing ? this.#listing.items.values() : []);
+    const listed = (this.#onlyUnread ? byUrgency(all) : all)
       .filter(({ key, items }) => !this.#onlyUnread || items.some(this.#host.isUnread) || isInUse(before.get(key)));
     const shown = listed.filter(({ key }, n) => n < this.#limit || before.has(key));
     const cards = new Map(shown.map((each) => [each.key, before.get(each.key) ?? new Card(this.#app, each, this.#host)]));
     for (const conversation of shown) before.get(conversation.key)?.update(conversation);
     for (const [key, card] of before) if (!cards.has(key)) card.destroy();
-    const above = [...cards].slice(0, Math.max(0, shown.findIndex(({ key }) => before.has(key))));
-    this.#cards = new Map([...above, ...[...before].filter(([key]) => cards.has(key)), ...cards]);
+    // The cards that were there keep their order, and new ones come between them.
+    const kept = [...before].filter(([key]) => cards.has(key));
+    this.#cards = new Map([...cards].map((each) => (before.has(each[0]) && kept.shift()) || each));
     this.#waitingCount = listed.length - shown.length;
     this.#draw();
   }
@@ -115,10 +118,12 @@ export class InboxPage {
   }
 
   /** @param {Card} card */
-  #done(card) {
+  async #done(card) {
     const at = [...this.#cards.values()].indexOf(card);
+    const note = await card.finish().catch((problem) => this.#fail(problem));
+    if (!note || !this.#listing) return;
     card.isAnswered = false;
-    this.#note = { text: "Marked as read.", undo: card.markRead() };
+    [this.#note, this.#error] = [note, ""];
     this.#update(card);
     const cards = [...this.#cards.values()];
     cards[Math.min(at, cards.length - 1)]?.focus();
@@ -161,7 +166,7 @@ export class InboxPage {
     return html`<div class="empty">
       <span class="emblem">${icon(this.#onlyUnread ? "check" : "inbox")}</span>
       <h2>${this.#onlyUnread ? "Nothing new for you" : "Nothing here yet"}</h2>
-      <p>Direct messages, mentions and replies in the threads that you follow appear here.</p>
+      <p>Direct messages, mentions, your keywords and replies in the threads that you follow appear here.</p>
       ${nextPlace(app) && html`<button type="button" aria-keyshortcuts="Alt+J" @click=${() => goToNextUnread(app)}>
         Next unread room <kbd>${NEXT_UNREAD_KEYS}</kbd></button>`}
     </div>`;
@@ -202,7 +207,7 @@ export class InboxPage {
       <ul id="inbox" aria-label="Conversations" @keydown=${(/** @type {KeyboardEvent} */ event) => this.#onKey(event)}>
         ${keyed([...this.#cards.values()], (/** @type {Card} */ card) => card, (/** @type {Card} */ { root }) => root)}
       </ul>
-      ${hasMore && html`<button id="inbox-more" type="button" @click=${() => this.#more()}>Show older conversations</button>`}
+      ${hasMore && html`<button id="inbox-more" type="button" @click=${() => this.#more()}>Show more conversations</button>`}
       <div class="snackbar" id="inbox-note" role="status">${text && html`<p>
         ${text}${undo && html`<button type="button" @click=${() => this.#undo(undo)}>Undo</button>`}
       </p>`}</div>`;

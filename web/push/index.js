@@ -109,7 +109,7 @@ function keepDevice({ store, chat, inbox }, device) {
   };
   // A room's mark also passes the replies that stay in their threads.
   store.on("read", (/** @type {string} */ room) =>
-    withdraw(room, (id) => id <= store.rooms.get(room)?.readID && !inbox.has(id)));
+    withdraw(room, (id) => id <= store.rooms.get(room)?.doneID && !inbox.has(id)));
   store.on("inbox", (/** @type {import("../state/inbox.js").Item[]} */ gone) => {
     for (const { room, message } of gone) if (message.Thread) withdraw(room, (id) => id === message.ID);
   });

@@ -1,4 +1,4 @@
-// The account's quiet hours and its pause, as `GET /me/settings` has them, and the moon in the sidebar's foot.
+// The account's quiet hours and its pause, as `GET /me/settings` has them, and the bell in the sidebar's foot.
 
 import { read, write } from "../state/storage.js";
 import { errorText } from "../text/words.js";
@@ -96,8 +96,9 @@ export class Quiet {
   /** @param {(text: string) => void} notice */
   button(notice) {
     const run = (/** @type {Event} */ event) => this.showMenu(event, notice);
-    const moon = { id: "pause", sign: "moon", label: "Pause notifications", opens: /** @type {any} */ ("menu"), run };
-    return iconButton(moon);
+    const [sign, label] = this.pausedUntil ? ["bell-off", "Resume notifications"] : ["bell", "Pause notifications"];
+    const bell = { id: "pause", sign, label, opens: /** @type {any} */ ("menu"), run };
+    return iconButton(bell);
   }
 
   /** @param {Event} event @param {(text: string) => void} notice */
@@ -108,12 +109,12 @@ export class Quiet {
       { heading: this.pausedUntil ? this.summary : "Pause notifications" },
       this.pausedUntil && { label: "Resume notifications", icon: "bell", run: () => pause(null) },
       ...Object.entries(PAUSES).map(([label, minutes]) => (
-        { label, icon: "moon", run: () => pause(new Date(Date.now() + minutes * 60_000)) }
+        { label, icon: "bell-off", run: () => pause(new Date(Date.now() + minutes * 60_000)) }
       )),
-      { label: `Until ${untilText(nextMorning())}`, icon: "moon", run: () => pause(nextMorning()) },
-      { label: "Until a date…", icon: "moon", run: () => this.#askForEnd(notice) },
+      { label: `Until ${untilText(nextMorning())}`, icon: "bell-off", run: () => pause(nextMorning()) },
+      { label: "Until a date…", icon: "calendar", run: () => this.#askForEnd(notice) },
       "-",
-      { label: "Quiet hours", icon: "calendar", href: "#//notifications" },
+      { label: "Notification settings", icon: "gear", href: "#//notifications" },
     ], "Pause notifications");
   }
 

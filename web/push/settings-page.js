@@ -1,9 +1,10 @@
-// The page on which people choose when and where they are notified: this browser, quiet hours, and their devices.
+// The page on which people choose when and where they are notified: this browser, rooms and keywords, quiet hours, devices.
 
 import { deviceText, errorText } from "../text/words.js";
 import { momentText } from "../ui/element.js";
 import { Form } from "../ui/form.js";
 import { html, keyed } from "../ui/render.js";
+import { choicesView } from "./choices-form.js";
 import { LOSSES } from "./loss.js";
 import { pageNotificationsView } from "./page-notifications.js";
 import { obstacle, OBSTACLES } from "./support.js";
@@ -17,6 +18,7 @@ export class NotificationsPage {
   #app;
   #draw;
   #here;
+  #choices;
   #hours;
   #list;
   /** @type {Listed[] | null} */
@@ -33,6 +35,7 @@ export class NotificationsPage {
     this.#app = { ...app, push };
     this.#draw = draw;
     this.#here = new Form("push-here", draw);
+    this.#choices = new Form("choices", draw);
     this.#hours = new Form("quiet", draw);
     this.#list = new Form("devices", draw);
     app.store.on("push", () => app.store.shown === "notifications" && draw());
@@ -47,7 +50,7 @@ export class NotificationsPage {
   leave() {
     this.#loads += 1;
     this.#devices = null;
-    for (const form of [this.#here, this.#hours, this.#list]) form.reset();
+    for (const form of [this.#here, this.#choices, this.#hours, this.#list]) form.reset();
   }
 
   async #load() {
@@ -65,12 +68,13 @@ export class NotificationsPage {
   view() {
     if (!this.#app.store.account) {
       return html`${pageNotificationsView(this.#app, this.#draw)}
-        <p class="help"><a href="#//account">Log in</a> for pushes and quiet hours.</p>`;
+        <p class="help"><a href="#//account">Log in</a> for pushes, keywords and quiet hours.</p>`;
     }
     const { push, notifier } = this.#app;
     return html`
       ${this.#hereView()}
       ${(obstacle() || !this.#isTeamOn || (!push.device.isOn && notifier.state() === "on")) && pageNotificationsView(this.#app, this.#draw)}
+      <section>${choicesView(this.#choices, push.quiet)}</section>
       <section>${this.#quietView()}</section>
       <section>
         <h2>Devices</h2>

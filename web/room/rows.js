@@ -4,6 +4,7 @@ import { botTag, isByProgram } from "../ui/bot-tag.js";
 import { filesView } from "../files/list.js";
 import { slots } from "../slots.js";
 import { authorName, people, shownName } from "../state/people.js";
+import { hasKeyword } from "../state/preferences.js";
 import { teamLists } from "../state/team-lists.js";
 import { excerpt } from "../text/excerpt.js";
 import { linkCount } from "../text/room-names.js";
@@ -72,7 +73,8 @@ function messageRow({ key, message: stored, grouped, quotes }, context) {
   // Only a row in use has the whole bar. The others keep a bare "More actions" for screen readers and long presses.
   const inUse = key === currentKey || key === hoveredKey;
   const mayEdit = inUse && actions.mayEdit(message);
-  const looks = [grouped, tabIndex, marked, editing, saved, inUse, mayEdit, hasAccount, linkCount(message, rooms)];
+  const keyword = message.User !== me && hasKeyword(context.app.store, room, message);
+  const looks = [keyword, grouped, tabIndex, marked, editing, saved, inUse, mayEdit, hasAccount, linkCount(message, rooms)];
   const linked = quotesOf(message, context.app);
   const summary = Replies > 0 && !thread ? context.app.threads.summary(message) : null;
   if (summary) looks.push(JSON.stringify(summary), context.now.getDate());
@@ -102,7 +104,7 @@ function messageRow({ key, message: stored, grouped, quotes }, context) {
       ${hasAccount && button("bookmark", saveLabel(saved))}
       ${mayEdit && button("edit", "Edit this message")}`;
     return html`
-      <li class=${classes({ message, grouped, marked, saved, "in-edit": editing, "in-use": inUse })}
+      <li class=${classes({ message, grouped, marked, saved, keyword, "in-edit": editing, "in-use": inUse })}
         data-key=${key} data-id=${ID} data-quotes=${quotes || null} tabindex="-1" @click=${onClick}
         aria-label="${authorName(message)}, ${clockText(posted)}: ${spokenText(message)}">
         ${Pinned && pinView()}

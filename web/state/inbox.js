@@ -1,8 +1,10 @@
 // Keeps `store.inboxCount`. The unread items are read once for each connection. After that the stream adds to them and
-// read marks remove them, by the server's rule (chat/attention/rule.py), so a message costs no request.
+// read marks remove them, by the server's rule (chat/attention/rule.py), so a message costs no request. A thread counts
+// once, as in `GET /me/inbox/count?collapse=true`.
 
 import { coalesced } from "./coalesce.js";
 import { isMentioned } from "./mentions.js";
+import { followPreferences, hasKeyword, isSilenced, preferencesOf } from "./preferences.js";
 import { isUnsupported } from "./room-changes.js";
 import { isDirect } from "./room-settings.js";
 
@@ -13,7 +15,7 @@ const SPREAD_MS = 15_000; // all pages of a node reconnect together
 
 /**
  * @typedef {import("./threads.js").Message} Message
- * @typedef {{ room: string, message: Message, isFollowed: boolean }} Item
+ * @typedef {{ room: string, message: Message, isFollowed: boolean, reason?: string }} Item `reason`: as the server listed it.
  */
 
 export class Inbox {
@@ -52,6 +54,11 @@ export class Inbox {
     this.#followConnection();
     this.#followMessages();
     this.#followMarks();
+    followPreferences(store, chat);
+    store.on("preferences", () => {
+      loadRooms();
+      this.#want();
+    });
   }
 
   /** Whether this message is among the unread ones. @param {number} id */
@@ -89,6 +96,12 @@ export class Inbox {
     this.#loadRooms();
   }
 
+  /** Marks a room's items as read up to an ID, but not the room. Throws Problem. @param {string} room @param {number} id */
+  async markDone(room, id) {
+    await this.#chat.markDone(room, id);
+    if (this.#store.connection.name !== "open") this.#loadRooms();
+  }
+
   #followConnection() {
     const [store, chat] = [this.#store, this.#chat];
     let account = store.account?.ID;
@@ -120,7 +133,7 @@ export class Inbox {
     });
     chat.on("edited", (room, message) => {
       const item = this.#items.get(message.ID);
-      if (item) item.message = message;
+      if (item) Object.assign(item, { message, reason: "" });
       if (item) this.#update();
       // Whether an old reply was read, only the cluster knows.
       else if (this.#belongs({ room, message, isFollowed: false })) this.#want(SPREAD_MS);
@@ -142,13 +155,13 @@ export class Inbox {
     store.on("thread-unread", () => this.#want());
     store.on("rooms", () => this.#update());
     store.on("read", (/** @type {string} */ name) => {
-      this.#readIDs.set(name, store.rooms.get(name).readID);
+      this.#readIDs.set(name, store.rooms.get(name).doneID);
       this.#update();
     });
     // Marking as unread, unmuting and joining bring back what is not kept here.
     chat.on("myroom", ({ Name, Notify, Mentions }) => {
       if (Mentions && Notify !== "nothing" && !this.messagesIn(Name).length) this.#want();
-      const readID = store.rooms.get(Name)?.readID ?? 0;
+      const readID = store.rooms.get(Name)?.doneID ?? 0;
       if (Notify === "nothing") this.#muted.add(Name);
       else if (this.#muted.delete(Name) || readID < (this.#readIDs.get(Name) ?? 0)) this.#want();
       this.#readIDs.set(Name, readID);
@@ -168,17 +181,19 @@ export class Inbox {
   }
 
   /** @param {Item} item */
-  #belongs({ room, message, isFollowed }) {
-    const { account, rooms } = this.#store;
-    const known = rooms.get(room);
-    if (!account || message.ID < account.ID || message.User === account.User || known?.notify === "nothing") return false;
-    const isMeant = isFollowed || (!message.ThreadOnly && this.#isAddressed(room, message));
+  #belongs(item) {
+    const [{ account }, { room, message, isFollowed }] = [this.#store, item];
+    if (!account || message.ID < account.ID || message.User === account.User) return false;
+    if (isSilenced(this.#store, room, message)) return false;
+    const isMeant = isFollowed || (!message.ThreadOnly && this.#isAddressed(item));
     return isMeant && !this.#threads.isRead(room, message);
   }
 
-  /** @param {string} room @param {Message} message */
-  #isAddressed(room, message) {
+  /** @param {Item} item */
+  #isAddressed({ room, message, reason }) {
     const known = this.#store.rooms.get(room);
+    // Without a stream, the page does not know the keywords.
+    if (preferencesOf(this.#store) ? hasKeyword(this.#store, room, message) : reason === "keyword") return true;
     return isDirect(room, known) || isMentioned(/** @type {any} */ (message), this.#store.name, false, known?.joined);
   }
 
@@ -188,21 +203,44 @@ export class Inbox {
     const before = items.size;
     const gone = [];
     for (const [id, item] of items) {
-      this.#hasMore ||= items.size > KEPT_MAX;
-      if (items.size <= KEPT_MAX && !isGone(item) && this.#belongs(item)) continue;
+      if (!isGone(item) && this.#belongs(item)) continue;
       items.delete(id);
       gone.push(item);
     }
     if (!hasGrown && items.size === before) return;
-    if (this.#hasMore && items.size < Math.min(before, COUNT_MAX)) this.#want();
-    store.inboxCount = Math.min(items.size, COUNT_MAX);
+    if (items.size > KEPT_MAX) this.#thinOut();
+    const count = Math.min(this.#countOf([...items.values()]), COUNT_MAX);
+    if (this.#hasMore && gone.length && count < store.inboxCount) this.#want();
+    store.inboxCount = count;
     const quiet = [...items.values()].filter(({ message }) => message.ThreadOnly);
-    store.quietCount = quiet.length;
+    store.quietCount = this.#countOf(quiet);
     store.threadNews = new Map();
-    for (const { room, message } of quiet.filter((item) => this.#isAddressed(item.room, item.message))) {
+    for (const { room, message } of quiet.filter((item) => this.#isAddressed(item))) {
       store.threadNews.set(room, [...(store.threadNews.get(room) ?? []), message]);
     }
     store.changed("inbox", gone);
+  }
+
+  /** @param {Item[]} items */
+  #countOf(items) {
+    return new Set(items.map((item) => (item.message.ThreadOnly || !this.#isAddressed(item) ? `thread ${item.message.Thread}` : item))).size;
+  }
+
+  // Drops the oldest items. Replies that are not their thread's newest go first, so that one thread displaces nothing else.
+  #thinOut() {
+    const all = [...this.#items.values()];
+    const newest = new Map(all.map((item) => [item.message.Thread, item]));
+    const spare = all.filter((item) => item !== newest.get(item.message.Thread) && !this.#isAddressed(item));
+    for (const { message } of [...spare, ...all]) if (this.#items.size > KEPT_MAX) this.#items.delete(message.ID);
+    this.#hasMore = true;
+  }
+
+  // The newest unread items, and the older ones that a long thread hides behind them.
+  async #fetch() {
+    const page = await this.#chat.inbox({ unread: true, limit: COUNT_MAX });
+    if (!page.next || !page.results.some(({ Post }) => Post.Thread)) return page;
+    const older = await this.#chat.inbox({ unread: true, limit: COUNT_MAX, before: page.next, collapse: true });
+    return { ...page, results: [...page.results, ...older.results] };
   }
 
   #want(spreadMs = 0) {
@@ -224,7 +262,7 @@ export class Inbox {
     if (!store.account) return;
     this.#noteAsked();
     const deleted = (this.#deleted = new Set());
-    const page = await this.#chat.inbox({ unread: true, limit: COUNT_MAX }).catch((problem) => {
+    const page = await this.#fetch().catch((problem) => {
       this.#isSupported = !isUnsupported(problem);
       if (problem.passing && this.#isSupported) this.#want(SPREAD_MS);
       return null;
@@ -233,7 +271,7 @@ export class Inbox {
     if (turn !== this.#turn || (!page && this.#isSupported)) return;
     /** @type {Item[]} */
     const listed = (page?.results ?? []).map(({ RoomName, Post, Reason }) => (
-      { room: RoomName, message: Post, isFollowed: Reason === "reply" || Boolean(Post.ThreadOnly) }
+      { room: RoomName, message: Post, reason: Reason, isFollowed: Reason === "reply" || Boolean(Post.ThreadOnly) }
     ));
     for (const { room } of listed) store.changed("shown", room);
     const later = [...this.#items.values()].filter(({ message }) => page && message.ID > page.index);

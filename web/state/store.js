@@ -41,7 +41,7 @@ export class Store {
     this.titleChanges = 0; // lets what is derived from the rooms' titles be kept
     this.roomsAfter = null; // where the list of rooms goes on; null: it is complete
     this.outbox = new Map(); // key → unsent entry; its `seen` is the ID of a matching message in the stream
-    this.inboxCount = 0; // unread messages that are meant for the account; at most 100
+    this.inboxCount = 0; // unread messages that are meant for the account, a thread counting once; at most 100
     this.quietCount = 0; // those of them that stay in their threads, which no room counts
     this.threadNews = new Map(); // room → the mentions and direct messages among these, oldest first
     this.online = new Set(); // names

@@ -100,10 +100,11 @@ export class Threads {
     return this.#places.get(root)?.following;
   }
 
-  /** Whether a message was seen, in its room or in its thread. @param {string} room @param {Message} message */
+  /** Whether a message was seen, in its room, its thread or the inbox. @param {string} room @param {Message} message */
   isRead(room, { ID, Thread = 0, ThreadOnly }) {
     if (ThreadOnly) return ID <= this.readID(Thread);
-    return ID <= Math.max(this.#places.get(Thread)?.readID ?? 0, this.#store.rooms.get(room)?.readID ?? 0);
+    const { readID = 0, doneID = 0 } = this.#store.rooms.get(room) ?? {};
+    return ID <= Math.max(this.#places.get(Thread)?.readID ?? 0, readID, doneID);
   }
 
   /** @param {Message} first Of the open room. @returns {Summary | null} */

@@ -4,6 +4,7 @@
 // keeps the marks and the page counts. Does not know how messages get here, or the document.
 
 import { isMentioned } from "./mentions.js";
+import { hasKeyword } from "./preferences.js";
 import { RoomChanges } from "./room-changes.js";
 import { read, write } from "./storage.js";
 import { Tally, UNREAD_MAX } from "./tally.js";
@@ -84,8 +85,9 @@ export class Unread {
     };
     const changed = Object.keys(derived).some((key) => derived[key] !== room[key]);
     const before = room.readID;
-    Object.assign(room, derived, { readID });
-    if (readID > before) this.#store.changed("read", name);
+    const [doneBefore, doneID] = [room.doneID, Math.max(readID, chosen.DoneID ?? 0)];
+    Object.assign(room, derived, { readID, doneID });
+    if (readID > before || doneID > doneBefore) this.#store.changed("read", name);
     return changed;
   }
 
@@ -96,7 +98,7 @@ export class Unread {
   // ---- the stream
 
   mentionsUser(name, message) {
-    return isMentioned(message, this.#store.name, !this.isShared, this.#store.rooms.get(name)?.joined);
+    return isMentioned(message, this.#store.name, !this.isShared, this.#store.rooms.get(name)?.joined) || hasKeyword(this.#store, name, message);
   }
 
   // Returns whether the message is news. own: the user wrote it, here or elsewhere.
@@ -142,7 +144,7 @@ export class Unread {
     if (isShared === this.isShared) return;
     this.isShared = isShared;
     for (const room of this.#store.rooms.values()) {
-      room.readID = 0;
+      room.readID = room.doneID = 0;
       if (!isShared) this.#tallies.delete(room);
     }
     this.setOnline(this.#isOnline);
@@ -288,7 +290,7 @@ export class Unread {
   #forget() {
     this.#tallies = new WeakMap();
     for (const room of this.#store.rooms.values()) {
-      Object.assign(room, { unread: 0, some: false, mentions: 0, readID: 0, starred: false });
+      Object.assign(room, { unread: 0, some: false, mentions: 0, readID: 0, doneID: 0, starred: false });
     }
     this.#store.changed("rooms");
   }

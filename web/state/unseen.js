@@ -2,6 +2,7 @@
 // A read mark covers everything before it, so a jump would otherwise read the mentions that it passes.
 
 import { isMentioned } from "./mentions.js";
+import { hasKeyword } from "./preferences.js";
 import { isDirect } from "./room-settings.js";
 
 /**
@@ -74,7 +75,8 @@ export class Unseen {
     const { store, threads } = this.#app;
     const { room, thread } = this.#timeline;
     if (message.ID <= this.#readID || message.User === store.name || (thread && !store.account)) return false;
-    if (message.Thread && threads.isRead(room, message)) return false;
+    if (message.Thread ? threads.isRead(room, message) : message.ID <= this.#room?.doneID) return false;
+    if (hasKeyword(store, room, message)) return true;
     return this.#isDirect || isMentioned(/** @type {any} */ (message), store.name, !store.account, this.#room?.joined);
   }
 

@@ -25,6 +25,8 @@ from raftchat.chat.accounts.renewals import Renewals
 from raftchat.chat.accounts.reset_links import ResetLinks
 from raftchat.chat.accounts.sign_on import SignOn
 from raftchat.chat.accounts.status_ends import StatusEnds
+from raftchat.chat.attention.done_marks import DoneMarks
+from raftchat.chat.attention.preferences import Preferences
 from raftchat.chat.attention.push import Push
 from raftchat.chat.attention.quiet import QuietTimes
 from raftchat.chat.attention.read_before import ReadBefore
@@ -107,6 +109,8 @@ class ChatState:
     threads: Threads
     read_before: ReadBefore
     quiet: QuietTimes
+    preferences: Preferences
+    done_marks: DoneMarks
     push: Push
     bots: Bots
     bot_passes: BotPasses

@@ -20,7 +20,7 @@ class InboxItem:
     room: str
     message: Message
     reason: str
-    """`direct`, `mention` or `reply`."""
+    """`direct`, `mention`, `keyword` or `reply`."""
     read: bool
 
     @classmethod
@@ -51,14 +51,24 @@ class MyThread:
 
 
 class InboxCalls(Connection):
-    async def inbox(self, *, unread: bool = False, before: int | None = None) -> AsyncIterator[InboxItem]:
-        """Direct messages, mentions, and replies in threads that you follow, newest first."""
-        async for value in self._items("/me/inbox", only_given({"unread": unread, "before": before})):
+    async def inbox(
+        self, *, unread: bool = False, before: int | None = None, collapse: bool = False
+    ) -> AsyncIterator[InboxItem]:
+        """Direct messages, mentions, keywords, and replies in threads that you follow, newest first.
+
+        With `collapse`, each page that is fetched leaves out a thread's older replies.
+        """
+        query = only_given({"unread": unread, "before": before, "collapse": collapse or None})
+        async for value in self._items("/me/inbox", query):
             yield InboxItem.from_json(value)
 
-    async def inbox_count(self) -> int:
-        """How many messages of `inbox` are unread. At most 100."""
-        return int((await self._get("/me/inbox/count"))["Unread"])
+    async def inbox_count(self, *, collapse: bool = False) -> int:
+        """How many messages of `inbox` are unread. At most 100. With `collapse`, a thread counts once."""
+        return int((await self._get("/me/inbox/count", **only_given({"collapse": collapse or None})))["Unread"])
+
+    async def mark_done(self, room: str, done_id: int) -> None:
+        """Mark a room's items of `inbox` as read, up to this ID. The room's messages stay unread."""
+        await self._request("PUT", f"/me/rooms/{segment(room)}/done", json={"DoneID": done_id})
 
     async def mark_all_read(self, *, up_to: int | None = None) -> None:
         """In all rooms and threads. `up_to`: only the messages up to this ID."""
@@ -90,7 +100,7 @@ class InboxCalls(Connection):
         return MyThread.from_json(response.json())
 
     async def settings(self) -> Settings:
-        """Your time zone and quiet times."""
+        """Your time zone, quiet times and choices of notifications."""
         return Settings.from_json(await self._get("/me/settings"))
 
     async def set_settings(
@@ -101,14 +111,21 @@ class InboxCalls(Connection):
         quiet_to: str | None = None,
         paused_until: datetime | Literal[""] | None = None,
         quiet_days: Sequence[str] | None = None,
+        keywords: Sequence[str] | None = None,
+        notify: Literal["all", "mentions", "nothing"] | None = None,
+        name_in_muted: bool | None = None,
+        sound: Literal["system", "chime", "none"] | None = None,
     ) -> Settings:
         """None leaves a value as it is, and an empty text removes it.
 
         `time_zone` is an IANA name, such as `Europe/Berlin`. Nothing rings from `quiet_from` to `quiet_to` of each day,
         such as `19:00` and `08:00`, nor before `paused_until`, nor on `quiet_days`, such as `saturday`.
+        `keywords` replaces the list. `notify` is the default for rooms. With `name_in_muted`, a mention of your name
+        reaches you in muted rooms too.
         """
         body = only_given(
             {"TimeZone": time_zone, "QuietFrom": quiet_from, "QuietTo": quiet_to, "QuietDays": quiet_days}
+            | {"Keywords": keywords, "Notify": notify, "NameInMuted": name_in_muted, "Sound": sound}
         )
         if paused_until is not None:
             body["PausedUntil"] = time_text(paused_until) if paused_until else None

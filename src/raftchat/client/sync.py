@@ -245,6 +245,7 @@ class SyncClient:
 
     inbox = _each(Client.inbox)
     inbox_count = _call(Client.inbox_count)
+    mark_done = _call(Client.mark_done)
     mark_all_read = _call(Client.mark_all_read)
     my_threads = _call(Client.my_threads)
     set_thread = _call(Client.set_thread)

@@ -491,11 +491,17 @@ class Settings:
     quiet_to: str
     paused_until: datetime | None
     quiet_days: tuple[str, ...] = ()
+    keywords: tuple[str, ...] = ()
+    notify: str = "mentions"
+    name_in_muted: bool = False
+    sound: str = "system"
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Settings:
         hours = value["QuietFrom"], value["QuietTo"]
-        return cls(value["TimeZone"], *hours, time_or_none(value["PausedUntil"]), tuple(value.get("QuietDays", ())))
+        lists = tuple(value.get("QuietDays", ())), tuple(value.get("Keywords", ()))
+        choices = value.get("Notify", "mentions"), value.get("NameInMuted", False), value.get("Sound", "system")
+        return cls(value["TimeZone"], *hours, time_or_none(value["PausedUntil"]), *lists, *choices)
 
 
 @dataclass(frozen=True, slots=True)

@@ -13,11 +13,12 @@ from msgspec import convert
 
 from raftchat.chat.accounts.profiles import MEMBERS, Profile
 from raftchat.chat.addresses import URL_SIZE_MAX
+from raftchat.chat.attention import preferences
 from raftchat.chat.attention.quiet import day_bits
 from raftchat.chat.bots.options import Options
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms.direct import PEOPLE_MAX
-from raftchat.chat.rooms.record_rows import NOTIFY
+from raftchat.chat.rooms.record_rows import STORED_NOTIFY
 from raftchat.chat.schedule.commands import FAILURE_PATTERN
 from raftchat.chat.values import Digest
 from raftchat.import_export import bot_members
@@ -97,6 +98,7 @@ class JsonlReader:
                 person.quiet_hours = [str(line.get(member)) for member in ("QuietFrom", "QuietTo")]
             person.paused_until_ms = _ms(line["PausedUntil"]) if line.get("PausedUntil") else 0
             person.quiet_days = day_bits(line.get("QuietDays") or ())
+            person.preferences = _picked(line, preferences.MEMBERS)
             person.status_until_ms = max(1, _ms(line["StatusUntil"])) if line.get("StatusUntil") else 0
             if "Bot" in line:
                 person.bot_commands = [text(name) for name in line["Bot"].get("Commands") or ()]
@@ -165,7 +167,7 @@ def _room(line: dict[str, Any]) -> Iterator[Item]:
         yield from _NOT_IN_OLD_EXPORTS
     yield room
     for one in members:
-        notify = one["Notify"] if one.get("Notify") in NOTIFY else "mentions"
+        notify = one["Notify"] if one.get("Notify") in STORED_NOTIFY else "mentions"
         flags = bool(one.get("Owner")), bool(one.get("Joined", True)), bool(one.get("Starred"))
         member = Member(room.ref, text(one["User"]), *flags, notify)
         if room.kind == "public" and not member.starred and notify == "mentions":

@@ -72,6 +72,8 @@ class Person:
     paused_until_ms: int = 0
     quiet_days: int = 0
     """As from `quiet.day_bits`."""
+    preferences: dict[str, Any] = field(default_factory=dict)
+    """The choices of notifications, as raft-chat's export has them. They may be malformed."""
     status_until_ms: int = 0
     sections: Any = None
     """As raft-chat's export has them. They may be malformed."""

@@ -24,6 +24,7 @@ from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.accounts.names import check_account_name, guards
 from raftchat.chat.addresses import URL_SIZE_MAX
 from raftchat.chat.attention import quiet
+from raftchat.chat.attention.preferences import SetPreferences
 from raftchat.chat.bots import bots
 from raftchat.chat.bots.command_names import is_command
 from raftchat.chat.bots.options import Options
@@ -125,6 +126,8 @@ class Roster:
                     self._lose(f"second factor: {why}", account.name)
                 if person.sign_on:
                     self._add_sign_on(account, *person.sign_on)
+                if person.preferences and account.id not in self._state.preferences.by_account:
+                    self._add_preferences(account, person)
                 if person.quiet_hours:
                     self._add_quiet_hours(account, *person.quiet_hours)
                 if person.paused_until_ms > self._state.quiet.of(account.id).paused_until_ms:
@@ -173,6 +176,14 @@ class Roster:
             else:
                 where = f"{self._state.accounts.by_id[id].name} in {key.decode()}"
                 self._lose("external person: left out of a room that also has another export's messages", where)
+
+    def _add_preferences(self, account: Account, person: Person) -> None:
+        try:
+            chosen = msgspec.convert(person.preferences | {"By": account.id}, SetPreferences)
+        except msgspec.ValidationError:
+            self._lose("keywords and other choices of notifications: not valid", account.name)
+        else:
+            self._log.commit(chosen.command())
 
     def _add_quiet_hours(self, account: Account, begin: str, end: str) -> None:
         known = self._state.quiet.of(account.id)

@@ -14,6 +14,7 @@ from collections.abc import Mapping, Sequence
 from math import inf
 
 from raftchat import _log
+from raftchat.chat.attention.done_marks import KIND_DONE
 from raftchat.chat.attention.push import KIND_PUSH_WARNING
 from raftchat.chat.attention.read_before import KIND_READ_ALL
 from raftchat.chat.attention.threads import KIND_THREAD
@@ -58,6 +59,7 @@ _NEITHER_HOLD_NOR_REMOVE = frozenset(
         KIND_DELIVERIES,
         KIND_THREAD,
         KIND_READ_ALL,
+        KIND_DONE,
         KIND_BOT_PLACE,
         KIND_BOT_PASS,
         KIND_PUSH_WARNING,

@@ -8,6 +8,7 @@
 | `_runs.pyx`, `index_file.py` | write and read a segment's term index (docs/log-format.md) |
 | `indexer.py` | keeps the indexes of a log up to date |
 | `_match.pyx`, `find.py` | search a log, newest first |
+| `_phrases.pyx`, `keywords.py` | find everybody's keywords in a text |
 
 The index only proposes candidates. Each is compared with its record and with the chat state, and whatever has no index
 is scanned. So a missing, old or damaged index changes the speed of a search, never its result.

@@ -35,7 +35,7 @@ from raftchat.chat.keyspaces import Space
 from raftchat.chat.long_json import element, in_order
 from raftchat.chat.part import TablePart, command, on
 from raftchat.chat.remains import Remains
-from raftchat.chat.rooms.record_rows import NOTIFY, Record, RecordRows
+from raftchat.chat.rooms.record_rows import STORED_NOTIFY, Record, RecordRows
 from raftchat.chat.rooms.rooms import RoomAppeared
 from raftchat.chat.values import Filled, Natural, Omittable, Requested, Value, decode, encode
 from raftchat.table.table import Table
@@ -97,8 +97,8 @@ def set_marks(marks: Iterable[Mark]) -> Command:
 def parse_marks(key: bytes, value: bytes) -> list[Mark]:
     """Raises ValueError unless it is what `set_marks` makes."""
     marks = decode(list[Mark], value)
-    if key or any(mark.notify is not None and mark.notify not in NOTIFY for mark in marks):
-        raise ValueError(f"marks have no key, and Notify is one of {', '.join(NOTIFY)}")
+    if key or any(mark.notify is not None and mark.notify not in STORED_NOTIFY for mark in marks):
+        raise ValueError(f"marks have no key, and Notify is one of {', '.join(STORED_NOTIFY)}")
     return marks
 
 
@@ -377,7 +377,9 @@ class MyRooms(TablePart, RecordRows):
         types = [type(value) for value in Record()]
         for account, _, rows in value["Accounts"]:
             for name, *values in rows:
-                if [type(value) for value in values] != types or (record := Record(*values)).notify not in NOTIFY:
+                if [type(value) for value in values] != types or (
+                    record := Record(*values)
+                ).notify not in STORED_NOTIFY:
                     raise ValueError(f"not a chat state: a record of room {name!r} is invalid")
                 self._store(account, key := name.encode(), record, self.stored(account, key))
 

@@ -11,6 +11,9 @@ from raftchat.table.keyspace import Keyspace
 from raftchat.table.table import Table
 
 NOTIFY = ("all", "mentions", "nothing")
+BY_DEFAULT, ONLY_MENTIONS = "mentions", "only_mentions"
+"""A stored `mentions` follows the account's default for rooms. The other one, from feature level 5 on, overrides it."""
+STORED_NOTIFY = (*NOTIFY, ONLY_MENTIONS)
 """A row has the position in this list."""
 _CACHED_ACCOUNTS_MAX = 16
 _CACHED_RECORDS_MAX = 2_000
@@ -47,13 +50,13 @@ class RecordRows:
             return own.get(key)
         if (row := self._records.get(account, key)) is None:
             return None
-        record: Record = _new(Record, (row[0] == 1, row[1], row[2] == 1, NOTIFY[row[3]], row[4], row[5]))
+        record: Record = _new(Record, (row[0] == 1, row[1], row[2] == 1, STORED_NOTIFY[row[3]], row[4], row[5]))
         return record
 
     def of(self, account: int) -> Iterator[tuple[bytes, Record]]:
         """The stored records of an account, with their rooms' keys."""
         return (
-            (key, _new(Record, (joined == 1, left_at, starred == 1, NOTIFY[notify], read_id, changed_at)))
+            (key, _new(Record, (joined == 1, left_at, starred == 1, STORED_NOTIFY[notify], read_id, changed_at)))
             for key, joined, left_at, starred, notify, read_id, changed_at in self._records.scan(account)
         )
 
@@ -83,12 +86,12 @@ class RecordRows:
     def _refill(self, rows: Iterable[tuple[Any, ...]]) -> None:
         """Fill the empty keyspaces from rows of `ROOM_RECORD` that were salvaged."""
         for account, key, joined, left_at, starred, notify, *marks in rows:
-            self._put(account, key, Record(joined == 1, left_at, starred == 1, NOTIFY[notify], *marks), None)
+            self._put(account, key, Record(joined == 1, left_at, starred == 1, STORED_NOTIFY[notify], *marks), None)
 
     def _put(self, account: int, key: bytes, record: Record, old: Record | None) -> None:
         """A read mark writes one row."""
         joined, left_at, starred, notify, read_id, changed_at = record
-        self._records.put((account, key), (joined, left_at, starred, NOTIFY.index(notify), read_id, changed_at))
+        self._records.put((account, key), (joined, left_at, starred, STORED_NOTIFY.index(notify), read_id, changed_at))
         if old is None:
             self._in_room.put((key, account))
         heard_all = old is not None and old.notify == "all"

@@ -5,13 +5,14 @@ from __future__ import annotations
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.attention import rule
 from raftchat.server.actions.reach import stored_message
+from raftchat.server.services.keywords import keywords_of
 from raftchat.server.services.services import Services
 
 
 def fields_of(services: Services, key: bytes, message_id: int) -> rule.Fields | None:
     """None if it is gone. Checks no rights. Raises Problem `unreadable`."""
     found = stored_message(services, key, message_id)
-    return None if found is None else found.members | {"User": found.user}
+    return None if found is None else found.members | {"User": found.user, "Message": found.text}
 
 
 def is_due(
@@ -23,4 +24,4 @@ def is_due(
         return False
     if now_ms is None:
         return not rule.is_read(state, account.id, key, message_id, fields)
-    return rule.should_ring(state, account, key, message_id, fields, now_ms) is not None
+    return rule.should_ring(state, keywords_of(services), account, key, message_id, fields, now_ms) is not None

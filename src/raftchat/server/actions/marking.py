@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from raftchat.chat.accounts.accounts import Session
-from raftchat.chat.attention.rule import room_read_id
+from raftchat.chat.attention.rule import notify_to_store, room_read_id
 from raftchat.chat.rooms.my_rooms import LEVEL, Mark, set_marks
 from raftchat.config import Config
 from raftchat.server.access.commits import commit_change
@@ -39,6 +39,8 @@ async def prepare_mark(services: Services, session: Session, key: bytes, mark: M
     room, record = state.listed_room(key), state.my_rooms.record(mark.account, key)
     if room is None or not services.visibility.sees(session, key):
         raise room_not_found(key)
+    if mark.notify is not None:
+        mark = mark._replace(notify=notify_to_store(state, mark.account, key, mark.notify))
     if mark.read_id is not None and mark.read_id > room.last_id:
         # Messages that arrive while the mark waits are not read.
         mark = mark._replace(read_id=room.last_id)

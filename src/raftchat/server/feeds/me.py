@@ -105,6 +105,7 @@ class MeFeed(AccountFeed):
     async def _follow(self, subscription: Subscription, session: Session, role: Role, due: _Due) -> None:
         account = session.account
         due.rooms.update(self._services.replica.state.my_rooms.changed_after(account.id, subscription.since))
+        due.rooms.update(self._services.replica.state.done_marks.changed_after(account.id, subscription.since))
         try:
             await subscription.history_sent()
             while True:

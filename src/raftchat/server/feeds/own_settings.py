@@ -1,10 +1,11 @@
-"""An account's time zone and quiet hours."""
+"""An account's time zone, quiet hours and choices of notifications."""
 
 from __future__ import annotations
 
 from typing import Annotated, Any
 
 from raftchat.chat.accounts.profiles import ProfileChanged
+from raftchat.chat.attention.preferences import PreferencesChanged
 from raftchat.chat.attention.quiet import QuietChanged
 from raftchat.server.feeds.feed import AccountEventFeed
 from raftchat.server.feeds.frame import Frame
@@ -19,7 +20,7 @@ class OwnSettingsFrame(Frame):
 
 
 class OwnSettingsFeed(AccountEventFeed):
-    flag, frames, events = "settings", (OwnSettingsFrame,), (ProfileChanged, QuietChanged)
+    flag, frames, events = "settings", (OwnSettingsFrame,), (ProfileChanged, QuietChanged, PreferencesChanged)
     note = "Those of the account need a login."
 
     def tell(self, account: int, events: list[Any]) -> None:

@@ -48,7 +48,7 @@ def _json_name(attribute: str) -> str:
 class Shape(msgspec.Struct, rename=_json_name):
     """`read_id` is `ReadID` in JSON. A member with a default may be missing; the default UNSET tells that it is."""
 
-    keywords: ClassVar[Json] = {}
+    extra_schema: ClassVar[Json] = {}
     """More for the schema of the whole object, such as its `description`."""
 
 
@@ -100,7 +100,7 @@ def schema_of(config: Config, *shapes: type[Shape]) -> Json:
     members = [member for shape in shapes for member in _members_of(shape)]
     required = [member.name for member in members if member.required]
     schema: Json = {"type": "object"} | ({"required": required} if required else {})
-    return schema | {"properties": {member.name: member.schema(config) for member in members}} | shapes[0].keywords
+    return schema | {"properties": {member.name: member.schema(config) for member in members}} | shapes[0].extra_schema
 
 
 def shapes_in(shape: type[Shape]) -> Iterator[type[Shape]]:

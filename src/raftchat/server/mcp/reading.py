@@ -229,7 +229,7 @@ TOOLS = (
             " for more. Reading marks nothing as read."
         ),
         arguments=_Inbox,
-        result=_found_schema(Reason={"type": "string", "enum": ["direct", "mention", "reply"]}, Read=FLAG),
+        result=_found_schema(Reason={"type": "string", "enum": ["direct", "mention", "keyword", "reply"]}, Read=FLAG),
         run=_inbox,
     ),
 )

@@ -22,6 +22,7 @@ from raftchat.config import KIB
 from raftchat.search.find import index_at
 from raftchat.server.push.activity import ActivePeople
 from raftchat.server.push.protocol import TTL_S
+from raftchat.server.services.keywords import keywords_of
 from raftchat.server.services.services import Services
 
 log = logging.getLogger(__name__)
@@ -57,15 +58,18 @@ class Backlog:
         """Raises the log's read errors."""
         self._services, self._replica = services, services.replica
         state = self._replica.state
+        self._keywords = keywords_of(services)
         self.queues: dict[int, Queue] = {}
         """By device ID."""
         recent = index_at(self._replica.reader, state.applied_index, services.time_ms() - TTL_S * 1000)
         oldest_device = min((device.cursor for device in state.push.devices.values()), default=state.applied_index)
         self.read_index = max(state.push.cursor, oldest_device, recent - 1)
         self.last_considered = 0
-        """The newest message that might have been for a device."""
+        """The newest message that was queued for a device."""
         self.last_post = 0
         """The newest message that was read. A new leader would judge it again, by settings that may have changed."""
+        self._answers: dict[int, Waiting] = {}
+        """Streamed answers that were read before their text was whole, by ID."""
         self._queue_warnings(0, self.read_index)
 
     @property
@@ -83,13 +87,19 @@ class Backlog:
         posts = [entry for entry in entries if entry.kind == KIND_POST]
         rooms = {post.key for post in posts}
         loud = {key for key in rooms if key in state.directs.people or state.my_rooms.any_hear_all(key)}
-        edited = set(state.changes.ids_between(first_index, last_index))
+        if not state.push.of.keys().isdisjoint(state.preferences.hear_all):
+            loud = rooms
+        yield from self._keywords.catch_up()
+        notable = {*state.changes.ids_between(first_index, last_index), *self._keywords.candidates(posts)}
         for post in posts:
             # Mentions and the thread stand before `User`, unless compaction has blanked the post.
-            if post.key in loud or post.index in edited or not post.value.startswith(b'"User"'):
+            if post.key in loud or post.index in notable or not post.value.startswith(b'"User"'):
                 with self._services.faults.contained(DOING):
                     yield from self._consider(Waiting(post.index, post.key, post.time_ms))
                 yield
+        for number in self._answers.keys() - state.answers.open.keys():
+            with self._services.faults.contained(DOING):
+                yield from self._consider(self._answers.pop(number))
         self._queue_warnings(first_index, last_index)
         self.read_index = last_index
         self.last_post = posts[-1].index if posts else self.last_post
@@ -98,39 +108,50 @@ class Backlog:
         """They are taken from the state, because compaction drops their entries."""
         push = self._replica.state.push
         for number, warning in push.warnings.items():
-            if first_index <= warning.id <= last_index and (device := push.devices[number]).cursor < warning.id:
-                messages = (self.queues.get(number) or self._new_queue(device)).messages
-                if len(messages) == QUEUE_MAX:
-                    messages.popleft()
-                insort(messages, Waiting(warning.id, b"", 0))
+            if first_index <= warning.id <= last_index:
+                self._enqueue(push.devices[number], Waiting(warning.id, b"", 0))
 
     def _consider(self, waiting: Waiting) -> Iterator[None]:
         state, key, message_id = self._replica.state, waiting.key, waiting.id
         if (fields := self._fields(key, message_id)) is None:
             return
+        if self._keywords and message_id in state.answers.open:
+            self._answers[message_id] = waiting
         accounts = [each for each in set(self._audience(key, message_id, fields)) if each in state.push.of]
-        if not accounts:
-            return
-        self.last_considered = message_id
         for number in accounts:
             account = state.accounts.by_id.get(number)
             with self._services.faults.contained(DOING):
-                if account is not None and rule.should_ring(state, account, key, message_id, fields, waiting.time_ms):
+                if account is not None and rule.should_ring(
+                    state, self._keywords, account, key, message_id, fields, waiting.time_ms
+                ):
+                    self.last_considered = max(self.last_considered, message_id)
                     for device in state.push.of.get(number, ()):
-                        if device.cursor < message_id:
-                            (self.queues.get(device.id) or self._new_queue(device)).messages.append(waiting)
+                        self._enqueue(device, waiting)
             yield
 
-    def _new_queue(self, device: Device) -> Queue:
-        queue = self.queues[device.id] = Queue(device)
-        return queue
+    def _enqueue(self, device: Device, waiting: Waiting) -> None:
+        if waiting.id <= device.cursor:
+            return
+        if device.id not in self.queues:
+            self.queues[device.id] = Queue(device)
+        messages = self.queues[device.id].messages
+        if not messages or messages[-1].id < waiting.id:
+            messages.append(waiting)
+        elif waiting not in messages:
+            if len(messages) == QUEUE_MAX:
+                messages.popleft()
+            insort(messages, waiting)
 
     def _audience(self, key: bytes, message_id: int, fields: Fields) -> Iterable[int]:
         """At least the accounts for which the rule says yes."""
         state = self._replica.state
         if any(name in EVERYBODY for name in fields.get("Mentions", ())):
             return state.push.of
+        interested = state.preferences.hear_all.union(self._keywords.owners_in(fields["Message"]))
+        if interested and key in state.access.rooms:
+            interested.intersection_update(state.access.rooms[key].members)
         return (
+            *interested,
             *accounts_in(state, message_id, fields)[1],
             *state.directs.people.get(key, ()),
             *(state.threads.followers(key, fields["Thread"]) if "Thread" in fields else ()),
@@ -173,5 +194,5 @@ class Backlog:
         session = account.sessions.get(device.session)
         if session is None or not self._services.visibility.sees(session, waiting.key):
             return None
-        reason = rule.should_ring(state, account, waiting.key, waiting.id, fields, now_ms)
+        reason = rule.should_ring(state, self._keywords, account, waiting.key, waiting.id, fields, now_ms)
         return None if reason is None else (fields, reason)

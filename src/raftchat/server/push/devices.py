@@ -171,7 +171,7 @@ class Devices(Kind[Device]):
         if account is not None and (session := account.sessions.get(device.session)) is not None:
             # A push without a number is better than none.
             with self._services.faults.contained("counting a device's unread messages"), suppress(Problem):
-                self._badges[device.id] = await unread_count(self._services, session, self._slices)
+                self._badges[device.id] = await unread_count(self._services, session, self._slices, collapse=True)
 
     def request(self, device: Device, message: int, time_ms: int) -> tuple[Headers, bytes]:
         return notification.request_for(self._services, device, target_of(device.url).origin, *self._chosen[device.id])

@@ -39,7 +39,7 @@ def of_message(
     message = fields["Message"]
     text = _one_line(message[:_READ_MAX]) or ", ".join(file["Name"] for file in fields.get("Files", ()))
     body = text if len(text) <= _BODY_MAX and len(message) <= _READ_MAX else text[:_BODY_MAX] + "…"
-    options = {}
+    options = {"silent": True} if state.preferences.of(device.account).sound == "none" else {}
     if "Call" in fields and key in state.directs.people:
         title, body, options = f"{author} is calling", "Open the chat to join.", {"requireInteraction": True}
     # A repeated push replaces the first by its tag, and so does the page's own notification.

@@ -1,4 +1,4 @@
-"""`/me/inbox`: what is meant for the client's account, and marking everything as read."""
+"""`/me/inbox`: what is meant for the client's account, and marking it as done or read."""
 
 from __future__ import annotations
 
@@ -6,23 +6,26 @@ from functools import partial
 from typing import Annotated
 from urllib.parse import urlencode
 
+from msgspec import Meta
 from starlette.requests import Request
 from starlette.responses import Response
 
+from raftchat.chat.attention.done_marks import MarkDone
 from raftchat.chat.attention.read_before import LEVEL, ReadAll
 from raftchat.chat.attention.rule import Reason
 from raftchat.config import Config
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import caller_of, require_current
 from raftchat.server.access.respond import json_response, no_content
-from raftchat.server.access.rights import require_all_rooms
-from raftchat.server.actions.marking import keep_invitations
+from raftchat.server.access.rights import require_all_rooms, require_room
+from raftchat.server.actions.marking import keep_invitations, room_not_found
 from raftchat.server.actions.writing import admit
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
+from raftchat.server.http.body import read_shape
 from raftchat.server.http.query import INDEX_MAX
 from raftchat.server.http.shape import Rule, Shape
-from raftchat.server.routes.request import client_of, own_session, query_of, settle_read
+from raftchat.server.routes.request import client_of, own_session, query_of, room_of, settle_read
 from raftchat.server.services.services import Services
 from raftchat.server.views.inbox import COUNT_MAX, inbox_page, unread_count
 from raftchat.server.views.unread import UNREAD_MAX
@@ -30,6 +33,13 @@ from raftchat.server.views.unread import UNREAD_MAX
 
 class InboxCount(Shape):
     unread: Annotated[int, Rule(f"At most {COUNT_MAX}.")]
+
+
+class DoneMark(Shape):
+    done_id: Annotated[
+        Annotated[int, Meta(ge=0, le=INDEX_MAX)],
+        Rule("The ID of the last message that is done. A lower one than before undoes.", digits_only=True),
+    ]
 
 
 @api.Route(
@@ -41,11 +51,14 @@ class InboxCount(Shape):
     ),
     errors=(400, 401, 503),
     description=(
-        "Direct messages, mentions, and replies in threads that the account follows; not its own messages, and nothing"
-        " of a muted room. A page may end early, with a `Link` to the rest."
+        "Direct messages, mentions, keywords, and replies in threads that the account follows; not its own messages."
+        " A muted room adds nothing, except by `NameInMuted`. A page may end early, with a `Link` to the rest."
     ),
     parameters=lambda config: [
         api.flag("unread", f"`true`: only unread ones. Mentions count among a room's newest {UNREAD_MAX:,} unread."),
+        api.flag(
+            "collapse", "`true`: leave out a `reply` if the page has a newer item of its thread, equal in `ThreadOnly`."
+        ),
         api.limit(config.search_limit_default, config.search_limit_max),
         api.query("before", api.INDEX, "Only messages with a lower ID."),
         *api.CONSISTENCY,
@@ -55,14 +68,15 @@ async def _get_inbox(services: Services, request: Request) -> Response:
     session, query = own_session(request), query_of(services, request)
     limit = query.limit(services.config.search_limit_default, services.config.search_limit_max)
     before, only_unread = query.position("before"), query.flag("unread", strict=True)
+    collapse = query.flag("collapse", strict=True)
     await services.wait_readable(query.local(), query.min_index())
     rows, following, index = await inbox_page(
-        services, session, client_of(request), before, limit, only_unread=only_unread
+        services, session, client_of(request), before, limit, only_unread=only_unread, collapse=collapse
     )
     require_current(services, session)
     headers = []
     if following is not None:
-        kept = {name: value for name in ("unread", "consistency") if (value := query.text(name))}
+        kept = {name: value for name in ("unread", "collapse", "consistency") if (value := query.text(name))}
         link = urlencode({**kept, "before": following, "limit": limit})
         headers.append((b"link", f'</me/inbox?{link}>; rel="next"'.encode()))
     response = json_response(services, rows, headers=headers)
@@ -76,17 +90,43 @@ async def _get_inbox(services: Services, request: Request) -> Response:
     "How many messages of the inbox are unread",
     answers=api.answer(InboxCount),
     errors=(400, 401, 503),
-    description="This is the badge on the web client's icon. It covers the messages up to `X-Raft-Index`.",
-    parameters=api.CONSISTENCY,
+    description="It covers the messages up to `X-Raft-Index`.",
+    parameters=[api.flag("collapse", "`true`: a thread counts once, as in the web client's badge."), *api.CONSISTENCY],
 )
 async def _get_count(services: Services, request: Request) -> Response:
-    session = own_session(request)
+    session, collapse = own_session(request), query_of(services, request).flag("collapse", strict=True)
     await settle_read(services, request)
     index = services.replica.applied_index
-    count = await services.lists.run(client_of(request), partial(unread_count, services, session))
+    count = await services.lists.run(client_of(request), partial(unread_count, services, session, collapse=collapse))
     response = json_response(services, InboxCount(count))
     response.headers["x-raft-index"] = str(index)
     return response
+
+
+@api.Route(
+    "PUT /me/rooms/{room}/done",
+    "markDone",
+    "Mark a room's items in the inbox as done, and leave the room unread",
+    answers=api.COMMITTED,
+    errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
+    description=(
+        "They count as read in the inbox, and leave the room's `Mentions`. Replies with `ThreadOnly` are not affected."
+        " It counts for `--post-rate`."
+    ),
+    body=api.json_body(DoneMark),
+)
+async def _mark_done(services: Services, request: Request) -> Response:
+    session, key = own_session(request), room_of(services, request)
+    require_room(session, key)
+    admit(services, caller_of(request.scope))
+    mark = await read_shape(request, services.config, DoneMark)
+    await services.wait_current()
+    if (room := services.replica.state.room(key)) is None or not services.visibility.sees(session, key):
+        raise room_not_found(key)
+    # Messages that arrive while this waits are not done.
+    done = MarkDone(session.account.id, min(mark.done_id, room.last_id))
+    await commit_account_change(services, session, done.command(key))
+    return no_content(services)
 
 
 @api.Route(

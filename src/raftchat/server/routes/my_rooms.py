@@ -41,7 +41,7 @@ class MyRoomChange(Shape):
     notify: Annotated[
         str | UnsetType,
         Rule(
-            "Which messages cause a notification. The default is `mentions`.",
+            "Which messages cause a notification. A room that is set to `Notify` of `/me/settings` follows that.",
             sent_as=Literal[NOTIFY],
             code="notify_invalid",
         ),
@@ -160,7 +160,9 @@ def _schemas(config: Config) -> Json:
     derived = {
         "Unread": count | {"description": f"Messages of others above `ReadID`, up to `LastID`. At most {UNREAD_MAX}."},
         "Mentions": count
-        | {"description": "Those of them whose `Mentions` have the account or, if it has joined, a group."},
+        | {
+            "description": "Those above `DoneID` that mention the account or, if it has joined, a group or its keyword."
+        },
         "Direct": {"type": ["array", "null"], "items": {"type": "string"}},
     }
     shape = details_shape(config, chosen | derived)

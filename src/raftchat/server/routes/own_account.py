@@ -67,7 +67,7 @@ class NewAccount(Shape):
     password: ChosenPassword
     role: Role = Role.MEMBER
 
-    keywords: ClassVar[Json] = {
+    extra_schema: ClassVar[Json] = {
         "description": "`Closed` counts only with `Setup`. Then the account is created and the team closed, or neither."
     }
 

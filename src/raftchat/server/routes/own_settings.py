@@ -12,10 +12,12 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.accounts.profiles import set_profile
+from raftchat.chat.attention.preferences import KEYWORD_MAX_CHARACTERS, KEYWORDS_MAX, Notify, SetPreferences, Sound
 from raftchat.chat.attention.quiet import DAYS, DAYS_LEVEL, TIME_OF_DAY, SetQuiet, day_bits
 from raftchat.chat.commands import Command
 from raftchat.chat.errors import Refused
 from raftchat.config import Config
+from raftchat.search.keywords import checked_keywords
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import caller_of
 from raftchat.server.access.respond import json_response
@@ -41,6 +43,10 @@ def _checked_time_of_day(text: str, config: Config) -> None:
 def _checked_days(days: list[str], config: Config) -> None:
     if not set(days) <= set(DAYS):
         raise Refused("quiet_days_invalid", "QuietDays must be names of days in lower case, such as saturday.")
+
+
+def _checked_keywords(keywords: list[str], config: Config) -> list[str]:
+    return checked_keywords(keywords)
 
 
 def _checked_time(text: str, config: Config) -> str:
@@ -76,6 +82,29 @@ class OwnSettings(Shape):
             schema={"items": {"enum": list(DAYS)}},
         ),
     ] = UNSET
+    keywords: Annotated[
+        list[str] | UnsetType,
+        Rule(
+            f"At most {KEYWORDS_MAX} words or phrases, of up to {KEYWORD_MAX_CHARACTERS} characters and without commas."
+            " A later message that has one reaches the account as `@all` would. Case and accents do not matter.",
+            check=_checked_keywords,
+            schema={"maxItems": KEYWORDS_MAX},
+        ),
+    ] = UNSET
+    notify: Annotated[
+        Notify | UnsetType,
+        Rule(
+            "For all rooms without a choice of their own, except direct ones. Default: `mentions`.",
+            code="notify_invalid",
+        ),
+    ] = UNSET
+    name_in_muted: Annotated[bool | UnsetType, Rule("A mention by name reaches the account in muted rooms too.")] = (
+        UNSET
+    )
+    sound: Annotated[
+        Sound | UnsetType,
+        Rule("Of notifications. Only an open page plays `chime`. Default: `system`.", code="sound_invalid"),
+    ] = UNSET
 
 
 def _commands(account: int, new: OwnSettings) -> list[Command]:
@@ -87,9 +116,13 @@ def _commands(account: int, new: OwnSettings) -> list[Command]:
     quiet = given(new.quiet_from), given(new.quiet_to), until_ms, days
     commands = [] if set(quiet) == {None} else [SetQuiet(account, *quiet).command()]
     try:
-        return commands if new.time_zone is UNSET else [set_profile(account, time_zone=new.time_zone), *commands]
+        if new.time_zone is not UNSET:
+            commands.insert(0, set_profile(account, time_zone=new.time_zone))
     except Refused as refused:
         raise refused_body(refused) from None
+    chosen = SetPreferences(account, given(new.keywords), given(new.notify), given(new.name_in_muted), given(new.sound))
+    # First, because it needs the highest feature level: a refused request changes nothing.
+    return commands if chosen == SetPreferences(account) else [chosen.command(), *commands]
 
 
 @api.Route(
@@ -98,6 +131,7 @@ def _commands(account: int, new: OwnSettings) -> list[Command]:
     "The account's settings",
     answers=api.answer(OwnSettings),
     errors=(400, 401, 403, 503),
+    description="`Keywords`, `Notify`, `NameInMuted` and `Sound` are left out while they have their defaults.",
     parameters=api.CONSISTENCY,
 )
 async def _get_settings(services: Services, request: Request) -> Response:
@@ -112,7 +146,7 @@ async def _get_settings(services: Services, request: Request) -> Response:
     "Change the account's settings",
     answers=api.answer(OwnSettings, "Committed"),
     errors=(400, 401, 403, 408, 409, 413, 415, 422, 429, 503, 507),
-    description="Fields that are left out keep their values. Other accounts see the time zone.",
+    description="Fields that are left out keep their values. Other accounts see only the time zone.",
     body=api.json_body(OwnSettings),
 )
 async def _put_settings(services: Services, request: Request) -> Response:

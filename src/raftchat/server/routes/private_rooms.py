@@ -55,7 +55,7 @@ class Privacy(Shape):
     private: bool | UnsetType = UNSET
     create: Annotated[bool | UnsetType, Rule("`true`: create a public room.", yields_to="Private")] = UNSET
 
-    keywords: ClassVar[Json] = {
+    extra_schema: ClassVar[Json] = {
         "if": {"required": ["Private"]},
         "else": {"required": ["Create"], "properties": {"Create": {"const": True}}},
     }

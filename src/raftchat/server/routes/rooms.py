@@ -62,6 +62,10 @@ def details_shape(config: Config, more: Json) -> Json:
             "description": f"In your own list, `true` for {NEW_DAYS} days after somebody else began the room, unless"
             " you joined or left it.",
         },
+        DoneID={
+            "type": "integer",
+            "description": "In your own list, the mark of `PUT /me/rooms/{room}/done`, while it is above `ReadID`.",
+        },
         Invited={
             "type": "boolean",
             "description": "In your own list, `true` if you have joined the room only by an unread message.",

@@ -1,7 +1,7 @@
 """An account's inbox: the messages that are meant for it (`chat/attention/rule.py`), newest first. Nothing is stored.
 
-Direct rooms, followed threads and mentions each propose their newest IDs, and the rule judges these. So the cost
-follows the page, and a message that is deleted, or in a room that the account has lost, is simply not there.
+Direct rooms, followed threads, mentions and keywords each propose their newest IDs, and the rule judges these. So the
+cost follows the page, and a message that is deleted, or in a room that the account has lost, is simply not there.
 """
 
 from __future__ import annotations
@@ -19,7 +19,8 @@ from raftchat.chat.attention import rule
 from raftchat.chat.attention.rule import Reason
 from raftchat.chat.attention.thread_rows import Thread
 from raftchat.search.find import Search
-from raftchat.search.query import mentions_of
+from raftchat.search.query import Clause, Query, mentions_of
+from raftchat.server.services.keywords import keywords_of
 from raftchat.server.services.read_queue import Requester
 from raftchat.server.services.search import reading
 from raftchat.server.services.services import Services
@@ -37,6 +38,8 @@ class Item(NamedTuple):
     key: bytes
     reason: Reason
     is_read: bool
+    thread: int
+    is_thread_only: bool
 
 
 class Candidates:
@@ -82,8 +85,30 @@ class Inbox:
         self._only_unread = all_mentions is None
         self._offer_mentions = all_mentions or self._offer_unread_mentions
         self._slices = slices
+        self._keywords = keywords_of(services)
+        self._counted_threads: set[int] = set()
+        self._listed_threads: set[tuple[int, bool]] = set()
 
-    async def page(self, before: int, limit: int) -> tuple[list[Item], int | None]:
+    def is_first_to_count(self, item: Item) -> bool:
+        """A filter for `page` that takes one item of each thread, besides the mentions that its room shows."""
+        if not (item.is_thread_only or item.reason is Reason.REPLY):
+            return True
+        is_first = item.thread not in self._counted_threads
+        self._counted_threads.add(item.thread)
+        return is_first
+
+    def is_first_to_list(self, item: Item) -> bool:
+        """A filter for `page` that leaves out a thread's older plain replies.
+
+        Those that its room shows have another read mark than the others, so the newest of either kind stays.
+        """
+        is_first = (item.thread, item.is_thread_only) not in self._listed_threads
+        self._listed_threads.add((item.thread, item.is_thread_only))
+        return is_first or item.reason is not Reason.REPLY
+
+    async def page(
+        self, before: int, limit: int, takes: Callable[[Item], bool] | None = None
+    ) -> tuple[list[Item], int | None]:
         """The items, and the `before` of the next page if there may be one. Raises Problem `unreadable`.
 
         The state may change meanwhile: ask `item` again in the moment of showing one.
@@ -98,7 +123,7 @@ class Inbox:
                 self._offer_replies(candidates)
                 await self._offer_mentions(candidates)
                 for number, key in candidates.newest_first():
-                    if (item := self.item(key, number)) is not None:
+                    if (item := self.item(key, number)) is not None and (takes is None or takes(item)):
                         if len(items) == limit:
                             return items, items[-1].id
                         items.append(item)
@@ -116,17 +141,18 @@ class Inbox:
         fields = self._services.replica.stored_fields(key, message_id)
         if fields is None or not self._services.visibility.sees(self._session, key):
             return None
-        reason = rule.reason_for(state, account, key, message_id, fields)
+        reason = rule.reason_for(state, self._keywords, account, key, message_id, fields)
         if reason is None or reason is Reason.ROOM:
             return None
         is_read = rule.is_read(state, account.id, key, message_id, fields)
-        return None if is_read and self._only_unread else Item(message_id, key, reason, is_read)
+        item = Item(message_id, key, reason, is_read, fields.get("Thread", 0), "ThreadOnly" in fields)
+        return None if is_read and self._only_unread else item
 
     def hears(self, key: bytes) -> bool:
         return rule.may_hear(self._state, self._account, key) and self._services.visibility.sees(self._session, key)
 
     def _read_id(self, key: bytes) -> int:
-        return rule.room_read_id(self._state, self._account.id, key) if self._only_unread else 0
+        return rule.room_done_id(self._state, self._account.id, key) if self._only_unread else 0
 
     def _offer_direct(self, candidates: Candidates) -> None:
         state, reader = self._state, self._services.replica.reader
@@ -137,7 +163,7 @@ class Inbox:
                 return
             floor = max(room.floor, candidates.floor + 1, self._read_id(key) + 1)
             before = min(candidates.before, room.last_id + 1)
-            if floor < before and self.hears(key):
+            if floor < before and self.hears(key) and not rule.is_muted(state, self._account.id, key):
                 candidates.offer(key, reader.below(key, before, candidates.size + 1, floor))
 
     def _offer_replies(self, candidates: Candidates) -> None:
@@ -160,7 +186,7 @@ class Inbox:
         for key, root, thread in _latest_first({key: threads.bound_in(account, key) for key in keys}, threads_in):
             if thread.last_reply <= candidates.floor:
                 return
-            if root >= candidates.before:
+            if root >= candidates.before or root in self._counted_threads:
                 continue
             place = threads.place(account, key, root)
             floor = max(place.since, candidates.floor)
@@ -173,7 +199,8 @@ class Inbox:
 
     async def _offer_unread_mentions(self, candidates: Candidates) -> None:
         state, account = self._state, self._account
-        private = [key for key in state.access.of(account.id) if key not in state.directs.people]
+        own = state.preferences.of(account.id)
+        private = [key for key in state.access.of(account.id) if own.name_in_muted or key not in state.directs.people]
         unread = UnreadCounts.of(self._services)
         name = unread.tails.number_of(account)
         for number, key in enumerate((*self._services.visibility.public_keys(self._session), *private), 1):
@@ -181,10 +208,12 @@ class Inbox:
                 await self._slices.pause_if_due()
             if (room := state.rooms.get(key)) is None or room.last_id <= candidates.floor:
                 continue
-            if candidates.floor and not unread.may_mention(name, key, room, candidates.floor):
+            if candidates.floor and not own.keywords and not unread.may_mention(name, key, room, candidates.floor):
                 continue
-            read_id = rule.room_read_id(state, account.id, key)
-            if room.last_id > read_id and unread.may_count_mention(account, key, room, read_id) and self.hears(key):
+            read_id = rule.room_done_id(state, account.id, key)
+            if room.last_id <= read_id:
+                continue
+            if (own.keywords or unread.may_count_mention(account, key, room, read_id)) and self.hears(key):
                 candidates.offer(key, await unread.mentions(account, key, read_id, self._slices))
                 await self._slices.pause_if_due()
 
@@ -206,9 +235,10 @@ def _latest_first(
             heapq.heappush(heap, (-found[1].last_reply, key, found))
 
 
-async def unread_count(services: Services, session: Session, slices: TimeSlices) -> int:
-    """Of the inbox, up to COUNT_MAX. Raises Problem `unreadable`."""
-    items, _ = await Inbox(services, session, slices).page(services.replica.applied_index + 1, COUNT_MAX)
+async def unread_count(services: Services, session: Session, slices: TimeSlices, *, collapse: bool = False) -> int:
+    """Of the inbox, up to COUNT_MAX. With `collapse`, a thread counts once. Raises Problem `unreadable`."""
+    inbox, before = Inbox(services, session, slices), services.replica.applied_index + 1
+    items, _ = await inbox.page(before, COUNT_MAX, inbox.is_first_to_count if collapse else None)
     return len(items)
 
 
@@ -220,6 +250,7 @@ async def inbox_page(
     limit: int,
     *,
     only_unread: bool,
+    collapse: bool = False,
 ) -> tuple[bytes, int | None, int]:
     """The items as JSON, the `before` of the next page if there may be one, and the index that they cover.
 
@@ -231,11 +262,18 @@ async def inbox_page(
     queue = services.lists if only_unread else services.searches
 
     async def offer_mentions(candidates: Candidates) -> None:
-        await _search_mentions(services, session, inbox.hears, candidates, queue)
+        await _search(services, mentions_of(session.account), inbox.hears, candidates, queue)
+        if patterns := keywords_of(services).patterns_of(session.account.id):
+            wanted = Query([Clause(tuple(each.words for each in patterns))], min(patterns.values()))
+            await _search(services, wanted, hears_keywords, candidates, queue)
+
+    def hears_keywords(key: bytes) -> bool:
+        return rule.hears_keywords(replica.state, session.account.id, key) and inbox.hears(key)
 
     inbox, below = Inbox(services, session, queue, None if only_unread else offer_mentions), index + 1
     below = below if before is None else min(below, before)
-    items, following = await queue.run(client, lambda _: inbox.page(below, limit))
+    takes = inbox.is_first_to_list if collapse else None
+    items, following = await queue.run(client, lambda _: inbox.page(below, limit, takes))
     with reading():
         rows = [
             {
@@ -250,11 +288,11 @@ async def inbox_page(
     return orjson.dumps(rows), following, index
 
 
-async def _search_mentions(
-    services: Services, session: Session, hears: Callable[[bytes], bool], candidates: Candidates, slices: TimeSlices
+async def _search(
+    services: Services, wanted: Query, hears: Callable[[bytes], bool], candidates: Candidates, slices: TimeSlices
 ) -> None:
-    """In the search index, and no further back than the other candidates reach."""
-    replica, wanted = services.replica, mentions_of(session.account)
+    """Offer what the search index has, no further back than the other candidates reach."""
+    replica = services.replica
     wanted.first_id = max(wanted.first_id, candidates.floor + 1)
     search = Search(replica.reader, replica.state, wanted, hears, before=candidates.before, limit=candidates.size + 1)
     until_s = services.clock_s() + services.config.search_time_max_ms / 1000

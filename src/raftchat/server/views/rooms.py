@@ -9,6 +9,7 @@ from typing import Any
 import orjson
 
 from raftchat.chat.accounts.accounts import Account, Session
+from raftchat.chat.attention.rule import notify_in
 from raftchat.chat.rooms.my_rooms import LEVEL
 from raftchat.chat.rooms.people import is_in_room
 from raftchat.chat.rooms.room import Room
@@ -105,7 +106,11 @@ async def my_room_json(
         read_before := state.read_before.in_room(session.account.id, key, read_id)
     ):
         read_id = min(read_before, room.last_id)
-    unread = await (counts or UnreadCounts.of(services)).count(session.account, key, read_id, slices)
+    counts = counts or UnreadCounts.of(services)
+    unread = await counts.count(session.account, key, read_id, slices)
+    if unread.messages and (done_id := state.done_marks.of(session.account.id, key)) > read_id:
+        shown["DoneID"] = done_id
+        unread = unread._replace(mentions=(await counts.count(session.account, key, done_id, slices)).mentions)
     if state.applied_index != index and not services.visibility.sees(session, key):
         return None
     if not record.changed_at and not record.joined and is_recent(services, key):
@@ -120,7 +125,7 @@ async def my_room_json(
     return shown | {
         "Joined": record.joined or invited or key in state.access.rooms,
         "Starred": record.starred,
-        "Notify": record.notify,
+        "Notify": notify_in(state, session.account.id, key, record),
         "ReadID": read_id,
         "Unread": unread.messages,
         "Mentions": unread.mentions,

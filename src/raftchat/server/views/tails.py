@@ -19,8 +19,10 @@ from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.conversation.mentions import EVERYBODY
 from raftchat.chat.rooms.room import Room
 from raftchat.log.authors import EVERYONE, FIRST_NAME, NAME_BITS, SKIPPED, STRANGER
+from raftchat.search.keywords import KeywordIndex
 from raftchat.server.services.applying.applied import Slice, Stage
 from raftchat.server.services.applying.replica import Replica
+from raftchat.server.views.keyword_hits import KeywordHits
 
 log = logging.getLogger(__name__)
 
@@ -48,7 +50,7 @@ def _below(rows: array[int], message_id: int) -> int:
 class Tail:
     """All posts of a room from `floor` to `last_id`, as ascending rows (`log/authors.pxd`)."""
 
-    __slots__ = ("authors", "changed", "depth", "floor", "last_id", "mentions", "room")
+    __slots__ = ("authors", "changed", "depth", "floor", "hits", "last_id", "mentions", "room")
 
     def __init__(self, room: Room, floor: int, last_id: int, authors: array[int], mentions: array[int]) -> None:
         self.room, self.floor, self.last_id = room, floor, last_id
@@ -57,13 +59,14 @@ class Tail:
         """One row for each account that a message mentions."""
         self.changed: set[int] = set()
         """IDs of the messages whose rows have to be read again."""
+        self.hits: KeywordHits | None = None
         self.depth = _STEP_POSTS
         """The most posts that somebody needed. New posts push out what lies far beyond."""
 
     @property
     def size(self) -> int:
         """In rows."""
-        return _EMPTY_TAIL_ROWS + len(self.authors) + len(self.mentions)
+        return _EMPTY_TAIL_ROWS + len(self.authors) + len(self.mentions) + (self.hits.size if self.hits else 0)
 
     def put(self, message_id: int, author: int, mentioned: Iterable[int]) -> None:
         at, row = _below(self.authors, message_id), message_id << NAME_BITS
@@ -90,6 +93,8 @@ class Tail:
             self.floor = self.authors[0] >> NAME_BITS
             self.mentions = self.mentions[_below(self.mentions, self.floor) :]
             self.changed = {number for number in self.changed if number >= self.floor}
+            if self.hits:
+                self.hits.drop_below(self.floor)
 
 
 class Tails:
@@ -159,6 +164,12 @@ class Tails:
             tail.changed = set()  # A set never shrinks.
         self._resized(key, tail, size)
 
+    def search(self, key: bytes, tail: Tail, index: KeywordIndex, floor: int, last_id: int) -> None:
+        """Search some more messages of a range for keywords."""
+        size, tail.hits = tail.size, tail.hits or KeywordHits(last_id)
+        tail.hits.extend(self._replica, index, key, floor, last_id)
+        self._resized(key, tail, size)
+
     def _row_of(self, fields: dict[str, Any] | None) -> tuple[int, list[int]]:
         """The author of a message and whom it mentions, as `LogReader.authors` has them. None: it was deleted."""
         if fields is None or "ThreadOnly" in fields:
@@ -185,6 +196,8 @@ class Tails:
             tail = self._by_key.get(key)
             if tail is not None and tail.floor <= number <= tail.last_id:
                 tail.changed.add(number)
+                if tail.hits:
+                    tail.hits.changed.add(number)
 
     def _resized(self, key: bytes, tail: Tail, old_size: int) -> None:
         if self._by_key.get(key) is tail:  # A count may go on with a tail that was dropped.

@@ -6,13 +6,16 @@ Nothing is counted along, and nothing is kept for an account. Does not know who 
 from __future__ import annotations
 
 import logging
-from bisect import bisect_right
+from bisect import bisect_left, bisect_right
+from collections.abc import Collection
 from typing import NamedTuple
 
 from raftchat.chat.accounts.accounts import Account
-from raftchat.chat.attention.rule import has_joined
+from raftchat.chat.attention.rule import has_joined, hears_keywords
 from raftchat.chat.rooms.room import Room
+from raftchat.log.authors import NAME_BITS
 from raftchat.server.services.feature import Feature
+from raftchat.server.services.keywords import keywords_of
 from raftchat.server.services.services import Services
 from raftchat.server.services.time_slices import TimeSlices
 from raftchat.server.views._tally import naming, tally
@@ -30,6 +33,8 @@ class Unread(NamedTuple):
     mentions: int = 0
     last_personal: int = 0
     """ID of the newest message that the account wrote, or that mentions it by name. 0: none."""
+    by_keyword: Collection[int] = ()
+    """IDs of the messages that count among `mentions` only for a keyword."""
 
 
 _ALL_READ = Unread()
@@ -66,8 +71,12 @@ class UnreadCounts(Feature):
                     tails.revise(key, tail)
                 if not tail.changed:
                     counted = tally(tail, floor - 1, last_id, name, account.id, joined, UNREAD_MAX, EXAMINED_MAX)
-                    unread = Unread._make(counted[:3])
+                    unread = Unread(*counted[:3])
                     if tail.floor <= floor or counted[3]:
+                        if unread.messages and hears_keywords(state, account.id, key):
+                            first_id = _first_counted(tail, last_id, name, account.id) if counted[3] else floor
+                            ids = await self._by_keyword(account, key, tail, first_id, last_id, slices)
+                            unread = Unread(unread.messages, unread.mentions + len(ids), unread.last_personal, ids)
                         if state.threads.last_shared.get(key, 0) >= floor and not counted[3]:
                             unread = self._less_seen_in_threads(unread, account, key, tail, floor - 1)
                         break
@@ -78,6 +87,19 @@ class UnreadCounts(Feature):
                 return unread._replace(messages=max(1, unread.messages)), tail
             await slices.pause_if_due()
         return unread, tail
+
+    async def _by_keyword(
+        self, account: Account, key: bytes, tail: Tail, floor: int, last_id: int, slices: TimeSlices
+    ) -> set[int]:
+        """Return the IDs in a range that count as unread, have a keyword of the account, and do not mention it."""
+        index, name = keywords_of(self._services), self.tails.number_of(account)
+        while not (tail.hits and tail.hits.covers(max(floor, tail.floor), last_id)):
+            for _ in index.catch_up():
+                await slices.pause_if_due()
+            self.tails.search(key, tail, index, max(floor, tail.floor), last_id)
+            await slices.pause_if_due()
+        ids = tail.hits.of(index.patterns_of(account.id), floor, last_id)
+        return {each for each in ids if tally(tail, each - 1, each, name, account.id, True, 1, 1)[:2] == (1, 0)}
 
     def _less_seen_in_threads(self, unread: Unread, account: Account, key: bytes, tail: Tail, read_id: int) -> Unread:
         """Without the replies that the room shows too, and that the account has read in their threads."""
@@ -91,8 +113,8 @@ class UnreadCounts(Feature):
                 ids, name = self._replica.replies(key, root), self.tails.number_of(account)
                 for reply in ids[bisect_right(ids, read_id) : bisect_right(ids, seen_id)]:
                     counted = tally(tail, reply - 1, reply, name, account.id, joined, 1, 1)
-                    messages, mentions = messages - counted[0], mentions - counted[1]
-        return Unread(max(0, messages), max(0, mentions), unread.last_personal)
+                    messages, mentions = messages - counted[0], mentions - counted[1] - (reply in unread.by_keyword)
+        return unread._replace(messages=max(0, messages), mentions=max(0, mentions))
 
     def may_mention(self, name: int, key: bytes, room: Room, after: int) -> bool:
         """False only if no message above that ID mentions the name (`Tails.number_of`), or everyone."""
@@ -110,4 +132,14 @@ class UnreadCounts(Feature):
     async def mentions(self, account: Account, key: bytes, read_id: int, slices: TimeSlices) -> list[int]:
         """The IDs above `read_id` that may mention the account: at least those that `count` counts."""
         unread, tail = await self._count(account, key, read_id, slices)
-        return naming(tail, read_id, self.tails.number_of(account)) if tail and unread.mentions else []
+        name = self.tails.number_of(account)
+        return [*naming(tail, read_id, name), *unread.by_keyword] if tail and unread.mentions else []
+
+
+def _first_counted(tail: Tail, last_id: int, name: int, account: int) -> int:
+    """Return the ID at which a limit ends an account's count."""
+
+    def is_within_limits(row: int) -> bool:
+        return not tally(tail, row >> NAME_BITS, last_id, name, account, False, UNREAD_MAX, EXAMINED_MAX)[3]
+
+    return tail.authors[bisect_left(tail.authors, True, key=is_within_limits)] >> NAME_BITS

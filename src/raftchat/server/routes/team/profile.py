@@ -41,7 +41,7 @@ _Name = Annotated[
 class TeamName(Shape):
     name: _Name | UnsetType = UNSET
 
-    keywords: ClassVar[Json] = {"if": {"required": ["Closed"]}, "else": {"required": ["Name"]}}
+    extra_schema: ClassVar[Json] = {"if": {"required": ["Closed"]}, "else": {"required": ["Name"]}}
 
 
 class Team(Shape):

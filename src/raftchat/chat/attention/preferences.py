@@ -1,0 +1,144 @@
+"""An account's choices of notifications (kind 71): keywords, the default for rooms, muted rooms, and the sound.
+
+Does not know how keywords are found in a text (`search/keywords.py`). That depends on Python's version of Unicode, so
+no state may follow from it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import TYPE_CHECKING, Annotated, Any, Literal, NamedTuple
+
+import msgspec
+
+from raftchat.chat.entries import Entry
+from raftchat.chat.events import (
+    AccountDeleted,
+    AccountExported,
+    MessageDeleted,
+    MessagesRemoved,
+    ReadersChanged,
+    Restored,
+    RoomRemoved,
+)
+from raftchat.chat.journal import Journal
+from raftchat.chat.long_json import in_order
+from raftchat.chat.part import Part, command, on
+from raftchat.chat.values import Omittable, Positive, Requested
+
+if TYPE_CHECKING:
+    from raftchat.chat.state import ChatState
+
+KIND_PREFERENCES = 71
+LEVEL = 5
+KEYWORDS_MAX = 50
+KEYWORD_MAX_CHARACTERS = 50
+MEMBERS = ("Keywords", "Notify", "NameInMuted", "Sound")
+"""Of `/me/settings`, and of an account's line in an export."""
+
+Notify = Literal["all", "mentions", "nothing"]
+Sound = Literal["system", "chime", "none"]
+_Text = Annotated[str, msgspec.Meta(min_length=1, max_length=KEYWORD_MAX_CHARACTERS)]
+
+
+class Choices(NamedTuple):
+    keywords: tuple[tuple[str, int], ...] = ()
+    """Each with the index of the entry that added it. It counts only in later messages."""
+    notify: Notify = "mentions"
+    """For the rooms without a choice of their own, except direct ones."""
+    name_in_muted: bool = False
+    sound: Sound = "system"
+
+    def to_json(self) -> dict[str, Any]:
+        """Return those of `MEMBERS` that differ from the defaults."""
+        shown = zip(MEMBERS, ([text for text, _ in self.keywords], *self[1:]), strict=True)
+        return {name: value for at, (name, value) in enumerate(shown) if self[at] != DEFAULTS[at]}
+
+
+DEFAULTS = Choices()
+
+
+class SetPreferences(Requested):
+    """None leaves a value as it is."""
+
+    kind = KIND_PREFERENCES
+    by: Positive
+    keywords: Omittable[Annotated[list[_Text], msgspec.Meta(max_length=KEYWORDS_MAX)]] = None
+    notify: Omittable[Notify] = None
+    name_in_muted: Omittable[bool] = None
+    sound: Omittable[Sound] = None
+
+
+def _looks_like_preferences(key_size: int, body: bytes) -> bool:
+    return key_size == 0 and any(b',"%b":' % name.encode() in body for name in MEMBERS)
+
+
+class PreferencesChanged(NamedTuple):
+    """An event."""
+
+    account: int
+
+
+class Preferences(Part):
+    member = "Preferences"
+    unaffected_by = (ReadersChanged, MessageDeleted, MessagesRemoved, RoomRemoved, Restored)
+
+    def __init__(self, journal: Journal) -> None:
+        super().__init__(journal)
+        self.by_account: dict[int, Choices] = {}
+        self.hear_all: set[int] = set()
+        """The accounts whose default for rooms is `all`."""
+        self.revision = 0
+        """Counts the changes in this process, for caches."""
+
+    def __len__(self) -> int:
+        return len(self.by_account)
+
+    def of(self, account: int) -> Choices:
+        return self.by_account.get(account, DEFAULTS)
+
+    @command(
+        KIND_PREFERENCES,
+        since_level=LEVEL,
+        may_change_rights=False,
+        needs_space=True,
+        dispensable_if=_looks_like_preferences,
+    )
+    def _set(self, state: ChatState, entry: Entry) -> str | None:
+        given = SetPreferences.parse(entry)
+        if given.by not in state.accounts.by_id or state.accounts.session_ended(given.session, entry.time_ms):
+            return "token_invalid"
+        old = self.of(given.by)
+        changes = {name: value for name in Choices._fields if (value := getattr(given, name)) is not None}
+        if given.keywords is not None:
+            added = dict(old.keywords)
+            changes["keywords"] = tuple({text: added.get(text, entry.index) for text in given.keywords}.items())
+        self._store(given.by, old._replace(**changes))
+        self._journal.note(PreferencesChanged(given.by))
+        return None
+
+    def _store(self, account: int, choices: Choices) -> None:
+        self.revision += 1
+        self.by_account[account] = choices
+        if choices == DEFAULTS:
+            del self.by_account[account]
+        if choices.notify == "all":
+            self.hear_all.add(account)
+        else:
+            self.hear_all.discard(account)
+
+    @on(AccountDeleted)
+    def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:
+        self._store(deleted.account, DEFAULTS)
+
+    @on(AccountExported)
+    def _export(self, state: ChatState, exported: AccountExported) -> None:
+        if exported.is_whole:
+            exported.line.update(self.of(exported.account).to_json())
+
+    def to_json(self) -> Iterable[Any]:
+        return ((account, *self.by_account[account]) for account in in_order(self.by_account))
+
+    def load(self, value: Any, state: ChatState) -> None:
+        for account, *choices in value:
+            self._store(msgspec.convert(account, int), msgspec.convert(choices, Choices))

@@ -1,0 +1,123 @@
+"""Finds people's keywords in texts. A keyword matches as a phrase in a search does: whole words, folded (`folding.py`).
+
+`web/text/keywords.js` has the same rules, and a test compares the two.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator, Sequence
+from functools import lru_cache
+from typing import NamedTuple
+
+from raftchat.chat.attention.preferences import KEYWORD_MAX_CHARACTERS, KEYWORDS_MAX, Choices, Preferences
+from raftchat.chat.entries import Entry
+from raftchat.chat.errors import Refused
+from raftchat.search._phrases import Phrases
+from raftchat.search._terms import words_of
+
+_SIGNED = re.compile(r"\A[-#$.@]|[#+]\Z")
+_cached_words_of = lru_cache(maxsize=1)(words_of)
+"""One message is judged for many accounts in a row."""
+
+
+class Pattern(NamedTuple):
+    words: bytes
+    literal: str
+    """What the text must have too, in lower case. Folding drops signs, so `C++` alone would match "plan C"."""
+
+    @classmethod
+    def of(cls, keyword: str) -> Pattern:
+        return cls(words_of(keyword), keyword.lower() if _SIGNED.search(keyword) else "")
+
+    def has_signs_in(self, text: str) -> bool:
+        return not self.literal or self.literal in text.lower()
+
+
+def checked_keywords(keywords: Sequence[str]) -> list[str]:
+    """Return them without spare spaces and duplicates. Raises Refused `too_many_keywords` and `keyword_invalid`."""
+    if len(keywords) > KEYWORDS_MAX:
+        advice = f"Remove {len(keywords) - KEYWORDS_MAX:,} of these {len(keywords):,}."
+        raise Refused("too_many_keywords", f"You can have at most {KEYWORDS_MAX} keywords. {advice}")
+    distinct: dict[Pattern, str] = {}
+    for keyword in (" ".join(each.split()) for each in keywords):
+        if len(keyword) > KEYWORD_MAX_CHARACTERS:
+            limit = f"{KEYWORD_MAX_CHARACTERS} characters"
+            raise Refused("keyword_invalid", f"The keyword “{keyword[:20]}…” is longer than {limit}.")
+        if not (pattern := Pattern.of(keyword)).words.strip():
+            raise Refused("keyword_invalid", f"The keyword “{keyword}” has no letter, digit or emoji.")
+        if "," in keyword:
+            raise Refused("keyword_invalid", f"The keyword “{keyword}” has a comma. Give each keyword by itself.")
+        distinct.setdefault(pattern, keyword)
+    return list(distinct.values())
+
+
+class KeywordIndex:
+    """Everybody's keywords as patterns. It follows `preferences` only when it is asked, so posts pay nothing for it."""
+
+    def __init__(self, preferences: Preferences) -> None:
+        self.preferences = preferences
+        self._revision = 0
+        self._own: dict[int, tuple[Choices, dict[Pattern, int]]] = {}
+        self._owners: dict[bytes, list[int]] = {}
+        """By the words of a pattern: the accounts that have it."""
+        self._literals: dict[bytes, list[str]] = {}
+        """By the same: the `literal` of each owner's pattern, if it has one."""
+        self._phrases = Phrases()
+
+    def __bool__(self) -> bool:
+        return bool(self._owners)
+
+    def patterns_of(self, account: int) -> dict[Pattern, int]:
+        """Return an account's patterns, each with the ID above which it counts."""
+        choices = self.preferences.of(account)
+        known, patterns = self._own.get(account) or (None, {})
+        if known is choices or not (known or choices.keywords):
+            return patterns
+        for words, literal in patterns:
+            self._owners[words].remove(account)
+            if literal:
+                self._literals[words].remove(literal)
+            if not self._owners[words]:
+                del self._owners[words]
+                self._literals.pop(words, None)
+                self._phrases.discard(words)
+        # An import, or a node with another version of Unicode, may have stored a keyword without words.
+        patterns = {each: after for text, after in choices.keywords if (each := Pattern.of(text)).words.strip()}
+        for words, literal in patterns:
+            if literal:
+                self._literals.setdefault(words, []).append(literal)
+            self._owners.setdefault(words, []).append(account)
+            self._phrases.add(words)
+        self._own[account] = choices, patterns
+        return patterns
+
+    def matches(self, account: int, message_id: int, text: str) -> bool:
+        """Whether a message has one of the account's keywords."""
+        return any(
+            after < message_id and pattern.words in _cached_words_of(text) and pattern.has_signs_in(text)
+            for pattern, after in self.patterns_of(account).items()
+        )
+
+    def catch_up(self) -> Iterator[None]:
+        """Take in everybody's changes, one account at each step. Exhaust it before calling the methods below."""
+        while self._revision != (revision := self.preferences.revision):
+            for account in self._own.keys() | self.preferences.by_account.keys():
+                self.patterns_of(account)
+                yield
+            self._revision = revision
+
+    def candidates(self, posts: Iterable[Entry]) -> list[int]:
+        """Return the IDs of at least those posts whose original text has anybody's keyword."""
+        return self._phrases.candidates(posts) if self._owners else []
+
+    def owners_in(self, text: str) -> list[int]:
+        """Return at least the accounts for which `matches` is true."""
+        found = self._phrases.find(_cached_words_of(text)) if self._owners else ()
+        return [account for words in found for account in self._owners[words]]
+
+    def patterns_in(self, text: str) -> list[Pattern]:
+        """Return everybody's patterns that a text has."""
+        found = self._phrases.find(words_of(text))
+        patterns = {Pattern(words, literal) for words in found for literal in ("", *self._literals.get(words, ()))}
+        return [each for each in patterns if each.has_signs_in(text)]

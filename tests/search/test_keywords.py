@@ -1,0 +1,85 @@
+"""Which texts have a keyword: for one account, in the index of everybody's, and in the web client."""
+
+import json
+import subprocess
+import unicodedata
+from random import Random
+from types import SimpleNamespace
+
+import pytest
+
+from raftchat.chat.attention.preferences import Preferences
+from raftchat.chat.journal import Journal
+from raftchat.chat.messages.message import encode_post
+from raftchat.search._phrases import Phrases
+from raftchat.search._terms import words_of
+from raftchat.search.folding import fold
+from raftchat.search.keywords import KeywordIndex, Pattern
+from tests.support.nodejs import NODEJS
+from tests.support.repository import ROOT
+
+EXAMPLES = [
+    ("deploy", "Did the **DEPLOY** work?", True),
+    ("deploy", "redeploy the deployment", False),
+    ("café", "CAFE", True),
+    ("Straße", "strasse", True),
+    ("on call", "who is\non-call?", True),
+    ("on call", "on a call", False),
+    ("timeout", "```\nerror: timeout\n```", True),
+    ("障害", "本番で障害が発生", True),
+    ("障害", "障子に害", False),
+    ("배포", "배포가 끝났다", True),
+    ("배포", "배폭", False),
+    ("релиз", "Релиз!", True),
+    ("🔥", "prod🔥", True),
+    ("C++", "in c++20", True),
+    ("C++", "plan C", False),
+    ("#42", "42 of them", False),
+]
+
+
+def in_the_page(expression, given):
+    script = f"""import {{ readFileSync }} from "node:fs";
+    import {{ keywordTest, wordsOf }} from "./web/text/keywords.js";
+    console.log(JSON.stringify(JSON.parse(readFileSync(0)).map({expression})));"""
+    command = [NODEJS, "--input-type=module", "-e", script]
+    return json.loads(subprocess.check_output(command, cwd=ROOT, input=json.dumps(given).encode()))
+
+
+@pytest.mark.parametrize(("keyword", "text", "is_found"), EXAMPLES)
+def test_keyword_matches_whole_folded_words(keyword, text, is_found):
+    index = KeywordIndex(Preferences(Journal()))
+    index.preferences.load([(1, [(keyword, 5)])], None)
+    list(index.catch_up())
+    is_candidate = index.candidates([SimpleNamespace(index=6, value=encode_post("zoe", text))]) == [6]
+    found = index.patterns_in(text) if is_candidate else []
+    assert (index.matches(1, 6, text), Pattern.of(keyword) in found) == (is_found, is_found)
+    assert not index.matches(1, 4, text), "it does not reach back"
+
+
+def test_page_matches_the_same_examples():
+    found = in_the_page("([Text, Message]) => keywordTest([{ Text, After: 5 }])({ ID: 6, Message })", EXAMPLES)
+    assert found == [is_found for _, _, is_found in EXAMPLES]
+
+
+def test_page_folds_each_character_as_the_server_does():
+    """Not Cherokee, which the server folds to upper case, nor the few ligatures that it leaves as they are."""
+    characters = map(chr, (*range(0x4F00), *range(0xAC00, 0xAD00), *range(0xF900, 0x10000), *range(0x1F300, 0x1F700)))
+    named = [each for each in characters if "CHEROKEE" not in unicodedata.name(each, "CHEROKEE")]
+    texts = [f"a{each}b {each}" for each in named if len(fold(each).encode()) <= 14]
+    folded = zip(texts, in_the_page("wordsOf", texts), strict=True)
+    assert [(text, words) for text, words in folded if words != words_of(text).decode()] == []
+
+
+def test_phrases_equal_a_plain_search_while_they_come_and_go():
+    random, phrases, known = Random(1), Phrases(), set()
+
+    def words(count):
+        return words_of(" ".join("w" * random.randint(1, 40) for _ in range(count)))
+
+    for _ in range(20):
+        for phrase in (words(random.randint(1, 4)) for _ in range(300)):
+            (phrases.discard if phrase in known else phrases.add)(phrase)
+            known ^= {phrase}
+        for text in map(words, (0, 1, 5, 60)):
+            assert phrases.find(text) == {each for each in known if each in text}

@@ -1,0 +1,48 @@
+// The form for what notifies an account on all its devices: the default for rooms, keywords, muted rooms, and the sound.
+
+import { chime } from "../ui/chime.js";
+import { html } from "../ui/render.js";
+
+const LEVELS = { all: "All messages", mentions: "Mentions, keywords and replies", nothing: "Nothing (mute)" };
+const SOUNDS = { system: "The device’s own", chime: "A chime while the chat is open", none: "No sound" };
+const COMMA = /[,\n\u060c\u3001\uff0c]/; // also as Arabic, Japanese and Chinese keyboards type it
+const KEYWORDS = {
+  name: "keywords",
+  label: "Keywords",
+  hint: "Separate them with commas. They count in new messages of your rooms and of the threads that you follow. Others do not see them.",
+  codes: /keyword/,
+};
+
+/** @param {import("../ui/form.js").Form} form @param {import("./quiet.js").Quiet} quiet Has the account's settings. */
+export function choicesView(form, quiet) {
+  const { Keywords = [], Notify = "mentions", NameInMuted = false, Sound = "system" } = quiet.settings;
+  const save = async (/** @type {Record<string, any>} */ { notify, keywords, muted, sound }) => {
+    const typed = String(keywords).split(COMMA).map((each) => each.trim()).filter(Boolean);
+    // Only what was changed here: the form may not have got the other values yet.
+    const changed = (/** @type {any} */ value, /** @type {unknown} */ old) => (String(value) === String(old) ? undefined : value);
+    await form.run(() => quiet.change({
+      notify: changed(notify, Notify),
+      keywords: changed(typed, Keywords),
+      nameInMuted: changed(Boolean(muted), NameInMuted),
+      sound: changed(sound, Sound),
+    }), "Saved for all your devices.");
+  };
+  /** @param {string} name @param {string} label @param {Record<string, string>} options @param {string} chosen */
+  const select = (name, label, options, chosen, hint = "") =>
+    form.labelled({ name, label, hint, codes: null }, (/** @type {any} */ { id, noteID }) => html`
+      <select id=${id} name=${name} aria-describedby=${noteID} @change=${(/** @type {any} */ { target }) => target.value === "chime" && chime()}>
+        ${Object.entries(options).map(([value, text]) => html`<option value=${value} .selected=${value === chosen}>${text}</option>`)}
+      </select>`);
+  return html`
+    <h2>What notifies you</h2>
+    ${form.view(save, html`
+      ${select("notify", "In rooms", LEVELS, Notify, "A room’s menu can override this. It does not affect direct messages.")}
+      <label class="form-check"><input name="muted" type="checkbox" .checked=${NameInMuted} />Mentions of my name in muted rooms</label>
+      ${form.labelled(KEYWORDS, (/** @type {any} */ { id, invalid, noteID }) => html`
+        <textarea id=${id} name="keywords" rows="2" dir="auto" autocapitalize="none" spellcheck="false"
+          .value=${Keywords.join(", ")} aria-invalid=${invalid} aria-describedby=${noteID}></textarea>`)}
+      ${select("sound", "Sound", SOUNDS, Sound)}
+      <div class="buttons">${form.submitButton("Save")}</div>
+      ${form.status()}
+    `)}`;
+}
