@@ -199,7 +199,7 @@ class RandomTeam(Team):
     def _choose(self, name, id, room):
         choices = {"read_id": 1}, {"joined": True}, {"joined": False}, {"starred": True}, {"notify": "all"}
         self.mark(name, room, **self.random.choice(choices))
-        self.do(MoveRoom(id, f"section {len(room) % 2}").command(room))
+        self.attempt(MoveRoom(id, f"section {len(room) % 2}").command(room))
 
     def _set_up(self, name, id, room):
         by_owner = room in self.state.access.rooms
