@@ -59,3 +59,13 @@ def test_damaged_index_loses_no_result(history: History) -> None:
     data = history.files()[0].read_bytes()
     history.files()[0].write_bytes(data[:-40] + bytes(255 - byte for byte in data[-40:]))
     assert pages(history, "needle", 100) == [ids]
+
+
+def test_first_page_finds_a_late_edit_of_an_old_message_and_skips_the_edits_between(history: History) -> None:
+    ids = [history.post("hay") for _ in range(300)]
+    for number in (*ids[1:], ids[0]):
+        history.edit(number, "needle " + "hay " * 200)
+    history.seal()
+    search = begin(history, "needle", limit=3)
+    assert 3 * len([*search.steps()]) < len([*begin(history, "needle").steps()]) // 2
+    assert [one.id for one in search.found()] == ids[:3]

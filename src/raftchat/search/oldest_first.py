@@ -7,6 +7,7 @@ finds quickly. Then it goes through the posts from the oldest on, until the page
 from __future__ import annotations
 
 import heapq
+from bisect import bisect_left
 from collections.abc import Generator, Iterator
 
 from raftchat._log import CorruptLog, Mapped
@@ -18,6 +19,8 @@ from raftchat.search.query import IS_EDIT
 
 _WINDOW_RECORDS = 512
 """The matcher walks backwards. It gets this many records of a run at a time, and their hits are turned around."""
+_LISTED_IDS_MAX = 10_000
+"""The longest range of IDs whose edits are looked up one by one."""
 
 
 class OldestFirst(Search):
@@ -29,6 +32,8 @@ class OldestFirst(Search):
     _searched: int | None = 0
     """All IDs up to here are searched. None: all is done."""
     _only_edits = False
+    _edits: list[int] | None = None
+    """Sorted: the only edits that can still change the page. None: any can."""
 
     @property
     def cursor(self) -> int | None:
@@ -58,9 +63,22 @@ class OldestFirst(Search):
             self._taken.remove(-heapq.heappop(self._best).id)
         if len(self._best) == self._limit:
             self._before = -self._best[0].id  # No newer message can enter a full page.
+            if self._only_edits and self._edits is None and self._before - self._first_id <= _LISTED_IDS_MAX:
+                self._list_edits()
+
+    def _list_edits(self) -> None:
+        """Note the edits of the messages that can still enter the page. A common word has matches in most others."""
+        changes = self._state.changes
+        last = filter(None, map(changes.of, changes.ids_between(self._first_id, self._before - 1)))
+        edits = sorted(change.entry for change in last if not change.deleted)
+        # A message that was edited during this search no longer tells where its earlier edit lies.
+        if not edits or edits[-1] <= self._last_index:
+            self._edits = edits
 
     def _may_add(self, first_index: int, last_index: int) -> bool:
         """Whether the entries of a range may add a result in the current pass."""
+        if self._only_edits and self._edits is not None:
+            return bisect_left(self._edits, first_index) < bisect_left(self._edits, last_index + 1)
         return last_index >= self._first_id and (self._only_edits or first_index < self._before)
 
     def _advance(self, index: int) -> None:
