@@ -416,7 +416,7 @@ def test_text_speaks_of_the_project_alone() -> None:
     )
     wrong = []
     for path in tracked("*"):
-        if path == Path(__file__).resolve() or path.suffix in {".png", ".ico", ".woff2"}:
+        if path == Path(__file__).resolve() or path.suffix in {".png", ".ico", ".woff2", ".zip"}:
             continue
         for number, line in enumerate(path.read_text(errors="replace").splitlines(), 1):
             if match := forbidden.search(line):

@@ -18,7 +18,7 @@ export type App = {
   beside: import("./room/side.js").SideView;
   notifier: { state(): string; toggle(): Promise<unknown> };
   composer: import("./room/composer.js").Composer;
-  files: { avatars: Map<string, string> };
+  files: { avatars: Map<string, string>; maxUpload: number };
   find(id: string): HTMLElement;
   ask(question: string, options: object): Promise<unknown>;
   notice(text: string): void;

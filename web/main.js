@@ -16,6 +16,7 @@ import { mountOffline } from "./offline/index.js";
 import { mountPages } from "./pages/index.js";
 import { mountPeople } from "./people/index.js";
 import { mountPush } from "./push/index.js";
+import { mountReader } from "./reader/index.js";
 import { mountRoom } from "./room/index.js";
 import { followAddress } from "./route.js";
 import { mountSearch } from "./search/index.js";
@@ -27,6 +28,7 @@ import { Engine } from "./state/engine.js";
 import { keepLoginAlive } from "./state/keep-alive.js";
 import { mountBrand } from "./team/brand.js";
 import { closeOverlaysOnBack } from "./ui/back.js";
+import { mountVoice } from "./voice/index.js";
 
 const base = new URL("./", document.baseURI);
 const settings = JSON.parse(document.querySelector('meta[name="settings"]')?.content || "{}");
@@ -64,10 +66,12 @@ mountInbox(app);
 mountLater(app);
 mountLinks(app);
 mountPush(app);
+mountReader(app);
 mountSearch(app);
 mountSections(app);
 mountSettings(app);
 mountSignOn(app, base, settings.SignOn);
+mountVoice(app);
 
 mountPages(app);
 mountRoom(app);

@@ -11,10 +11,11 @@ const STORED_BYTES_PER_MS = 1_000; // after the last byte, the nodes copy the fi
 const UNASKED_MAX_BYTES = 8 << 20; // before more is sent, the node is asked for its limit
 const RETRIES = 2; // after every node was tried
 
-const filePath = (file, preview) =>
-  preview && file.Preview
-    ? `files/${file.Preview}/preview`
-    : `files/${file.Hash}/${encodeURIComponent(file.Name ?? "file")}`;
+export function filePath(file, { preview = false, thumbnail = false } = {}) {
+  if (thumbnail && file.Thumbnail) return `files/${file.Thumbnail}/thumbnail`;
+  if ((thumbnail || preview) && file.Preview) return `files/${file.Preview}/preview`;
+  return `files/${file.Hash}/${encodeURIComponent(file.Name ?? "file")}`;
+}
 
 // Like fetch, which reports no progress of an upload in browsers.
 function sendWithProgress(io, url, { method, headers, body, signal }, onProgress) {
@@ -82,18 +83,22 @@ export class FileCalls {
     this.#tokenAt = tokenAt;
   }
 
-  url(file, { preview = false, download = false } = {}) {
-    return requestURL(filePath(file, preview), this.#chat.node).href + (download ? "?download=true" : "");
+  url(file, { download = false, ...rendition } = {}) {
+    return requestURL(filePath(file, rendition), this.#chat.node).href + (download ? "?download=true" : "");
   }
 
   async upload(blob, { name = blob.name ?? "file", ...options } = {}) {
     return (await this.#send("POST", `files?${new URLSearchParams({ name })}`, blob, options)).File;
   }
 
-  download(file, { preview = false, signal } = {}) {
-    return this.#atAnyNode(filePath(file, preview), signal, async (url, headers) =>
-      (await accepted(await this.#io.fetch(url, { headers, signal }))).blob(),
-    );
+  download(file, { range, signal, ...rendition } = {}) {
+    const part = range && { Range: `bytes=${range[0]}-${range[1] - 1}` };
+    return this.#atAnyNode(filePath(file, rendition), signal, async (url, login) => {
+      const response = await accepted(await this.#io.fetch(url, { headers: { ...login, ...part }, signal }));
+      const blob = await response.blob();
+      // A proxy may have ignored the range.
+      return range && response.status !== 206 ? blob.slice(...range) : blob;
+    });
   }
 
   async setPicture(path, blob) {

@@ -499,12 +499,12 @@ export class RaftChat extends Calls {
     return this.#files.upload(blob, options);
   }
 
-  // One of a message's Files, as a Blob. options: preview, signal.
+  // One of a message's Files, as a Blob. options: preview, thumbnail, range ([start, end], without the end), signal.
   download(file, options) {
     return this.#files.download(file, options);
   }
 
-  // Its address at the current node, for guests and the cookie. options: preview, download.
+  // Its address at the current node, for guests and the cookie. options: preview, thumbnail, download.
   fileUrl(file, options) {
     return this.#files.url(file, options);
   }

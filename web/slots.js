@@ -80,6 +80,8 @@ export const slots = {
   messageParts: new Slot(),
   /** @type {Slot<(timeline: import("./state/timeline.js").Timeline) => View>} Below the last message. */
   timelineFooters: new Slot(),
+  /** @type {Slot<(file: import("./protocol.js").File) => ((link: HTMLElement) => unknown) | null>} What a click on a file does instead of downloading it. */
+  fileOpeners: new Slot(),
 
   // The composer. `store.changed("composer")` draws it again.
 

@@ -28,10 +28,12 @@ SIGNS = {
     "later": "#to-later",
     "links": "#links-page",
     "push": "#pause",
+    "reader": "#reader",
     "search": "#search-page",
     "sections": "[id^=section-own]",
     "settings": "#profile-page",
     "sign-on": "#sign-on-page",
+    "voice": "#record",
 }
 """An element that each feature adds."""
 

@@ -154,7 +154,7 @@ def test_unsent_files_survive_reloads(new_context: NewContext, new_cluster: Call
     expect(page.locator(".pending")).to_contain_text("The upload has expired")
     with page.expect_request(UPLOADS):
         page.get_by_role("button", name="Try again").click()
-    assert downloaded(page.get_by_role("link", name="kept.txt")) == ("kept.txt", b"some text")
+    assert downloaded(page.get_by_role("link", name="Download kept.txt")) == ("kept.txt", b"some text")
     assert node.texts("general")[2:] == ["text does not wait", "with a file"]
     wait_for("no stored file", lambda: page.evaluate(STORED) == 0, 20)
 
@@ -183,7 +183,10 @@ def test_avatar_logo_and_files_after_a_failover(new_context: NewContext, new_clu
     enter(page, "from another node")
     picture = page.locator("[data-id]").get_by_alt_text("plan.png")
     expect(picture).to_have_js_property("naturalWidth", 600, timeout=60_000)
-    assert downloaded(page.get_by_role("link", name="notes.txt")) == ("notes.txt", b"some text")
+    assert downloaded(page.get_by_role("link", name="Download notes.txt")) == ("notes.txt", b"some text")
+    page.get_by_role("link", name="notes.txt").first.click()
+    expect(page.locator("#reader")).to_contain_text("some text")
+    page.keyboard.press("Escape")
     looks_right(page)
     open_page(page, "profile")
     page.get_by_role("button", name="Remove picture").click()

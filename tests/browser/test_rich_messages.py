@@ -187,7 +187,7 @@ def test_files_fill_their_boxes_are_listed_and_open_in_a_tab(new_context: NewCon
     for message_id, width, height in ((by_form, "420px", "100px"), (by_hash, "100px", "300px")):
         expect(row(page, message_id).locator(".file-picture")).to_have_css("width", width)
         expect(row(page, message_id).locator(".file-picture")).to_have_css("height", height)
-    expect(page.get_by_role("link", name="plan.pdf").first).to_have_attribute("target", "_blank")
+    expect(page.get_by_role("link", name="plan.pdf").first).to_have_attribute("aria-haspopup", "dialog")
 
     page.get_by_role("button", name="Files of this room").press("Enter")
     listed = page.locator("#room-files > ol > li")

@@ -220,6 +220,7 @@ def test_copies_of_a_running_node_restore_with_their_files(new_cluster: Callable
     assert len(restored(copy, up_to_fault=True).lost_files) == len(stored(node)) == 2
 
 
+@pytest.mark.deep
 def test_ten_photos_with_previews_and_thumbnails_reach_all_nodes_and_a_backup(
     three_nodes: Cluster, tmp_path: Path
 ) -> None:

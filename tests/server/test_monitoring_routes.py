@@ -187,7 +187,7 @@ def test_every_route_is_in_the_document(shared: Worker) -> None:
     app = shared.server._server.config.loaded_app
     routed = {route.path for route in app._starlette.routes} | {"/rooms/{room}"}
     routed = {path for path in routed if not path.startswith("/slack/")}  # Slack's documentation describes them.
-    assert routed - {"/web/{path:path}"} == set(DOCUMENT["paths"])
+    assert routed - {"/web/{path:path}", "/web/libraries/{path:path}"} == set(DOCUMENT["paths"])
 
 
 def test_every_documented_method_is_routed_and_others_are_not(shared: Worker) -> None:

@@ -5,6 +5,7 @@ import { storedAs } from "../state/storage.js";
 import { StoredBlobs } from "./blobs.js";
 import { lazyDialogs } from "./lazy-dialogs.js";
 import { defineFileList } from "./list.js";
+import { defineQueuedPicture } from "./picture-queue.js";
 import { examine } from "./previews.js";
 import { UnsentFiles } from "./unsent.js";
 
@@ -20,6 +21,7 @@ export function mountFiles(app) {
   const avatarStyles = new CSSStyleSheet();
   document.adoptedStyleSheets = [avatarStyles];
   app.files = { unsent, ...lazyDialogs(app), maxUpload: Infinity, avatars: new Map() };
+  defineQueuedPicture();
   defineFileList(app);
 
   chat.on("pictures", ({ Logo, Avatars, MaxUpload }) => {

@@ -3,10 +3,9 @@
 const PICTURE = /^image\/(png|jpeg|gif|webp|avif|bmp)\b/;
 const BOX = { width: 420, height: 300, least: 48 };
 
-// picture, video, audio, pdf, or other. SVG is "other": it can hold scripts, so servers send it only as a download.
-export function kindOf({ Type = "", Preview }) {
-  if (PICTURE.test(Type) || (Preview && Type.startsWith("image/"))) return "picture";
-  if (Type === "application/pdf") return "pdf";
+// picture, video, audio, or other. SVG is "other": it can hold scripts, so servers send it only as a download.
+export function kindOf({ Type = "", Preview, Thumbnail }) {
+  if (PICTURE.test(Type) || ((Preview || Thumbnail) && Type.startsWith("image/"))) return "picture";
   return /^(video|audio)\//.exec(Type)?.[1] ?? "other";
 }
 

@@ -1,10 +1,12 @@
 // <file-list>: the files of one message. It redraws itself, so progress and failures cost the room's view nothing.
 
+import { slots } from "../slots.js";
 import { soon } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { html, keyed, render } from "../ui/render.js";
 import { fileLabel, fileSign, unsentCard } from "./cards.js";
 import { boxOf, kindOf, shownName } from "./kinds.js";
+import { queuedPicture } from "./picture-queue.js";
 import { filePath, Source } from "./source.js";
 
 // tabIndex: that of the message's other controls.
@@ -20,14 +22,22 @@ function boxStyle(file) {
   return `width: ${width}px; aspect-ratio: ${width} / ${height}`;
 }
 
-// A node that the page has left cannot fill a tab.
+// With a modifier key, a click is the browser's.
+const opening = (show) => (event) => {
+  if (event.ctrlKey || event.metaKey || event.shiftKey) return;
+  event.preventDefault();
+  show(event.currentTarget);
+};
+
 function documentView(file, context) {
+  const show = slots.fileOpeners.first(file);
+  if (!show) return rowView(file, context);
   const { app, source, tabIndex } = context;
   const whole = source(file);
   const download = (event) => whole.download(event, app.store.other);
   return html`
     <div class="file-card file-document">
-      <a href=${filePath(file)} target="_blank" rel="noopener" tabindex=${tabIndex} @click=${download}>
+      <a href=${filePath(file)} aria-haspopup="dialog" tabindex=${tabIndex} @click=${opening(show)}>
         ${fileSign("file")}${fileLabel(file, whole.failure || undefined)}
       </a>
       <a class="icon-button" href="${filePath(file)}?download=true" download=${file.Name} tabindex=${tabIndex}
@@ -44,29 +54,25 @@ function rowView(file, { app, source, tabIndex }) {
     </a>`;
 }
 
-function pictureView(file, { app, source, tabIndex, measure }) {
+function pictureView(file, { app, source, tabIndex, measure, isGrid }) {
   const small = source(file, true);
-  const open = (event) => {
-    if (event.ctrlKey || event.metaKey || event.shiftKey) return;
-    event.preventDefault();
-    app.files.showPicture(event.currentTarget);
-  };
+  const loaded = (image) => measure(file, image.naturalWidth, image.naturalHeight);
   return html`
-    <a class="file-box file-picture" href=${filePath(file)} .style=${boxStyle(file)} .file=${file} tabindex=${tabIndex}
-      aria-haspopup="dialog" @click=${open}>
-      ${small.failure ? fileLabel(file, small.failure) : html`
-        <img loading="lazy" decoding="async" alt=${file.Alt || shownName(file)} src=${small.url}
-          @load=${({ target }) => measure(file, target.naturalWidth, target.naturalHeight)}
-          @error=${() => small.recover()} />`}
+    <a class="file-box file-picture" href=${filePath(file)} .style=${isGrid ? "" : boxStyle(file)} .file=${file} tabindex=${tabIndex}
+      aria-haspopup="dialog" @click=${opening(app.files.showPicture)}>
+      ${small.failure ? fileLabel(file, small.failure) : queuedPicture(small, file.Alt || shownName(file), loaded)}
     </a>`;
 }
+
+const setPoster = (image) => (image.closest(".file-box").querySelector("video").poster = image.src);
 
 function videoView(file, context) {
   const whole = context.source(file);
   return html`
     <div class="file-box" .style=${boxStyle(file)}>
+      ${Boolean(file.Thumbnail ?? file.Preview) && queuedPicture(context.source(file, true), "", setPoster)}
       <video controls playsinline preload="none" aria-label=${file.Alt || shownName(file)} tabindex=${context.tabIndex}
-        poster=${file.Preview && context.source(file, true).url} src=${whole.url} @error=${() => whole.recover()}
+        src=${whole.url} @error=${() => whole.recover()}
         @loadedmetadata=${({ target }) => context.measure(file, target.videoWidth, target.videoHeight)}></video>
     </div>
     ${rowView(file, context)}`;
@@ -80,7 +86,7 @@ function audioView(file, context) {
     ${rowView(file, context)}`;
 }
 
-const VIEWS = { picture: pictureView, video: videoView, audio: audioView, pdf: documentView, other: rowView };
+const VIEWS = { picture: pictureView, video: videoView, audio: audioView, other: documentView };
 
 export function defineFileList(app) {
   customElements.define("file-list", class extends HTMLElement {
@@ -114,9 +120,9 @@ export function defineFileList(app) {
       this.#drawSoon();
     }
 
-    #source = (file, preview = false) => {
-      const key = `${preview} ${filePath(file)}`;
-      if (!this.#sources.has(key)) this.#sources.set(key, new Source(app.chat, file, { preview, changed: this.#drawSoon }));
+    #source = (file, thumbnail = false) => {
+      const key = `${thumbnail} ${filePath(file)}`;
+      if (!this.#sources.has(key)) this.#sources.set(key, new Source(app.chat, file, { thumbnail, changed: this.#drawSoon }));
       return this.#sources.get(key);
     };
 
@@ -131,10 +137,14 @@ export function defineFileList(app) {
 
     #draw() {
       const { files, tabIndex } = this.#content;
-      const context = { app, tabIndex, source: this.#source, measure: this.#measure };
+      const pictures = files.filter((file) => !file.Local && kindOf(file) === "picture");
+      const tiles = pictures.length > 1 ? pictures : [];
+      const context = { app, tabIndex, isGrid: tiles.length > 0, source: this.#source, measure: this.#measure };
       const view = (file) =>
         file.Local ? unsentCard(file, app.files.unsent.uploadOf(file)) : html`<li>${VIEWS[kindOf(file)](file, context)}</li>`;
-      render(html`<ul class="files">${keyed(files, (file, n) => `${n} ${file.Hash}`, view)}</ul>`, this);
+      const list = (shown, kind) => shown.length > 0 && html`
+        <ul class="files ${kind}" data-count=${shown.length}>${keyed(shown, (file, n) => `${n} ${file.Hash}`, view)}</ul>`;
+      render([list(tiles, "file-grid"), list(files.filter((file) => !tiles.includes(file)))], this);
     }
   });
 }

@@ -10,15 +10,15 @@ const ANIMATION_BYTES = 4 * 1024 * 1024; // a larger GIF moves only in the viewe
 const VIDEO_PATIENCE_MS = 5000;
 
 // `place`: where the source goes, as for `drawImage`.
-async function encode(source, [width, height], { place = [0, 0, width, height], opaque = false }) {
+export async function encode(source, [width, height], { place = [0, 0, width, height], opaque = false, quality = QUALITY }) {
   const canvas = Object.assign(document.createElement("canvas"), { width, height });
   Object.assign(canvas.getContext("2d"), { imageSmoothingQuality: "high" }).drawImage(source, ...place);
   // Browsers that cannot write WebP give PNG, which keeps transparency too.
-  return new Promise((resolve) => canvas.toBlob(resolve, opaque ? "image/jpeg" : "image/webp", QUALITY));
+  return new Promise((resolve) => canvas.toBlob(resolve, opaque ? "image/jpeg" : "image/webp", quality));
 }
 
 // Loads the blob into an <img> or <video>, which also turn it as its camera said.
-async function withDecoded(tag, blob, use) {
+export async function withDecoded(tag, blob, use) {
   const media = document.createElement(tag);
   const url = URL.createObjectURL(blob);
   try {

@@ -1,6 +1,7 @@
 // Where the page gets a posted file. Elements load it from a node that gets the cookie. If that fails, the client
 // fetches it from the node that it is connected to.
 
+import { filePath } from "../raftchat-files.js";
 import { errorText } from "../text/words.js";
 import { element } from "../ui/element.js";
 
@@ -11,28 +12,34 @@ export class Source {
   failure = ""; // why it cannot be shown
   #chat;
   #file;
-  #preview;
+  #rendition;
   #changed;
   #fetching = false;
   #closed = false;
 
-  // preview: prefer the file's preview. changed(): `url` or `failure` has changed.
-  constructor(chat, file, { preview = false, changed }) {
+  // preview, thumbnail: prefer that smaller picture. changed(): `url` or `failure` has changed.
+  constructor(chat, file, { preview = false, thumbnail = false, changed }) {
     [this.#chat, this.#file, this.#changed] = [chat, file, changed];
-    this.#preview = preview && Boolean(file.Preview);
+    this.#rendition = { preview, thumbnail };
+    this.size = (thumbnail && file.ThumbnailSize) || ((thumbnail || preview) && file.PreviewSize) || file.Size;
     this.url = this.#address;
   }
 
   get #address() {
-    return this.#chat.pictureBase + (this.#preview ? `files/${this.#file.Preview}/preview` : filePath(this.#file));
+    return this.#chat.pictureBase + filePath(this.#file, this.#rendition);
   }
 
   get #isFetched() {
     return this.url.startsWith("blob:");
   }
 
+  // Returns `url`, at the node that the page uses now.
+  followNode() {
+    return this.#isFetched ? this.url : (this.url = this.#address);
+  }
+
   // An element does not tell why it failed. Call this to find out, and to try the other way.
-  async recover() {
+  async recover(signal) {
     if (!this.#isFetched && this.url !== this.#address) {
       this.url = this.#address;
       return this.#changed();
@@ -40,7 +47,7 @@ export class Source {
     const status = await this.#status();
     if (status in ABSENT) this.#fail(errorText({ code: ABSENT[status] }));
     // A picture is small enough for a second try.
-    else if (status !== 200 || (!this.#isFetched && this.#file.Type.startsWith("image/"))) await this.#fetch();
+    else if (status !== 200 || (!this.#isFetched && this.#file.Type.startsWith("image/"))) await this.#fetch(signal);
     else this.#fail("This browser cannot show it. Download it instead.");
   }
 
@@ -66,17 +73,17 @@ export class Source {
     return this.#isFetched ? 200 : fetch(this.url, options).then(({ status }) => status, () => 0);
   }
 
-  async #fetch() {
+  async #fetch(signal) {
     if (this.#fetching) return;
     this.#fetching = true;
     try {
-      const blob = await this.#chat.download(this.#file, { preview: this.#preview });
+      const blob = await this.#chat.download(this.#file, { ...this.#rendition, signal });
       // An object URL has the page's origin and none of the server's headers, so it must never be HTML or SVG.
       if (!this.#closed) this.url = URL.createObjectURL(new Blob([blob], { type: "application/octet-stream" }));
       this.failure = "";
       this.#changed();
     } catch (problem) {
-      this.#fail(errorText(problem));
+      if (!signal?.aborted) this.#fail(errorText(problem));
     } finally {
       this.#fetching = false;
     }
@@ -88,4 +95,4 @@ export class Source {
   }
 }
 
-export const filePath = ({ Hash, Name }) => `files/${Hash}/${encodeURIComponent(Name)}`;
+export { filePath };

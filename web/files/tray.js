@@ -2,12 +2,16 @@
 
 import { sizeText } from "../text/units.js";
 import { hasMouse } from "../ui/element.js";
+import { icon } from "../ui/icons.js";
 import { html, keyed } from "../ui/render.js";
 import { fileButton, unsentCard } from "./cards.js";
 import { chooseFiles } from "./choose.js";
 import { shownName } from "./kinds.js";
 
 const FILES_MAX = 10; // as the server has it
+
+// The tray of a composer's form.
+export const trayOf = (form) => form.querySelector(".attach").tray;
 
 export class Tray {
   #files;
@@ -69,8 +73,22 @@ export class Tray {
     if (local) this.#draft = [...local, ...this.#draft];
   }
 
+  // The present draft, for a file that takes a while to make: the composer may have moved on by then.
+  pinned(form) {
+    const { unsent } = this.#files;
+    const [place, owner] = [this.#place(), unsent.owner];
+    const isShown = () => form.isConnected && place === this.#place() && owner === unsent.owner;
+    const attach = (blob) => unsent.setDraft(place, [...unsent.draft(place, owner), unsent.add(blob, {}, owner)], owner);
+    const send = (blob) => {
+      attach(blob);
+      if (isShown()) form.requestSubmit();
+    };
+    return { isShown, attach, send };
+  }
+
   button() {
-    return fileButton("plus", "Attach files", () => chooseFiles({ multiple: true }, (blobs) => this.add(blobs)));
+    return html`<button class="icon-button attach" type="button" aria-label="Attach files" title="Attach files" .tray=${this}
+      @click=${() => chooseFiles({ multiple: true }, (blobs) => this.add(blobs))}>${icon("plus")}</button>`;
   }
 
   view() {

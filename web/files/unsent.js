@@ -5,6 +5,7 @@
 
 import { DRAFT_FILES } from "../state/draft-marks.js";
 import { names, read, write } from "../state/storage.js";
+import { takesThumbnails, thumbnailOf } from "./thumbnail.js";
 import { Upload } from "./upload.js";
 
 const UPLOADS_AT_ONCE = 2; // browsers allow six connections to a server, and the chat needs some
@@ -45,6 +46,7 @@ export class UnsentFiles {
     const [decoding, sending] = [limiter(1), limiter(UPLOADS_AT_ONCE)];
     this.#io = {
       examine: (blob) => decoding(() => examine(blob)),
+      shrink: async (preview) => (await takesThumbnails(chat)) && decoding(() => thumbnailOf(preview)),
       upload: (blob, options) => sending(() => {
         options.signal.throwIfAborted();
         return chat.upload(blob, options);
@@ -69,12 +71,12 @@ export class UnsentFiles {
   }
 
   // Begins to upload a File. The caller puts the result into a draft.
-  add(blob, more = {}) {
+  add(blob, more = {}, owner = this.owner) {
     const file = { Name: blob.name, Type: blob.type, Size: blob.size, ...more, Local: newID() };
     this.#unstoredBytes.add(file.Local);
     this.#blobs.put(file.Local, blob).then((stored) => this.#unstoredBytes.delete(stored));
     this.#uploads.set(file.Local, new Upload(file, blob, this.#io));
-    this.uploadOf(file).start();
+    if (owner === this.owner) this.uploadOf(file).start();
     return file;
   }
 
@@ -84,17 +86,21 @@ export class UnsentFiles {
     return this.#uploads.get(id);
   }
 
+  get owner() {
+    return this.#store.owner;
+  }
+
   // A guest's files pass to the account that logs in, as a guest's text does.
-  #draftKeys(place) {
-    return [this.#store.owner, 0].map((owner) => `${DRAFT_FILES}${owner}.${place}`);
+  #draftKeys(place, account = this.owner) {
+    return [account, 0].map((owner) => `${DRAFT_FILES}${owner}.${place}`);
   }
 
-  draft(place) {
-    return [...new Set(this.#draftKeys(place))].flatMap((key) => this.#unstoredDrafts.get(key) ?? read(key, []));
+  draft(place, owner) {
+    return [...new Set(this.#draftKeys(place, owner))].flatMap((key) => this.#unstoredDrafts.get(key) ?? read(key, []));
   }
 
-  setDraft(place, files) {
-    const keys = this.#draftKeys(place);
+  setDraft(place, files, owner) {
+    const keys = this.#draftKeys(place, owner);
     for (const key of keys) {
       this.#unstoredDrafts.delete(key);
       write(key, null);

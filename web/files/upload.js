@@ -15,13 +15,13 @@ export class Upload {
   size = {}; // { Width, Height } of a picture or video
   located = null; // the Blob as it was attached, if it tells where it was taken
   isUnreadable = false; // it is a picture, but only to programs other than this browser
-  hashes = null; // { Hash, Size, Preview } once it is done
+  hashes = null; // { Hash, Size, Preview, Thumbnail } once it is done
   #name;
   #io;
   #prepared;
   #attempt = null;
 
-  // bytes: a promise of the Blob, or of nothing. io: examine(blob), upload(blob, options), changed().
+  // bytes: a promise of the Blob, or of nothing. io: examine(blob), shrink(preview), upload(blob, options), changed().
   constructor(file, bytes, io) {
     this.#name = file.Name;
     this.#io = io;
@@ -73,12 +73,14 @@ export class Upload {
   async #send(signal) {
     const { blob, preview } = await this.#prepared;
     if (!blob) throw new Error(LOST);
-    const { upload } = this.#io;
+    const { upload, shrink } = this.#io;
     const onProgress = (sent, total) => this.#set({ progress: total ? sent / total : 1, problem: null });
-    // The small one goes first, so that its failure does not repeat the large one.
+    // The small ones go first, so that their failure does not repeat the large one.
     const Preview = preview ? (await upload(preview, { name: "preview", signal })).Hash : undefined;
+    const smallest = preview && (await shrink(preview));
+    const Thumbnail = smallest ? (await upload(smallest, { name: "thumbnail", signal })).Hash : undefined;
     const { Hash } = await upload(blob, { name: this.#name, onProgress, signal });
-    return { Hash, Size: blob.size, Preview };
+    return { Hash, Size: blob.size, Preview, Thumbnail };
   }
 
   // Cancels the request, and forgets what the cluster has. `start` begins again.

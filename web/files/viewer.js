@@ -18,6 +18,7 @@ export class Viewer {
   #app;
   #link = null; // the picture in its message
   #sources = []; // of its preview and of the file itself
+  #shown = new AbortController();
   #zoomed = false;
   #touchX = null;
 
@@ -28,15 +29,23 @@ export class Viewer {
     dialog.addEventListener("close", () => {
       if (dialog.open) return;
       this.#removals.disconnect();
-      for (const source of this.#sources) source.close();
+      this.#leave();
       render(null, dialog);
     });
   }
 
-  show(link) {
+  // A picture that is only removed goes on loading.
+  #leave() {
+    this.#dialog.querySelector("img")?.removeAttribute("src");
+    this.#shown.abort();
+    this.#shown = new AbortController();
     for (const source of this.#sources) source.close();
+  }
+
+  show(link) {
+    this.#leave();
     const changed = () => this.#dialog.open && this.#draw();
-    this.#sources = [true, false].map((preview) => new Source(this.#app.chat, link.file, { preview, changed }));
+    this.#sources = [true, false].map((preview) => new Source(this.#app.chat, link.file, { preview, thumbnail: preview && !link.file.Preview && !isCommonPicture(link.file), changed }));
     [this.#link, this.#zoomed] = [link, false];
     this.#draw();
     if (this.#dialog.open) return;
@@ -65,10 +74,13 @@ export class Viewer {
 
   #draw() {
     const [{ file }, links, [small, whole]] = [this.#link, this.#links, this.#sources];
-    // The preview is in the cache, and fills most screens.
+    // The preview fills most screens. Until it has arrived, the thumbnail stands in.
     const source = (this.#zoomed || file.Type === "image/gif") && isCommonPicture(file) ? whole : small;
     const close = () => this.#dialog.close();
-    const picture = () => html`<img src=${source.url} alt=${file.Alt || shownName(file)} @error=${() => source.recover()} />`;
+    const standIn = file.Thumbnail && this.#link.querySelector("img")?.src;
+    const picture = () => html`<img class=${standIn && "standing-in"} .style=${standIn ? `--thumbnail: url("${standIn}")` : ""}
+      src=${source.url} alt=${file.Alt || shownName(file)} @error=${() => source.recover(this.#shown.signal)}
+      @load=${({ target }) => target.classList.add("loaded")} />`;
     render(html`
       <div class="viewer-bar">
         <div role="status">
@@ -85,7 +97,7 @@ export class Viewer {
         @click=${({ target }) => (target.matches("img") ? this.#toggleZoom() : close())}
         @touchstart=${({ touches }) => (this.#touchX = touches.length === 1 ? touches[0].clientX : null)}
         @touchend=${(event) => this.#onTouchEnd(event)}>
-        ${source.failure ? html`<p role="alert">${source.failure}</p>` : keyed([file.Hash], String, picture)}
+        ${source.failure ? html`<p role="alert">${source.failure}</p>` : keyed([this.#shown], (key) => key, picture)}
       </div>
       ${file.Alt && html`<p class="viewer-alt" dir="auto" aria-hidden="true">${file.Alt}</p>`}`, this.#dialog);
   }

@@ -48,6 +48,7 @@ const PATHS = {
   list: "M9 6.5h11M9 12h11M9 17.5h11M4 6.5h1M4 12h1M4 17.5h1",
   lock: "M5.5 11h13v9h-13zM8 11V8a4 4 0 0 1 8 0v3",
   menu: "M4 6.5h16M4 12h16M4 17.5h16",
+  microphone: "M9 6a3 3 0 0 1 6 0v5a3 3 0 0 1-6 0zM5.5 11a6.5 6.5 0 0 0 13 0M12 17.5V21",
   more: circle(5, 12, 0.75) + circle(12, 12, 0.75) + circle(19, 12, 0.75),
   pin: "M8 3.5h8M9.5 3.5V10L6 15h12l-3.5-5V3.5M12 15v6",
   next: "M9 5l7 7-7 7",

@@ -1,0 +1,121 @@
+"""PDFs, tables and logs that are read without leaving the chat."""
+
+from __future__ import annotations
+
+import pytest
+from playwright.sync_api import Locator, Page, expect
+
+from tests.browser.looks import looks_right
+from tests.support.nodes.cluster import Node
+from tests.support.nodes.files import Person
+from tests.support.waiting import wait_for
+
+pytestmark = [pytest.mark.browser, pytest.mark.process]
+
+CELLS = "rows => rows.map(row => [...row.cells].map(cell => cell.textContent))"
+IS_RED = "canvas => canvas.getContext('2d').getImageData(5, canvas.height - 5, 1, 1).data.join() === '255,0,0,255'"
+SCAN = "BI/W 8/H 8/IM true/F[/AHx/CCF]/DP[null<</K -1/Columns 8/BlackIs1 true>>] ID FF001001> EI\n"
+"""A square in the fax coding of scanners, for which pdf.js loads a decoder."""
+
+
+def pdf(pages: int, *, catalog: str = "", on_page: str = "", trailer: str = "", padding: int = 0) -> bytes:
+    """A document whose pages each have a line of text, and a red square at the bottom left."""
+    kids = " ".join(f"{3 + n} 0 R" for n in range(pages))
+    font = "/Resources<</Font<</F<</Type/Font/Subtype/Type1/BaseFont/Helvetica>>>>>>"
+    objects = [f"<</Type/Catalog/Pages 2 0 R{catalog}>>", f"<</Type/Pages/Count {pages}/Kids[{kids}]>>"]
+    for n in range(pages):
+        objects.append(f"<</Type/Page/Parent 2 0 R/MediaBox[0 0 595 842]{font}/Contents {3 + pages + n} 0 R{on_page}>>")
+    for n in range(pages):
+        content = f"BT/F 24 Tf 70 760 Td(Chapter {n + 1}.)Tj ET 1 0 0 rg 50 0 0 50 0 0 cm {SCAN}" + " " * padding
+        objects.append(f"<</Length {len(content)}>>stream\n{content}\nendstream")
+    body, table = "%PDF-1.4\n", f"xref\n0 {len(objects) + 1}\n0000000000 65535 f \n"
+    for number, each in enumerate(objects, 1):
+        table += f"{len(body):010} 00000 n \n"
+        body += f"{number} 0 obj\n{each}\nendobj\n"
+    end = f"trailer<</Size {len(objects) + 1}/Root 1 0 R{trailer}>>\nstartxref\n{len(body)}\n%%EOF"
+    return (body + table + end).encode()
+
+
+def opened(page: Page, node: Node, name: str, data: bytes) -> Locator:
+    page.keyboard.press("Escape")
+    with Person(node) as guest:
+        posted = guest.post("/rooms/general", files={"file": (name, data)}).json()["ID"]
+    page.locator(f'[data-id="{posted}"] .file-document a').first.press("Enter")
+    reader = page.get_by_role("dialog", name=name)
+    expect(reader).not_to_contain_text("Loading…")
+    return reader
+
+
+def requests_of(page: Page) -> list[str]:
+    urls: list[str] = []
+    page.context.on("request", lambda request: urls.append(request.url))
+    return urls
+
+
+def test_long_pdf_is_fetched_and_drawn_only_near_the_screen(page: Page, node: Node) -> None:
+    page.set_viewport_size({"width": 390, "height": 844})
+    requested = requests_of(page)
+    reader = opened(page, node, "plan.pdf", pdf(40, padding=70_000))
+    expect(reader).to_contain_text("Chapter 1.")
+    wait_for("a drawn page", lambda: reader.locator("canvas").first.evaluate(IS_RED), 20)
+    assert sum("/files/" in url for url in requested) < 15
+    looks_right(page)
+    reader.get_by_text("Page 40 of 40").scroll_into_view_if_needed()
+    expect(reader).to_contain_text("Chapter 40.")
+    expect(reader).not_to_contain_text("Chapter 1.")
+    assert page.request.delete(f"{node.url}/rooms/general/messages/{node.history('general')[0]['ID']}").ok
+    expect(reader).to_be_hidden()
+
+
+def test_unreadable_files_say_why(page: Page, node: Node) -> None:
+    page.route("**/pdf.min.mjs", lambda route: route.abort())
+    reader = opened(page, node, "cut.pdf", pdf(1)[:40])
+    expect(reader.get_by_role("alert")).to_contain_text("could not be loaded")
+    reader.get_by_role("button", name="Try again").click()
+    expect(reader.get_by_role("alert")).to_contain_text("This PDF cannot be read")
+    locked = pdf(1, trailer=f"/ID[(a)(a)]/Encrypt<</Filter/Standard/V 1/R 2/P -4/O({'o' * 32})/U({'u' * 32})>>")
+    expect(opened(page, node, "locked.pdf", locked)).to_contain_text("protected by a password")
+    expect(opened(page, node, "empty.log", b"")).to_contain_text("This file is empty")
+    expect(opened(page, node, "binary.log", bytes(range(256)))).to_contain_text("This is not text")
+    expect(opened(page, node, "quotes.csv", b'a,b\n"1,2\n3,4')).to_contain_text("quotes do not match")
+
+
+def test_shown_files_run_no_script_and_request_nothing_that_they_name(page: Page, node: Node) -> None:
+    """An alert, or a request that the page's policy refuses, fails every browser test."""
+    requested, elsewhere = requests_of(page), node.url.replace("127.0.0.1", "localhost") + "/livez"
+    actions = f"/AA<</O<</S/URI/URI({elsewhere})>>>>/Annots[<</Subtype/Link/Rect[0 0 595 842]"
+    actions += "/A<</S/URI/URI(javascript:alert(1))>>>>]"
+    document = pdf(1, catalog="/OpenAction<</S/JavaScript/JS(app.alert(1))>>", on_page=actions)
+    opened(page, node, "a.pdf", document).get_by_text("Chapter 1.").click()
+    markup = f"<script>alert(1)</script><img src={elsewhere} onerror=alert(1)>"
+    for name in ("a.html", "a.csv"):
+        expect(opened(page, node, name, markup.encode())).to_contain_text(markup)
+    assert [url for url in requested if not url.startswith(node.url)] == []
+
+
+def test_tables_are_read_as_spreadsheets_save_them(page: Page, node: Node) -> None:
+    text = 'Name;Price, net\r\n"Müller; Zoë";1,50\r\n;\r\n"two\nlines";2,00\r\n'
+    rows = [["Name", "Price, net"], ["Müller; Zoë", "1,50"], ["two\nlines", "2,00"]]
+    for data in (f"sep=;\n{text}".encode("utf-8-sig"), text.encode("utf-16"), f"Costs;\n\n{text}".encode("cp1252")):
+        assert opened(page, node, "costs.csv", data).locator("tr").evaluate_all(CELLS) == rows
+    looks_right(page)
+    reader = opened(page, node, "towns.csv", "город\tкод\nОмск\t1".encode("cp1251"))
+    reader.get_by_label("Encoding").select_option(label="Cyrillic")
+    expect(reader.locator("td")).to_have_text(["Омск", "1"])
+    page.go_back()
+    expect(reader).to_be_hidden()
+
+
+@pytest.mark.deep
+def test_large_files_are_read_in_parts(page: Page, node: Node) -> None:
+    requested = requests_of(page)
+    reader = opened(page, node, "app.log.1", b"".join(b"%099d\n" % n for n in range(20_000)) + b"\x1b[31mthe\x1b[m end")
+    reader.get_by_role("button", name="End").press("Enter")
+    expect(reader).to_contain_text("the end")
+    assert sum("/files/" in url for url in requested) == 3
+    rows = [[str(n), ("word " * 40 + "\n") * 9] for n in range(50)]
+    reader = opened(page, node, "notes.csv", ("n,note\n" + "".join(f'{n},"{note}"\n' for n, note in rows)).encode())
+    first = reader.locator("tbody tr").evaluate_all(CELLS)
+    reader.get_by_role("button", name="Next part").click()
+    expect(reader.locator("table")).to_contain_text("49")
+    assert first + reader.locator("tbody tr").evaluate_all(CELLS) == rows

@@ -1,0 +1,95 @@
+"""Voice notes, with Chromium's stand-in for a microphone."""
+
+from __future__ import annotations
+
+import pytest
+from playwright.sync_api import Locator, Page, expect
+
+from tests.browser.looks import PHONE, looks_right
+from tests.support.browser.fixtures import NewContext
+from tests.support.browser.page import open_room, visit_as
+from tests.support.nodes.cluster import Node
+from tests.support.nodes.people import register
+from tests.support.waiting import wait_for
+
+pytestmark = [pytest.mark.browser, pytest.mark.process]
+
+MICROPHONE = ("--use-fake-device-for-media-stream", "--use-fake-ui-for-media-stream")
+WATCH = """() => {
+  const open = navigator.mediaDevices.getUserMedia.bind(navigator.mediaDevices);
+  navigator.mediaDevices.getUserMedia = async (wanted) => {
+    await window.permission;
+    return (window.microphone = await open(wanted));
+  };
+}"""
+REFUSE = "name => { navigator.mediaDevices.getUserMedia = () => Promise.reject(new DOMException('', name)); }"
+
+
+@pytest.fixture
+def phone(new_context: NewContext, node: Node) -> Page:
+    register(node, "ada")
+    page = visit_as(new_context(arguments=MICROPHONE, **PHONE).pages[0], node, "ada")
+    page.evaluate(WATCH)
+    return page
+
+
+def record(page: Page) -> Locator:
+    page.tap("#record")
+    expect(page.get_by_role("timer")).not_to_have_text("0:00")
+    assert page.evaluate("microphone.active")
+    return page.get_by_role("dialog", name="Voice note")
+
+
+def expect_released(page: Page) -> None:
+    wait_for("the microphone is released", lambda: page.evaluate("window.microphone?.active === false"), 20)
+
+
+def test_voice_note_is_discarded_or_heard_and_sent(phone: Page, node: Node) -> None:
+    record(phone).get_by_role("button", name="Discard").tap()
+    expect_released(phone)
+    dialog = record(phone)
+    phone.keyboard.press("Enter")
+    dialog.locator("audio").evaluate("audio => audio.play()")
+    expect_released(phone)
+    looks_right(phone)
+    phone.keyboard.press("Enter")
+    assert 0 < phone.locator("[data-id] audio").evaluate("audio => audio.play().then(() => audio.duration)") < 600
+    ((file,),) = (message["Files"] for message in node.history("general"))
+    assert file["Type"] in ("audio/mp4", "audio/webm")
+    phone.fill("#message", "a")
+    expect(phone.locator("#record")).to_be_hidden()
+
+
+def test_recording_stays_in_its_rooms_draft_when_another_room_opens(phone: Page, node: Node) -> None:
+    dialog = record(phone)
+    open_room(phone, "other")
+    expect(dialog).to_be_hidden()
+    expect_released(phone)
+    phone.fill("#message", "hello")
+    phone.tap("#send")
+    expect(phone.locator("#log [data-id]")).to_have_count(1)
+    assert "Files" not in node.history("other")[0]
+    open_room(phone, "general")
+    expect(phone.locator(".tray")).to_contain_text("Voice note")
+
+
+@pytest.mark.deep
+def test_microphone_that_is_allowed_after_the_dialog_closed_is_released(phone: Page) -> None:
+    phone.evaluate("() => { window.permission = new Promise((resolve) => (window.allow = resolve)); }")
+    phone.tap("#record")
+    phone.get_by_role("button", name="Discard").tap()
+    phone.evaluate("allow()")
+    expect_released(phone)
+
+
+def test_refused_or_missing_microphone_is_explained(phone: Page) -> None:
+    alert, again = phone.locator("#voice-dialog [role=alert]"), phone.get_by_role("button", name="Try again")
+    phone.evaluate(REFUSE, "NotAllowedError")
+    phone.tap("#record")
+    expect(alert).to_contain_text("The microphone is blocked")
+    phone.evaluate(REFUSE, "NotFoundError")
+    again.tap()
+    expect(alert).to_contain_text("No microphone was found")
+    phone.evaluate("delete Navigator.prototype.mediaDevices")
+    again.tap()
+    expect(alert).to_contain_text("only over HTTPS")

@@ -1,0 +1,24 @@
+// The parts and encodings of text files in the reader.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { decoded, isUtf8, partsIn, readPart, utf16Of } from "../../web/reader/decoding.js";
+
+test("the parts of a file add up to its text, also if it is one long line", async () => {
+  for (const text of ["Grüße 😀 from 上海\n".repeat(9000), "a b😀上e".repeat(30_000)]) {
+    const littleEndian = Buffer.from(text, "utf16le");
+    for (const bytes of [Buffer.from(text), littleEndian, Buffer.from(littleEndian).swap16()]) {
+      const file = { size: bytes.length, read: async (start, end) => bytes.subarray(start, end) };
+      const utf16 = utf16Of(bytes.subarray(0, 1024));
+      const parts = await Promise.all(Array.from({ length: partsIn(file.size) }, (_, n) => readPart(file, n, utf16)));
+      assert.ok(parts.length > 2);
+      assert.ok(parts.map((part) => decoded(part, utf16 || "utf-8")).join("") === text);
+    }
+  }
+});
+
+test("one broken character does not turn UTF-8 into another encoding", () => {
+  assert.equal(isUtf8(Buffer.from("Grüße, Zoë").subarray(0, -1)), true);
+  assert.equal(isUtf8(Buffer.from("Grüße, Zoë", "latin1")), false);
+});

@@ -1,0 +1,38 @@
+// Makes the small picture that stands for a photo in a list of messages.
+
+import { encode, withDecoded } from "./previews.js";
+
+// Thirty photos stay below 600 KB. A screenshot gets more, because its text must stay legible.
+const PHOTO = { pixels: 640 * 480, bytes: 18_000 };
+const DRAWING = { pixels: 840 * 600, bytes: 48_000 };
+const QUALITY = 0.55;
+
+/**
+ * Shrinks a preview until it fits. Resolves to null if it is small enough itself, or cannot be read.
+ * @param {Blob} preview @returns {Promise<Blob | null>}
+ */
+export async function thumbnailOf(preview) {
+  const isPhoto = preview.type === "image/jpeg";
+  const { pixels, bytes } = isPhoto ? PHOTO : DRAWING;
+  if (preview.size <= bytes) return null;
+  /** @param {HTMLImageElement} image @param {number} width @param {number} height */
+  async function shrink(image, width, height) {
+    // WebP is smaller than JPEG, but Safari cannot write it.
+    const opaque = isPhoto && (await encode(image, [1, 1], {})).type !== "image/webp";
+    for (let scale = Math.min(1, Math.sqrt(pixels / (width * height))); ; ) {
+      const made = await encode(image, [Math.ceil(width * scale), Math.ceil(height * scale)], { opaque, quality: QUALITY });
+      if (made.size <= bytes) return made;
+      scale *= 0.95 * Math.sqrt(bytes / made.size);
+    }
+  }
+  return withDecoded("img", preview, shrink).catch(() => null);
+}
+
+/**
+ * Whether a post may name a thumbnail, which it may not during an upgrade. Without an answer, a photo goes without one.
+ * @param {import("../app.js").Chat} chat @returns {Promise<boolean>}
+ */
+export const takesThumbnails = (chat) =>
+  chat.request("team/pictures", { limits: true })
+    .then(async (answer) => Boolean((await /** @type {Response} */ (answer).json()).Thumbnails))
+    .catch(() => false);

@@ -1,0 +1,28 @@
+// Loads pdf.js and Papa Parse from the page's node. scripts/vendor_readers.py keeps their versions here up to date.
+
+export const PDFJS = "web/libraries/pdfjs-dist-6.5.438/";
+const PAPA = "web/libraries/papaparse-5.7.2/";
+
+const globals = /** @type {any} */ (globalThis);
+// The page's CSP lets only a policy name a script. This one is private, and sees only the addresses in this file.
+const policy = globals.trustedTypes?.createPolicy("reader", { createScriptURL: String });
+const trusted = (/** @type {string} */ url) => policy?.createScriptURL(url) ?? url;
+let failures = 0;
+
+export const notLoaded = () => new Error("The reader for this file could not be loaded. Try again, or download the file.");
+
+/** Resolves to the global that the script sets. @param {string} name @param {string} url @param {string} type */
+async function load(name, url, type) {
+  if (globals[name]) return globals[name];
+  // A browser remembers a module that has failed, so the next try needs another address.
+  const script = Object.assign(document.createElement("script"), { type, src: trusted(failures ? `${url}?${failures}` : url) });
+  await new Promise((resolve) => document.head.append(Object.assign(script, { onload: resolve, onerror: resolve })));
+  script.remove();
+  if (globals[name]) return globals[name];
+  failures += 1;
+  throw notLoaded();
+}
+
+export const loadPapa = () => load("Papa", `${PAPA}papaparse.min.js`, "");
+export const loadPdfjs = () => load("pdfjsLib", `${PDFJS}legacy/build/pdf.min.mjs`, "module");
+export const startPdfWorker = () => new Worker(trusted(`${PDFJS}legacy/build/pdf.worker.min.mjs`), { type: "module" });

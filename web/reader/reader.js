@@ -1,0 +1,164 @@
+// The dialog that shows one file. It holds one part at a time, so a large file costs no more than a small one.
+
+import { fileLabel } from "../files/cards.js";
+import { shownName } from "../files/kinds.js";
+import { filePath, Source } from "../files/source.js";
+import { errorText } from "../text/words.js";
+import { icon } from "../ui/icons.js";
+import { html, render } from "../ui/render.js";
+import { openPdf } from "./pdf.js";
+import { openText } from "./text.js";
+
+/**
+ * @typedef {object} Host What a format gets from the dialog.
+ * @property {HTMLElement} stage It scrolls.
+ * @property {number} size
+ * @property {(start: number, end: number) => Promise<Uint8Array>} read
+ * @property {AbortSignal} signal Aborted when the dialog closes or shows a failure.
+ * @property {(part?: number) => void} show Shows that part, or the current one again.
+ * @property {(problem: unknown) => void} fail
+ *
+ * @typedef {object} Content
+ * @property {number} parts
+ * @property {(part: number) => Promise<unknown>} view
+ * @property {() => unknown} controls
+ * @property {boolean} [isSequential] A part can be shown only after the one before it.
+ */
+
+export class Reader {
+  #app;
+  #dialog;
+  #file;
+  #format;
+  #source;
+  #isOpen = true;
+  #attempt = new AbortController();
+  /** @type {Content | null} */
+  #content = null;
+  /** @type {unknown} Null while it is being loaded. */
+  #view = null;
+  #part = 0;
+  #turn = 0;
+
+  /**
+   * @param {import("../app.js").App} app @param {HTMLDialogElement} dialog
+   * @param {import("../protocol.js").File} file @param {"pdf" | "table" | "text"} format
+   */
+  constructor(app, dialog, file, format) {
+    this.#app = app;
+    this.#dialog = dialog;
+    this.#file = file;
+    this.#format = format;
+    this.#source = new Source(app.chat, file, { changed: () => this.#draw() });
+  }
+
+  /** @param {HTMLElement} link The file in its message. The dialog closes when that goes: deleted, or no longer for this user. */
+  open(link) {
+    const dialog = this.#dialog;
+    const removals = new MutationObserver(() => link.isConnected || dialog.close());
+    const closed = () => {
+      // The event comes late, so it may be that of the file before.
+      if (!dialog.open) render(null, dialog);
+      else if (dialog.dataset.hash === this.#file.Hash) return;
+      dialog.removeEventListener("close", closed);
+      removals.disconnect();
+      this.#isOpen = false;
+      this.#attempt.abort();
+      this.#source.close();
+    };
+    removals.observe(document.body, { childList: true, subtree: true });
+    dialog.addEventListener("close", closed);
+    dialog.setAttribute("aria-label", shownName(this.#file));
+    dialog.dataset.hash = this.#file.Hash;
+    this.#load();
+    dialog.showModal();
+  }
+
+  async #load() {
+    const { signal } = (this.#attempt = new AbortController());
+    this.#view = null;
+    this.#draw();
+    /** @type {Host} */
+    const host = {
+      stage: this.#stage,
+      size: this.#file.Size,
+      read: (start, end) => this.#read(start, Math.min(end, this.#file.Size), signal),
+      signal,
+      show: (part = this.#part) => this.#show(part),
+      fail: (problem) => signal.aborted || this.#fail(problem),
+    };
+    const content = await (this.#format === "pdf" ? openPdf(host) : openText(host, this.#format === "table")).catch(host.fail);
+    if (!content || signal.aborted) return;
+    this.#content = content;
+    this.#show(content.isSequential ? 0 : this.#part);
+  }
+
+  /** @param {number} start @param {number} end @param {AbortSignal} signal */
+  async #read(start, end, signal) {
+    if (start >= end) return new Uint8Array();
+    return new Uint8Array(await (await this.#app.chat.download(this.#file, { range: [start, end], signal })).arrayBuffer());
+  }
+
+  /** @param {number} part */
+  async #show(part, atEnd = false) {
+    const [turn, { signal }] = [++this.#turn, this.#attempt];
+    const isCurrent = () => turn === this.#turn && !signal.aborted;
+    [this.#part, this.#view] = [part, null];
+    this.#draw();
+    const view = await this.#content?.view(part).catch((problem) => isCurrent() && this.#fail(problem));
+    if (!isCurrent()) return;
+    this.#view = view;
+    this.#draw();
+    this.#stage.scrollTo(0, atEnd ? this.#stage.scrollHeight : 0);
+  }
+
+  /** @param {unknown} problem */
+  #fail(problem) {
+    this.#attempt.abort();
+    this.#content = null;
+    this.#view = html`
+      <div class="reader-note">
+        <p role="alert">${errorText(problem)}</p>
+        <button type="button" @click=${() => this.#load()}>Try again</button>
+      </div>`;
+    this.#draw();
+  }
+
+  get #stage() {
+    return /** @type {HTMLElement} */ (this.#dialog.querySelector(".reader-stage"));
+  }
+
+  /** @param {Content} content */
+  #pager({ parts, isSequential }) {
+    const at = this.#part;
+    /** @param {string} label @param {number} part @param {string} [sign] */
+    const button = (label, part, sign) => {
+      const isOff = part < 0 || part >= parts || part === at || !this.#view;
+      return html`<button class=${sign && "icon-button"} type="button" aria-label=${label} aria-disabled=${isOff}
+        @click=${() => isOff || this.#show(part, label === "End")}>${sign ? icon(sign) : label}</button>`;
+    };
+    return parts > 1 && html`
+      <div>
+        ${button("Start", 0)}${button("Previous part", at - 1, "previous")}
+        <span role="status">${`Part ${at + 1} of ${parts}`}</span>
+        ${button("Next part", at + 1, "next")}${!isSequential && button("End", parts - 1)}
+      </div>`;
+  }
+
+  #draw() {
+    if (!this.#isOpen) return;
+    const [file, content, dialog] = [this.#file, this.#content, this.#dialog];
+    render(html`
+      <div class="viewer-bar">
+        ${fileLabel(file, this.#source.failure || undefined)}
+        <a class="button icon-button" href="${filePath(file)}?download=true" download=${file.Name} aria-label="Download" title="Download"
+          @click=${(/** @type {Event} */ event) => this.#source.download(event, this.#app.store.other)}>${icon("download")}</a>
+        <button class="icon-button" type="button" aria-label="Close" title="Close" @click=${() => dialog.close()}>${icon("close")}</button>
+      </div>
+      <div class="reader-stage" role="region" aria-label="Content" tabindex="0" autofocus>
+        ${this.#view ?? html`<p class="reader-note" role="status">Loading…</p>`}
+      </div>
+      <div class="reader-controls">${content && [this.#pager(content), content.controls()]}</div>`, dialog);
+    if (!dialog.contains(document.activeElement)) this.#stage.focus();
+  }
+}

@@ -1,0 +1,78 @@
+// A text file in the reader, as lines or as a table.
+
+import { html } from "../ui/render.js";
+import { decoded, isBinary, isUtf8, partsIn, readPart, utf16Of } from "./decoding.js";
+import { loadPapa } from "./libraries.js";
+import { Table } from "./table.js";
+
+const HEAD_BYTES = 1024;
+/** Bytes do not tell which of these they are in, so the user chooses. */
+const ENCODINGS = {
+  "windows-1252": "Western",
+  macintosh: "Western (Mac)",
+  "windows-1250": "Central European",
+  "windows-1257": "Baltic",
+  "windows-1251": "Cyrillic",
+  "windows-1253": "Greek",
+  "windows-1254": "Turkish",
+  "windows-1255": "Hebrew",
+  "windows-1256": "Arabic",
+  "windows-874": "Thai",
+  "windows-1258": "Vietnamese",
+  shift_jis: "Japanese",
+  "euc-kr": "Korean",
+  gb18030: "Simplified Chinese",
+  big5: "Traditional Chinese",
+  "utf-8": "UTF-8",
+};
+
+const note = (/** @type {string} */ text) => html`<p class="reader-note" role="status">${text}</p>`;
+const cellClass = (/** @type {string} */ cell) => (/^[-+]?\d[\d.,]*%?$/.test(cell) ? "number" : null);
+
+/** @param {import("./table.js").Rows} rows */
+const tableView = ({ title, header, body }) => html`
+  ${title && html`<pre>${title}</pre>`}
+  <table>
+    <thead><tr>${header.map((cell, n) => (cell.trim() ? html`<th scope="col" class=${cellClass(body[0]?.[n])}>${cell}</th>` : html`<td></td>`))}</tr></thead>
+    <tbody>${body.map((row) => html`<tr>${row.map((cell) => html`<td class=${cellClass(cell)}>${cell}</td>`)}</tr>`)}</tbody>
+  </table>`;
+
+/** @param {import("./reader.js").Host} host @param {boolean} isTable @returns {Promise<import("./reader.js").Content>} */
+export async function openText(host, isTable) {
+  const [head, papa] = await Promise.all([host.read(0, HEAD_BYTES), isTable && loadPapa()]);
+  const [utf16, parts, table] = [utf16Of(head), partsIn(host.size), new Table(papa)];
+  let showsTable = isTable;
+  let encoding = ""; // of the parts that are not Unicode, once there was one
+
+  const toggle = () => {
+    showsTable = !showsTable;
+    host.show(showsTable ? 0 : undefined);
+  };
+  const choose = (/** @type {{ target: HTMLSelectElement }} */ { target }) => {
+    encoding = target.value;
+    host.show(showsTable ? 0 : undefined);
+  };
+  return {
+    parts,
+    get isSequential() {
+      return showsTable;
+    },
+    controls: () => [
+      isTable && html`<button type="button" @click=${toggle}>${showsTable ? "Show as text" : "Show as a table"}</button>`,
+      encoding && html`<label>Encoding <select @change=${choose}>
+        ${Object.entries(ENCODINGS).map(([name, label]) => html`<option value=${name}>${label}</option>`)}
+      </select></label>`,
+    ],
+    async view(part) {
+      const bytes = await readPart(host, part, utf16);
+      const text = decoded(bytes, utf16 || (isUtf8(bytes) ? "utf-8" : (encoding ||= "windows-1252")));
+      if (!text) return note("This file is empty.");
+      if (isBinary(text)) return note("This is not text that the chat can show. Download the file to open it in another program.");
+      if (!showsTable) return html`<pre>${text}</pre>`;
+      const rows = table.rowsOf(text, part, part === parts - 1);
+      if (rows) return tableView(rows);
+      showsTable = false;
+      return html`${note("Shown as text, because its quotes do not match or a row is too long for a table.")}<pre>${text}</pre>`;
+    },
+  };
+}

@@ -1,0 +1,108 @@
+// The dialog that records a voice note, plays it, and sends it.
+// Only "Discard" loses a recording. Closed in any other way, it stays in the draft where it was begun.
+
+import { Dialog } from "../dialogs/dialog.js";
+import { icon } from "../ui/icons.js";
+import { html } from "../ui/render.js";
+import { BYTES_PER_SECOND_MAX, record } from "./recorder.js";
+
+/** @typedef {{ isShown(): boolean, attach(file: File): void, send(file: File): void }} Draft From `Tray.pinned`. */
+
+const SECONDS_MAX = 10 * 60;
+
+const clock = (/** @type {number} */ seconds) => `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, "0")}`;
+
+/** One attempt at a recording. */
+class Take {
+  stop = new AbortController();
+  /** @type {number | null} Null until the microphone is on. */
+  seconds = null;
+  url = "";
+  problem = "";
+
+  /** @param {Draft} draft @param {number} secondsMax @param {() => void} changed */
+  constructor(draft, secondsMax, changed) {
+    this.draft = draft;
+    this.secondsMax = secondsMax;
+    this.file = this.#record(changed);
+  }
+
+  /** @param {() => void} changed */
+  async #record(changed) {
+    let timer = 0;
+    const tick = (startedAt = performance.now()) => {
+      this.seconds = Math.floor((performance.now() - startedAt) / 1000);
+      if (this.seconds >= this.secondsMax) this.stop.abort();
+      timer = setTimeout(tick, 250, startedAt);
+      changed();
+    };
+    const file = await record(this.stop.signal, tick).catch(({ message }) => void (this.problem = message));
+    clearTimeout(timer);
+    if (file) this.url = URL.createObjectURL(file);
+    else this.problem ||= "Nothing was recorded.";
+    changed();
+    return file;
+  }
+}
+
+export class VoiceNote {
+  #app;
+  /** @type {Take | null} */
+  #take = null;
+  /** @type {Dialog} */
+  #dialog = new Dialog({ name: "voice", aboutID: null, view: () => this.#take && this.#view(this.#take), closed: () => void this.#end("attach") });
+
+  /** @param {import("../app.js").App} app */
+  constructor(app) {
+    this.#app = app;
+    addEventListener("hashchange", () => this.#take?.draft.isShown() || this.#end("attach"));
+    app.store.on("owner", () => this.#end("attach"));
+    addEventListener("beforeunload", (event) => this.#take?.seconds && event.preventDefault());
+  }
+
+  /** @param {Draft} draft */
+  begin(draft) {
+    if (this.#take && !this.#take.problem) return;
+    const secondsMax = Math.min(SECONDS_MAX, Math.ceil(this.#app.files.maxUpload / BYTES_PER_SECOND_MAX));
+    this.#take = new Take(draft, secondsMax, () => this.#dialog.draw());
+    if (this.#dialog.open) this.#dialog.draw();
+    else this.#dialog.show(".yes");
+  }
+
+  /** @param {"attach" | "send" | "discard"} fate */
+  async #end(fate) {
+    const take = this.#take;
+    if (!take) return;
+    this.#take = null;
+    this.#dialog.close();
+    take.stop.abort();
+    const file = await take.file;
+    URL.revokeObjectURL(take.url);
+    if (file && fate !== "discard") take.draft[fate](file);
+  }
+
+  /** Returns what the dialog shows now, and its main button. @param {Take} take */
+  #step({ problem, url, seconds, secondsMax, draft, stop }) {
+    if (problem) return { body: html`<p class="bad" role="alert">${problem}</p>`, label: "Try again", run: () => this.begin(draft) };
+    if (seconds === null) return { body: html`<p class="help">Waiting for the microphone…</p>`, label: "Stop" };
+    const timer = html`<p class="recording" role="timer" aria-label="Recording">${icon("microphone")}${clock(seconds)}</p>`;
+    if (!url) return { body: timer, label: "Stop", run: () => stop.abort() };
+    const player = html`
+      <audio controls aria-label="Your recording" src=${url}></audio>
+      ${seconds >= secondsMax && html`<p class="help" role="alert">The recording stopped at the limit of ${clock(secondsMax)}.</p>`}`;
+    // A double click on "Stop" must not send it unheard.
+    return { body: player, label: "Send", run: (/** @type {MouseEvent} */ { detail }) => detail > 1 || this.#end("send") };
+  }
+
+  /** @param {Take} take */
+  #view(take) {
+    const { body, label, run } = this.#step(take);
+    return html`
+      ${this.#dialog.heading("Voice note")}
+      ${body}
+      <div class="buttons trailing">
+        <button type="button" ?hidden=${take.problem} @click=${() => this.#end("discard")}>Discard</button>
+        <button class="yes" type="button" aria-disabled=${!run} @click=${run}>${label}</button>
+      </div>`;
+  }
+}
