@@ -29,6 +29,7 @@ REFUSING = {
     "team.groups.USERS_MAX": "people in one group",
     "team.emoji.EMOJI_MAX": "emoji of the team",
     "schedule.schedule.OWN_MAX": "scheduled messages and reminders of one account",
+    "schedule.schedule.FOR_ROOM_MAX": "reminders for one room",
     "rooms.my_rooms.CREATED_MAX": "public rooms that were created in the web client or with `Create`",
     "rooms.sections.SECTIONS_MAX": "sections of one account",
     "rooms.access.MADE_MAX": "private rooms that one account made",

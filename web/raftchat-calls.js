@@ -88,9 +88,22 @@ export class Calls {
     return this.#postOnce("me/scheduled", key, body);
   }
 
-  /** @param {{ text: string, at: Date | string, key?: string }} note */
-  remind({ text, at, key = randomKey() }) {
-    return this.#postOnce("me/reminders", key, { Message: text, At: at });
+  /**
+   * Give `at` or `repeat`. With `room`, it is posted there.
+   * @param {{ text: string, at?: Date | string, repeat?: import("./protocol.js").Repeat, room?: string, key?: string }} note
+   */
+  remind({ text, at, repeat, room, key = randomKey() }) {
+    return this.#postOnce(room ? `rooms/${part(room)}/reminders` : "me/reminders", key, { Message: text, At: at, Repeat: repeat });
+  }
+
+  /** @param {string} room */
+  roomReminders(room) {
+    return this.#call("GET", `rooms/${part(room)}/reminders`);
+  }
+
+  /** @param {{ room: string, id: number }} reminder */
+  stopRoomReminder({ room, id }) {
+    return this.#call("DELETE", `rooms/${part(room)}/reminders/${part(id)}`);
   }
 
   /** All that wait or have failed. With `failed`, only the latter. */
@@ -105,9 +118,12 @@ export class Calls {
     return found.filter((item) => !failed || item.Error); // 0.4.0 ignores the parameter
   }
 
-  /** What is missing stays. `at: null` is now. @param {{ id: number, text?: string, at?: Date | string | null, room?: string }} change */
-  changeScheduled({ id, text, at, room }) {
-    return this.#call("PATCH", `me/scheduled/${part(id)}`, { Message: text, At: at, RoomName: room });
+  /**
+   * What is missing stays. `at: null` is now, and `repeat: null` ends a repetition.
+   * @param {{ id: number, text?: string, at?: Date | string | null, repeat?: import("./protocol.js").Repeat | null, room?: string }} change
+   */
+  changeScheduled({ id, text, at, repeat, room }) {
+    return this.#call("PATCH", `me/scheduled/${part(id)}`, { Message: text, At: at, Repeat: repeat, RoomName: room });
   }
 
   /** @param {number} id */

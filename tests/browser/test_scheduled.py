@@ -72,6 +72,7 @@ def test_a_message_whose_room_is_gone_says_so_and_is_moved_to_another(new_contex
     ada("DELETE", "/rooms/deals")
     expect(page.locator("#to-later")).to_have_text("Later Not sent")
     page.reload()
+    page.hover("#to-later")
     page.click("#to-later .tag")
     item = page.locator(".scheduled li")
     expect(item.locator(".tag, .form-error")).to_have_text(["Not sent", "That room was deleted."])
@@ -167,6 +168,43 @@ def test_a_listed_reminder_shows_its_message_until_that_is_deleted(new_context, 
     bob.do("DELETE", f"/messages/{question}")
     expect(page.locator(".scheduled li")).to_contain_text("The message was deleted")
     expect(page.locator("#later-page")).not_to_contain_text("sign this")
+
+
+def test_a_repeating_reminder_for_a_room_is_typed_changed_stopped_and_resumed(new_context, node):
+    bob = Colleague(node, "Bob")
+    bob.say("hello")
+    page = as_ada(new_context(timezone_id="Europe/Berlin").pages[0], node)
+    ada, item = device(node, "Ada"), page.locator(".scheduled li")
+    page.fill("#message", "/remind #general to water the plants every Monday at 8:30")
+    page.keyboard.press("Enter")
+    page.get_by_role("checkbox", name="Monday").uncheck()
+    page.keyboard.press("Enter")
+    expect(page.locator("#when .form-error")).to_have_text("Choose at least one day.")
+    assert_accessible(page)
+    page.get_by_role("checkbox", name="Friday").check()
+    page.keyboard.press("Enter")
+    expect(page.locator("#snackbar")).to_contain_text("general will be reminded every Friday at 8:30")
+    (own,) = scheduled(ada)
+    assert own["Repeat"] == {"Every": "week", "Days": ["friday"], "Time": "08:30", "TimeZone": "Europe/Berlin"}
+
+    bob.do("DELETE", f"/reminders/{own['ID']}")
+    device(node, "Bob")("POST", "/rooms/general/reminders", Message="sing", Repeat=own["Repeat"])
+    page.click("#room-menu")
+    page.get_by_role("menuitem", name="Reminders").click()
+    expect(page.locator("#reminders-dialog li")).to_contain_text("Set by Bob for every Friday")
+    page.get_by_role("button", name="Stop", exact=True).click()
+    page.click("#confirm-yes")
+    expect(page.locator("#reminders-dialog")).to_contain_text("There is none now.")
+    page.keyboard.press("Escape")
+
+    page.click("#to-later .tag")
+    expect(item).to_contain_text("It was stopped by Bob.")
+    item.get_by_role("button").click()
+    page.get_by_role("menuitem", name="Change").click()
+    page.select_option("#when-repeat", "month")
+    page.fill("#when-day", "31")
+    page.get_by_role("button", name="Save and resume").click()
+    expect(item.locator("small")).to_have_text(re.compile("^Repeats every month on the last day at 8:30"))
 
 
 def test_a_status_and_a_pause_have_an_end(new_context, node):

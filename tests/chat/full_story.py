@@ -36,6 +36,7 @@ from raftchat.chat.rooms.record_rows import NOTIFY, ONLY_MENTIONS
 from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.schedule import commands as schedule
 from raftchat.chat.schedule.clock import Tick
+from raftchat.chat.schedule.repeat import Repeat
 from raftchat.chat.schedule.rows import Item
 from raftchat.chat.state import COMMANDS
 from raftchat.chat.team import commands as team
@@ -362,7 +363,18 @@ class FullStory(Story):
         content = schedule.Content(TEXT * pick((1, 99)), self._message(), pick((True, False)), attached)
         if state.level >= 5:
             content.link_preview = pick(({}, self._link_preview()))
+        rule = Repeat("week", "09:00", "Europe/Berlin", ("monday",))
+        note = schedule.Content(TEXT, repeat=pick((rule, rule, None)))
+        repeating = [
+            *(schedule.Add(self.account, at_ms, note, 0, bool(room), now_ms).command(room) for room in (key, b"")),
+            schedule.Change(item.account, item.id, at_ms, None, note.repeat, not note.repeat, now_ms).command(),
+            schedule.Plan(item.id, item.changed_at, at_ms + DAY_MS, now_ms, pick((True, False))).command(),
+            schedule.Stop(
+                self.account, (shared := pick([each for each in items if each.for_room] or [item])).id
+            ).command(shared.key),
+        ]
         return [
+            *(repeating if state.level >= 5 else ()),
             *(schedule.Add(self.account, at_ms, content).command(room) for room in (key, key, b"")),
             schedule.Add(self.account, at_ms, schedule.Content(), saved_id).command(saved_key),
             schedule.Change(item.account, item.id, pick((None, 0, at_ms)), pick((None, "x"))).command(pick((key, b""))),

@@ -42,6 +42,8 @@ BODIES = {
     "put /users/{user}/role": {"Role": "external"},
     "post /invites": {"Role": "external", "Rooms": ["hall"], "Until": TOMORROW},
     "put /me/profile": {"Status": "away"},
+    "post /me/reminders": {"At": TOMORROW},
+    "post /rooms/{room}/reminders": {"Repeat": {"Every": "month", "Day": 1, "Time": "09:00", "TimeZone": "UTC"}},
     "patch /me/scheduled/{id}": {"Message": "changed"},
     "put /me/rooms/{room}": {"Starred": True},
     "put /me/rooms/{room}/done": {"DoneID": 1},

@@ -23,7 +23,8 @@ from raftchat.chat.rooms.people import people_seen_by
 from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.rooms.topics import set_topic
 from raftchat.chat.rooms.trash import TrashRoom
-from raftchat.chat.schedule.commands import Add, Content, Fail
+from raftchat.chat.schedule.commands import Add, Content, Fail, Stop
+from raftchat.chat.schedule.repeat import Repeat
 from raftchat.chat.team.commands import invite, set_closed
 from raftchat.cli import output
 from raftchat.cli.export import export
@@ -173,6 +174,19 @@ def test_import_announces_only_new_failures_of_scheduled_messages(team, move):
     assert [state.schedule.rows.content(item.id).message for item in state.schedule.rows.due(0)] == ["news"]
     assert [item["Error"] for item in out.accounts["ada"]["Scheduled"]] == ["too_late", "room_not_found"]
     assert "its writer is told\ttrashed, " in out.report
+
+
+def test_import_keeps_repeating_reminders_and_resumes_no_stopped_one(team):
+    team.post("ada", b"a")
+    note = Content("water", repeat=Repeat("week", "09:00", "Europe/Berlin", ("friday",)))
+    ids = [team.do(Add(team.ids["ada"], FAR_MS, note, for_room=bool(room)).command(room)) for room in (b"", b"a", b"a")]
+    team.do(Stop(team.ids["bob"], ids[-1]).command(b"a"))
+    _, state = team.moved()
+    rows = state.schedule.rows
+    items = list(rows.of_account(state.accounts.named("ada").id))
+    assert [(rows.content(item.id), item.at_ms, item.repeats) for item in items] == [(note, FAR_MS, 1)] * 3
+    assert sorted((item.for_room, item.failure) for item in items) == [(0, b""), (1, b""), (1, b"stopped")]
+    assert len(rows.reminders_for(b"a")) == 1
 
 
 def test_told_flag_of_a_failed_scheduled_message_is_ignored_below_level_5(tmp_path):

@@ -54,6 +54,7 @@ BODIES: dict[tuple[str, str], Any] = {
     ("post", "/me/bots/{user}/threads"): {"Context": "grün"},
     ("post", "/me/scheduled"): {"Message": "grün", "RoomName": "a", "At": "2030-01-01T00:00Z"},
     ("post", "/me/reminders"): {"Message": "grün", "At": "2030-01-01T00:00Z"},
+    ("post", "/rooms/{room}/reminders"): {"Message": "grün", "At": "2030-01-01T00:00Z"},
     ("patch", "/me/scheduled/{id}"): {"Message": "grün"},
     ("put", "/team/groups/{name}"): {"Users": ["zoe"]},
     ("put", "/team/link-previews"): {"On": False},

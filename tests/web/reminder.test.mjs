@@ -5,7 +5,7 @@ import { test } from "node:test";
 
 process.env.TZ = "Europe/Berlin";
 const { fieldValue } = await import("../../web/text/times.js");
-const { parseReminder } = await import("../../web/text/reminder.js");
+const { parseReminder, splitRoom } = await import("../../web/text/reminder.js");
 
 // The clocks go forward in the coming night.
 const SATURDAY = new Date("2027-03-27T18:00+01:00");
@@ -75,11 +75,37 @@ test("usual English reminders are split into a note and a time", () => {
   }
 });
 
+test("usual English repetitions are split into a note and a rule", () => {
+  for (const [typed, ...expected] of rows(`
+    standup daily at 9am | standup | day 09:00
+    each morning at 8 to run | run | day 08:00
+    me to lock up at 5:30 every day | lock up | day 17:30
+    me on weekdays at 9 to join the standup | join the standup | week monday,tuesday,wednesday,thursday,friday 09:00
+    leave every weekday evening | leave | week monday,tuesday,wednesday,thursday,friday 18:00
+    standup every Thu, Sun and Monday at 10:15 | standup | week monday,thursday,sunday 10:15
+    bins on Tuesdays and Fridays | bins | week tuesday,friday 09:00
+    send the daily report weekly on Saturday at noon | send the daily report | week saturday 12:00
+    pay on the 1st of every month | pay | month 1 09:00
+    pay every month on the last day at 4pm | pay | month 31 16:00`)) {
+    const { note, at, repeat = {} } = parseReminder(typed, SATURDAY);
+    assert.deepEqual([note, Object.values(repeat).join(" "), at], [...expected, undefined], typed);
+  }
+});
+
+test("a reminder is for a room only if it begins with that room's whole name or title, or with 'here'", () => {
+  const rooms = [["ops", "Operations"], ["ops west", "ops west"]];
+  const found = ["#ops to go", "#ops west to go", "#Operations", "here to go", "#opsx", "me #ops", "hereafter"].map((typed) => splitRoom(typed, rooms, "ops").room);
+  assert.deepEqual(found, ["ops", "ops west", "ops", "ops", "", "", ""]);
+});
+
 const UNCLEAR = {
   "a zone": `call at 9am PST | call tomorrow at 9am Berlin time | tomorrow at 9am utc call | tomorrow at 9am London | call at 9am in Tokyo
     call 2027-04-01T09:00Z | call at 14:00 +02:00 | tomorrow at 9am my time | call, EST, at 9am | at 9am new york time call
     tomorrow at 9am singapore | tomorrow at 9am india standard time call`,
-  "a repetition": `standup every Monday at 9 | standup daily at 9am | standup on Mondays at 9 | standup weekdays at 9 | each morning at 8 to run
+  "a repetition that no rule has": `stretch every 2 days | stretch weekly | pay monthly at 9 | pills twice daily | pills 3 times daily
+    standup every day except Friday | every day at 9 to run until the launch | standup every Mon to Fri at 9 | pills every day at 9 and 21
+    pay on the 32nd of every month | plan on the first Monday of every month | bins on alternate Mondays | standup every Monday at 9 UTC
+    bins every Friday at midnight | standup every Monday tomorrow | every day to run for 2 weeks | daily standup at 9 | bins every second Monday
     standup every other week on Monday | standup Monday and Thursday at 9 | standup Mon-Fri at 9 | stretch daily starting tomorrow
     weekly to stretch on Monday`,
   "an ambiguous date or hour": "wake at 6:30 | pay on 1/4 at 9am | pay 1/4/2027 | pay on 1.4. at 9am | pay 04-01 at 9am | pay on Friday at midnight | pay on 13/4/27",

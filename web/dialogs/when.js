@@ -12,7 +12,10 @@ import { Dialog } from "./dialog.js";
  * @property {string} yes
  * @property {string} [about]
  * @property {{ label: string, value: string, isOptional?: boolean }} [text]
- * @property {{ chosen: string, titles: [string, string][] }} [rooms] By name. Without a chosen one, one must be chosen.
+ * @property {{ chosen: string, titles: [string, string][], label?: string, none?: string, hint?: string }} [rooms] By name.
+ *   One must be chosen, unless `none` names the choice of no room.
+ * @property {{ rule?: object, errors: object | false, view(form: Form): unknown }} [repeat] Further fields. While they give a
+ *   rule, no time is asked for, and `save` gets NOW.
  * @property {Date} [at] The time so far. `save` gets this very object if it stays.
  * @property {boolean} [offersNow] Then `save` may get NOW.
  * @property {string} [focus] Selects the control that gets it first.
@@ -41,7 +44,8 @@ export const skippedTime = (value) =>
 /** @param {Date} at @param {Record<string, string>} values */
 async function save(at, { text = "", room = "" }) {
   const question = asked;
-  if (question.rooms && !room) return form.reject({ room: "Choose a room." });
+  if (question.rooms && !question.rooms.none && !room) return form.reject({ room: "Choose a room." });
+  if (question.repeat?.errors) return form.reject(question.repeat.errors);
   if (question.text && !question.text.isOptional && !text.trim()) return form.reject({ text: "Enter a text." });
   // If the time so far has passed, the server knows what became of it.
   if (at !== NOW && at !== question.at && !(at.getTime() > Date.now())) {
@@ -55,16 +59,18 @@ async function save(at, { text = "", room = "" }) {
 }
 
 /** @param {NonNullable<Question["rooms"]>} rooms */
-const roomField = ({ chosen, titles }) => form.labelled({ name: "room", label: "Room", hint: "", codes: /^room_/ }, (/** @type {Control} */ control) => html`
+const roomField = ({ chosen, titles, label = "Room", none, hint }) => form.labelled({ name: "room", label, hint, codes: /^room_/ }, (/** @type {Control} */ control) => html`
   <select id=${control.id} name="room" aria-invalid=${control.invalid} aria-describedby=${control.noteID}>
-    ${!chosen && html`<option value="">Choose a room</option>`}
+    ${(none || !chosen) && html`<option value="">${none ?? "Choose a room"}</option>`}
     ${titles.map(([name, title]) => html`<option value=${name} ?selected=${name === chosen}>${title}</option>`)}
   </select>`);
 
 function view() {
-  const { title, about, text, rooms, at, yes, choices } = asked;
-  const submit = (/** @type {Record<string, string>} */ values) =>
-    skippedTime(values.at) ? form.reject({ at: skippedTime(values.at) }) : save(at && values.at === fieldValue(at) ? at : new Date(values.at), values);
+  const { title, about, text, rooms, repeat, at, yes, choices } = asked;
+  const submit = (/** @type {Record<string, string>} */ values) => {
+    if (repeat?.rule) return save(NOW, values);
+    return skippedTime(values.at) ? form.reject({ at: skippedTime(values.at) }) : save(at && values.at === fieldValue(at) ? at : new Date(values.at), values);
+  };
   const choice = (/** @type {[string, Date]} */ [label, time]) => html`
     <button type="button" aria-disabled=${form.busy} @click=${(/** @type {any} */ { currentTarget }) => save(time, /** @type {any} */ (Object.fromEntries(new FormData(currentTarget.form))))}>
       <span>${label}</span> <small>${time !== NOW && whenText(time)}</small></button>`;
@@ -76,8 +82,10 @@ function view() {
         <textarea id=${control.id} name="text" rows="3" dir="auto" .value=${text.value} aria-invalid=${control.invalid}
           aria-describedby=${control.noteID}></textarea>`)}
       ${rooms && roomField(rooms)}
-      <div class="choices" role="group" aria-label="Usual times">${choices.map(choice)}</div>
-      ${timeField(form, { label: at ? "Time" : "Or choose a time", value: at ?? null })}
+      ${repeat?.view(form)}
+      ${!repeat?.rule && html`
+        <div class="choices" role="group" aria-label="Usual times">${choices.map(choice)}</div>
+        ${timeField(form, { label: at ? "Time" : "Or choose a time", value: at ?? null })}`}
       ${form.status()}
       <div class="buttons trailing">
         <button type="button" @click=${() => dialog.close()}>Cancel</button>

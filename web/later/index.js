@@ -3,8 +3,9 @@
 import { showPage } from "../frame/parts.js";
 import { slots } from "../slots.js";
 import { coalesced } from "../state/coalesce.js";
+import { isExternal } from "../ui/external.js";
 import { icon } from "../ui/icons.js";
-import { onDemand } from "../ui/on-demand.js";
+import { atFirstUse, onDemand } from "../ui/on-demand.js";
 import { html } from "../ui/render.js";
 
 const RETRY_MS = 5000;
@@ -21,8 +22,12 @@ export function mountLater(app) {
   slots.messageActions.add((room, message) => [
     store.account && { label: "Remind me", icon: "clock", run: () => use((dialogs) => dialogs.remindOfMessage(app, room, message)) },
   ], 10);
+  const useList = onDemand(app, async () => new (await import("./room-reminders.js")).RoomReminders(app));
+  slots.roomActions.add((room) => [
+    store.account && !isExternal(store.account) && { label: "Reminders", icon: "clock", run: () => useList((list) => list.show(room)) },
+  ], 35);
   slots.slashCommands.add({
-    name: "/remind", icon: "clock", note: "Get a note later",
+    name: "/remind", icon: "clock", note: "Remind yourself or a room",
     run: (text, done) => use((dialogs) => dialogs.remindOfNote(app, text, done)),
   });
   slots.composerButtons.add(({ prefix, isSendable, handOver }) => html`
@@ -51,7 +56,11 @@ function addPage(app) {
       if (/** @type {any} */ (problem).passing && store.connection.name === "open") setTimeout(look, RETRY_MS);
     }
   });
-  store.on("scheduled", look);
+  // The first load makes no request for the mark. A direct message tells of each failure too.
+  atFirstUse(() => {
+    store.on("scheduled", look);
+    look();
+  });
   store.on("show-scheduled", () => show(true));
   slots.pages.add({
     name: "later", title: "Later", preloads: true,

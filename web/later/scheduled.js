@@ -14,6 +14,7 @@ import { permalink } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { html, keyed } from "../ui/render.js";
 import { snackbar } from "../ui/snackbar.js";
+import { repeatText } from "./repeat.js";
 import { changeItem, hasLostPlace, remindOfNote } from "./scheduling.js";
 
 const SHOWN_MAX = 200;
@@ -70,10 +71,11 @@ export class ScheduledList {
   }
 
   /** @param {Item} item */
-  async #remove({ ID, Kind, Message }) {
+  async #remove({ ID, Kind, Message, Repeat }) {
     const app = this.#app;
     const explain = `${Message && `“${excerpt({ Message }, 200)}” `}This cannot be undone.`;
-    if (Kind === "message" && !(await app.ask("Delete this scheduled message?", { explain, yes: "Delete", danger: true }))) return;
+    const question = Repeat ? "Delete this reminder and all its repetitions?" : "Delete this scheduled message?";
+    if ((Repeat || Kind === "message") && !(await app.ask(question, { explain, yes: "Delete", danger: true }))) return;
     this.#report(app.chat.deleteScheduled(ID), "Deleted.");
   }
 
@@ -82,9 +84,11 @@ export class ScheduledList {
     const app = this.#app;
     const copy = async () => snackbar((await copyText(item.Message, app.find("later-page"))) ? "Copied." : "Could not copy.");
     const sendNow = () => this.#report(app.chat.changeScheduled({ id: item.ID, at: null }), "It is being sent.");
+    const resume = () => this.#report(app.chat.changeScheduled({ id: item.ID }), "Resumed.");
     return [
       { label: "Change", icon: "edit", run: () => changeItem(app, item) },
       item.Kind === "message" && !hasLostPlace(item) && { label: "Send now", icon: "send", run: sendNow },
+      item.Repeat && item.Error && !hasLostPlace(item) && { label: "Resume", icon: "retry", run: resume },
       item.Message && { label: "Copy text", icon: "copy", run: copy },
       { label: "Delete", icon: "trash", danger: true, run: () => this.#remove(item) },
     ];
@@ -103,16 +107,17 @@ export class ScheduledList {
   /** @param {Item} item */
   #row(item) {
     const { store } = this.#app;
-    const { At, Kind, Message, RoomName = "", SavedID, ReplyTo, Files = [], ErrorDetail } = item;
+    const { At, Kind, Message, RoomName = "", SavedID, ReplyTo, ForRoom, Repeat, Files = [], ErrorDetail } = item;
     const [room, when] = [html`<bdi>${titleOf(store, RoomName)}</bdi>`, whenText(new Date(At))];
     return html`<li><div>
       <strong class="place">
-        ${Kind === "message" ? [roomIcon(store, roomOf(store, RoomName)), ReplyTo && "Reply in ", room] : [icon("bell"), "Reminder"]}
-        ${ErrorDetail && html`<span class="tag bad">Not sent</span>`}
+        ${Kind === "message" ? [roomIcon(store, roomOf(store, RoomName)), ReplyTo && "Reply in ", room] : [icon("bell"), ForRoom ? ["Reminder for ", room] : "Reminder"]}
+        ${ErrorDetail && html`<span class="tag bad">${ForRoom ? "Stopped" : "Not sent"}</span>`}
         <time datetime=${At}>${when}</time>
       </strong>
       ${SavedID && this.#quote(RoomName, SavedID)}
       <p dir="auto">${excerpt({ Message }, 200)}</p>
+      ${Repeat && html`<small>Repeats ${repeatText(Repeat)}</small>`}
       ${Files.length > 0 && html`<small>${Files.map(shownName).join(", ")}</small>`}
       ${ErrorDetail && html`<small><span class="form-error">${ErrorDetail}</span></small>`}
     </div>${rowMenu(`the ${Kind} of ${when}`, false, () => this.#actions(item))}</li>`;

@@ -6,9 +6,10 @@ import { randomKey } from "../raftchat-request.js";
 import { postRefusal } from "../state/room-settings.js";
 import { excerpt } from "../text/excerpt.js";
 import { byName } from "../text/names.js";
-import { parseReminder } from "../text/reminder.js";
+import { parseReminder, splitRoom } from "../text/reminder.js";
 import { whenText } from "../text/when-text.js";
 import { hideSnackbar, snackbar } from "../ui/snackbar.js";
+import { RepeatFields, repeatText } from "./repeat.js";
 
 /** @typedef {import("../app.js").App} App */
 /** @typedef {import("../protocol.js").Scheduled} Item */
@@ -52,18 +53,39 @@ export function sendLater(app, { post, ...draft }) {
   askWhen(app, { title: "Send later", yes: "Schedule", about: post.text && `“${excerpt({ Message: post.text }, 120)}”`, save });
 }
 
+/** The joined rooms in which one may post, and `also`, with their titles. @param {App} app @param {string} also */
+function roomChoices({ store }, also) {
+  const names = [...store.rooms.keys()].filter((name) => roomOf(store, name).joined && !postRefusal(store, name, false));
+  /** @type {[string, string][]} */
+  const titles = [...new Set([...names, also])].filter(Boolean).map((name) => [name, titleOf(store, name)]);
+  return titles.sort((a, b) => byName(a[1], b[1]));
+}
+
 /** @param {App} app @param {string} typed What follows /remind. @param {() => void} [done] */
 export function remindOfNote(app, typed, done) {
-  const [state, { note, at: understood, isUnclear }] = [{ key: randomKey() }, parseReminder(typed)];
-  const save = async (/** @type {Date} */ at, /** @type {string} */ text) => {
-    await once(state, (key) => app.chat.remind({ text, at, key }));
+  const { room, rest } = splitRoom(typed, roomChoices(app, app.store.room), app.store.room);
+  remindRoom(app, room, rest, done);
+}
+
+/** Asks for a new reminder. @param {App} app @param {string} chosen A room, or "" for oneself. @param {() => void} [done] */
+export function remindRoom(app, chosen, typed = "", done = undefined) {
+  const [state, { note, at, repeat: understood, isUnclear }] = [{ key: randomKey() }, parseReminder(typed)];
+  const repeat = new RepeatFields(understood, at);
+  const save = async (/** @type {Date} */ time, /** @type {string} */ text, /** @type {string} */ room) => {
+    const { rule } = repeat;
+    await once(state, (key) => app.chat.remind({ text, room, key, ...(rule ? { repeat: rule } : { at: time }) }));
     done?.();
-    confirm(app, `You will be reminded ${whenText(at)}.`);
+    confirm(app, `${room ? titleOf(app.store, room) : "You"} will be reminded ${rule ? repeatText(rule) : whenText(time)}.`);
   };
-  const about = `${isUnclear ? "Your words do not give one clear time ahead, so please choose it. " : ""}Only you get it, once.`;
-  // After a time that was not understood, a second Enter must not choose another.
-  const focus = note && (understood ? "button.yes" : isUnclear ? "input" : ".choices button");
-  askWhen(app, { title: "Remind me", yes: "Remind me", about, text: { label: "Note", value: note }, at: understood, focus, save });
+  const namesOther = !chosen && /^\s*[#@]/.test(typed);
+  const about = [
+    namesOther && "Your words name none of your rooms, so please choose who gets it.",
+    isUnclear && "Your words do not give one clear time ahead, so please choose it.",
+  ].filter(Boolean).join(" ");
+  // After words that were not understood, a second Enter must not choose something else.
+  const focus = note && (namesOther ? "select" : at || understood ? "button.yes" : isUnclear ? "input" : ".choices button");
+  const rooms = { chosen, titles: roomChoices(app, chosen || app.store.room), label: "For", none: "Only you", hint: "A room's reminder is posted there in your name." };
+  askWhen(app, { title: "New reminder", yes: "Set reminder", about, text: { label: "Note", value: note }, rooms, repeat, at, focus, save });
 }
 
 /** @param {App} app @param {string} room @param {Pick<import("../protocol.js").Message, "ID" | "Message">} message */
@@ -80,24 +102,24 @@ export const hasLostPlace = ({ Error: code = "" }) => /^(room_not_found|room_bec
 
 /** @param {App} app @param {Item} item */
 export function changeItem(app, item) {
-  const { ID: id, At, Kind, Message, Files, SavedID, RoomName = "" } = item;
+  const { ID: id, At, Kind, Message, Files, SavedID, ForRoom, Repeat, RoomName = "" } = item;
   const [before, chosen] = [new Date(At), hasLostPlace(item) ? "" : RoomName];
+  const repeat = Kind === "reminder" && !SavedID ? new RepeatFields(Repeat, before) : undefined;
   const save = async (/** @type {Date} */ at, /** @type {string} */ text, /** @type {string} */ room) => {
     const moved = room && room !== chosen ? room : undefined;
-    const change = { id, at: at === NOW ? null : at === before ? undefined : at, text: SavedID ? undefined : text, room: moved };
+    const when = repeat?.rule
+      ? { repeat: repeat.isChanged ? repeat.rule : undefined }
+      : { repeat: Repeat && null, at: at === NOW ? null : at === before ? undefined : at };
+    const change = { id, ...when, text: SavedID ? undefined : text, room: moved };
     await app.chat.changeScheduled(change).catch((problem) => {
       if (!/^scheduled_(due|not_found)$/.test(problem.code)) throw problem;
       throw new Error("Your change came too late: it was sent or deleted meanwhile.", { cause: problem });
     });
     app.store.changed("scheduled");
   };
-  const { store } = app;
-  const names = [...store.rooms.keys()].filter((name) => roomOf(store, name).joined && !postRefusal(store, name, false));
-  /** @type {[string, string][]} */
-  const titles = [...new Set([...names, chosen])].filter(Boolean).map((name) => [name, titleOf(store, name)]);
-  const rooms = Kind === "message" ? { chosen, titles: titles.sort((a, b) => byName(a[1], b[1])) } : undefined;
+  const rooms = Kind === "message" || ForRoom ? { chosen, titles: roomChoices(app, chosen) } : undefined;
   const text = SavedID ? undefined : { label: Kind === "message" ? "Message" : "Note", value: Message, isOptional: Boolean(Files) };
   const offersNow = Boolean(item.Error);
   const at = offersNow && before <= new Date() ? undefined : before;
-  askWhen(app, { title: `Change the ${Kind}`, yes: "Save", at, offersNow, text, rooms, save });
+  askWhen(app, { title: `Change the ${Kind}`, yes: Repeat && item.Error ? "Save and resume" : "Save", at, offersNow, text, rooms, repeat, save });
 }

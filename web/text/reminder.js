@@ -1,8 +1,8 @@
 // Reads what follows /remind as Slack's users type it: "me to water the plants tomorrow at 9am".
 // It understands the whole time or offers none. The dialog shows the result before anything is saved.
 
-import { namesDay, phrasesIn, timeOf } from "./time-phrases.js";
-import { beginsWithZone, mayNameDay, mayQualify, speaksOfTime } from "./time-words.js";
+import { namesDay, phrasesIn, repeatOf, timeOf } from "./time-phrases.js";
+import { beginsWithZone, mayLimit, mayNameDay, mayQualify, speaksOfTime } from "./time-words.js";
 
 const LINK = /^(?:,?\s+(?:to|that|about)|:|\s+[-–—])\s+/i; // between a time and the note after it
 const QUOTED = /"[^"]*"|“[^“”]*”|`[^`]*`/g;
@@ -28,10 +28,10 @@ function noteAround(text, phrase) {
 }
 
 /**
- * `at` is given only if all that the text says about a time was understood. Otherwise those words stay in the note, and
+ * `at` or `repeat` is given only if all that the text says about a time was understood. Otherwise those words stay in the note, and
  * `isUnclear` is true.
  * @param {string} typed
- * @returns {{ note: string, at?: Date, isUnclear: boolean }}
+ * @returns {{ note: string, at?: Date, repeat?: import("../protocol.js").Repeat, isUnclear: boolean }}
  */
 export function parseReminder(typed, now = new Date()) {
   const text = typed.trim().replace(/^me(\s+|$)/i, "");
@@ -39,7 +39,21 @@ export function parseReminder(typed, now = new Date()) {
   // Alone, these are ordinary words: "watch the sun", "book a night".
   const phrases = found.filter(({ start, end }) => !/^(?:sun|sat|wed|morning|afternoon|evening|night)\.?$/i.test(text.slice(start, end)));
   const at = phrases.length === 1 ? timeOf(phrases[0], now) : undefined;
-  const note = at ? noteAround(text, phrases[0]) : null;
+  const repeat = phrases.length === 1 && !mayLimit(text.replace(QUOTED, "")) ? repeatOf(phrases[0]) : undefined;
+  const note = at || repeat ? noteAround(text, phrases[0]) : null;
   const bare = (/** @type {string} */ words) => words.replace(/^to\s+/i, "").trim();
-  return note === null ? { note: bare(text), isUnclear: phrases.length > 0 || speaksOfTime(text) } : { note: bare(note), at, isUnclear: false };
+  return note === null ? { note: bare(text), isUnclear: phrases.length > 0 || speaksOfTime(text) } : { note: bare(note), ...(at ? { at } : { repeat }), isUnclear: false };
+}
+
+/**
+ * Splits off the room that the text begins with: "#design", or "here". `room` is empty if it names none of `rooms`.
+ * @param {string} typed @param {[string, string][]} rooms Names with their titles. @param {string} here
+ */
+export function splitRoom(typed, rooms, here) {
+  const text = typed.trim();
+  const [[words, room] = ["", ""]] = [...rooms.map(([name]) => [`#${name}`, name]), ...rooms.map(([name, title]) => [`#${title}`, name])]
+    .concat(rooms.some(([name]) => name === here) ? [["here", here]] : [])
+    .filter(([start]) => text.startsWith(start) && !text[start.length]?.trim())
+    .sort(([one], [other]) => other.length - one.length);
+  return { room, rest: text.slice(words.length) };
 }

@@ -1,7 +1,7 @@
 // Finds English phrases for a time in a text, such as "on 1 April at 9am", and works out the time in this browser's zone.
 // A phrase is a row of parts. One that is impossible, has passed or can be read in two ways has no time.
 
-import { inMinutes, MORNING_HOUR } from "./times.js";
+import { DAYS, inMinutes, MORNING_HOUR, WORKDAYS } from "./times.js";
 
 /**
  * What the parts of a phrase say. Each field may be given once.
@@ -13,6 +13,7 @@ import { inMinutes, MORNING_HOUR } from "./times.js";
  * @property {number} [week] 0 for this week, 1 for the next.
  * @property {{ hour: number, minute: number, isExact: boolean }} [clock] Unless it is exact, it may be 12 hours later.
  * @property {string} [period] A key of PERIODS.
+ * @property {Omit<import("../protocol.js").Repeat, "Time">} [repeat]
  */
 /** @typedef {{ start: number, end: number, parts: Said[] }} Phrase */
 
@@ -34,6 +35,11 @@ const ORDINAL = String.raw`(\d\d?)(?:st|nd|rd|th)?`;
 const YEAR = String.raw`(?:,? (\d{4}))?`;
 const AT = "(?:at |@ ?)";
 const HOUR = String.raw`(\d\d?|${COUNTS.join("|")})`;
+const EVERY = "(?:on )?(?:every|each)";
+const AND = "(?:,? and |, | & )";
+const PLURAL_DAY = "(?:sun|mon|tues|wednes|thurs|fri|satur)days";
+const MONTH_DAY = String.raw`the (?:(3[01]|[12]\d|[1-9])(?:st|nd|rd|th)|last day)`;
+const NO_ADJECTIVE = String.raw`(?<!(?:\b(?:the|an?|my|our|your)|['’]s)\s+)`; // as in "the daily report"
 const NOWHEN = new Date(NaN);
 
 /** @param {string} text */
@@ -80,6 +86,12 @@ function clockOf(hours, minutes = "0", half = "") {
   return { clock: { hour, minute, isExact: Boolean(half) || typed > 12 || hours[0] === "0" } };
 }
 
+/** @param {string[]} found @returns {Said} */
+const weekly = ([words]) => ({ repeat: { Every: "week", Days: DAYS.filter((day) => words.includes(day.slice(0, 3))) } });
+
+/** @param {string[]} found @returns {Said} */
+const monthly = ([, day = "31"]) => ({ repeat: { Every: "month", Day: Number(day) } });
+
 /** 13/4 and 4/13 are the same day, but nobody knows which 1/4 is. @param {string[]} found @param {Date} now @returns {Said} */
 function slashedDate([, one, two, year], now) {
   const [month, day] = Number(one) > 12 ? [two, one] : [one, two];
@@ -88,6 +100,13 @@ function slashedDate([, one, two, year], now) {
 
 /** @type {[string, (found: string[], now: Date) => Said][]} Where several match, the first counts. */
 const FORMS = [
+  [`${EVERY} day|${NO_ADJECTIVE}(?:everyday|daily)`, () => ({ repeat: { Every: "day" } })],
+  [`${EVERY} (morning|afternoon|evening|night)`, ([, period]) => ({ repeat: { Every: "day" }, period })],
+  [`${EVERY} weekday|(?:on )?weekdays`, () => ({ repeat: { Every: "week", Days: WORKDAYS } })],
+  [`(?:(?:${EVERY} week|${NO_ADJECTIVE}weekly) on|${EVERY}) ${WEEKDAY}s?(?:${AND}${WEEKDAY}s?){0,6}`, weekly],
+  [`(?:on )?${PLURAL_DAY}(?:${AND}${PLURAL_DAY}){0,6}`, weekly],
+  [`(?:${EVERY} month|${NO_ADJECTIVE}monthly) on ${MONTH_DAY}`, monthly],
+  [`(?:on )?${MONTH_DAY} (?:of )?${EVERY} month`, monthly],
   [`in (${SHORT_SPAN})(?: from now)?|(${SHORT_SPAN}) from now`, ([, one, two]) => minutesOf(one ?? two)],
   [`in (${LONG_SPAN})(?: from (?:now|today))?|(${LONG_SPAN}) from (?:now|today)`, ([, one, two], now) => daysOf(one ?? two, now)],
   ["(?:the )?day after tomorrow", (_, now) => ({ day: daysAfter(now, 2) })],
@@ -169,7 +188,7 @@ function hourIn({ clock, period }) {
 export function timeOf({ parts }, now) {
   /** @type {Said} */
   const said = Object.assign({}, ...parts);
-  if (parts.flatMap(Object.keys).length > Object.keys(said).length) return undefined;
+  if (said.repeat || parts.flatMap(Object.keys).length > Object.keys(said).length) return undefined;
   if (said.minutes !== undefined) return parts.length === 1 && said.minutes ? inMinutes(said.minutes, now) : undefined;
   const [day, hour, minute] = [dayIn(said, now), hourIn(said), said.clock?.minute ?? 0];
   // "Friday at midnight" may be its start or its end.
@@ -178,6 +197,15 @@ export function timeOf({ parts }, now) {
   const at = on(day ?? daysAfter(now, on(now) > now ? 0 : 1));
   // The clocks skip an hour when daylight saving begins.
   return at > now && at.getHours() === hour % 24 && at.getMinutes() === minute ? at : undefined;
+}
+
+/** The rule, if the phrase is one repetition, with at most a time of day. @param {Phrase} phrase */
+export function repeatOf(phrase) {
+  /** @type {Said} */
+  const said = Object.assign({}, ...phrase.parts);
+  const [hour, minute] = [hourIn(said), said.clock?.minute ?? 0];
+  if (!said.repeat || namesDay(phrase) || phrase.parts.flatMap(Object.keys).length > Object.keys(said).length) return undefined;
+  return hour < 24 ? { ...said.repeat, Time: [hour, minute].map((part) => String(part).padStart(2, "0")).join(":") } : undefined;
 }
 
 /** @param {Phrase} phrase */

@@ -30,6 +30,7 @@ const BESIDE = anyWord(
 );
 // A day that is named in another way: "on payday at 9" is not the next 9 o'clock.
 const OTHER_DAY = anyWord(String.raw`(?:on|in) \d+|\p{L}*days?|christmas|xmas|easter|eve|thanksgiving|halloween|weekend|week|month|when|once|after|before|tom+or+ow|tmr|tmw|2morrow`);
+const LIMITING = anyWord(String.raw`until|till?|through|during|while|except|excluding|unless|but|only|starting|beginning|ending|twice|times|\d+x|alternat\w+|odd|even|most|weekends`);
 const MISSPELT = "monday tuesday wednesday thursday friday saturday sunday tomorrow tonight".split(" ");
 // These are English words or names too.
 const ENGLISH = /^(august|april|september|november|may|mars|domingo|julio|ayer|dun|ma|hier)$/;
@@ -85,6 +86,9 @@ export function beginsWithZone(text) {
   const isCity = Intl.supportedValuesOf("timeZone").some((zone) => start.startsWith(`${zone.split("/").at(-1)?.toLowerCase()}_`));
   return isCity || /^(?:in|on|at)_|^(?:[^_]+_){1,2}time_/.test(start);
 }
+
+/** Whether a text may limit a repetition: "until the launch", "three times". @param {string} text */
+export const mayLimit = (text) => LIMITING.test(text);
 
 /** Whether a text may name a day in words that are not understood. @param {string} text */
 export const mayNameDay = (text) => OTHER_DAY.test(text);

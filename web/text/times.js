@@ -2,6 +2,9 @@
 
 export const MORNING_HOUR = 9;
 const MONDAY = 1;
+/** As the API names them. */
+export const DAYS = /** @type {const} */ (["monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday"]);
+export const WORKDAYS = DAYS.slice(0, 5);
 
 /** @param {number} minutes */
 export const inMinutes = (minutes, now = new Date()) => new Date(Math.ceil(now.getTime() / 60_000 + minutes) * 60_000);

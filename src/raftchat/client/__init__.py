@@ -28,7 +28,7 @@ from raftchat.client.inbox import InboxItem, MyThread
 from raftchat.client.link_previews import FetchedPreview, LinkPreviewSettings
 from raftchat.client.people import Grant, SoleRoom, UserHook
 from raftchat.client.push import Device, PushAnswer, PushService, PushSettings
-from raftchat.client.schedule import Scheduled
+from raftchat.client.schedule import Repeat, RoomReminder, Scheduled
 from raftchat.client.search import Found
 from raftchat.client.stream import Stream
 from raftchat.client.sync import SyncClient, SyncStream
@@ -121,11 +121,13 @@ __all__ = [
     "Reacted",
     "Reaction",
     "Refused",
+    "Repeat",
     "Reset",
     "ResetLink",
     "Room",
     "RoomMember",
     "RoomPage",
+    "RoomReminder",
     "RoomSettings",
     "Saved",
     "Scheduled",

@@ -9,7 +9,52 @@ from typing import Any, Literal
 from uuid import uuid4
 
 from raftchat.client.connection import Connection, only_given
+from raftchat.client.paths import room_path
 from raftchat.client.types import File, time_text
+
+
+@dataclass(frozen=True, slots=True)
+class Repeat:
+    """When a reminder comes, such as `Repeat("week", "09:00", days=("monday", "friday"))`."""
+
+    every: Literal["day", "week", "month"]
+    time: str
+    time_zone: str | None = None
+    """None: the one that the account has now."""
+    days: tuple[str, ...] = ()
+    day: int | None = None
+    """Of the month. A shorter month takes its last day."""
+    not_before: datetime | None = None
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Repeat:
+        return cls(value["Every"], value["Time"], value["TimeZone"], tuple(value.get("Days", ())), value.get("Day"))
+
+    def to_json(self) -> dict[str, Any]:
+        days = {"Days": self.days or None, "Day": self.day, "From": self.not_before and time_text(self.not_before)}
+        return only_given({"Every": self.every, "Time": self.time, "TimeZone": self.time_zone, **days})
+
+
+def _repeat_in(value: Mapping[str, Any]) -> Repeat | None:
+    return Repeat.from_json(value["Repeat"]) if "Repeat" in value else None
+
+
+def _when(at: datetime | Repeat) -> dict[str, Any]:
+    return {"Repeat": at.to_json()} if isinstance(at, Repeat) else {"At": time_text(at)}
+
+
+@dataclass(frozen=True, slots=True)
+class RoomReminder:
+    id: int
+    user: str
+    """Who set it."""
+    at: datetime
+    text: str
+    repeat: Repeat | None
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> RoomReminder:
+        return cls(value["ID"], value["User"], datetime.fromisoformat(value["At"]), value["Message"], _repeat_in(value))
 
 
 @dataclass(frozen=True, slots=True)
@@ -27,12 +72,16 @@ class Scheduled:
     files: tuple[File, ...]
     error: str | None
     """The code of why it was not posted."""
+    repeat: Repeat | None = None
+    for_room: bool = False
+    """It is a reminder that is posted to `room`."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Scheduled:
         own = value["ID"], value["Kind"], datetime.fromisoformat(value["At"]), value["Message"]
         place = value.get("RoomName"), value.get("SavedID"), value.get("ReplyTo"), value.get("ThreadOnly", False)
-        return cls(*own, *place, tuple(map(File.from_json, value.get("Files", ()))), value.get("Error"))
+        files = tuple(map(File.from_json, value.get("Files", ())))
+        return cls(*own, *place, files, value.get("Error"), _repeat_in(value), value.get("ForRoom", False))
 
 
 class ScheduleCalls(Connection):
@@ -56,12 +105,20 @@ class ScheduleCalls(Connection):
         }
         return await self._add("/me/scheduled", {"RoomName": room, "Message": text, **only_given(optional)}, at)
 
-    async def remind(self, text: str, at: datetime) -> int:
-        """Get this note as a direct message at that time. Returns its ID in `scheduled`."""
-        return await self._add("/me/reminders", {"Message": text}, at)
+    async def remind(self, text: str, at: datetime | Repeat, *, room: str | None = None) -> int:
+        """Get this note as a direct message, or have it posted to `room`. Returns its ID in `scheduled`."""
+        return await self._add(f"{'/me' if room is None else room_path(room)}/reminders", {"Message": text}, at)
 
-    async def _add(self, path: str, body: dict[str, Any], at: datetime) -> int:
-        response = await self._request("POST", path, key=uuid4().hex, json={**body, "At": time_text(at)})
+    async def room_reminders(self, room: str) -> list[RoomReminder]:
+        """The reminders that anybody has set for this room."""
+        return [RoomReminder.from_json(value) for value in await self._get(f"{room_path(room)}/reminders")]
+
+    async def stop_room_reminder(self, room: str, id: int) -> None:
+        """Stop a reminder of a room in which you may post. Whoever set it is told."""
+        await self._request("DELETE", f"{room_path(room)}/reminders/{int(id)}", idempotent=False)
+
+    async def _add(self, path: str, body: dict[str, Any], at: datetime | Repeat) -> int:
+        response = await self._request("POST", path, key=uuid4().hex, json=body | _when(at))
         return int(response.json()["ID"])
 
     async def scheduled(self) -> AsyncIterator[Scheduled]:
@@ -70,12 +127,18 @@ class ScheduleCalls(Connection):
             yield Scheduled.from_json(value)
 
     async def change_scheduled(
-        self, id: int, *, text: str | None = None, at: datetime | Literal["now"] | None = None, room: str | None = None
+        self,
+        id: int,
+        *,
+        text: str | None = None,
+        at: datetime | Repeat | Literal["now"] | None = None,
+        room: str | None = None,
+        once: bool = False,
     ) -> None:
-        """None leaves a value as it is. A message that has failed is tried again."""
-        body = only_given({"Message": text, "RoomName": room})
+        """None leaves a value as it is. A message that has failed is tried again. `once` ends a repetition."""
+        body = only_given({"Message": text, "RoomName": room}) | ({"Repeat": None} if once else {})
         if at is not None:
-            body["At"] = time_text(at) if isinstance(at, datetime) else None
+            body |= {"At": None} if isinstance(at, str) else _when(at)
         await self._request("PATCH", f"/me/scheduled/{int(id)}", json=body, idempotent=at != "now")
 
     async def delete_scheduled(self, id: int) -> None:

@@ -229,6 +229,8 @@ class SyncClient:
     scheduled = _each(Client.scheduled)
     schedule = _call(Client.schedule)
     remind = _call(Client.remind)
+    room_reminders = _call(Client.room_reminders)
+    stop_room_reminder = _call(Client.stop_room_reminder)
     change_scheduled = _call(Client.change_scheduled)
     delete_scheduled = _call(Client.delete_scheduled)
     groups = _call(Client.groups)

@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
+import msgspec
+
 from raftchat.chat.accounts.names import check_account_name
+from raftchat.chat.accounts.profile_texts import fitted_time_zone
 from raftchat.chat.conversation.mentions import means_everybody
 from raftchat.chat.errors import Refused
 from raftchat.chat.files.attachments import ATTACHMENTS_MAX
 from raftchat.chat.messages.message import checked_text
 from raftchat.chat.schedule.commands import Add, Content, Fail
+from raftchat.chat.schedule.repeat import Repeat
 from raftchat.chat.team import calls, emoji, groups
 from raftchat.chat.text import room_key
 from raftchat.import_export.bot_members import checked_members
@@ -85,6 +89,12 @@ class Extras:
             )
         except Refused as refused:
             return refused.code
+        try:
+            repeat = None if item.repeat is None else msgspec.convert(item.repeat, Repeat)
+        except msgspec.ValidationError:
+            return "repeat_invalid"
+        if repeat and not ((is_note or item.for_room) and fitted_time_zone(repeat.time_zone)):
+            return "repeat_invalid"
         if len(files) < len(item.files) or len(files) > ATTACHMENTS_MAX:
             return "its files are missing, or too many"
         # A room that the export lacks was deleted, or had no message yet. Its name may mean another room now.
@@ -94,13 +104,13 @@ class Extras:
         if item.is_reminder:
             if item.room and not about:
                 return "message_not_found"
-            return self._log.commit(Add(account.id, item.at_ms, Content(text), about).command(key))
+            return self._log.commit(Add(account.id, item.at_ms, Content(text, repeat=repeat), about).command(key))
         if item.ref and not about:
             failure, about = failure or "message_not_found", _NO_MESSAGE
         more = checked_members(item.of_bot, text, self._log.config, self._lose, f"scheduled by {item.user}")
         of_bot = more.get("Layout", []), "Fallback" in more, more.get("Source", "")
-        content = Content(text, about, item.thread_only, files, *of_bot, link_preview=item.link_preview or {})
-        refusal = self._log.commit(Add(account.id, item.at_ms, content).command(key))
+        content = Content(text, about, item.thread_only, files, *of_bot, item.link_preview or {}, repeat)
+        refusal = self._log.commit(Add(account.id, item.at_ms, content, for_room=item.for_room).command(key))
         if failure and not refusal:
             self._log.append(Fail(self._log.last_index, 0, failure, item.is_told).command())
             if not item.failure:

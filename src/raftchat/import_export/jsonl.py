@@ -135,7 +135,7 @@ def _head(line: dict[str, Any]) -> Iterator[Item]:
 
 
 def _scheduled(user: str, given: dict[str, Any]) -> Scheduled:
-    at_ms, is_reminder = max(1, _ms(given["At"])), given["Kind"] == "reminder"
+    at_ms, is_reminder = max(1, _ms(given["At"])), given["Kind"] == "reminder" and not given.get("ForRoom")
     item = Scheduled(
         int(given["ID"]), user, at_ms, text(given.get("Message")), is_reminder, text(given.get("RoomName"))
     )
@@ -143,6 +143,7 @@ def _scheduled(user: str, given: dict[str, Any]) -> Scheduled:
     item.thread_only, item.files = bool(given.get("ThreadOnly")), [_file(one) for one in given.get("Files") or ()]
     item.link_preview = given.get("LinkPreview")
     item.of_bot = _picked(given, bot_members.NAMES)
+    item.for_room, item.repeat = bool(given.get("ForRoom")), given.get("Repeat")
     item.failure = text(given.get("Error"))
     if not re.fullmatch(f"({FAILURE_PATTERN})?", item.failure):
         raise ValueError("Error is not a code")

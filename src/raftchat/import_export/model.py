@@ -206,6 +206,9 @@ class Scheduled:
     """As that of a `Message`."""
     is_told: bool = False
     """Its writer has had the notice of that failure."""
+    for_room: bool = False
+    """It is a reminder for its room. `is_reminder` is only for those to oneself."""
+    repeat: dict[str, Any] | None = None
     of_bot: dict[str, Any] = field(default_factory=dict)
 
 

@@ -8,6 +8,7 @@ from msgspec import Meta, field
 
 from raftchat.chat.files.attachments import sizes_of
 from raftchat.chat.links.preview import pictures_of
+from raftchat.chat.schedule.repeat import Repeat
 from raftchat.chat.values import Natural, Omittable, Positive, Requested, Value
 
 KIND_SCHEDULE = 61
@@ -21,7 +22,7 @@ _Time = Annotated[int, Meta(ge=0, lt=1 << 48)]
 
 
 class Content(Value):
-    """What a post needs besides its room and its author. A reminder has only its text."""
+    """What a post needs besides its room and its author. A reminder has only its text, and `repeat`."""
 
     message: str = ""
     reply_to: Natural = 0
@@ -31,6 +32,7 @@ class Content(Value):
     fallback: bool = False
     source: str = ""
     link_preview: dict[str, Any] = field(default_factory=dict)
+    repeat: Omittable[Repeat] = None
 
     def __post_init__(self) -> None:
         self.file_sizes()
@@ -52,6 +54,9 @@ class Add(ScheduleAct, tag="add"):
     content: Content
     saved_id: Natural = 0
     """It is a reminder of this saved message, and replaces an earlier one. Without a room, it is a note."""
+    for_room: bool = False
+    counted_ms: _Time = 0
+    """Both are as in `Item`. They need `repeat.LEVEL`, as all does that concerns repeating."""
 
 
 class Change(ScheduleAct, tag="change"):
@@ -61,11 +66,33 @@ class Change(ScheduleAct, tag="change"):
     id: Positive
     at_ms: Omittable[_Time] = None
     message: Omittable[str] = None
+    repeat: Omittable[Repeat] = None
+    once: bool = False
+    """It no longer repeats."""
+    counted_ms: _Time = 0
 
 
 class Cancel(ScheduleAct, tag="cancel"):
     by: Positive
     id: Positive
+
+
+class Stop(ScheduleAct, tag="stop"):
+    """Somebody stops another person's reminder for this room."""
+
+    by: Positive
+    id: Positive
+
+
+class Plan(ScheduleAct, tag="plan"):
+    """The leader sets when a repeating reminder comes after its next post. Has no effect if it has changed since."""
+
+    id: Positive
+    changed_at: Natural
+    next_ms: Annotated[int, Meta(ge=1, lt=1 << 48)]
+    counted_ms: _Time
+    skips: bool = False
+    """It moves to that time at once, without a post."""
 
 
 class Fail(ScheduleAct, tag="fail"):

@@ -14,6 +14,8 @@ from raftchat.table.table import Table
 
 _CHUNK_BYTES = 255
 """What one field of a row holds."""
+_OLD_FIELDS = 8
+"""Those of an `Item` below feature level 5. A row has no more unless it needs them."""
 
 
 class Item(NamedTuple):
@@ -27,14 +29,24 @@ class Item(NamedTuple):
     """Of the room that the message is for, or that has the saved message. Empty for a note."""
     saved_id: int = 0
     changed_at: int = 0
-    """Index of the entry with its writer's last change, if there is one."""
+    """Index of the entry with its writer's last change or its last repetition, if there is one."""
     failure: bytes = b""
     """The error code of a message that could not be posted."""
     is_told: int = 0
     """Its writer has the notice of that failure."""
+    for_room: int = 0
+    """It is a reminder for its room, which is posted like a message."""
+    repeats: int = 0
+    next_ms: int = 0
+    """The time to which its post will move it, once the leader has planned that."""
+    counted_ms: int = 0
+    """What the clock showed from which its next time was counted. 0: a person chose that time."""
+    stopped_by: int = 0
+    """The account that caused the failure `stopped`."""
 
     @property
     def is_reminder(self) -> bool:
+        """Whether it is a reminder to oneself, which comes as a direct message."""
         return self.saved_id > 0 or not self.key
 
     @property
@@ -50,6 +62,8 @@ class Rows:
         self._queue = Keyspace(table, Space.SCHEDULED_BY_TIME)
         self._of_account = Keyspace(table, Space.SCHEDULED_BY_ACCOUNT)
         self._in_room = Keyspace(table, Space.SCHEDULED_IN_ROOM)
+        self._for_room = Keyspace(table, Space.ROOM_REMINDERS)
+        self._by_clock = Keyspace(table, Space.REPEATING_BY_CLOCK)
 
     def get(self, id: int) -> Item | None:
         row = self._items.get(id)
@@ -87,11 +101,23 @@ class Rows:
     def messages_for(self, key: bytes) -> Iterator[Item]:
         return self._each(self._in_room.scan(key, 0))
 
+    def reminders_for(self, key: bytes) -> list[Item]:
+        """The room's reminders that have not failed, in order of ID."""
+        return list(self._each(self._for_room.scan(key)))
+
+    def counted_after(self, time_ms: int) -> Iterator[Item]:
+        """The repeating reminders whose next time was counted from a later time than this."""
+        return self._each(self._by_clock.scan(start=(time_ms + 1,)))
+
     def reminder_of(self, account: int, key: bytes, saved_id: int) -> Item | None:
         return next(self._each(self._in_room.scan(key, saved_id, account)), None)
 
     def put(self, item: Item) -> None:
-        self._items.put((item.id,), item[1:])
+        self._items.put((item.id,), item[1:] if any(item[_OLD_FIELDS:]) else item[1:_OLD_FIELDS])
+        if item.for_room and not item.failure:
+            self._for_room.put((item.key, item.id))
+        if item.repeats:
+            self._by_clock.put((item.counted_ms, item.id))
         self._of_account.put((item.account, item.id))
         if item.key:
             self._in_room.put((item.key, item.saved_id, item.account, item.id))
@@ -101,6 +127,10 @@ class Rows:
     def remove(self, item: Item) -> None:
         """Its content stays."""
         self._items.remove(item.id)
+        if item.for_room and not item.failure:
+            self._for_room.remove(item.key, item.id)
+        if item.repeats:
+            self._by_clock.remove(item.counted_ms, item.id)
         self._of_account.remove(item.account, item.id)
         self._in_room.remove(item.key, item.saved_id, item.account, item.id)
         if not item.is_told:

@@ -1,10 +1,11 @@
-"""Each account's scheduled messages and reminders. Only that account learns of them.
+"""Each account's scheduled messages and reminders. Others learn only of the reminders for their rooms.
 
 The leader posts what is due (`server/timer/`). That post names its item in the field `Scheduled`, and applying the
 post removes the item, so no crash can come between the two. An item that is due (`clock.py`) refuses changes,
-because its post may be on its way.
+because its post may be on its way. A repeating reminder is not removed, but moves to the time that the leader has
+planned before the post.
 
-The limit below is not a setting: nodes with different values would diverge.
+The limits below are not settings: nodes with different values would diverge.
 """
 
 from __future__ import annotations
@@ -47,7 +48,9 @@ from raftchat.chat.schedule.commands import (
     Change,
     Content,
     Fail,
+    Plan,
     ScheduleAct,
+    Stop,
 )
 from raftchat.chat.schedule.rows import Item, Rows
 from raftchat.chat.values import Digest, Natural, Positive
@@ -59,6 +62,8 @@ if TYPE_CHECKING:
 
 OWN_MAX = 10_000
 """Scheduled messages and reminders of one account."""
+FOR_ROOM_MAX = 100
+"""Reminders for one room."""
 ROOM_GONE = ("room_not_found", "room_became_public")
 """After these failures, the room's name means other readers than those for whom the message was written."""
 
@@ -106,11 +111,16 @@ class Schedule(TablePart):
             if item and not item.is_reminder and item.changed_at == given.changed_at:
                 self._fail(item, given.code, is_told=given.told and state.level >= TOLD_LEVEL)
             return None
-        assert isinstance(given, Add | Change | Cancel)
+        if isinstance(given, Plan):
+            self._plan(entry, given)
+            return None
+        assert isinstance(given, Add | Change | Cancel | Stop)
         if given.by not in state.accounts.by_id or state.accounts.session_ended(given.session, entry.time_ms):
             return "token_invalid"
         if isinstance(given, Add):
             return self._add(state, entry, given)
+        if isinstance(given, Stop):
+            return self._stop(state, entry.key, given)
         if (item := self.rows.get(given.id)) is None or item.account != given.by:
             return "scheduled_not_found"
         if item.at_ms <= now_ms and not item.failure:
@@ -129,7 +139,13 @@ class Schedule(TablePart):
             self._remove(state, earlier)
         if self._counts[given.by] >= OWN_MAX:
             return "too_many_scheduled"
-        self._store(state, Item(entry.index, given.by, given.at_ms, entry.key, given.saved_id), given.content)
+        item = Item(entry.index, given.by, given.at_ms, entry.key, given.saved_id, counted_ms=given.counted_ms)
+        item = item._replace(
+            for_room=int(given.for_room and not item.is_reminder), repeats=int(bool(given.content.repeat))
+        )
+        if self._lacks_place(item, item.key):
+            return "too_many_reminders"
+        self._store(state, item, given.content)
         for digest in given.content.file_sizes():
             state.files.end_upload(digest, given.by)
         return None
@@ -139,13 +155,37 @@ class Schedule(TablePart):
         if at_ms <= now_ms and given.at_ms != NOW:
             return "time_in_past"
         content, key = self.rows.content(item.id), item.key
+        if self._lacks_place(item, entry.key or key):
+            return "too_many_reminders"
+        repeat = None if given.once else given.repeat or content.repeat
         if given.message not in (None, content.message):  # As in an edit, a new text replaces the layout too.
             content = replace(content, message=given.message or "", layout=[], fallback=False, source="")
         if entry.key and not item.is_reminder:
             content, key = replace(content, reply_to=0, thread_only=False), entry.key
-        self.rows.put_content(item.id, content)
-        self._replace(item, Item(item.id, item.account, max(at_ms, now_ms), key, item.saved_id, entry.index))
+        self.rows.put_content(item.id, replace(content, repeat=repeat))
+        new = Item(item.id, item.account, max(at_ms, now_ms), key, item.saved_id, entry.index, for_room=item.for_room)
+        if repeat:
+            new = new._replace(repeats=1, counted_ms=item.counted_ms if given.at_ms is None else given.counted_ms)
+        self._replace(item, new)
         return None
+
+    def _lacks_place(self, item: Item, key: bytes) -> bool:
+        """Whether it is a reminder for a room, and that room has too many others."""
+        return bool(item.for_room) and sum(each.id != item.id for each in self.rows.reminders_for(key)) >= FOR_ROOM_MAX
+
+    def _stop(self, state: ChatState, key: bytes, given: Stop) -> str | None:
+        item = self.rows.get(given.id)
+        if not (item and item.for_room and item.key == key and state.may_read(given.by, key)):
+            return "scheduled_not_found"
+        if not item.failure:
+            self._replace(item, item._replace(failure=b"stopped", stopped_by=given.by))
+        return None
+
+    def _plan(self, entry: Entry, given: Plan) -> None:
+        item = self.rows.get(given.id)
+        if item and item.repeats and item.changed_at == given.changed_at:
+            planned = item._replace(next_ms=given.next_ms, counted_ms=given.counted_ms)
+            self._replace(item, _moved_on(planned, entry) if given.skips else planned)
 
     def _fail(self, item: Item, code: str, *, is_told: bool = False) -> None:
         """The first failure stays, but that the room is gone matters more: the message must never go there."""
@@ -192,7 +232,10 @@ class Schedule(TablePart):
             return
         writer = state.accounts.by_id[item.account].name
         if item.is_reminder or orjson.loads(b"{%b}" % post.entry.value).get("User") == writer:
-            self._remove(state, item)
+            if not item.repeats:
+                self._remove(state, item)
+            elif item.next_ms:
+                self._replace(item, _moved_on(item, post.entry))
         elif item.failure:
             self._replace(item, item._replace(is_told=1))
 
@@ -273,12 +316,21 @@ class Schedule(TablePart):
             self._keep_files(state, id, account, sizes)
 
 
+def _moved_on(item: Item, entry: Entry) -> Item:
+    """A repeating reminder at its planned time.
+
+    `changed_at` gives its next post a new idempotency key. The notice of a failure must keep its key.
+    """
+    return item._replace(at_ms=item.next_ms, next_ms=0, changed_at=item.changed_at if item.failure else entry.index)
+
+
 def described(item: Item, content: Content) -> dict[str, Any]:
     """As it is served and exported, without what is empty."""
     optional = {"RoomName": item.key.decode(), "SavedID": item.saved_id, "Error": item.failure.decode()}
+    optional["ForRoom"] = bool(item.for_room)
     return {
         "ID": item.id,
-        "Kind": "reminder" if item.is_reminder else "message",
+        "Kind": "reminder" if item.is_reminder or item.for_room else "message",
         "At": rfc3339(item.at_ms).decode(),
         "Message": "",
         **msgspec.to_builtins(content),

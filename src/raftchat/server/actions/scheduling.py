@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, NamedTuple
 
 import msgspec
 import orjson
@@ -12,8 +12,10 @@ from raftchat.chat.files.attachments import sizes_of
 from raftchat.chat.links.preview import if_linked
 from raftchat.chat.messages.message import checked_text
 from raftchat.chat.schedule.commands import LEVEL, Add, Cancel, Change, Content
+from raftchat.chat.schedule.repeat import LEVEL as REPEAT_LEVEL
+from raftchat.chat.schedule.repeat import Repeat
 from raftchat.chat.schedule.rows import Item
-from raftchat.chat.schedule.schedule import OWN_MAX, ROOM_GONE
+from raftchat.chat.schedule.schedule import FOR_ROOM_MAX, OWN_MAX, ROOM_GONE
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import require_current
 from raftchat.server.access.rights import auth_open, require_all_rooms, require_room
@@ -26,10 +28,29 @@ from raftchat.server.http.problems import Kind, Problem, declare, refused_body
 from raftchat.server.services.services import Services
 
 NOTE_MAX_CHARACTERS = 4000
+_ROOM_HEADING = "⏰ **Reminder** that I set for this room\n"
+_DAY_MS = 86_400_000
 
 declare("scheduled_not_found", Kind(404, False, "It is not scheduled: it was sent or deleted, or is not yours."))
 declare("scheduled_due", Kind(409, False, "Its time has come, and it is being sent."))
 declare("too_many_scheduled", Kind(409, False, f"This account has {OWN_MAX:,} scheduled messages and reminders."))
+declare("too_many_reminders", Kind(409, False, f"This room has {FOR_ROOM_MAX} reminders. Stop one of them first."))
+
+
+class When(NamedTuple):
+    """When something is posted next, and how it repeats."""
+
+    at_ms: int
+    repeat: Repeat | None = None
+    counted_ms: int = 0
+    """As in `Item`."""
+
+
+def first_time(services: Services, repeat: Repeat, from_ms: int = 0) -> When:
+    """The rule's first time that lies ahead, and not before `from_ms`."""
+    now_ms = max(services.replica.due_time_ms, services.time_ms())
+    # Only the day, because a request that is repeated with its idempotency key must make the same command.
+    return When(repeat.next_ms(max(now_ms, from_ms - 1)), repeat, now_ms - now_ms % _DAY_MS)
 
 
 async def schedule_message(
@@ -59,12 +80,25 @@ async def schedule_post(
     return await commit_keyed(services, session, Add(session.account.id, at_ms, content).command(room), key)
 
 
-async def remind_of_note(services: Services, writer: Writer, text: str, at_ms: int, key: bytes | None) -> int:
+async def remind_of_note(services: Services, writer: Writer, text: str, when: When, key: bytes | None) -> int:
     """Returns the reminder's ID. Raises Problem."""
     require_all_rooms(session := logged_in(writer))
     require_reminders(services)
-    command = Add(session.account.id, at_ms, Content(_checked_note(services, text))).command()
-    return await commit_keyed(services, session, command, key)
+    content = Content(_checked_note(services, text), repeat=when.repeat)
+    add = Add(session.account.id, when.at_ms, content, counted_ms=when.counted_ms)
+    return await commit_keyed(services, session, add.command(), key)
+
+
+async def remind_room(services: Services, writer: Writer, room: bytes, text: str, when: When, key: bytes | None) -> int:
+    """Check a room's reminder as if it were posted now, and keep it. Returns its ID. Raises Problem.
+
+    It is posted in its writer's name. The cluster's own account must not lend its trust to anybody's links.
+    """
+    session, content = logged_in(writer), Content(_checked_note(services, text), repeat=when.repeat)
+    await services.require_level(REPEAT_LEVEL)
+    await posting.prepare(services, writer, room, {"Message": _ROOM_HEADING + content.message})
+    add = Add(session.account.id, when.at_ms, content, for_room=True, counted_ms=when.counted_ms)
+    return await commit_keyed(services, session, add.command(room), key)
 
 
 def require_reminders(services: Services) -> None:
@@ -85,16 +119,20 @@ async def remind_of_saved(services: Services, writer: Writer, room: bytes, messa
 
 
 async def change(
-    services: Services, writer: Writer, id: int, at_ms: int | None, text: str | None, room: bytes | None
+    services: Services, writer: Writer, id: int, when: When | None, text: str | None, room: bytes | None, *, once: bool
 ) -> None:
-    """None leaves a value as it is. Raises Problem."""
+    """None leaves a value as it is. With `once`, a reminder no longer repeats. Raises Problem."""
     session, item = logged_in(writer), await _own_item(services, writer, id)
-    if item.is_reminder:
-        if room is not None:
-            raise Problem("room_invalid", "A reminder is not posted to a room.", kind="invalid_body")
-        text = None if text is None else _checked_note(services, text)
-    else:
-        content = services.replica.state.schedule.rows.content(id)
+    content = services.replica.state.schedule.rows.content(id)
+    if when and when.repeat and item.key and not item.for_room:
+        raise Problem("repeat_invalid", "Only the reminder of a note, or one for a room, can repeat.")
+    if item.failure and content.repeat and not (when or once):
+        when = first_time(services, content.repeat, item.at_ms)
+    if item.is_reminder and room is not None:
+        raise Problem("room_invalid", "A reminder to yourself is not posted to a room.", kind="invalid_body")
+    if text is not None and (item.is_reminder or item.for_room):
+        text = _checked_note(services, text)
+    if not item.is_reminder:
         content = content if text is None else msgspec.structs.replace(content, message=text)
         if room is not None:
             require_room(session, room)
@@ -103,8 +141,11 @@ async def change(
             raise Problem(
                 "room_not_found", "The room that this was written for is gone or public. Choose a room for it."
             )
-        text = orjson.loads(b"{%b}" % post_value_of(services, item._replace(key=room or item.key), content))["Message"]
-    await commit_account_change(services, session, Change(item.account, id, at_ms, text).command(room or b""))
+        value = post_value_of(services, item._replace(key=room or item.key), content)
+        text = text if item.for_room else orjson.loads(b"{%b}" % value)["Message"]
+    at_ms, repeat, counted_ms = when or (None, None, 0)
+    given = Change(item.account, id, at_ms, text, repeat, once and bool(item.repeats), counted_ms)
+    await commit_account_change(services, session, given.command(room or b""))
 
 
 async def cancel(services: Services, writer: Writer, id: int) -> None:
@@ -123,6 +164,8 @@ def post_value_of(services: Services, item: Item, content: Content) -> bytes:
     account = services.replica.state.accounts.by_id[item.account]
     if account.disabled:
         raise Problem("account_disabled")
+    if item.for_room:
+        content = Content(_ROOM_HEADING + content.message)
     if content.reply_to and not thread_of(services, item.key, content.reply_to):
         # As an ordinary message, it would reach people for whom it was not meant.
         raise Problem("message_not_found", "The message that this replies to is gone.")

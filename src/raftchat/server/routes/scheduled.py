@@ -31,6 +31,7 @@ from raftchat.server.http.shape import Rule, Shape, given, parse, schema_of
 from raftchat.server.http.times import FUTURE, FutureTime
 from raftchat.server.routes.message_fields import posted_schemas, served_schemas
 from raftchat.server.routes.new_message import text_shape
+from raftchat.server.routes.reminder_times import REPEAT, NewReminder, RepeatShape, read_when
 from raftchat.server.routes.request import own_session, own_time_ms, query_of, settle_read
 from raftchat.server.services.services import Services
 from raftchat.server.views.scheduled import LATE_MAX_HOURS, reason_of
@@ -47,15 +48,13 @@ class Destination(Shape):
     at: FutureTime
 
 
-class NewReminder(Shape):
-    message: Annotated[str, Rule(schema={"minLength": 1, "maxLength": scheduling.NOTE_MAX_CHARACTERS})]
-    at: FutureTime
-
-
 class ScheduledChange(Shape):
     message: str | UnsetType = UNSET
     at: Annotated[str | UnsetType | None, Rule(f"{FUTURE} null: now.")] = UNSET
     room_name: Annotated[_RoomName | UnsetType, Rule("With it, the message is no reply any more.")] = UNSET
+    repeat: Annotated[dict[str, Any] | UnsetType | None, REPEAT, Rule("In place of `At`. null: only once more.")] = (
+        UNSET
+    )
 
 
 def _room(services: Services, name: str) -> bytes:
@@ -65,7 +64,7 @@ def _room(services: Services, name: str) -> bytes:
         raise refused_name(refused) from None
 
 
-def _id_in(request: Request) -> int:
+def id_in(request: Request) -> int:
     if (id := whole_number(request.path_params["id"])) is None:
         raise Problem("invalid_path", "The ID must be a whole number.")
     return id
@@ -73,7 +72,7 @@ def _id_in(request: Request) -> int:
 
 def _shown(services: Services, item: Item) -> dict[str, Any]:
     shown = described(item, services.replica.state.schedule.rows.content(item.id))
-    return shown | {"ErrorDetail": reason_of(item)} if item.failure else shown
+    return shown | {"ErrorDetail": reason_of(services.replica.state, item)} if item.failure else shown
 
 
 @api.Route(
@@ -115,8 +114,8 @@ async def _remind(services: Services, request: Request) -> Response:
     session, writer = own_session(request), admit(services, caller_of(request.scope))
     key = idempotency_key(request.scope["headers"], services.config.key_size_max_bytes)
     new = await read_shape(request, services.config, NewReminder)
-    at_ms = await own_time_ms(services, session, "At", new.at)
-    id = await scheduling.remind_of_note(services, writer, new.message, at_ms, key)
+    when = await read_when(services, session, new.at, new.repeat)
+    id = await scheduling.remind_of_note(services, writer, new.message, when, key)
     return json_response(services, {"ID": id}, status=201)
 
 
@@ -156,16 +155,22 @@ async def _list(services: Services, request: Request) -> Response:
     "Change a scheduled message or a reminder",
     answers=api.COMMITTED,
     errors=(*_ERRORS, 404),
-    description="Fields that are left out keep their values. A message that has failed is tried again.",
+    description=(
+        "Fields that are left out keep their values. A message that has failed is tried again, and a repeating reminder"
+        " goes on. Of such a reminder, `At` moves only the next time."
+    ),
     parameters=[_ID],
     body=api.json_body(ScheduledChange),
 )
 async def _change(services: Services, request: Request) -> Response:
     session, writer = own_session(request), admit(services, caller_of(request.scope))
-    id, new = _id_in(request), await read_shape(request, services.config, ScheduledChange)
+    id, new = id_in(request), await read_shape(request, services.config, ScheduledChange)
     room = None if new.room_name is UNSET else _room(services, new.room_name)
-    at_ms = None if new.at is UNSET else NOW if new.at is None else await own_time_ms(services, session, "At", new.at)
-    await scheduling.change(services, writer, id, at_ms, given(new.message), room)
+    if isinstance(new.at, str) or isinstance(new.repeat, dict):
+        when = await read_when(services, session, new.at, new.repeat)
+    else:
+        when = None if new.at is UNSET else scheduling.When(NOW)
+    await scheduling.change(services, writer, id, when, given(new.message), room, once=new.repeat is None)
     return no_content(services)
 
 
@@ -180,7 +185,7 @@ async def _change(services: Services, request: Request) -> Response:
 )
 async def _cancel(services: Services, request: Request) -> Response:
     own_session(request)
-    await scheduling.cancel(services, admit(services, caller_of(request.scope)), _id_in(request))
+    await scheduling.cancel(services, admit(services, caller_of(request.scope)), id_in(request))
     return no_content(services)
 
 
@@ -194,6 +199,8 @@ def _schemas(config: Config) -> Json:
             {"ID": api.ID, "Kind": {"enum": ["message", "reminder"]}, "At": api.TIME, "Message": text},
             RoomName=text | {"description": "Where the message goes, or where the saved message is."},
             SavedID=api.ID | {"description": "The saved message that it reminds of."},
+            ForRoom={"type": "boolean", "description": "It is a reminder that is posted to `RoomName`."},
+            Repeat=api.ref(RepeatShape),
             ReplyTo=api.ID | {"description": "The message that it will answer."},
             ThreadOnly={"type": "boolean"},
             Files=api.array("File"),

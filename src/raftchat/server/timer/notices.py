@@ -22,8 +22,11 @@ def notice_of(services: Services, item: Item) -> Notice:
     state, members = services.replica.state, {"Scheduled": item.id}
     if item.failure:
         advice = "It waits under Later › Scheduled, where you can change or delete it."
-        return Notice(f"**Not sent:** your message for {_place(state, item)}. {reason_of(item)} {advice}", members)
+        what = "**Stopped:** your reminder" if item.for_room else "**Not sent:** your message"
+        return Notice(f"{what} for {_place(state, item)}. {reason_of(state, item, as_text)} {advice}", members)
     note = state.schedule.rows.content(item.id).message
+    if item.repeats:
+        return Notice(f"⏰ **Reminder** (repeats until you delete it under Later › Scheduled)\n{note}", members)
     if not item.saved_id:
         return Notice(f"⏰ **Reminder**\n{note}", members)
     is_saved = state.saved.has(item.account, item.key, item.saved_id) and state.may_read(item.account, item.key)

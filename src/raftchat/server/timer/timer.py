@@ -16,7 +16,7 @@ from raftchat._log import LogError
 from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.messages.message import encode_post
 from raftchat.chat.schedule.clock import LIMIT_LEVEL, Tick
-from raftchat.chat.schedule.commands import Fail
+from raftchat.chat.schedule.commands import Fail, Plan
 from raftchat.chat.schedule.rows import Item
 from raftchat.ipc.outcome import Failure
 from raftchat.server.access.commits import commit_change, outcome_of
@@ -36,6 +36,10 @@ _LOOK_S = 1.0
 _BATCH = 100
 _LIMIT_AGE_MAX_MS = 3_600_000
 """While the log's time is ahead, a `Tick` renews the true time this often. "Send now" takes its time from there."""
+_CLOCK_ERROR_MAX_MS = 86_400_000
+"""A clock that was less ahead has made a repeating reminder come early, but has cost it no day."""
+_ZONE_ERROR_MAX_MS = 3 * 3_600_000
+"""How much later the same local time may be by this node's time zone data than by those of the node that counted it."""
 
 
 class Timer:
@@ -80,10 +84,18 @@ class Timer:
         services, state = self._services, self._services.replica.state
         return bool(state.clock) or state.applied_time_ms > services.time_ms() + services.config.clock_leap_max_ms
 
+    def _has_work(self) -> bool:
+        return self._wait_s() <= 0 or self._may_be_ahead() or bool(self._miscounted(int(self._now_ms())))
+
+    def _miscounted(self, now_ms: int) -> list[Item]:
+        """Repeating reminders whose next time was counted by a clock that was ahead."""
+        found = self._services.replica.state.schedule.rows.counted_after(now_ms + _CLOCK_ERROR_MAX_MS)
+        return list(islice((item for item in found if item.id not in self._postponed), _BATCH))
+
     async def serve(self) -> None:
         """All that is due. Raises the first failure of a batch, once its other items are served."""
         services = self._services
-        while self._leads and (self._wait_s() <= 0 or self._may_be_ahead()) and await services.keeps_up():
+        while self._leads and self._has_work() and await services.keeps_up():
             state, time = services.replica.state, await trusted_time(services)
             if time.doubts(min(state.schedule.rows.next_time_ms, state.status_ends.next_ms)):
                 return
@@ -91,11 +103,14 @@ class Timer:
             limit_ms = now_ms if time.is_log_ahead and state.level >= LIMIT_LEVEL else 0
             if self._needs_tick(now_ms, limit_ms):
                 await commit_change(services, Tick(limit_ms).command())
+            for item in self._miscounted(now_ms):
+                with self._postponed.on_error(item.id):
+                    await self._plan(item, now_ms, now_ms, skips=True)
             due_ms = state.clock.due_ms(state.applied_time_ms)
             if time.is_log_ahead:
                 due_ms = min(due_ms, now_ms)
             due = self._due(due_ms)
-            served = (self._serve(item, due_ms) for item in due)
+            served = (self._repeat(item, now_ms) if item.repeats else self._serve(item, due_ms) for item in due)
             for failure in filter(None, await asyncio.gather(*served, return_exceptions=True)):
                 raise failure
             if not any(state.schedule.rows.get(item.id) != item for item in due):
@@ -114,6 +129,22 @@ class Timer:
         due = self._services.replica.state.schedule.rows.due(time_ms)
         return list(islice((item for item in due if item.id not in self._postponed), _BATCH))
 
+    async def _plan(self, item: Item, after_ms: int, now_ms: int, *, skips: bool) -> Item:
+        """Commit a repeating reminder's first time after `after_ms`. Returns the item with that plan."""
+        if self._waits(item) and (repeat := self._services.replica.state.schedule.rows.content(item.id).repeat):
+            item = item._replace(next_ms=repeat.next_ms(after_ms), counted_ms=now_ms)
+            await commit_change(self._services, Plan(item.id, item.changed_at, item.next_ms, now_ms, skips).command())
+        return item
+
+    async def _repeat(self, item: Item, now_ms: int) -> None:
+        """Plan a reminder's next time, and post it. That time is counted from now, so all missed ones make one post."""
+        with self._postponed.on_error(item.id):
+            if self._waits(item) and not item.failure and item.next_ms <= now_ms:
+                after_ms = max(now_ms, item.at_ms + (_ZONE_ERROR_MAX_MS if item.counted_ms else 0))
+                has_no_reader = item.is_reminder and self._services.replica.state.accounts.by_id[item.account].disabled
+                item = await self._plan(item, after_ms, now_ms, skips=has_no_reader)
+            await self._serve(item, now_ms)
+
     async def _serve(self, item: Item, now_ms: int) -> None:
         if not self._waits(item):
             return
@@ -129,9 +160,9 @@ class Timer:
     async def _post_message(self, item: Item, now_ms: int) -> str:
         """Returns the code of a final refusal, if there is one. Nothing waits before the post, so order is kept."""
         state = self._services.replica.state
-        if item.at_ms < state.schedule.restored_ms:
+        if item.at_ms < state.schedule.restored_ms and not item.repeats:
             return "restored"
-        if item.at_ms + LATE_MAX_HOURS * 3_600_000 < now_ms:
+        if item.at_ms + LATE_MAX_HOURS * 3_600_000 < now_ms and not item.repeats:
             return "too_late"
         try:
             await self._post(item, item.key, post_value_of(self._services, item, state.schedule.rows.content(item.id)))

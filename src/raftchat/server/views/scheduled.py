@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
 from raftchat.chat.schedule.rows import Item
+from raftchat.chat.state import ChatState
 from raftchat.server.http.problems import KINDS
 
 LATE_MAX_HOURS = 24
@@ -16,11 +19,14 @@ _REASONS = {
     "room_in_trash": "That room was deleted.",
     "room_not_found": "That room was deleted.",
     "room_private": "That room is private, and you are not in it.",
+    "stopped": "Somebody in that room stopped it.",
     "too_late": f"The chat was down for more than {LATE_MAX_HOURS} hours after its time.",
 }
 
 
-def reason_of(item: Item) -> str:
-    """Why a message could not be posted."""
+def reason_of(state: ChatState, item: Item, escaped: Callable[[str], str] = str) -> str:
+    """Why a message could not be posted. A name in it goes through `escaped`."""
     code = item.failure.decode()
+    if code == "stopped" and (account := state.accounts.by_id.get(item.stopped_by)):
+        return f"It was stopped by {escaped(account.name)}."
     return _REASONS.get(code) or (KINDS[code].meaning if code in KINDS else f"The chat refused it ({code}).")

@@ -65,7 +65,7 @@ async def _list(call: Call) -> Json:
     def is_wanted(item: Item) -> bool:
         is_in_time = oldest_ms <= item.at_ms <= (latest_ms or item.at_ms)
         is_own = scheduling.may_see(call.session.rooms, item) and room in (None, item.key)
-        return is_in_time and is_own and not (item.is_reminder or item.failure)
+        return is_in_time and is_own and not (item.is_reminder or item.for_room or item.failure)
 
     items = list(islice(filter(is_wanted, state.schedule.rows.of_account(call.session.account.id, after)), limit + 1))
     shown = [

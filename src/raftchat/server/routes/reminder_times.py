@@ -1,0 +1,88 @@
+"""Reads from a request's body when a reminder comes: once `At` a time, or by the rule `Repeat`."""
+
+from __future__ import annotations
+
+import re
+from typing import Annotated, Any
+
+from msgspec import UNSET, Meta, UnsetType
+
+from raftchat.chat.accounts.accounts import Session
+from raftchat.chat.accounts.profile_texts import fitted_time_zone
+from raftchat.chat.attention.quiet import DAYS, TIME_OF_DAY
+from raftchat.chat.schedule.repeat import LEVEL, Every, Repeat, Weekday
+from raftchat.server.actions.scheduling import NOTE_MAX_CHARACTERS, When, first_time
+from raftchat.server.http.problems import Kind, Problem, declare
+from raftchat.server.http.shape import Rule, Shape, missing, parse, schema_of
+from raftchat.server.http.times import FUTURE, time_ms_of
+from raftchat.server.routes.request import own_time_ms
+from raftchat.server.services.services import Services
+
+declare("repeat_invalid", Kind(422, False, "`Repeat` is malformed, or this item cannot repeat."))
+
+
+class RepeatShape(Shape):
+    every: Every
+    time: Annotated[
+        str,
+        Rule(
+            "Such as `09:00`. An hour that daylight saving skips counts as the next, and one that it repeats as the"
+            " first.",
+            schema={"pattern": f"^{TIME_OF_DAY}$"},
+        ),
+    ]
+    time_zone: Annotated[str | UnsetType, Rule("Such as `Europe/Berlin`. Without it, the account's of today.")] = UNSET
+    days: Annotated[Annotated[list[Weekday], Meta(max_length=len(DAYS))] | UnsetType, Rule("For `week`.")] = UNSET
+    day: Annotated[
+        Annotated[int, Meta(ge=1, le=31)] | UnsetType, Rule("For `month`. A shorter month takes its last day.")
+    ] = UNSET
+
+
+class NewRepeat(RepeatShape):
+    from_: Annotated[str | UnsetType, Rule("It does not come before this date and time.")] = UNSET
+
+
+# `read_when` parses it, so that a refusal can name the member inside.
+REPEAT = Rule(
+    "In place of `At`: it comes again and again. Of times that the cluster has missed, it makes up for one.",
+    schema=lambda config: {name: schema_of(config, NewRepeat)[name] for name in ("required", "properties")},
+    code="repeat_invalid",
+)
+
+
+class NewReminder(Shape):
+    message: Annotated[str, Rule(schema={"minLength": 1, "maxLength": NOTE_MAX_CHARACTERS})]
+    at: Annotated[str | UnsetType, Rule(f"Needed without `Repeat`. {FUTURE}")] = UNSET
+    repeat: Annotated[dict[str, Any] | UnsetType | None, REPEAT] = UNSET
+
+
+async def read_when(
+    services: Services, session: Session, at: str | UnsetType | None, repeat: dict[str, Any] | UnsetType | None
+) -> When:
+    """The time that exactly one of a body's `At` and `Repeat` gives. Raises Problem."""
+    if not isinstance(repeat, dict):
+        if not isinstance(at, str):
+            raise missing("At", {})
+        return When(await own_time_ms(services, session, "At", at))
+    if at is not UNSET:
+        raise Problem("repeat_invalid", "Give either At or Repeat. For a later start, Repeat has From.")
+    try:
+        new = parse(NewRepeat, repeat, services.config)
+    except Problem as problem:
+        raise Problem("repeat_invalid", f"In Repeat: {problem.detail}") from None
+    await services.wait_current()
+    await services.require_level(LEVEL)
+    rule = _checked(new, new.time_zone or services.replica.state.profiles.of(session.account.id).time_zone)
+    from_ms = 0 if new.from_ is UNSET else time_ms_of("From", new.from_, rule.time_zone, services.time_ms())
+    return first_time(services, rule, from_ms)
+
+
+def _checked(new: NewRepeat, time_zone: str) -> Repeat:
+    try:
+        if not re.fullmatch(TIME_OF_DAY, new.time):
+            raise ValueError("Time must be a time of day such as 09:00")
+        if not (time_zone := fitted_time_zone(time_zone)):
+            raise ValueError("TimeZone must be the name of an IANA time zone, such as Europe/Berlin")
+        return Repeat(new.every, new.time, time_zone, tuple(sorted(set(new.days or ()), key=DAYS.index)), new.day or 0)
+    except ValueError as error:
+        raise Problem("repeat_invalid", f"In Repeat: {error}.") from None
