@@ -113,6 +113,7 @@ export type Answers = {
     "rooms/{}/messages/{}/reactions/{}": null;
     "rooms/{}/people/{}": null;
     "rooms/{}/pins/{}": null;
+    "rooms/{}/reminders/{}": null;
     "rooms/{}/retention": DryRun | null;
     "team/bots/{}": null;
     "team/emoji/{}": null;
@@ -169,6 +170,7 @@ export type Answers = {
     "rooms/{}/messages/{}": Message;
     "rooms/{}/people": RoomPeople;
     "rooms/{}/pins": Message[];
+    "rooms/{}/reminders": RoomReminder[];
     "rooms/{}/retention": RoomRetention;
     "rooms/{}/settings": RoomSettings;
     "rooms/{}/topic": Topic;
@@ -259,6 +261,9 @@ export type Answers = {
     "rooms/{}/hooks": Hook;
     "rooms/{}/hooks/{}/retry": null;
     "rooms/{}/messages/{}/clicks": null;
+    "rooms/{}/reminders": {
+      ID: number;
+    };
     "rooms/{}/restore": null;
     "rooms/{}/trash": null;
     "rooms/{}/typing": null;
@@ -1322,6 +1327,14 @@ export type RemovedFrame = {
   Removed: boolean;
 };
 
+export type Repeat = {
+  Every: "day" | "month" | "week";
+  Time: string;
+  TimeZone?: string;
+  Days?: ("friday" | "monday" | "saturday" | "sunday" | "thursday" | "tuesday" | "wednesday")[];
+  Day?: number;
+};
+
 export type ResetFacts = {
   User: string;
   DisplayName: string;
@@ -1406,6 +1419,14 @@ export type RoomPrivacy = {
   Role?: "member" | "owner";
 };
 
+export type RoomReminder = {
+  ID: number;
+  User: string;
+  At: string;
+  Message: string;
+  Repeat?: Repeat;
+};
+
 export type RoomRetention = {
   MaxAge: number | null;
   MaxMessages: number | null;
@@ -1456,6 +1477,8 @@ export type Scheduled = {
   Message: string;
   RoomName?: string;
   SavedID?: number;
+  ForRoom?: boolean;
+  Repeat?: Repeat;
   ReplyTo?: number;
   ThreadOnly?: boolean;
   Files?: File[];

@@ -233,7 +233,7 @@ def test_a_reset_of_the_password_holds_back_what_a_thief_has_scheduled(desk):
     desk.team.commit(accounts.set_password(desk.team.account("yan"), "new", if_password=None, by=ADMIN))
     desk.at_second(60)
     assert desk.team.texts(room="hall") == ["first"]
-    assert desk.state.schedule.rows.get(id)[-2:] == (b"account_reset", 1)
+    assert desk.state.schedule.rows.get(id)[6:8] == (b"account_reset", 1)
 
 
 def test_a_failed_message_can_be_changed_while_its_notice_is_on_the_way(desk):
@@ -278,7 +278,7 @@ def test_a_disabled_account_posts_nothing_and_a_deleted_one_leaves_nothing(desk)
     desk.team.commit(accounts.disable(yan, ADMIN))
     desk.at_second(60)
     assert desk.team.texts(room="hall") == ["first"]
-    assert desk.state.schedule.rows.get(id)[-2:] == (b"account_disabled", 1)
+    assert desk.state.schedule.rows.get(id)[6:8] == (b"account_disabled", 1)
     desk.team.commit(accounts.delete(yan, ADMIN))
     assert (bool(desk.state.schedule), desk.state.files.kept_until_ms(digest)) == (False, 0)
 
