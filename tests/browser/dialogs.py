@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from playwright.sync_api import Locator, Page, expect
 
-from tests.support.nodes.cluster import free_port
 
 
 def press(button: Locator) -> None:
@@ -21,14 +20,6 @@ def act(page: Page, subject: str, action: str) -> None:
     """Choose an action in the menu of a user, a member or a node."""
     press(page.get_by_role("button", name=f"Actions for {subject}", exact=True))
     press(page.get_by_role("menuitem", name=action))
-
-
-def add_learner(page: Page, number: int) -> None:
-    press(page.locator("#to-add-member"))
-    page.get_by_label("Server number").fill(str(number))
-    page.get_by_label("Address").fill(f"http://127.0.0.1:{free_port()}")
-    page.get_by_label("Only keep a copy").press("Space")
-    press(page.locator("#add-member [type=submit]"))
 
 
 def settings(page: Page) -> Locator:

@@ -32,6 +32,7 @@ SETTINGS = {
     "links": "#links-allowed",
     "audit": "#audit li",
     "retention": "#retention-fields:enabled",
+    "trash": "#trash-page h2",
     "cluster": "#members li",
 }
 
@@ -51,6 +52,7 @@ def screens(page: Page, node: Node) -> Iterator[str]:
     enter(page, "hello")
     expect(page.locator(".message[data-id]")).to_have_count(1)
     open_settings(page)
+    page.click("#settings-limits")
     page.get_by_label("Storage limit: unit").select_option("KiB")
     page.get_by_label("Storage limit", exact=True).fill("0.01")
     page.click("#room-retention-try")
@@ -75,8 +77,8 @@ def screens(page: Page, node: Node) -> Iterator[str]:
     for name, shown in SETTINGS.items():
         open_page(page, name)
         yield shown
-    page.click("#to-add-member")
-    yield "#add-member"
+    page.click("#invite-server")
+    yield "#adding pre"
     open_page(page, "account")
     page.click("#to-make-token")
     yield "#make-token"

@@ -8,11 +8,12 @@ import httpx2
 import pytest
 from playwright.sync_api import Page, expect
 
+from raftchat.client import SyncClient
 from raftchat.join_token import JoinToken
-from tests.browser.dialogs import act, add_learner, answer
+from tests.browser.dialogs import act, answer
 from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import open_page, open_settings, visit
-from tests.support.nodes.cluster import Cluster, Node, command, with_limits
+from tests.support.nodes.cluster import Cluster, Node, command, free_port, with_limits
 from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
@@ -40,12 +41,8 @@ def test_members_are_shown_live_and_changed_after_a_question(new_context: NewCon
     assert three_nodes.leader() is other
     expect(rows.nth(other.id - 1)).to_contain_text("Leader")
 
-    add_learner(page, 3)
-    expect(page.get_by_label("Server number")).to_have_accessible_description(
-        "There is already a server with this number."
-    )
-    page.get_by_label("Server number").fill("4")
-    page.keyboard.press("Enter")
+    with SyncClient(other.url) as chat:
+        chat.add_node(4, f"http://127.0.0.1:{free_port()}", learner=True)
     expect(rows).to_have_count(4, timeout=15_000)
     expect(rows.nth(3)).to_contain_text("Not connected")
     expect(rows.nth(3)).to_contain_text("Non-voting")
@@ -114,6 +111,7 @@ def test_the_page_opens_with_the_verdict_and_shows_disks_and_backups(new_context
     expect(health.locator("code").first).to_have_text("systemctl restart raft-chat")
     expect(health).to_contain_text("Server 3 ")
     expect(health).not_to_contain_text(re.compile("[Nn]ode"))
+    expect(page.locator("#cluster-page")).not_to_contain_text(re.compile("docs/|by hand"))
     cluster[2].kill()
     expect(health).to_contain_text("Critical", timeout=15_000)
 
@@ -132,7 +130,7 @@ def test_a_deleted_room_leaves_open_tabs_and_is_restored(new_context, page, node
     expect(page.locator("#empty")).to_contain_text("This room does not exist")
     expect(other.locator("#log .text")).to_have_count(0)
     assert httpx2.post(f"{node.url}/rooms/old/trash").status_code == 204
-    open_page(page, "retention")
+    open_page(page, "trash")
     page.get_by_role("button", name="Restore ops").click()
     expect(page.locator("#trash-status")).to_have_text("ops is back.")
     expect(other.locator("#log .text")).to_have_text(["in ops"])

@@ -47,18 +47,19 @@ def test_settings_are_in_two_places(new_context, node):
             "Calls",
             "Link previews",
             "Retention",
+            "Deleted rooms",
             "Push services",
             "Audit log",
             "Cluster",
         ]
     )
     choose_settings(page, "Audit log")
-    expect(page.locator("#audit li").first).to_contain_text("root: ")
-    page.get_by_label("Find a record").fill("no such thing")
+    expect(page.locator("#audit li").first).to_contain_text("root created ")
+    page.get_by_label("Find a name").fill("no such thing")
     expect(page.locator("#audit li")).to_have_count(0)
     open_main_menu(page)
     page.get_by_role("menuitem", name="Log out").click()
-    for name in ("audit", "retention"):
+    for name in ("audit", "retention", "trash"):
         open_page(page, name)
         expect(page.locator(f"#{name}-barred")).to_be_visible()
         expect(links).to_have_count(0)

@@ -91,7 +91,7 @@ def test_dialogs_and_pages_open_after_a_failover_without_a_service_worker(new_co
     page.context.new_cdp_session(page).send("Network.clearBrowserCache")
     visit(page, home)
     # Each is added when its code has arrived.
-    for name in ("create", "change-password", "add-member"):
+    for name in ("create", "change-password"):
         expect(page.locator(f"#{name}-dialog")).to_be_attached()
     page.wait_for_load_state("networkidle")
     home.kill()

@@ -262,8 +262,9 @@ def test_the_audit_log_is_filtered_paged_and_downloaded(new_cluster, new_context
     page.locator("#audit-more").click()
     expect(records).to_have_count(108)
     page.get_by_label("By the account").fill("ada")
-    page.get_by_label("Find a record").fill("team 10")
+    page.get_by_label("Find a name").fill("team 10")
     expect(records).to_have_count(6)
+    expect(records.first).to_contain_text("ada named the team Team 104.")
     expect(records.first.locator("dl > div > *")).to_have_text(["Name", "Team 104"])
     with page.expect_download() as download:
         page.locator("#audit-download").click()

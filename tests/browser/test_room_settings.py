@@ -96,6 +96,7 @@ def test_an_owner_makes_a_room_private_and_open_again_and_others_see_it(
     # Owners may set limits, but not beyond the cluster's.
     cluster = httpx2.put(f"{node.url}/retention", json={"MaxAge": "30d"}, headers=headers(node, "root"))
     assert cluster.status_code == 200
+    press(dialog.get_by_role("button", name="Edit limits"))
     dialog.get_by_label("Keep messages for", exact=True).fill("60")
     press(dialog.get_by_role("button", name="Preview"))
     expect(dialog.locator("#room-retention-MaxAge-note")).to_contain_text("longer than the default")
@@ -182,6 +183,8 @@ def test_a_rooms_own_policy_is_tried_set_and_taken_away_and_the_room_removed(pag
     # A guest owns nothing, whatever else may be done from here.
     expect(dialog.locator("#settings-privacy-why")).to_have_text("This needs a login.")
     expect(dialog.get_by_role("link", name="Log in")).to_be_visible()
+    expect(dialog.get_by_role("textbox")).to_have_count(0)
+    press(dialog.get_by_role("button", name="Edit limits"))
     dialog.get_by_label("Message limit").fill("2")
     press(dialog.get_by_role("button", name="Preview"))
     expect(dialog.locator("#room-retention-goes")).to_contain_text("3 messages")

@@ -30,7 +30,7 @@ def test_administrator_takes_deleted_rooms_away_from_an_external_person(node, ne
     dialog.get_by_role("button", name="Save").click()
     expect(dialog).to_be_hidden()
 
-    open_page(page, "retention")
+    open_page(page, "trash")
     summaries = page.locator("#trash summary")
     expect(summaries).to_have_text(["Members (2)", "Members (1)", "External people and bots (1)"])
     for summary in summaries.all():

@@ -41,8 +41,10 @@ export class AddingSection {
       <p class="help">Install raft-chat on it, and run one command there. It copies all messages, and then votes.</p>
       ${this.#form.status()}
       ${made && html`
-        ${made.LocalOnly && html`<p class="help">This cluster listens only on its own machine. For another one, first
-          follow “Make the first server reachable” in docs/deploy.md.</p>`}
+        ${made.LocalOnly && html`<p class="help">This cluster listens only on its own machine. Before another one can join, run
+          <code>raft-chat service install --domain NAME --cluster http://ADDRESS:12379 --auth required</code> on this
+          server, with its name and its private address. That needs the ports 80 and 443. Then restart it, and create a
+          new command.</p>`}
         <pre>raft-chat service install --join-token ${made.Token}</pre>
         <p class="help">It works once, until ${momentText(new Date(made.ExpiresAt))}. Keep it secret: whoever uses it
           first gets all messages.</p>`}

@@ -1,12 +1,10 @@
 // The cluster, for administrators: its health and its nodes.
 
-import { FormDialog } from "../dialogs/form-dialog.js";
 import { isRefusal } from "../state/rights.js";
 import { countText, numberText, sizeText } from "../text/units.js";
 import { errorText } from "../text/words.js";
-import { checkbox, refusalView, rowMenu } from "../ui/controls.js";
+import { refusalView, rowMenu } from "../ui/controls.js";
 import { Form } from "../ui/form.js";
-import { icon } from "../ui/icons.js";
 import { html, keyed } from "../ui/render.js";
 import { AddingSection } from "./adding.js";
 import { healthView } from "./health.js";
@@ -16,14 +14,6 @@ import { serverCard } from "./servers.js";
 /** @typedef {Awaited<ReturnType<import("../app.js").Chat["status"]>>} Status */
 
 const REFRESH_MS = 2000;
-const NUMBER = { name: "node", label: "Server number", type: "number", min: 1, max: 65535, codes: /^(member|id)_/ };
-const ADDRESS = {
-  name: "url",
-  label: "Address",
-  type: "url",
-  hint: "Where the other servers reach it, such as http://10.0.0.4:42379.",
-  codes: /^url_/,
-};
 
 /** @param {import("../app.js").Chat} chat @param {number} id */
 const actions = (chat, id) => ({
@@ -112,30 +102,13 @@ export class ClusterPage {
   #timer = 0;
   #form;
   #adding;
-  #joining;
 
   /** @param {import("../app.js").App} app @param {() => void} draw */
   constructor(app, draw) {
     this.#app = app;
     this.#draw = draw;
     this.#form = new Form("cluster", draw);
-    this.#joining = new AddingSection(app, draw);
-    this.#adding = new FormDialog({
-      name: "add-member",
-      title: "Add a server",
-      yes: "Add",
-      fields: (/** @type {Form} */ form) => html`
-        <p class="help">A new server first copies all messages and files, and then starts to vote.</p>
-        ${[form.field(NUMBER), form.field(ADDRESS), checkbox("learner", "Only keep a copy, without voting")]}
-      `,
-      send: (/** @type {Record<string, string>} */ { node, url, learner }) =>
-        app.chat.addNode({ id: Number(node), url: url.trim(), learner: Boolean(learner) }),
-      done: (/** @type {Record<string, string>} */ { node }) => {
-        this.#form.setStatus(`Server ${node} was added. Start it with --join.`);
-        this.#refresh();
-      },
-      failed: (/** @type {unknown} */ problem) => this.#form.fail(problem),
-    });
+    this.#adding = new AddingSection(app, draw);
   }
 
   enter() {
@@ -146,8 +119,7 @@ export class ClusterPage {
     clearTimeout(this.#timer);
     this.#turn += 1;
     this.#found = {};
-    this.#adding.discard();
-    this.#joining.reset();
+    this.#adding.reset();
     this.#form.reset();
   }
 
@@ -213,20 +185,14 @@ export class ClusterPage {
       ${this.#found.health && healthView(this.#found.health)}
       ${factsView(status)}
       <section>
-        <div class="section-head">
-          <div>
-            <h2>Servers</h2>
-            <p class="help">Each has a full copy. More than half of those that vote must be up. Commands and logs call them nodes.</p>
-          </div>
-          <button id="to-add-member" type="button" aria-haspopup="dialog"
-            @click=${() => this.#adding.show()}>${icon("plus")}Add by hand</button>
-        </div>
+        <h2>Servers</h2>
+        <p class="help">Each has a full copy. More than half of those that vote must be up. Commands and logs call them nodes.</p>
         ${this.#form.status()}
         <ul class="servers" id="members" aria-label="Servers">
           ${keyed(status.Members, (/** @type {Member} */ { ID }) => ID, (/** @type {Member} */ node) => this.#row(node, status))}
         </ul>
       </section>
-      ${this.#found.health && this.#joining.view()}
+      ${this.#found.health && this.#adding.view()}
     </div>`;
   }
 }

@@ -25,6 +25,7 @@ export class RoomSettings {
   #forms = new Map(); // room → Form: a request goes on when the dialog closes
   #turn = 0;
   #timer = 0;
+  #showsLimits = false;
   #draw = () => this.dialog.draw();
 
   constructor(app, Host = Dialog) {
@@ -67,6 +68,7 @@ export class RoomSettings {
   show(room) {
     this.dialog.close();
     Object.assign(this, { room, known: null, problem: null });
+    this.#showsLimits = false;
     for (const [name, form] of this.#forms) if (!form.busy) this.#forms.delete(name);
     if (!this.form) this.#forms.set(room, new Form("settings", this.#draw));
     this.dialog.show();
@@ -190,6 +192,10 @@ export class RoomSettings {
     const limits = retentionText(listed?.retention);
     const writers = announcements ? "Only owners and administrators. Everyone can reply." : "Everyone in the room.";
     const toggleWriters = () => this.#set({ Announcements: !announcements }, "Saved.");
+    const toggleLimits = () => {
+      this.#showsLimits = !this.#showsLimits;
+      this.#draw();
+    };
     const toggleArchive = () => (archived ? this.#set({ Archived: false }, "The room is open again.") : this.archive());
     return html`<div id="settings-facts">
       ${may.needsLogin && html`<p class="help" id="settings-login"><a href="#//account">Log in</a> to change more.</p>`}
@@ -205,11 +211,16 @@ export class RoomSettings {
       ${listed && !archived && section("Who can post", "writers", writers, manages &&
         button("writers", announcements ? "Allow everyone" : "Announcements only", "", toggleWriters))}
       ${(explains || limits) && html`<section>
-        <h3>Message history</h3>
-        ${limits && html`<p class="help" id="room-retention-limits">${limits}</p>`}
-        ${explains && why("room-retention", may.keep || "When a limit is reached, the oldest messages are deleted.")}
-        <p class="help" id="room-retention-cluster">${keep && defaultAgeText(keep)}</p>
-        ${keep && this.policy.view()}
+        <div class="section-head">
+          <div>
+            <h3>Message history</h3>
+            ${limits && html`<p class="help" id="room-retention-limits">${limits}</p>`}
+            ${explains && why("room-retention", may.keep || (!limits && "Limit how long or how many messages are kept."))}
+          </div>
+          ${keep && html`<button id="settings-limits" type="button" aria-expanded=${this.#showsLimits}
+            @click=${toggleLimits}>${this.#showsLimits ? "Hide limits" : "Edit limits"}</button>`}
+        </div>
+        ${keep && this.#showsLimits && [html`<p class="help" id="room-retention-cluster">${defaultAgeText(keep)}</p>`, this.policy.view()]}
       </section>`}
       ${section("Programs", "hooks", noHooks || "Connect alerts, builds and bots to this room.",
         !noHooks && button("hooks", "Webhooks", "", showHooks, "settings-hooks-why"))}

@@ -10,6 +10,7 @@ import { momentText } from "../ui/element.js";
 import { Form } from "../ui/form.js";
 import { icon } from "../ui/icons.js";
 import { html, keyed } from "../ui/render.js";
+import { sentenceOf } from "./audit-sentences.js";
 
 const PAGE_SIZE = 100;
 const NO_FILTERS = { contains: "", by: "", first: "", last: "" };
@@ -43,10 +44,10 @@ const nameText = (name) => name.replace(/(?<=[a-z])[A-Z]/g, (letter) => ` ${lett
 const valuesView = (values) => html`<dl class="audit-values">${Object.entries(values).map(([name, value]) =>
   html`<div><dt>${nameText(name)}</dt><dd><bdi>${valueText(name, value)}</bdi></dd></div>`)}</dl>`;
 
-/** @param {Act} act */
+/** The sentence about a room's member has all its values already. @param {Act} act */
 const actView = ({ At, By, From, What, Of, Detail, Values }) => html`<li><div>
-  <bdi class="label">${By || "On the server"}</bdi>: ${What} <bdi class="label">${Of}</bdi>
-  ${Values && valuesView(Values)}
+  ${sentenceOf({ By, What, Of, Values }).map((part) => (typeof part === "string" ? part : html`<bdi class="label">${part.name}</bdi>`))}
+  ${Values && !(Values.RoomName && Values.User) && valuesView(Values)}
   <small><time datetime=${At}>${momentText(new Date(At))}</time>${From && ` · from ${From}`}${Detail && html` · <bdi>${Detail}</bdi>`}</small>
 </div></li>`;
 
@@ -134,7 +135,7 @@ export class AuditPage {
           ${icon("download")}Download CSV</button>
       </div>
       <div class="audit-search">
-        ${searchField("find-act", "Find a record", this.#filters.contains, (/** @type {string} */ text) => this.#filter("contains", text))}
+        ${searchField("find-act", "Find a name, address or value", this.#filters.contains, (/** @type {string} */ text) => this.#filter("contains", text))}
       </div>
       <div class="form audit-filters">
         ${field("by", "By the account", "text")}${field("first", "From", "date")}${field("last", "To", "date")}

@@ -36,6 +36,10 @@ export function mountSettings(app) {
     load: async (draw) => new (await import("./retention-page.js")).RetentionPage(app, draw),
   }, 80);
   slots.pages.add({
+    name: "trash", title: "Deleted rooms", icon: "trash", place: "team",
+    load: async (draw) => new (await import("./trash-page.js")).TrashPage(app, draw),
+  }, 85);
+  slots.pages.add({
     name: "audit", title: "Audit log", icon: "file", place: "team",
     load: async (draw) => new (await import("./audit-page.js")).AuditPage(app, draw),
   }, 100);

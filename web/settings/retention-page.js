@@ -1,4 +1,4 @@
-// For administrators: how long messages are kept, and the deleted rooms that can still be restored.
+// For administrators: how long messages are kept.
 
 import { retentionCalls } from "../state/lookups.js";
 import { isRefusal } from "../state/rights.js";
@@ -7,7 +7,6 @@ import { errorText } from "../text/words.js";
 import { refusalView } from "../ui/controls.js";
 import { PolicyForm } from "../ui/policy-form.js";
 import { html } from "../ui/render.js";
-import { TrashSection } from "./trash.js";
 
 const RETRY_MS = 2000;
 
@@ -16,7 +15,6 @@ export class RetentionPage {
   #chat;
   #draw;
   #policy;
-  #trash;
   /** @type {any} */
   #problem = null;
   #turn = 0;
@@ -26,7 +24,6 @@ export class RetentionPage {
     this.#store = app.store;
     this.#chat = app.chat;
     this.#draw = draw;
-    this.#trash = new TrashSection(app, draw);
     this.#policy = new PolicyForm({
       id: "retention",
       limits: CLUSTER_LIMITS,
@@ -44,7 +41,6 @@ export class RetentionPage {
     if (turn !== this.#turn) return;
     this.#problem = problem;
     if (policy) this.#policy.show(policy);
-    if (policy) this.#trash.load();
     else if (!isRefusal(problem)) setTimeout(() => turn === this.#turn && this.enter(), RETRY_MS);
     this.#draw();
   }
@@ -53,7 +49,6 @@ export class RetentionPage {
     this.#turn += 1;
     this.#problem = null;
     this.#policy.show(null);
-    this.#trash.reset();
   }
 
   view() {
@@ -63,7 +58,6 @@ export class RetentionPage {
       <p class="status-line bad" role="status">${this.#problem && errorText(this.#problem)}</p>
       <h2>Message history</h2>
       <p class="help">The limits count all rooms together. Beyond them, the oldest messages or rooms are deleted.</p>
-      ${this.#policy.view()}
-      ${this.#policy.loaded && this.#trash.view()}`;
+      ${this.#policy.view()}`;
   }
 }

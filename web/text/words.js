@@ -49,7 +49,7 @@ const ERRORS = {
   room_not_empty: "Private messages stay private: only an empty room can be made public.",
   room_not_found: "This room does not exist, or you do not have access to it.",
   room_private: "This is a private room, and you are not in it.",
-  room_in_trash: "This room was deleted. An administrator can restore it, or free its name, under Team settings › Retention.",
+  room_in_trash: "This room was deleted. An administrator can restore it, or free its name, under Team settings › Deleted rooms.",
   file_not_found: "This file was removed.",
   file_gone: "This file is lost: no server has it.",
   file_unknown: "The upload has expired. Trying again repeats it.",

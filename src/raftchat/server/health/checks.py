@@ -159,7 +159,8 @@ def _availability(facts: Facts, member: Member) -> Iterator[Finding]:
             member.id,
             f"{name} is down: it does not answer at {member.url}.",
             f"Start it again (`systemctl restart raft-chat`, if it is a service). If it stays down, {_READ_LOG} and "
-            "check the network. If the server is lost, see “Replace a dead server” in docs/cluster.md.",
+            "check the network. If the server is lost, run `raft-chat member invite`, and its command on a new "
+ f"one. If that has another address, run `raft-chat member remove {member.id}` first.",
         )
     elif member.recovering:
         yield Finding(
@@ -178,7 +179,8 @@ def _availability(facts: Facts, member: Member) -> Iterator[Finding]:
 
 
 def _damage(facts: Facts, member: Member) -> Iterator[Finding]:
-    replace = "replace its directory: see “A lost or damaged directory” in docs/troubleshooting.md."
+    replace = ("replace its directory: stop it, move the directory away, and start it. All other nodes must be up, and with "
+        "only two voters it must be removed first and then added again.")
     if member.contradicts:
         detail = f"Node {member.id} contradicts node {facts.status.id}: {member.contradicts}."
         yield Finding("damage", member.id, detail, f"Find the node that lags in `raft-chat status`, and {replace}")
@@ -186,7 +188,8 @@ def _damage(facts: Facts, member: Member) -> Iterator[Finding]:
         why = f"The repair fails: {member.damage.reason}." if member.damage.reason else "The repair is under way."
         remedy = f"Start all other nodes, which have the data for the repair. If the damage stays, {replace}"
         if len(facts.status.members) == 1:
-            remedy = "A single node cannot repair itself. Restore it: see “Damaged files” in docs/troubleshooting.md."
+            remedy = ("A single node cannot repair itself. Stop it, and copy its directory into a new one with "
+ "`raft-chat restore`. If that refuses, restore a backup.")
         detail = f"Node {member.id} has {_count(member.damage.files, 'damaged file')}. {why}"
         yield Finding("damage", member.id, detail, remedy)
 
@@ -276,8 +279,9 @@ def _quorum(facts: Facts) -> Iterator[Finding]:
             0,
             f"Node {facts.status.id} has no leader, so nobody can post there. It reaches {up} of "
             f"{_count(len(voters), 'voter')}, and needs {facts.majority}.",
-            "Start the missing nodes, and check the network. If they are lost, see “The majority is lost” in "
-            "docs/troubleshooting.md.",
+            "Start the missing nodes, and check the network. If they are lost, stop all nodes, and run "
+ "`raft-chat verify` on each directory and backup. Restore all nodes with `raft-chat restore` from the one "
+ "with the highest term, and among those the highest entry.",
             True,
         )
     if len(voters) == 2:
@@ -295,7 +299,8 @@ def _files(facts: Facts) -> Iterator[Finding]:
             "files_gone",
             0,
             f"No node has an intact copy of {_count(gone, 'uploaded file')}.",
-            "Copy them from a backup, or delete their messages: see “A file is gone” in docs/troubleshooting.md.",
+            "`raft-chat verify` names them. Copy each from a backup's folder `files` into a node's under a temporary "
+ "name, give it to the node's user, and rename it. Or delete their messages.",
         )
 
 
@@ -310,7 +315,7 @@ def _domain(facts: Facts) -> Iterator[Finding]:
         yield Finding("certificates_paused", 0, detail, remedy, not is_served)
         return
     for node, detail in facts.dns:
-        yield Finding("dns_wrong", node, detail, "Correct that at your DNS provider: see “DNS” in docs/deploy.md.")
+        yield Finding("dns_wrong", node, detail, "Correct that at your DNS provider.")
     members = facts.status.members if len(facts.status.members) > 1 else []
     # A wrong record or a dead node is the cause, and is told already.
     explained = {fault.node for fault in facts.dns} | {member.id for member in members if facts.is_down(member)}
@@ -433,7 +438,7 @@ def _log_time(facts: Facts) -> Iterator[Finding]:
             f"New messages are dated {format_time(log_ms)}, which is in the future by the servers' clocks.",
             "Check the clocks with `timedatectl`. If they are right, one was ahead before, and may have ended logins, "
             "invites and external people's access. Wait until that date, or restore a backup from before the wrong "
-            "clock: see “Clocks” in docs/troubleshooting.md.",
+            "clock.",
         )
 
 
@@ -443,7 +448,7 @@ def _versions(facts: Facts) -> Iterator[Finding]:
     versions |= {member.id: member.version for member in facts.status.reporting}
     if len(set(versions.values())) > 1:
         runs = ", ".join(f"node {node} runs {version}" for node, version in sorted(versions.items()))
-        remedy = "Finish the upgrade: see docs/upgrades.md. New features wait for the last node."
+        remedy = "Finish the upgrade, one node at a time. New features wait for the last node."
         yield Finding("versions_differ", 0, f"The nodes' versions differ: {runs}.", remedy)
 
 

@@ -1,6 +1,9 @@
 // The deleted rooms that an administrator can still restore.
 
+import { isRefusal } from "../state/rights.js";
 import { messagesText } from "../text/units.js";
+import { errorText } from "../text/words.js";
+import { refusalView } from "../ui/controls.js";
 import { momentText } from "../ui/element.js";
 import { Form } from "../ui/form.js";
 import { html, keyed } from "../ui/render.js";
@@ -10,12 +13,14 @@ import { html, keyed } from "../ui/render.js";
 
 const NO_END = "9999-";
 
-export class TrashSection {
+export class TrashPage {
   #app;
   #draw;
   #form;
-  /** @type {Room[]} */
-  #rooms = [];
+  /** @type {Room[] | null} */
+  #rooms = null;
+  /** @type {any} */
+  #problem = null;
   #loads = 0;
 
   /** @param {import("../app.js").App} app @param {() => void} draw */
@@ -25,25 +30,24 @@ export class TrashSection {
     this.#form = new Form("trash", draw);
   }
 
-  async load() {
+  async enter() {
     const load = ++this.#loads;
-    // The page reports a node that does not answer.
-    const rooms = await this.#app.chat.trash().catch(() => this.#rooms);
+    const [rooms, problem] = await this.#app.chat.trash().then((found) => [found, null], (failure) => [this.#rooms, failure]);
     if (load !== this.#loads) return;
-    this.#rooms = rooms;
+    [this.#rooms, this.#problem] = [rooms, problem];
     this.#draw();
   }
 
-  reset() {
+  leave() {
     this.#loads += 1;
-    this.#rooms = [];
+    [this.#rooms, this.#problem] = [null, null];
     this.#form.reset();
   }
 
   /** @param {Room} room */
   async #restore({ Name }) {
     await this.#form.run(() => this.#app.chat.restoreRoom(Name), `${Name} is back.`);
-    await this.load();
+    await this.enter();
   }
 
   /** @param {Room} room */
@@ -51,7 +55,7 @@ export class TrashSection {
     const explain = `The room and its ${messagesText(Messages)} cannot be restored afterwards.`;
     if (!(await this.#app.ask(`Delete ${Name} permanently?`, { explain, yes: "Delete now", danger: true }))) return;
     await this.#form.run(() => this.#app.chat.deleteRoom(Name), `${Name} was deleted permanently.`);
-    await this.load();
+    await this.enter();
   }
 
   /** @param {Room} room @param {Person} person */
@@ -59,7 +63,7 @@ export class TrashSection {
     const { chat } = this.#app;
     const remove = () => (Private ? chat.removeMember({ room, user }) : chat.removePerson({ room, user }));
     await this.#form.run(remove, `${user} will not get ${room} back.`);
-    await this.load();
+    await this.enter();
   }
 
   /** @param {Room} room */
@@ -94,11 +98,14 @@ export class TrashSection {
   }
 
   view() {
-    return html`<section>
-      <h2>Deleted rooms</h2>
-      <p class="help">A deleted room can be restored for seven days.${!this.#rooms.length && " There is none now."}</p>
+    const [rooms, problem] = [this.#rooms, this.#problem];
+    if (problem && isRefusal(problem)) return refusalView("trash", problem);
+    return html`
+      <h2>Rooms that can be restored</h2>
+      <p class="help">A deleted room is kept for seven days. ${rooms ? !rooms.length && "There is none now." : !problem && "Loading…"}</p>
+      ${problem && html`<p class="status-line bad" role="alert">
+        ${errorText(problem)} <button type="button" @click=${() => this.enter()}>Try again</button></p>`}
       ${this.#form.status()}
-      <ul class="entries sessions" id="trash">${keyed(this.#rooms, (/** @type {Room} */ room) => room.Name, (/** @type {Room} */ room) => this.#row(room))}</ul>
-    </section>`;
+      <ul class="entries sessions" id="trash">${keyed(rooms ?? [], (/** @type {Room} */ room) => room.Name, (/** @type {Room} */ room) => this.#row(room))}</ul>`;
   }
 }
