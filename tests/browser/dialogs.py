@@ -5,7 +5,6 @@ from __future__ import annotations
 from playwright.sync_api import Locator, Page, expect
 
 
-
 def press(button: Locator) -> None:
     expect(button).to_be_enabled()
     button.focus()

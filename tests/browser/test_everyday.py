@@ -54,7 +54,7 @@ def test_settings_are_in_two_places(new_context, node):
         ]
     )
     choose_settings(page, "Audit log")
-    expect(page.locator("#audit li").first).to_contain_text("root created ")
+    expect(page.locator("#audit li").first).to_contain_text("root named the team <b>Acme.")
     page.get_by_label("Find a name").fill("no such thing")
     expect(page.locator("#audit li")).to_have_count(0)
     open_main_menu(page)

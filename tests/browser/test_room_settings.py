@@ -111,7 +111,7 @@ def test_an_owner_makes_a_room_private_and_open_again_and_others_see_it(
     theirs = settings(bob)
     expect(theirs.locator("#settings-more")).to_have_text("Owners and administrators can change more.")
     expect(theirs.locator("#settings-facts button")).to_have_text(["Add a topic", "Members", "Webhooks"])
-    expect(theirs.get_by_label("Keep messages for", exact=True)).to_have_count(0)
+    expect(theirs.get_by_role("button", name="Edit limits")).to_have_count(0)
     # Or NEVER_AGAIN no longer knows how often the dialog asks, and what follows shows nothing.
     assert bob.evaluate("refusedTimers") > 0
     press(opens)
@@ -152,6 +152,7 @@ def test_a_room_in_use_that_an_administrator_closes_and_opens_again(new_context:
     press(dialog.get_by_role("button", name="Make private"))
     agree(root)
     expect(guest.locator("#room-page")).to_contain_text("do not have access")
+    press(dialog.get_by_role("button", name="Edit limits"))
     dialog.get_by_label("Keep messages for: unit").select_option("seconds")
     dialog.get_by_label("Keep messages for", exact=True).fill("1")
     dialog.get_by_label("Keep messages for", exact=True).press("Enter")

@@ -6,11 +6,12 @@ import httpx2
 import pytest
 from playwright.sync_api import Page, expect
 
-from tests.browser.dialogs import act, add_learner, answer, press
+from raftchat.client import SyncClient
+from tests.browser.dialogs import act, answer, press
 from tests.browser.hostile_texts import ATTACKS
 from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import choose_settings, enter, log_in, open_account, open_page, visit_as
-from tests.support.nodes.cluster import Node
+from tests.support.nodes.cluster import Node, free_port
 from tests.support.nodes.people import PASSWORD, register, token_of
 from tests.support.plain import NO_TLS
 
@@ -58,7 +59,8 @@ def test_the_first_administrator_is_made_here_and_then_it_is_for_administrators(
     answer(page, "Save")
     expect(page.locator("#retention-status")).to_have_text("Saved.")
     choose_settings(page, "Cluster")
-    add_learner(page, 2)
+    with SyncClient(node.url, token=token_of(node, "root")) as chat:
+        chat.add_node(2, f"http://127.0.0.1:{free_port()}", learner=True)
     expect(page.locator("#members li")).to_have_count(2, timeout=15_000)
     act(page, "server 2", "Remove")
     answer(page, "Remove server")

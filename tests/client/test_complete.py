@@ -18,7 +18,7 @@ from typing import Any
 import httpx2
 import pytest
 
-from raftchat.client import Client, File, Refused, Stream, SyncClient, SyncStream
+from raftchat.client import Client, File, Refused, Repeat, Stream, SyncClient, SyncStream
 from raftchat.config import Config
 from raftchat.server.openapi import document
 from tests.client.support import problem
@@ -62,6 +62,7 @@ ARGUMENTS: dict[str, list[Any]] = {
     "Iterable[str] | None": [["x"], None],
     "bool": [True],
     "datetime": [datetime.now(UTC)],
+    "datetime | Repeat": [datetime.now(UTC), Repeat("day", "09:00")],
     "File": [File("0" * 64, "a", "text/plain", 1)],
     "IO[bytes]": [io.BytesIO()],
     "Mapping[str, Any]": [{}],

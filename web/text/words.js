@@ -71,7 +71,6 @@ const ERRORS = {
   last_voter: "This is the only voting server. The chat cannot work without it.",
   would_lose_quorum: "Too few voting servers would be up after this change.",
   change_in_progress: "Another change to the servers is still in progress.",
-  member_exists: "There is already a server with this number.",
   url_in_use: "Another server has this address.",
   url_invalid: "Enter an address with a port, such as http://10.0.0.4:42379.",
 };

@@ -160,7 +160,7 @@ def _availability(facts: Facts, member: Member) -> Iterator[Finding]:
             f"{name} is down: it does not answer at {member.url}.",
             f"Start it again (`systemctl restart raft-chat`, if it is a service). If it stays down, {_READ_LOG} and "
             "check the network. If the server is lost, run `raft-chat member invite`, and its command on a new "
- f"one. If that has another address, run `raft-chat member remove {member.id}` first.",
+            f"one. If that has another address, run `raft-chat member remove {member.id}` first.",
         )
     elif member.recovering:
         yield Finding(
@@ -179,8 +179,10 @@ def _availability(facts: Facts, member: Member) -> Iterator[Finding]:
 
 
 def _damage(facts: Facts, member: Member) -> Iterator[Finding]:
-    replace = ("replace its directory: stop it, move the directory away, and start it. All other nodes must be up, and with "
-        "only two voters it must be removed first and then added again.")
+    replace = (
+        "replace its directory: stop it, move the directory away, and start it. All other nodes must be up, and with "
+        "only two voters it must be removed first and then added again."
+    )
     if member.contradicts:
         detail = f"Node {member.id} contradicts node {facts.status.id}: {member.contradicts}."
         yield Finding("damage", member.id, detail, f"Find the node that lags in `raft-chat status`, and {replace}")
@@ -188,8 +190,10 @@ def _damage(facts: Facts, member: Member) -> Iterator[Finding]:
         why = f"The repair fails: {member.damage.reason}." if member.damage.reason else "The repair is under way."
         remedy = f"Start all other nodes, which have the data for the repair. If the damage stays, {replace}"
         if len(facts.status.members) == 1:
-            remedy = ("A single node cannot repair itself. Stop it, and copy its directory into a new one with "
- "`raft-chat restore`. If that refuses, restore a backup.")
+            remedy = (
+                "A single node cannot repair itself. Stop it, and copy its directory into a new one with "
+                "`raft-chat restore`. If that refuses, restore a backup."
+            )
         detail = f"Node {member.id} has {_count(member.damage.files, 'damaged file')}. {why}"
         yield Finding("damage", member.id, detail, remedy)
 
@@ -280,8 +284,8 @@ def _quorum(facts: Facts) -> Iterator[Finding]:
             f"Node {facts.status.id} has no leader, so nobody can post there. It reaches {up} of "
             f"{_count(len(voters), 'voter')}, and needs {facts.majority}.",
             "Start the missing nodes, and check the network. If they are lost, stop all nodes, and run "
- "`raft-chat verify` on each directory and backup. Restore all nodes with `raft-chat restore` from the one "
- "with the highest term, and among those the highest entry.",
+            "`raft-chat verify` on each directory and backup. Restore all nodes with `raft-chat restore` from the one "
+            "with the highest term, and among those the highest entry.",
             True,
         )
     if len(voters) == 2:
@@ -300,7 +304,7 @@ def _files(facts: Facts) -> Iterator[Finding]:
             0,
             f"No node has an intact copy of {_count(gone, 'uploaded file')}.",
             "`raft-chat verify` names them. Copy each from a backup's folder `files` into a node's under a temporary "
- "name, give it to the node's user, and rename it. Or delete their messages.",
+            "name, give it to the node's user, and rename it. Or delete their messages.",
         )
 
 

@@ -31,7 +31,7 @@ class RepeatShape(Shape):
             schema={"pattern": f"^{TIME_OF_DAY}$"},
         ),
     ]
-    time_zone: Annotated[str | UnsetType, Rule("Such as `Europe/Berlin`. Without it, the account's of today.")] = UNSET
+    time_zone: Annotated[str | UnsetType, Rule("Such as Europe/Berlin. Without it, that of the account.")] = UNSET
     days: Annotated[Annotated[list[Weekday], Meta(max_length=len(DAYS))] | UnsetType, Rule("For `week`.")] = UNSET
     day: Annotated[
         Annotated[int, Meta(ge=1, le=31)] | UnsetType, Rule("For `month`. A shorter month takes its last day.")

@@ -166,6 +166,7 @@ async def _change(services: Services, request: Request) -> Response:
     session, writer = own_session(request), admit(services, caller_of(request.scope))
     id, new = id_in(request), await read_shape(request, services.config, ScheduledChange)
     room = None if new.room_name is UNSET else _room(services, new.room_name)
+    when: scheduling.When | None
     if isinstance(new.at, str) or isinstance(new.repeat, dict):
         when = await read_when(services, session, new.at, new.repeat)
     else:
