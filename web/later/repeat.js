@@ -71,7 +71,7 @@ export class RepeatFields {
         <select id=${id} name="repeat" aria-invalid=${invalid} aria-describedby=${noteID} @change=${edit((value) => (this.#choice = value))}>
           ${Object.entries(CHOICES).map(([value, label]) => html`<option value=${value} ?selected=${value === this.#choice}>${label}</option>`)}
         </select>`)}
-      ${this.#choice === "week" && html`<div class="buttons" role="group" aria-label="Days">${DAYS.map((day) => html`
+      ${this.#choice === "week" && html`<div class="repeat-days" role="group" aria-label="Days">${DAYS.map((day) => html`
         <label class="form-check"><input type="checkbox" aria-label=${dayName(day)} .checked=${this.#days.has(day)}
           @change=${edit(() => this.#days.delete(day) || this.#days.add(day))} />${dayName(day).slice(0, 3)}</label>`)}</div>`}
       ${this.#choice === "month" && field("day", "Day of the month", "A shorter month takes its last day.", ({ id, invalid, noteID }) => html`

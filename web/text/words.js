@@ -71,8 +71,6 @@ const ERRORS = {
   last_voter: "This is the only voting server. The chat cannot work without it.",
   would_lose_quorum: "Too few voting servers would be up after this change.",
   change_in_progress: "Another change to the servers is still in progress.",
-  url_in_use: "Another server has this address.",
-  url_invalid: "Enter an address with a port, such as http://10.0.0.4:42379.",
 };
 
 export const errorText = (problem) => ERRORS[problem.code] ?? problem.detail ?? problem.message;

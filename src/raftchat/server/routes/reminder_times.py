@@ -6,12 +6,14 @@ import re
 from typing import Annotated, Any
 
 from msgspec import UNSET, Meta, UnsetType
+from starlette.requests import Request
 
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.accounts.profile_texts import fitted_time_zone
 from raftchat.chat.attention.quiet import DAYS, TIME_OF_DAY
 from raftchat.chat.schedule.repeat import LEVEL, Every, Repeat, Weekday
 from raftchat.server.actions.scheduling import NOTE_MAX_CHARACTERS, When, first_time
+from raftchat.server.http.body import read_object
 from raftchat.server.http.problems import Kind, Problem, declare
 from raftchat.server.http.shape import Rule, Shape, missing, parse, schema_of
 from raftchat.server.http.times import FUTURE, time_ms_of
@@ -56,13 +58,20 @@ class NewReminder(Shape):
     repeat: Annotated[dict[str, Any] | UnsetType | None, REPEAT] = UNSET
 
 
+async def read_reminder(services: Services, session: Session, request: Request) -> tuple[str, When]:
+    """The note and the time of a `NewReminder`. Raises Problem."""
+    new = parse(NewReminder, body := await read_object(request, services.config), services.config)
+    if new.at is UNSET and not isinstance(new.repeat, dict):
+        raise missing("At", body)
+    return new.message, await read_when(services, session, new.at, new.repeat)
+
+
 async def read_when(
     services: Services, session: Session, at: str | UnsetType | None, repeat: dict[str, Any] | UnsetType | None
 ) -> When:
-    """The time that exactly one of a body's `At` and `Repeat` gives. Raises Problem."""
+    """The time of a body that has `At` or `Repeat`. Raises Problem."""
     if not isinstance(repeat, dict):
-        if not isinstance(at, str):
-            raise missing("At", {})
+        assert isinstance(at, str)
         return When(await own_time_ms(services, session, "At", at))
     if at is not UNSET:
         raise Problem("repeat_invalid", "Give either At or Repeat. For a later start, Repeat has From.")

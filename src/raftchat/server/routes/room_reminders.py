@@ -21,11 +21,10 @@ from raftchat.server.actions import posting, scheduling
 from raftchat.server.actions.reach import reach_room
 from raftchat.server.actions.writing import admit
 from raftchat.server.http import api
-from raftchat.server.http.body import read_shape
 from raftchat.server.http.idempotency import idempotency_key, key_parameter
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.shape import Rule, Shape
-from raftchat.server.routes.reminder_times import NewReminder, RepeatShape, read_when
+from raftchat.server.routes.reminder_times import NewReminder, RepeatShape, read_reminder
 from raftchat.server.routes.request import own_session, query_of, room_of
 from raftchat.server.routes.scheduled import id_in
 from raftchat.server.services.services import Services
@@ -63,9 +62,8 @@ def _shown(state: ChatState, item: Item) -> RoomReminder:
 async def _add(services: Services, request: Request) -> Response:
     session, writer = own_session(request), admit(services, caller_of(request.scope))
     key = idempotency_key(request.scope["headers"], services.config.key_size_max_bytes)
-    room, new = room_of(services, request), await read_shape(request, services.config, NewReminder)
-    when = await read_when(services, session, new.at, new.repeat)
-    id = await scheduling.remind_room(services, writer, room, new.message, when, key)
+    room, (text, when) = room_of(services, request), await read_reminder(services, session, request)
+    id = await scheduling.remind_room(services, writer, room, text, when, key)
     return json_response(services, {"ID": id}, status=201)
 
 

@@ -31,7 +31,7 @@ from raftchat.server.http.shape import Rule, Shape, given, parse, schema_of
 from raftchat.server.http.times import FUTURE, FutureTime
 from raftchat.server.routes.message_fields import posted_schemas, served_schemas
 from raftchat.server.routes.new_message import text_shape
-from raftchat.server.routes.reminder_times import REPEAT, NewReminder, RepeatShape, read_when
+from raftchat.server.routes.reminder_times import REPEAT, NewReminder, RepeatShape, read_reminder, read_when
 from raftchat.server.routes.request import own_session, own_time_ms, query_of, settle_read
 from raftchat.server.services.services import Services
 from raftchat.server.views.scheduled import LATE_MAX_HOURS, reason_of
@@ -113,9 +113,8 @@ async def _schedule(services: Services, request: Request) -> Response:
 async def _remind(services: Services, request: Request) -> Response:
     session, writer = own_session(request), admit(services, caller_of(request.scope))
     key = idempotency_key(request.scope["headers"], services.config.key_size_max_bytes)
-    new = await read_shape(request, services.config, NewReminder)
-    when = await read_when(services, session, new.at, new.repeat)
-    id = await scheduling.remind_of_note(services, writer, new.message, when, key)
+    text, when = await read_reminder(services, session, request)
+    id = await scheduling.remind_of_note(services, writer, text, when, key)
     return json_response(services, {"ID": id}, status=201)
 
 
