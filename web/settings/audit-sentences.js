@@ -88,6 +88,8 @@ const WORDINGS = Object.entries({
   "set group": "set the members of the group {of}",
   "remove group": "removed the group {of}",
   "set calls": "set the service for calls to {of}|turned calls off",
+  "turn link previews": "turned link previews {of}",
+  "allow link previews": "changed which private addresses get link previews",
   "turn pushes": "turned push notifications {of}",
   "allow push services": "changed the allowed push services: {of}|set the allowed push services",
   "set push contact": "changed the contact address for push services",
