@@ -204,7 +204,7 @@ def test_a_repeating_reminder_for_a_room_is_typed_changed_stopped_and_resumed(ne
     page.select_option("#when-repeat", "month")
     page.fill("#when-day", "31")
     page.get_by_role("button", name="Save and resume").click()
-    expect(item.locator("small")).to_have_text(re.compile("^Repeats every month on the last day at 8:30"))
+    expect(item.locator("small")).to_have_text([re.compile("^Repeats every month on the last day at 8:30")])
 
 
 def test_a_status_and_a_pause_have_an_end(new_context, node):
