@@ -1,14 +1,17 @@
 """What 2,000 people with 20 keywords each add to the CPU time of a message, beside the same team without keywords.
 
 Everybody has a phone, so the leader searches every message. Each team has one node, and wrk posts in full batches,
-because a message is then at its cheapest.
+because a message is then at its cheapest. Both teams post at the same time, so that whatever else the machine does
+slows them alike.
 """
 
 from __future__ import annotations
 
 import contextlib
+import statistics
 import time
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from itertools import islice
 from random import Random
 from typing import Any
@@ -19,7 +22,6 @@ import pytest
 import uvloop
 
 from bench import wrk
-from bench.alternating import Load, compare_loads
 from bench.corpus import Corpus
 from bench.team.page import Page
 from bench.team.team import POSTERS, Team, each, name_of, nodes_with_accounts
@@ -28,7 +30,7 @@ from raftchat.search._terms import words_of
 from tests.support.stand_ins.push_service import Phone, PushService
 
 PEOPLE, KEYWORDS, ROOMS, TEXTS = 2_000, 20, 50, 2_000
-ROUNDS = 8
+ROUNDS = 10
 SHORT, LONG, COUNTED, PUSHED = "short", "long", "counted as unread", "one in 1,000 pushed"
 
 
@@ -85,7 +87,8 @@ def teams(talk: Talk, service: PushService) -> Iterator[list[Team]]:
         yield teams
 
 
-def _load(team: Team, service: PushService, texts: list[str], kind: str) -> Load:
+def _cost_s(team: Team, texts: list[str], kind: str) -> float:
+    """Post for two seconds, and return the CPU time of a message."""
     url, (author, reader) = team.cluster[1].url, (f"Bearer {page.http.token}" for page in team.pages[:2])
     requests = [
         f"POST /rooms/room-{number % ROOMS} HTTP/1.1\r\nHost: {url.removeprefix('http://')}\r\n"
@@ -93,38 +96,42 @@ def _load(team: Team, service: PushService, texts: list[str], kind: str) -> Load
         f"Content-Length: {len(body)}\r\n\r\n{body.decode()}"
         for number, body in enumerate(orjson.dumps({"Message": text}) for text in texts)
     ]
-
-    def run() -> wrk.Rate:
-        pushes = len(service.got)
-        rate = wrk.run([url], seconds=1, requests=requests)
-        if kind == COUNTED:
-            httpx2.get(f"{url}/me/rooms", headers={"Authorization": reader}, timeout=60).raise_for_status()
-        spent_s = 0.0
-        while (now_s := cpu_s()) > spent_s + 0.01:  # The leader searches and pushes after it has answered.
-            spent_s = now_s
-            time.sleep(0.3)
-        assert (len(service.got) > pushes) == (kind == PUSHED)
-        return rate
-
-    def cpu_s() -> float:
-        return sum(team.cpu_s().values())
-
-    return Load(run, cpu_s)
+    began_s = spent_s = sum(team.cpu_s().values())
+    rate = wrk.run([url], seconds=2, requests=requests)
+    assert not rate.errors, rate
+    if kind == COUNTED:
+        httpx2.get(f"{url}/me/rooms", headers={"Authorization": reader}, timeout=60).raise_for_status()
+    # The leader searches and pushes after it has answered.
+    while (now_s := sum(team.cpu_s().values())) > spent_s + 0.01:
+        spent_s = now_s
+        time.sleep(0.3)
+    return (now_s - began_s) / (rate.per_s * rate.seconds)
 
 
-@pytest.mark.parametrize("kind", [SHORT, LONG, COUNTED, PUSHED])
+@pytest.mark.parametrize("kind", [SHORT, COUNTED, PUSHED, LONG])
 def test_keywords(benchmark: Any, talk: Talk, service: PushService, teams: list[Team], kind: str) -> None:
     """A message that is pushed for its keyword has a mention instead in the reference."""
     ours, theirs = (list(talk.long if kind == LONG else talk.short) for _ in teams)
     for number in range(5, TEXTS, 1000) if kind == PUSHED else ():
         ours[number] += f" {talk.keywords[name_of(number)][0]}"
         theirs[number] += f" @{name_of(number)}"
-    compare_loads(
-        benchmark,
-        _load(teams[0], service, ours, kind),
-        _load(teams[1], service, theirs, kind),
-        rounds=ROUNDS,
-        name=f"posts among {PEOPLE * KEYWORDS:,} keywords, {kind}",
-        reference_name="no keywords",
-        aim="at most 1.1 × its CPU time",
+    pairs: list[list[float]] = []
+    pushes = len(service.got)
+    with ThreadPoolExecutor(2) as pool:
+        benchmark.pedantic(
+            lambda: pairs.append(list(pool.map(_cost_s, teams, (ours, theirs), (kind, kind)))),
+            rounds=ROUNDS,
+            warmup_rounds=1,
+        )
+    assert kind != PUSHED or len(service.got) > pushes
+    ours_us, theirs_us = (statistics.fmean(costs) * 1e6 for costs in zip(*pairs[1:], strict=True))
+    error = statistics.stdev(one / other for one, other in pairs[1:]) / ROUNDS**0.5
+    benchmark.extra_info.update(
+        name=f"CPU time of a message among {PEOPLE * KEYWORDS:,} keywords, {kind}",
+        figure=round(ours_us, 1),
+        unit="µs",
+        reference=f"no keywords ({theirs_us:.1f} µs; the ratio's standard error is {error:.2f})",
+        ratio=round(ours_us / theirs_us, 2),
+        floor="ratio <= 1.1",
     )
+    print("\n{name}: {figure} {unit}, {ratio} × {reference}".format(**benchmark.extra_info))

@@ -82,6 +82,8 @@ def test_keywords_count_only_among_the_unread_messages_that_are_counted(office, 
     choose(office, Keywords=["outage"])
     office.say("a", *["outage"] * 9)
     assert (office.mine("Unread")["a"], office.mine("Mentions")["a"]) == (5, 5)
+    office.write(office.yan, "my own outage")
+    assert office.mine("Mentions")["a"] == 5
 
 
 def test_keywords_show_to_nobody_else_and_open_no_private_room(office):

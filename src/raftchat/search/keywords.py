@@ -16,6 +16,7 @@ from raftchat.chat.errors import Refused
 from raftchat.search._phrases import Phrases
 from raftchat.search._terms import words_of
 
+_REMEMBERED_MAX = 50_000
 _SIGNED = re.compile(r"\A[-#$.@]|[#+]\Z")
 _cached_words_of = lru_cache(maxsize=1)(words_of)
 """One message is judged for many accounts in a row."""
@@ -64,6 +65,9 @@ class KeywordIndex:
         self._literals: dict[bytes, list[str]] = {}
         """By the same: the `literal` of each owner's pattern, if it has one."""
         self._phrases = Phrases()
+        self._searched = range(0)
+        self._remembered: set[int] = set()
+        """The `candidates` among the entries in `_searched`."""
 
     def __bool__(self) -> bool:
         return bool(self._owners)
@@ -110,6 +114,18 @@ class KeywordIndex:
     def candidates(self, posts: Iterable[Entry]) -> list[int]:
         """Return the IDs of at least those posts whose original text has anybody's keyword."""
         return self._phrases.candidates(posts) if self._owners else []
+
+    def remember(self, searched: range, candidates: list[int]) -> None:
+        """Keep the `candidates` of a whole range of the log, which spares unread counts a second search."""
+        if searched.start != self._searched.stop or len(self._remembered) > _REMEMBERED_MAX:
+            self._searched, self._remembered = searched, set()
+        self._searched = range(self._searched.start, searched.stop)
+        self._remembered.update(candidates)
+
+    def not_ruled_out(self, ids: Iterable[int]) -> list[int]:
+        """Return these IDs, without those that `remember` knows to be no candidates."""
+        start, stop, remembered = self._searched.start, self._searched.stop, self._remembered
+        return [each for each in ids if not start <= each < stop or each in remembered]
 
     def owners_in(self, text: str) -> list[int]:
         """Return at least the accounts for which `matches` is true."""

@@ -90,7 +90,9 @@ class Backlog:
         if not state.push.of.keys().isdisjoint(state.preferences.hear_all):
             loud = rooms
         yield from self._keywords.catch_up()
-        notable = {*state.changes.ids_between(first_index, last_index), *self._keywords.candidates(posts)}
+        candidates = self._keywords.candidates(posts)
+        self._keywords.remember(range(first_index, last_index + 1), candidates)
+        notable = {*state.changes.ids_between(first_index, last_index), *candidates}
         for post in posts:
             # Mentions and the thread stand before `User`, unless compaction has blanked the post.
             if post.key in loud or post.index in notable or not post.value.startswith(b'"User"'):

@@ -77,8 +77,9 @@ def _candidates(replica: Replica, index: KeywordIndex, key: bytes, ids: Sequence
     """Return at least those of a room's messages that have a keyword now."""
     changes, entries = replica.state.changes, replica.reader.entries
     changed = changes.rows_among(key, ids) if changes.in_room(key) else {}
+    unknown = index.not_ruled_out(ids)
     try:
-        return {*changed, *index.candidates(chain.from_iterable(map(entries, ids, ids)))}
+        return {*changed, *index.candidates(chain.from_iterable(map(entries, unknown, unknown)))}
     except (LogError, OSError, IndexError):
         return ids
 

@@ -142,4 +142,8 @@ def _first_counted(tail: Tail, last_id: int, name: int, account: int) -> int:
     def is_within_limits(row: int) -> bool:
         return not tally(tail, row >> NAME_BITS, last_id, name, account, False, UNREAD_MAX, EXAMINED_MAX)[3]
 
-    return tail.authors[bisect_left(tail.authors, True, key=is_within_limits)] >> NAME_BITS
+    rows = tail.authors
+    at = len(rows) - UNREAD_MAX  # Mostly, each of the newest rows counts.
+    if at < 1 or is_within_limits(rows[at - 1]) or not is_within_limits(rows[at]):
+        at = bisect_left(rows, True, key=is_within_limits)
+    return rows[at] >> NAME_BITS
