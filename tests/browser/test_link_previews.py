@@ -43,6 +43,10 @@ def test_writer_sees_and_removes_previews_and_no_browser_contacts_the_site(new_c
     page, reader, requested = new_context().pages[0], new_context().pages[0], []
     reader.on("request", lambda request: requested.append(request.url))
     set_up_with_previews(page, node, site)
+    # As after a failover, the writer's <img> fails, and the client must fetch the picture.
+    page.route(
+        "**/files/*/*", lambda route: route.abort() if route.request.resource_type == "image" else route.fallback()
+    )
     visit(reader, node, "/#/general")
     field, draft, cards = page.locator("#message"), page.locator("#composer .link-draft"), ".message .link-card b"
 
@@ -52,7 +56,7 @@ def test_writer_sees_and_removes_previews_and_no_browser_contacts_the_site(new_c
         field.press("Enter")
     for each in (page, reader):
         expect(each.locator(cards)).to_have_text([TITLE, MARKUP])
-    expect(reader.locator(".link-card img")).to_have_js_property("naturalWidth", 120)
+        expect(each.locator(".message .link-card queued-picture img")).to_have_js_property("naturalWidth", 120)
     expect(reader.locator(".link-card small").first).to_have_text(site.url.removeprefix("http://"))
 
     field.fill(f"Without its card: {site.url}/news")

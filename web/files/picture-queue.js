@@ -1,9 +1,8 @@
 // <queued-picture>: downloads its <img> only while it is on the screen, and only a few at once.
 // `loading="lazy"` begins several screens ahead and never gives up, so pictures took all connections from the messages.
 
-import { html } from "../ui/render.js";
-
-/** @typedef {import("./source.js").Source} Source */
+import { html, keyed, memo } from "../ui/render.js";
+import { Source } from "./source.js";
 
 const AT_ONCE = 3; // of a browser's six connections to a server; uploads take two
 
@@ -12,6 +11,15 @@ export const queuedPicture = (source, alt, loaded) => html`
   <queued-picture .source=${source} .url=${source.url}>
     <img decoding="async" alt=${alt} @load=${(/** @type {{ target: HTMLImageElement }} */ { target }) => loaded(target)} />
   </queued-picture>`;
+
+/**
+ * A file's smallest picture, as decoration outside a list of files. It stays empty if it cannot be loaded.
+ * @param {import("../app.js").Chat} chat @param {{ Hash: string, Name: string, Size: number }} file
+ */
+export const smallPicture = (chat, file) => keyed([file.Hash], String, () => memo([], () => {
+  const source = new Source(chat, { ...file, Type: "image/*" }, { thumbnail: true, changed() {} });
+  return queuedPicture(source, "", () => source.close());
+}));
 
 export function defineQueuedPicture() {
   /** @type {Set<QueuedPicture>} */
@@ -66,7 +74,7 @@ export function defineQueuedPicture() {
         if (signal.aborted) return;
         attempt.abort();
         running.delete(this);
-        this.isDone = true;
+        this.isDone = this.source.url === this.#image.getAttribute("src");
         advance();
       };
       running.set(this, attempt);

@@ -2,6 +2,7 @@
 
 import { isByProgram } from "../ui/bot-tag.js";
 import { fileLabel, fileSign } from "../files/cards.js";
+import { smallPicture } from "../files/picture-queue.js";
 import { shownName } from "../state/people.js";
 import { cleanName, lookalikeKey } from "../text/names.js";
 import { snippet } from "../text/snippet.js";
@@ -50,12 +51,12 @@ export const personOption = ({ store, openDirect }, name) => ({
 });
 
 // The whole result is one control, so a file is no link here.
-const fileView = (file) => html`<span class="file-card">
-  ${file.Preview ? html`<img class="file-sign" src="files/${file.Preview}/preview" alt="" loading="lazy" />` : fileSign("file")}
+const fileView = (chat, file) => html`<span class="file-card">
+  ${file.Thumbnail || file.Preview ? html`<span class="file-sign">${smallPicture(chat, file)}</span>` : fileSign("file")}
   ${fileLabel(file)}
 </span>`;
 
-export function messageOption({ store }, result) {
+export function messageOption({ store, chat }, result) {
   const { RoomName, Post } = result;
   const room = roomOf(store, RoomName);
   const place = room.direct ? (room.isNotes ? "in " : "with ") : "in #";
@@ -70,7 +71,7 @@ export function messageOption({ store }, result) {
         ${isToMe ? "to you" : html`${place}<bdi>${titleOf(store, RoomName)}</bdi>`} ·
         <time datetime=${Post.PostedAt} title=${fullText(posted)}>${briefText(posted)}</time></small>
       <p dir="auto">${snippetView(result.parts)}</p>
-      ${Post.Files?.length > 0 && html`<div class="found-files">${Post.Files.map(fileView)}</div>`}
+      ${Post.Files?.length > 0 && html`<div class="found-files">${Post.Files.map((file) => fileView(chat, file))}</div>`}
     </div>`,
     run: () => goTo(store, RoomName, Post.ID),
   };
