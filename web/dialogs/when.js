@@ -88,7 +88,6 @@ function view() {
         ${timeField(form, { label: at ? "Time" : "Or choose a time", value: at ?? null })}`}
       ${form.status()}
       <div class="buttons trailing">
-        <button type="button" @click=${() => dialog.close()}>Cancel</button>
         ${form.submitButton(yes)}
       </div>`)}`;
 }
