@@ -41,6 +41,7 @@ REFUSING = {
     "conversation.store.EMOJI_MAX": "different emoji in use",
     "conversation.mentions.MENTIONS_MAX": "mentions in one message; further ones stay plain text",
     "files.attachments.ATTACHMENTS_MAX": "files of one message",
+    "files.attachments.DIGESTS_MAX": "files of one message, with their previews and thumbnails",
     "files.uploads.WAITING_MAX": "uploads that are neither posted nor expired",
     "hooks.registry.HOOKS_MAX": "hooks",
     "hooks.registry.OWN_HOOKS_MAX": "hooks of one account",

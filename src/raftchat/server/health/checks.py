@@ -181,7 +181,8 @@ def _availability(facts: Facts, member: Member) -> Iterator[Finding]:
 def _damage(facts: Facts, member: Member) -> Iterator[Finding]:
     replace = (
         "replace its directory: stop it, move the directory away, and start it. All other nodes must be up, and with "
-        "only two voters it must be removed first and then added again."
+        "only two voters it must be removed first and then added again. Replace no other directory until "
+        "`raft-chat status --wait` returns, or files may be lost."
     )
     if member.contradicts:
         detail = f"Node {member.id} contradicts node {facts.status.id}: {member.contradicts}."
@@ -285,7 +286,7 @@ def _quorum(facts: Facts) -> Iterator[Finding]:
             f"{_count(len(voters), 'voter')}, and needs {facts.majority}.",
             "Start the missing nodes, and check the network. If they are lost, stop all nodes, and run "
             "`raft-chat verify` on each directory and backup. Restore all nodes with `raft-chat restore` from the one "
-            "with the highest term, and among those the highest entry.",
+            "with the highest term, and among those the highest entry. Messages after that entry are lost.",
             True,
         )
     if len(voters) == 2:
