@@ -42,9 +42,9 @@ export class AddingSection {
       ${this.#form.status()}
       ${made && html`
         ${made.LocalOnly && html`<p class="help">This cluster listens only on its own machine. Before another one can join, run
-          <code>raft-chat service install --domain NAME --cluster http://ADDRESS:12379 --auth required</code> on this
-          server, with its name and its private address. That needs the ports 80 and 443. Then restart it, and create a
-          new command.</p>`}
+          <code>raft-chat service install --domain NAME --cluster ADDRESS --auth required</code> on this
+          server, with its name and its private address, such as http://10.0.0.1:12379. That needs the ports 80 and 443.
+          Then restart it, and create a new command.</p>`}
         <pre>raft-chat service install --join-token ${made.Token}</pre>
         <p class="help">It works once, until ${momentText(new Date(made.ExpiresAt))}. Keep it secret: whoever uses it
           first gets all messages.</p>`}
