@@ -44,6 +44,7 @@ function addPage(app) {
   let failedFor = 0; // an account's ID, so that the next login does not inherit the mark
   const show = (/** @type {boolean} */ scheduled) => {
     if (scheduled) chosen.list = "scheduled";
+    app.notice(""); // The one that leads here would cover the tabs.
     showPage(store, "later");
   };
   const look = coalesced(async () => {
