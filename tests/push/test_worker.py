@@ -359,3 +359,12 @@ def test_error_in_one_push_skips_it_and_does_not_block_later_ones(away: Away, mo
 def test_push_reads_only_the_beginning_of_a_long_message(away: Away) -> None:
     away.write(away.zoe, "@yan" + " " * 5000 + "far below")
     assert away.texts_until_last() == ["@yan…"]
+
+
+def test_keyword_in_a_room_that_one_has_left_is_not_pushed(away: Away) -> None:
+    away.commit(raise_level(5))
+    away.say("b", "hello")
+    away.set("b", Joined=False)
+    away.ask("PUT", "/me/settings", away.yan, {"Keywords": ["outage"]})
+    away.write(away.zoe, "an outage", "b")
+    assert away.texts_until_last() == []
