@@ -113,8 +113,11 @@ def stays_open(node: Node) -> Iterator[None]:
     assert node.get("/users").status_code == 200, "an administrator was created"
 
 
-# The allow lists of hooks and pushes stay as they are, so that the node never connects to a generated address.
-@SCHEMA.exclude(path="/ws").exclude(operation_id=["putHookPolicy", "putTeamPush"]).parametrize()
+OPENS_CONNECTIONS = ["putHookPolicy", "putTeamPush", "putLinkPreviewSettings"]
+"""These settings stay as they are, so that the node never connects to a generated address."""
+
+
+@SCHEMA.exclude(path="/ws").exclude(operation_id=OPENS_CONNECTIONS).parametrize()
 @settings(
     max_examples=max(1, CASES // OPERATIONS),
     deadline=None,
