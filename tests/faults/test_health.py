@@ -190,7 +190,7 @@ def test_damage_that_a_single_node_cannot_repair_stays_a_problem_after_a_restart
     wait_for("a snapshot", lambda: admin.ask("GET", "/raft")["Store"]["SnapshotIndex"] > 20)
     spoil_text(admin.node, "<1> ")
     assert admin.node.get("/rooms/general").status_code == 503
-    assert "Restore it" in admin.is_told("damage", "Node 1 has 1 damaged file")["Remedy"]
+    assert "`raft-chat restore`" in admin.is_told("damage", "Node 1 has 1 damaged file")["Remedy"]
     restart(admin.node)
     admin.problem("damage")
 
