@@ -13,7 +13,7 @@ from raftchat.client.paths import message_path
 @dataclass(frozen=True, slots=True)
 class FetchedPreview:
     token: str
-    """For `link_preview` of `post` and `schedule`."""
+    """The sealed preview. Pass it as `link_preview` to `post` or `schedule`."""
     preview: Mapping[str, Any] = field(hash=False)
     """What the message will have as its `link_preview`."""
 
@@ -41,6 +41,6 @@ class LinkPreviewCalls(Connection):
         return LinkPreviewSettings(answer["On"], tuple(answer["Allowed"]))
 
     async def set_link_preview_settings(self, *, on: bool | None = None, allowed: Iterable[str] | None = None) -> None:
-        """Change the settings that are given. For administrators."""
+        """Turn link previews on or off, or replace the list of allowed intranet sites. For administrators."""
         change = only_given({"On": on, "Allowed": None if allowed is None else [*allowed]})
         await self._request("PUT", "/team/link-previews", json=change)

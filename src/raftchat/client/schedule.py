@@ -20,7 +20,7 @@ class Repeat:
     every: Literal["day", "week", "month"]
     time: str
     time_zone: str | None = None
-    """None: the one that the account has now."""
+    """An IANA time zone, or None for the account's current one."""
     days: tuple[str, ...] = ()
     day: int | None = None
     """Of the month. A shorter month takes its last day."""

@@ -19,7 +19,7 @@ from raftchat.search._terms import words_of
 _REMEMBERED_MAX = 50_000
 _SIGNED = re.compile(r"\A[-#$.@]|[#+]\Z")
 _cached_words_of = lru_cache(maxsize=1)(words_of)
-"""One message is judged for many accounts in a row."""
+"""`words_of` with a cache, because one message is matched for many accounts in a row."""
 
 
 class Pattern(NamedTuple):
@@ -36,7 +36,7 @@ class Pattern(NamedTuple):
 
 
 def checked_keywords(keywords: Sequence[str]) -> list[str]:
-    """Return them without spare spaces and duplicates. Raises Refused `too_many_keywords` and `keyword_invalid`."""
+    """Return the keywords, trimmed and deduplicated. Raises Refused `too_many_keywords` and `keyword_invalid`."""
     if len(keywords) > KEYWORDS_MAX:
         advice = f"Remove {len(keywords) - KEYWORDS_MAX:,} of these {len(keywords):,}."
         raise Refused("too_many_keywords", f"You can have at most {KEYWORDS_MAX} keywords. {advice}")

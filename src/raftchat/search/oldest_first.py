@@ -20,11 +20,11 @@ from raftchat.search.query import IS_EDIT
 _WINDOW_RECORDS = 512
 """The matcher walks backwards. It gets this many records of a run at a time, and their hits are turned around."""
 _LISTED_IDS_MAX = 10_000
-"""The longest range of IDs whose edits are looked up one by one."""
+"""Once at most this many message IDs can enter the page, their edits are looked up instead of searched for."""
 
 
 class OldestFirst(Search):
-    """To go on after a page, raise the query's `first_id` above `cursor` or above the last result.
+    """A search with the oldest results first. For the next page, raise `first_id` above `cursor` or the last result.
 
     The heap `_best` has negated IDs, so that the newest message is the first to leave it.
     """

@@ -32,14 +32,14 @@ if TYPE_CHECKING:
 KIND_DONE = 72
 LEVEL = 5
 OWN_MARKS_MAX = 1_000
-"""Of one account, in rooms that it has not read since. A further one replaces the oldest."""
+"""The most done marks that an account keeps in unread rooms. A further one replaces the oldest."""
 
 
 class MarkDone(Requested):
     kind, in_room = KIND_DONE, True
     by: Positive
     done_id: Natural
-    """It may be lower than before."""
+    """The ID of the last message that is done. A lower one than before undoes the mark."""
 
 
 class _Mark(NamedTuple):

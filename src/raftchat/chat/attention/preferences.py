@@ -34,7 +34,7 @@ LEVEL = 5
 KEYWORDS_MAX = 50
 KEYWORD_MAX_CHARACTERS = 50
 MEMBERS = ("Keywords", "Notify", "NameInMuted", "Sound")
-"""Of `/me/settings`, and of an account's line in an export."""
+"""The JSON names of these choices, in `/me/settings` and in an export."""
 
 Notify = Literal["all", "mentions", "nothing"]
 Sound = Literal["system", "chime", "none"]

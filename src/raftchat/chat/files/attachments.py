@@ -16,7 +16,7 @@ RENDITIONS = ("Preview", "Thumbnail")
 """The members that name a smaller picture of a file. Its size is in `PreviewSize` or `ThumbnailSize`."""
 THUMBNAIL_LEVEL = 5
 DIGESTS_MAX = ATTACHMENTS_MAX * (1 + len(RENDITIONS))
-"""All that one message keeps on disk."""
+"""The most files of one message, counting their previews and thumbnails."""
 EXPORTED_PATHS = {"Hash": "Path"} | {name: f"{name}Path" for name in RENDITIONS}
 """For each member with a digest, the member in which an export names the copy."""
 NAME_MAX_BYTES = 255

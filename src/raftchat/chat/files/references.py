@@ -23,7 +23,7 @@ from raftchat.table.table import Table
 REFERENCES_MAX = 500_000
 """Files and previews in all messages, below feature level 3. Workers refuse further ones."""
 LINK_POSITION = 200
-"""Of the picture of a link's preview, behind all files of its message. Lists of files leave it out."""
+"""The position of a link preview's picture, after all files of its message. Lists of files leave it out."""
 
 _REFERENCE = Struct("<32sQQ")
 """Digest, message ID and size, in a snapshot below feature level 3."""

@@ -32,7 +32,7 @@ class Preview(Value):
     url: Annotated[str, Meta(pattern=r"\Ahttps?://", max_length=URL_SIZE_MAX)]
     """As the message's text has it."""
     host: Annotated[str, Meta(pattern=r"\A[a-z0-9_.:\[\]-]{1,260}\Z")]
-    """That served the page, after all redirects."""
+    """The host that served the page, after all redirects."""
     title: Annotated[str, Meta(min_length=1, max_length=TITLE_MAX_CHARACTERS)]
     description: Annotated[str, Meta(max_length=DESCRIPTION_MAX_CHARACTERS)] = ""
     picture: Omittable[Picture] = None

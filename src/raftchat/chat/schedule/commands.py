@@ -56,7 +56,7 @@ class Add(ScheduleAct, tag="add"):
     """It is a reminder of this saved message, and replaces an earlier one. Without a room, it is a note."""
     for_room: bool = False
     counted_ms: _Time = 0
-    """Both are as in `Item`. They need `repeat.LEVEL`, as all does that concerns repeating."""
+    """See `Item.for_room` and `Item.counted_ms`. Both need the feature level `repeat.LEVEL`."""
 
 
 class Change(ScheduleAct, tag="change"):
@@ -68,7 +68,7 @@ class Change(ScheduleAct, tag="change"):
     message: Omittable[str] = None
     repeat: Omittable[Repeat] = None
     once: bool = False
-    """It no longer repeats."""
+    """Whether to end the reminder's repetition."""
     counted_ms: _Time = 0
 
 
@@ -92,7 +92,7 @@ class Plan(ScheduleAct, tag="plan"):
     next_ms: Annotated[int, Meta(ge=1, lt=1 << 48)]
     counted_ms: _Time
     skips: bool = False
-    """It moves to that time at once, without a post."""
+    """Whether the reminder moves to `next_ms` at once, without being posted."""
 
 
 class Fail(ScheduleAct, tag="fail"):

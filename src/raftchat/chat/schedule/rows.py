@@ -15,7 +15,7 @@ from raftchat.table.table import Table
 _CHUNK_BYTES = 255
 """What one field of a row holds."""
 _OLD_FIELDS = 8
-"""Those of an `Item` below feature level 5. A row has no more unless it needs them."""
+"""The number of fields of an `Item` below feature level 5. A row stores the others only if one is set."""
 
 
 class Item(NamedTuple):
@@ -38,9 +38,9 @@ class Item(NamedTuple):
     """It is a reminder for its room, which is posted like a message."""
     repeats: int = 0
     next_ms: int = 0
-    """The time to which its post will move it, once the leader has planned that."""
+    """The occurrence after this one, or 0 until the leader has planned it."""
     counted_ms: int = 0
-    """What the clock showed from which its next time was counted. 0: a person chose that time."""
+    """The clock reading from which the next occurrence was computed, or 0 if a person chose that time."""
     stopped_by: int = 0
     """The account that caused the failure `stopped`."""
 

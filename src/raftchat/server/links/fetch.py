@@ -27,22 +27,22 @@ from raftchat.server.services.time_slices import TimeSlices
 
 PAGE_TIMEOUT_S = 5.0
 PICTURE_TIMEOUT_S = 2.5
-"""With the page's time, it is less than clients wait for an answer."""
+"""The time for fetching a picture. Added to the page's, it must stay below the clients' timeout."""
 PAGE_MAX_BYTES = 2 << 20
-"""After decompression. The rest is not read."""
+"""The most bytes that are read of a page, after decompression."""
 REDIRECTS_MAX = 5
 _PIECES_MAX = 5000
-"""Of one body. Each costs CPU time, however short it is."""
+"""The most chunks that are read of one body. Each costs CPU time, however short it is."""
 _PICTURES_TRIED = 2
 _PICTURE_MIN_PIXELS = 16
-"""Smaller ones are trackers or placeholders."""
+"""A picture's least width and height. Smaller ones are trackers or placeholders."""
 _WEB_PORTS = (80, 443)
 """A firewall may open other ports of a public address to the nodes alone, such as their own."""
 _HTML_TYPES = ("text/html", "application/xhtml+xml")
 _ACCEPT_PAGE = "text/html,application/xhtml+xml,*/*;q=0.5"
 _ACCEPT_PICTURE = "image/webp,image/jpeg,image/png,image/gif"
 _NOT_PUBLIC = "The link leads to no public website. An administrator can allow sites of the intranet."
-"""Also for an unknown name, so that nobody learns which names the intranet has."""
+"""The refusal of an internal address. An unknown name gets it too, so nobody learns the intranet's names."""
 
 
 class Fetched(NamedTuple):

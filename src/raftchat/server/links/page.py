@@ -19,9 +19,9 @@ from raftchat.server.services.time_slices import TimeSlices
 _PIECE_BYTES = 2048
 _CPU_MAX_S = 0.3
 _DEPTH_MAX = 256
-"""libxml2 searches all open elements for each end tag."""
+"""The deepest nesting that is parsed, because libxml2 searches all open elements for each end tag."""
 _TAG_MAX_BYTES = 256 * 1024
-"""A tag's attributes are parsed in one step, however many pieces they came in."""
+"""The longest tag that is parsed. Its attributes are parsed in one step, which blocks the worker."""
 _TAGS_AFTER_LAST = 300
 """OpenGraph's tags stand together, but not always in the head. Reading ends so many tags of the body after them."""
 _VALUE_MAX_CHARACTERS = URL_SIZE_MAX + 1

@@ -65,7 +65,7 @@ class Fetches(Feature):
 
     @contextmanager
     def one(self, account: int) -> Iterator[None]:
-        """Count the fetch in the block. Raises Problem `too_many_link_previews`."""
+        """Hold one of the account's fetch slots during the `with` block. Raises Problem `too_many_link_previews`."""
         is_busy = self._running.total() >= AT_ONCE_MAX or self._running[account] >= OWN_AT_ONCE_MAX
         if wait_s := 1 if is_busy else self._rate.take(account, self._services.clock_s()):
             raise Problem("too_many_link_previews", headers=[(b"retry-after", b"%d" % math.ceil(wait_s))])

@@ -37,9 +37,9 @@ _BATCH = 100
 _LIMIT_AGE_MAX_MS = 3_600_000
 """While the log's time is ahead, a `Tick` renews the true time this often. "Send now" takes its time from there."""
 _CLOCK_ERROR_MAX_MS = 86_400_000
-"""A clock that was less ahead has made a repeating reminder come early, but has cost it no day."""
+"""A reminder's next occurrence is recomputed if the clock was more than this ahead. A smaller error skips no day."""
 _ZONE_ERROR_MAX_MS = 3 * 3_600_000
-"""How much later the same local time may be by this node's time zone data than by those of the node that counted it."""
+"""How far the time zone data of two nodes may disagree. A reminder is not repeated within this time."""
 
 
 class Timer:
@@ -137,7 +137,7 @@ class Timer:
         return item
 
     async def _repeat(self, item: Item, now_ms: int) -> None:
-        """Plan a reminder's next time, and post it. That time is counted from now, so all missed ones make one post."""
+        """Schedule a reminder's next occurrence after now, then post it. Missed occurrences give one post in all."""
         with self._postponed.on_error(item.id):
             if self._waits(item) and not item.failure and item.next_ms <= now_ms:
                 after_ms = max(now_ms, item.at_ms + (_ZONE_ERROR_MAX_MS if item.counted_ms else 0))

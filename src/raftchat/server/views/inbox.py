@@ -236,7 +236,7 @@ def _latest_first(
 
 
 async def unread_count(services: Services, session: Session, slices: TimeSlices, *, collapse: bool = False) -> int:
-    """Of the inbox, up to COUNT_MAX. With `collapse`, a thread counts once. Raises Problem `unreadable`."""
+    """Count the unread inbox, up to COUNT_MAX. With `collapse`, a thread counts once. Raises Problem `unreadable`."""
     inbox, before = Inbox(services, session, slices), services.replica.applied_index + 1
     items, _ = await inbox.page(before, COUNT_MAX, inbox.is_first_to_count if collapse else None)
     return len(items)

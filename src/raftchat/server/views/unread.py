@@ -137,7 +137,7 @@ class UnreadCounts(Feature):
 
 
 def _first_counted(tail: Tail, last_id: int, name: int, account: int) -> int:
-    """Return the ID at which a limit ends an account's count."""
+    """Return the oldest message ID that an account's capped unread count includes."""
 
     def is_within_limits(row: int) -> bool:
         return not tally(tail, row >> NAME_BITS, last_id, name, account, False, UNREAD_MAX, EXAMINED_MAX)[3]
