@@ -12,22 +12,35 @@ test("a record is a sentence that keeps its names apart", () => {
     [said("room member", "board bob"), "[ada] made [bob] a member of the room [board]."],
     [said("room owner", "a b {by}", { Values: { RoomName: "a", User: "b {by}" } }), "[ada] made [b {by}] an owner of the room [a]."],
     [said("remove from room", "a b c"), "[ada] removed somebody from a room: [a b c]."],
-    [said("delete message", "a b 7"), "[ada] deleted message [7] in the room [a b]."],
-    [said("set retention", "", { By: "" }), "Somebody on the server set retention limits for all rooms."],
+    [said("delete message", "a b 7"), "[ada] asked to delete message [7] in the room [a b]."],
+    [said("set retention", "", { By: "" }), "Somebody on the server asked to set retention limits for all rooms."],
     [said("register by invite 3", "bob"), "[bob] joined with invite [3] from [ada]."],
     [said("name and close team", "Acme"), "[ada] named the team [Acme] and closed the team to guests."],
     [
       said("move sign-on from R and D and role admin by sign-on", "ada"),
       "[ada] moved their single sign-on from the account [R and D] to [ada] and became an administrator through single sign-on.",
     ],
-    [said("paint shed", "red"), "[ada] took the action “[paint shed]” on [red]."],
+    [said("role member and end token 7 of R and D, 9 of cy", "bob"), "[ada] made [bob] a member. These API tokens were ended: [7 of R and D, 9 of cy]."],
+    [said("paint shed", "red"), "[ada] asked for the action “[paint shed]” on [red]."],
   ]) assert.equal(found, expected);
 });
 
-test("each action that the server's code names in a call of `audit` has its own wording", () => {
-  const root = new URL("../../src/raftchat/", import.meta.url);
+/** The actions that the Python files in a folder name literally, in their calls of `audit`. */
+function auditedIn(folder) {
+  const root = new URL(`../../src/raftchat/${folder}/`, import.meta.url);
   const sources = readdirSync(root, { recursive: true }).filter((name) => name.endsWith(".py")).map((name) => readFileSync(new URL(name, root), "utf8"));
-  const actions = sources.flatMap((source) => [...source.matchAll(/audit(?:_removal)?\([\w\s.,]*\s"([a-z][^"]*)"/g)].map((found) => found[1]));
+  return sources.flatMap((source) => [...source.matchAll(/audit(?:_removal)?\([\w\s.,]*\s"([a-z][^"]*)"/g)].map((found) => found[1]));
+}
+
+test("an action that a route records before it can be refused is worded as a request", () => {
+  const actions = [...auditedIn("server"), "archive room", "retry hook", "set logo", "remove member"];
   assert.ok(actions.length > 25);
-  assert.deepEqual(actions.filter((what) => said(what, "hall 7").includes("took the action")), [], "add these to web/settings/audit-sentences.js");
+  const wrong = actions.filter((what) => !said(what, "hall 7").startsWith("[ada] asked to "));
+  assert.deepEqual(wrong, [], 'word these with "asked to" in web/settings/audit-sentences.js');
+});
+
+test("an action that the state records with its change is worded as done", () => {
+  const actions = auditedIn("chat");
+  assert.ok(actions.length > 5);
+  assert.deepEqual(actions.filter((what) => said(what, "hall 7").includes("asked")), [], "word these as done in web/settings/audit-sentences.js");
 });

@@ -44,7 +44,7 @@ const nameText = (name) => name.replace(/(?<=[a-z])[A-Z]/g, (letter) => ` ${lett
 const valuesView = (values) => html`<dl class="audit-values">${Object.entries(values).map(([name, value]) =>
   html`<div><dt>${nameText(name)}</dt><dd><bdi>${valueText(name, value)}</bdi></dd></div>`)}</dl>`;
 
-/** The sentence about a room's member has all its values already. @param {Act} act */
+/** Draws one record. That of a room's member lists no values, because its sentence has them. @param {Act} act */
 const actView = ({ At, By, From, What, Of, Detail, Values }) => html`<li><div>
   ${sentenceOf({ By, What, Of, Values }).map((part) => (typeof part === "string" ? part : html`<bdi class="label">${part.name}</bdi>`))}
   ${Values && !(Values.RoomName && Values.User) && valuesView(Values)}
@@ -128,7 +128,7 @@ export class AuditPage {
       <div class="section-head">
         <div>
           <h2>What administrators and owners did</h2>
-          <p class="help">An action is recorded before it runs, so it may have been refused.
+          <p class="help">“Asked to” means that the request was recorded before it ran, so it may have been refused.
             Records are kept for good, up to 1,000 a day for each account that is no administrator.</p>
         </div>
         <button id="audit-download" type="button" aria-disabled=${form.busy} @click=${() => form.run(download)}>

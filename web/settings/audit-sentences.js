@@ -6,8 +6,13 @@
 const ROLES = { admin: "an administrator", member: "a member", external: "an external person", bot: "a bot" };
 
 /**
- * By patterns for a record's `What`. A wording in lower case follows the name of whoever acted. After a bar comes the
- * wording for a record that lacks one of the names. `namesIn` has those, and {1} is the pattern's group.
+ * The wording of each action, keyed by a pattern for the record's `What`.
+ *
+ * A route records its action beforehand (`Manager.audit`), and the action can still be refused. Such a wording begins
+ * with "asked to". Only the records that the state writes together with their change are worded as done.
+ *
+ * A wording in lower case follows the name of whoever acted. The placeholders come from `namesIn`, and {1} is the
+ * pattern's group. After a bar comes the wording for a record that lacks a placeholder's value.
  */
 const WORDINGS = Object.entries({
   "register (admin|member|external|bot)": "created the account {of} as {role}",
@@ -20,12 +25,12 @@ const WORDINGS = Object.entries({
   "disable at end of access": "The account {of} was disabled, because its access ended",
   enable: "enabled the account {of}",
   delete: "deleted the account {of}",
-  "delete messages": "deleted all messages of {of}",
+  "delete messages": "asked to delete all messages of {of}",
   session: "created an API token for {of}",
   revoke: "ended logins or tokens of {of}",
-  "end token (.+)": "The API token {1} was ended",
-  "change profile": "changed the profile of {of}",
-  "remove avatar": "removed the picture of {of}",
+  "end token (.+)": "These API tokens were ended: {1}",
+  "change profile": "asked to change the profile of {of}",
+  "remove avatar": "asked to remove the picture of {of}",
   "create reset link": "created a reset link for {of}",
   "revoke reset link": "revoked the reset link of {of}",
   "log in by reset link": "{of} logged in with a reset link from {by}|{of} logged in with a reset link",
@@ -49,26 +54,26 @@ const WORDINGS = Object.entries({
   "room owner": "made {user} an owner of the room {room}|made somebody an owner of a room: {of}",
   "remove from room": "removed {user} from the room {room}|removed somebody from a room: {of}",
   "add external to room": "added the external person {user} to the room {room}|added an external person to a room: {of}",
-  "set title": "changed the title of the room {of}",
-  "archive room": "archived the room {of}",
-  "unarchive room": "unarchived the room {of}",
-  "announcements on": "limited the room {of} to announcements",
-  "announcements off": "let everyone post in the room {of}",
-  "move room to trash": "deleted the room {of}",
-  "restore room": "restored the room {of}",
-  "remove room": "deleted the room {of} permanently",
+  "set title": "asked to change the title of the room {of}",
+  "archive room": "asked to archive the room {of}",
+  "unarchive room": "asked to unarchive the room {of}",
+  "announcements on": "asked to limit the room {of} to announcements",
+  "announcements off": "asked to let everyone post in the room {of}",
+  "move room to trash": "asked to delete the room {of}",
+  "restore room": "asked to restore the room {of}",
+  "remove room": "asked to delete the room {of} permanently",
   "remove room at end of its time in trash": "The deleted room {of} was removed permanently, because nobody restored it",
   "remove room from trash by retention": "The deleted room {of} was removed permanently by a retention limit",
-  "delete message": "deleted message {last} in the room {start}",
-  "set retention": "set retention limits for the room {of}|set retention limits for all rooms",
-  "remove retention": "removed the retention limits of the room {of}|reset the retention limits for all rooms",
+  "delete message": "asked to delete message {last} in the room {start}",
+  "set retention": "asked to set retention limits for the room {of}|asked to set retention limits for all rooms",
+  "remove retention": "asked to remove the retention limits of the room {of}|asked to reset the retention limits for all rooms",
 
-  "create hook": "created a webhook in the room {of}",
-  "remove hook": "removed webhook {last} from the room {start}",
-  "retry hook": "retried webhook {last} of the room {start}",
-  "take over hook": "took over webhook {last} of the room {start}",
-  "turn outgoing hooks": "turned outgoing webhooks {of}",
-  "allow hook receivers": "changed which addresses webhooks may call: {of}|set which addresses webhooks may call",
+  "create hook": "asked to create a webhook in the room {of}",
+  "remove hook": "asked to remove webhook {last} from the room {start}",
+  "retry hook": "asked to retry webhook {last} of the room {start}",
+  "take over hook": "asked to take over webhook {last} of the room {start}",
+  "turn outgoing hooks": "asked to turn outgoing webhooks {of}",
+  "allow hook receivers": "asked to change which addresses webhooks may call: {of}|asked to set which addresses webhooks may call",
   "create bot": "created the bot {of}",
   "set commands": "changed the commands of the bot {of}",
   "set options": "changed the options of the bot {of}",
@@ -81,31 +86,31 @@ const WORDINGS = Object.entries({
   "create invite": "created invite {of}",
   "create external invite": "invited external people with invite {of}",
   "revoke invite": "revoked invite {of}",
-  "set logo": "changed the team's logo",
-  "remove logo": "removed the team's logo",
-  "set emoji": "set the emoji {of}",
-  "remove emoji": "removed the emoji {of}",
-  "set group": "set the members of the group {of}",
-  "remove group": "removed the group {of}",
-  "set calls": "set the service for calls to {of}|turned calls off",
-  "turn link previews": "turned link previews {of}",
-  "allow link previews": "changed which private addresses get link previews",
-  "turn pushes": "turned push notifications {of}",
-  "allow push services": "changed the allowed push services: {of}|set the allowed push services",
-  "set push contact": "changed the contact address for push services",
+  "set logo": "asked to change the team's logo",
+  "remove logo": "asked to remove the team's logo",
+  "set emoji": "asked to set the emoji {of}",
+  "remove emoji": "asked to remove the emoji {of}",
+  "set group": "asked to set the members of the group {of}",
+  "remove group": "asked to remove the group {of}",
+  "set calls": "asked to set the service for calls to {of}|asked to turn calls off",
+  "turn link previews": "asked to turn link previews {of}",
+  "allow link previews": "asked to change which private addresses get link previews",
+  "turn pushes": "asked to turn push notifications {of}",
+  "allow push services": "asked to change the allowed push services: {of}|asked to set the allowed push services",
+  "set push contact": "asked to change the contact address for push services",
 
-  "create join token": "created a join command for a new server",
+  "create join token": "asked to create a join command for a new server",
   "admit member": "let server {start} join at {last}",
-  "add member": "added server {start} at {last}",
-  "remove member": "removed server {of}",
-  "promote member": "let server {of} vote",
-  "demote member": "stopped server {of} from voting",
-  "transfer(?: member)?": "made server {of} the leader|made another server the leader",
-  "order certificates": "ordered new certificates",
+  "add member": "asked to add server {start} at {last}",
+  "remove member": "asked to remove server {of}",
+  "promote member": "asked to let server {of} vote",
+  "demote member": "asked to stop server {of} from voting",
+  "transfer(?: member)?": "asked to make server {of} the leader|asked to make another server the leader",
+  "order certificates": "asked to order new certificates",
 }).map(([what, wordings]) => ({ pattern: new RegExp(`^${what}$`), wordings: wordings.split("|") }));
-const FALLBACK = ["took the action “{what}” on {of}", "took the action “{what}”"];
+const FALLBACK = ["asked for the action “{what}” on {of}", "asked for the action “{what}”"];
 
-/** @param {Act} act @returns {Record<string, unknown>} */
+/** The values of a wording's placeholders. @param {Act} act @returns {Record<string, unknown>} */
 function namesIn({ By, Of, Values }) {
   const words = Of.split(" ");
   // Older records have no values, and names may have spaces.
@@ -113,7 +118,7 @@ function namesIn({ By, Of, Values }) {
   return { by: By, of: Of, room, user, start: words.slice(0, -1).join(" "), last: words.at(-1) };
 }
 
-/** @param {string} what One action. @param {Act} act */
+/** Words one of the record's actions. @param {string} what @param {Act} act */
 function clauseOf(what, act) {
   const { pattern, wordings = [] } = WORDINGS.find((each) => each.pattern.test(what)) ?? {};
   const group = pattern?.exec(what)?.[1] ?? "";
@@ -124,11 +129,20 @@ function clauseOf(what, act) {
   return clauses.find((parts) => parts.every((part) => typeof part === "string" || part.name)) ?? [];
 }
 
-/** The sentence in parts. Names are kept apart, so that none can pose as its words. @param {Act} act */
+/** Splits a record's `What` into its actions. Two kinds contain names, in which "and" or a comma separates nothing. @param {string} all */
+function actionsIn(all) {
+  const split = (/** @type {string} */ what) => what.split(/^(?:move sign-on|end token) /.test(what) ? / and (?=role \w+ by sign-on$)/ : / and |, /);
+  return all.split(/ and (?=end token )/).flatMap(split);
+}
+
+const beginsWithVerb = (/** @type {unknown[]} */ clause) => /^[a-z]/.test(String(clause[0]));
+
+/** Returns the sentence as a list of texts and names. Names stay separate, so that none can pose as part of the wording. @param {Act} act */
 export function sentenceOf(act) {
-  // One record can have several actions. Those that contain a name may contain an "and" too.
-  const actions = act.What.split(/^(?:move sign-on|end token) /.test(act.What) ? / and (?=role \w+ by sign-on$)/ : / and |, /);
-  const parts = actions.flatMap((what, at) => [...(at ? [" and "] : []), ...clauseOf(what, act)]);
-  const actor = /^[a-z]/.test(String(parts[0])) ? [act.By ? { name: act.By } : "Somebody on the server", " "] : [];
+  const parts = actionsIn(act.What).flatMap((what, at) => {
+    const clause = clauseOf(what, act);
+    return at ? [beginsWithVerb(clause) ? " and " : ". ", ...clause] : clause;
+  });
+  const actor = beginsWithVerb(parts) ? [act.By ? { name: act.By } : "Somebody on the server", " "] : [];
   return [...actor, ...parts, "."];
 }
