@@ -91,4 +91,6 @@ SECOND = RELEASES[1]
 """Only for tests that need a node at feature level 2."""
 THIRD = RELEASES[2]
 """Only for tests that need a node at feature level 3, without health reports or encryption between peers."""
+FOURTH = RELEASES[3]
+"""Only for tests that need a node at feature level 4."""
 LATEST = RELEASES[-1]

@@ -40,6 +40,15 @@ const accountPath = (/** @type {string | undefined} */ user) => (user === undefi
 /** @type {(room?: string) => "retention" | "rooms/{}/retention"} */
 const retentionPath = (room) => (room === undefined ? "retention" : `${roomPath(room)}/retention`);
 
+/**
+ * Rejects if the node is older than 0.5.0. It would ignore a request's newer fields, and report success.
+ * @param {Calls} chat
+ */
+export const refuseOldNode = (chat) => chat.sections().catch((problem) => {
+  // Any other failure comes from a node that has this route, or will meet the actual request too.
+  if (problem.code === "not_found") throw new Problem("This node is too old for that.", { status: 409, code: "upgrade_pending" });
+});
+
 export class Calls {
   /**
    * @template {keyof Answers} Method
@@ -89,10 +98,11 @@ export class Calls {
   }
 
   /**
-   * Give `at` or `repeat`. With `room`, it is posted there.
+   * Sets a reminder, for the time `at` or by the rule `repeat`. With `room`, it is posted there.
    * @param {{ text: string, at?: Date | string, repeat?: import("./protocol.js").Repeat, room?: string, key?: string }} note
    */
-  remind({ text, at, repeat, room, key = randomKey() }) {
+  async remind({ text, at, repeat, room, key = randomKey() }) {
+    if (repeat) await refuseOldNode(this);
     return this.#postOnce(room ? `rooms/${part(room)}/reminders` : "me/reminders", key, { Message: text, At: at, Repeat: repeat });
   }
 
@@ -106,7 +116,7 @@ export class Calls {
     return this.#call("DELETE", `rooms/${part(room)}/reminders/${part(id)}`);
   }
 
-  /** All that wait or have failed. With `failed`, only the latter. */
+  /** Lists the account's scheduled messages and reminders. With `failed`, only those that could not be posted. */
   async scheduled({ failed = false } = {}) {
     /** @type {import("./protocol.js").Scheduled[]} */
     const found = [];
@@ -119,10 +129,11 @@ export class Calls {
   }
 
   /**
-   * What is missing stays. `at: null` is now, and `repeat: null` ends a repetition.
+   * Changes the given fields of a scheduled message or a reminder. `at: null` is now, and `repeat: null` ends a repetition.
    * @param {{ id: number, text?: string, at?: Date | string | null, repeat?: import("./protocol.js").Repeat | null, room?: string }} change
    */
-  changeScheduled({ id, text, at, repeat, room }) {
+  async changeScheduled({ id, text, at, repeat, room }) {
+    if (repeat) await refuseOldNode(this);
     return this.#call("PATCH", `me/scheduled/${part(id)}`, { Message: text, At: at, Repeat: repeat, RoomName: room });
   }
 
@@ -469,9 +480,11 @@ export class Calls {
    *   pausedUntil?: Date | string | null, keywords?: string[], notify?: "all" | "mentions" | "nothing",
    *   nameInMuted?: boolean, sound?: "system" | "chime" | "none" }} settings
    */
-  setSettings({ timeZone, quietFrom, quietTo, quietDays, pausedUntil, keywords, notify, nameInMuted, sound }) {
+  async setSettings({ timeZone, quietFrom, quietTo, quietDays, pausedUntil, keywords, notify, nameInMuted, sound }) {
     const body = { TimeZone: timeZone, QuietFrom: quietFrom, QuietTo: quietTo, QuietDays: quietDays, PausedUntil: pausedUntil };
-    return this.#call("PUT", "me/settings", { ...body, Keywords: keywords, Notify: notify, NameInMuted: nameInMuted, Sound: sound });
+    const newer = { Keywords: keywords, Notify: notify, NameInMuted: nameInMuted, Sound: sound };
+    if (Object.values(newer).some((value) => value !== undefined)) await refuseOldNode(this);
+    return this.#call("PUT", "me/settings", { ...body, ...newer });
   }
 
   /** [{ User }] of the accounts that have a stream with `presence`. */

@@ -10,7 +10,7 @@
 // After `await chat.login({ user, password })`, or with `new RaftChat({ nodes, token })`, send() needs no user.
 
 import { BusyRetries } from "./raftchat-busy.js";
-import { Calls } from "./raftchat-calls.js";
+import { Calls, refuseOldNode } from "./raftchat-calls.js";
 import { Failover } from "./raftchat-failover.js";
 import { FileCalls } from "./raftchat-files.js";
 import { WayHome } from "./raftchat-home.js";
@@ -332,6 +332,7 @@ export class RaftChat extends Calls {
         throw new Problem("The login or the cluster changed before the mark was confirmed.");
       }
     }
+    if (change.Section) await refuseOldNode(this);
     const options = { method: "PUT", body: JSON.stringify(change), keepalive };
     const response = await this.request(`me/rooms/${encodeURIComponent(room)}`, back ? { back } : {}, options);
     return { room: await response.json(), index: indexOf(response) };

@@ -88,3 +88,18 @@ test("createToken revokes the token of a node that ignores readOnly", async () =
   world.request.answer(200, []);
   await assert.rejects(called, { code: "upgrade_pending" });
 });
+
+for (const [name, ...given] of [
+  ["setMyRoom", "hall", { Section: "Work" }],
+  ["setSettings", { keywords: ["relic"] }],
+  ["remind", { text: "water", repeat: { Every: "day", Time: "09:00" } }],
+  ["changeScheduled", { id: 7, repeat: { Every: "day", Time: "09:00" } }],
+]) {
+  test(`${name} sends no new field to a node that would ignore it`, async () => {
+    const world = new World();
+    const called = new RaftChat({ nodes: "http://a:1", io: world.io })[name](...given);
+    world.request.answer(404, { code: "not_found" });
+    await assert.rejects(called, { code: "upgrade_pending" });
+    assert.equal(world.request.method, "GET");
+  });
+}

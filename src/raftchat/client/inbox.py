@@ -127,6 +127,8 @@ class InboxCalls(Connection):
             {"TimeZone": time_zone, "QuietFrom": quiet_from, "QuietTo": quiet_to, "QuietDays": quiet_days}
             | {"Keywords": keywords, "Notify": notify, "NameInMuted": name_in_muted, "Sound": sound}
         )
+        if body.keys() - {"TimeZone", "QuietFrom", "QuietTo", "QuietDays"}:
+            await self._refuse_old_node("these settings")
         if paused_until is not None:
             body["PausedUntil"] = time_text(paused_until) if paused_until else None
         return Settings.from_json((await self._request("PUT", "/me/settings", json=body)).json())

@@ -23,7 +23,7 @@ class Repeat:
     """An IANA time zone, or None for the account's current one."""
     days: tuple[str, ...] = ()
     day: int | None = None
-    """Of the month. A shorter month takes its last day."""
+    """The day of the month. A shorter month takes its last day."""
     not_before: datetime | None = None
 
     @classmethod
@@ -39,15 +39,11 @@ def _repeat_in(value: Mapping[str, Any]) -> Repeat | None:
     return Repeat.from_json(value["Repeat"]) if "Repeat" in value else None
 
 
-def _when(at: datetime | Repeat) -> dict[str, Any]:
-    return {"Repeat": at.to_json()} if isinstance(at, Repeat) else {"At": time_text(at)}
-
-
 @dataclass(frozen=True, slots=True)
 class RoomReminder:
     id: int
     user: str
-    """Who set it."""
+    """The name of the account that set the reminder."""
     at: datetime
     text: str
     repeat: Repeat | None
@@ -74,7 +70,7 @@ class Scheduled:
     """The code of why it was not posted."""
     repeat: Repeat | None = None
     for_room: bool = False
-    """It is a reminder that is posted to `room`."""
+    """Whether it is a reminder that is posted to `room`."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Scheduled:
@@ -117,8 +113,15 @@ class ScheduleCalls(Connection):
         """Stop a reminder of a room in which you may post. Whoever set it is told."""
         await self._request("DELETE", f"{room_path(room)}/reminders/{int(id)}", idempotent=False)
 
+    async def _when(self, at: datetime | Repeat) -> dict[str, Any]:
+        """Return the request's field for a time or a repetition."""
+        if not isinstance(at, Repeat):
+            return {"At": time_text(at)}
+        await self._refuse_old_node("repeating reminders")
+        return {"Repeat": at.to_json()}
+
     async def _add(self, path: str, body: dict[str, Any], at: datetime | Repeat) -> int:
-        response = await self._request("POST", path, key=uuid4().hex, json=body | _when(at))
+        response = await self._request("POST", path, key=uuid4().hex, json=body | await self._when(at))
         return int(response.json()["ID"])
 
     async def scheduled(self) -> AsyncIterator[Scheduled]:
@@ -135,10 +138,13 @@ class ScheduleCalls(Connection):
         room: str | None = None,
         once: bool = False,
     ) -> None:
-        """None leaves a value as it is. A message that has failed is tried again. `once` ends a repetition."""
+        """Change a scheduled message or a reminder. None leaves a value as it is, and `once` ends a repetition.
+
+        A message that has failed is tried again.
+        """
         body = only_given({"Message": text, "RoomName": room}) | ({"Repeat": None} if once else {})
         if at is not None:
-            body |= {"At": None} if isinstance(at, str) else _when(at)
+            body |= {"At": None} if isinstance(at, str) else await self._when(at)
         await self._request("PATCH", f"/me/scheduled/{int(id)}", json=body, idempotent=at != "now")
 
     async def delete_scheduled(self, id: int) -> None:

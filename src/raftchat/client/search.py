@@ -8,6 +8,7 @@ from datetime import datetime
 from typing import Any
 
 from raftchat.client.connection import Connection, only_given
+from raftchat.client.errors import Problem, Refused
 from raftchat.client.paths import segment
 from raftchat.client.types import Message, time_text
 
@@ -37,10 +38,19 @@ class SearchCalls(Connection):
         """The messages that match, newest first, such as `'deploy* -staging from:zoe'`. `before`: only lower IDs.
 
         Dates are days in `time_zone`, such as "Europe/Berlin". A node that does not know it uses the offset.
-        `oldest_first` turns the order around, on nodes of version 0.5.0 or later.
+        `oldest_first` turns the order around.
         """
         params = {"q": query, "utc_offset": utc_offset_minutes, "time_zone": time_zone}
-        return self._found("/search", params | {"order": "oldest" if oldest_first else None}, before)
+        return self._oldest_first(params, before) if oldest_first else self._found("/search", params, before)
+
+    async def _oldest_first(self, params: Mapping[str, Any], before: int | None) -> AsyncIterator[Found]:
+        await self._refuse_old_node("searching from the oldest message on")
+        last_id = 0
+        async for found in self._found("/search", {**params, "order": "oldest"}, before):
+            if found.message.id <= last_id:
+                raise Refused(Problem(409, "upgrade_pending", "The search failed over to a node that is too old."))
+            last_id = found.message.id
+            yield found
 
     def mentions(self, *, before: int | None = None) -> AsyncIterator[Found]:
         """The messages that mention your account, newest first."""
