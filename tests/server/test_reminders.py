@@ -1,7 +1,7 @@
 """Reminders that repeat, and reminders for a room, on one worker. The tests move its clock and the log's time."""
 
 import asyncio
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta, timezone
 
 import pytest
 
@@ -103,6 +103,18 @@ def test_leader_with_other_time_zone_data_does_not_post_twice_in_a_day(desk, mon
     desk.add(OWN)
     monkeypatch.setattr(repeat, "zone_named", lambda name: timezone(timedelta(hours=-1)))
     assert [len(desk.on_day(number)) for number in (1, 1.5, 2.5)] == [1, 1, 2]
+
+
+def test_leader_that_lacks_the_time_zone_reports_it_instead_of_counting_in_utc(desk, monkeypatch):
+    desk.add(OWN)
+    with monkeypatch.context() as patch:
+        patch.setattr(repeat, "zone_named", lambda name: UTC)
+        errors = []
+        patch.setattr(desk.services.faults, "note", lambda doing, error, **details: errors.append(str(error)))
+        assert (desk.on_day(1), desk.next_days()) == ([], [1])
+        assert "upgrade the package tzdata" in errors[0]
+        desk.wall_ms = day(0.9)
+    assert (len(desk.on_day(1.1)), desk.next_days()) == (1, [2])
 
 
 def test_series_returns_when_a_clock_that_was_ahead_is_corrected(desk):

@@ -7,7 +7,7 @@ writes the result into its entry.
 from __future__ import annotations
 
 from calendar import monthrange
-from datetime import date, datetime, time, timedelta
+from datetime import UTC, date, datetime, time, timedelta
 from itertools import count
 from typing import Annotated, Literal
 
@@ -23,13 +23,19 @@ Every = Literal["day", "week", "month"]
 Weekday = Literal["monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday"]
 
 
+class UnknownTimeZone(LookupError):
+    """The node that accepted a reminder has newer time zone data than this one."""
+
+
 class Repeat(Value):
+    """The rule by which a reminder repeats, in local time."""
+
     every: Every
     time: Annotated[str, Meta(pattern=rf"\A{TIME_OF_DAY}\Z")]
     time_zone: Annotated[str, Meta(min_length=1, max_length=255)]
     days: Annotated[tuple[Weekday, ...], Meta(max_length=len(DAYS))] = ()
     day: Annotated[int, Meta(ge=0, le=31)] = 0
-    """Of the month. A shorter month takes its last day."""
+    """The day of the month. A shorter month takes its last day."""
 
     def __post_init__(self) -> None:
         if bool(self.days) != (self.every == "week"):
@@ -38,11 +44,13 @@ class Repeat(Value):
             raise ValueError("Day is needed if Every is month, and allowed only then")
 
     def next_ms(self, after_ms: int) -> int:
-        """The first time after this one.
+        """Return the first occurrence after `after_ms`. Raises UnknownTimeZone.
 
         An hour that daylight saving skips counts as the next, and one that it repeats as the first.
         """
         zone, clock = zone_named(self.time_zone), time.fromisoformat(self.time)
+        if zone is UTC:
+            raise UnknownTimeZone(f"{self.time_zone} is unknown here: upgrade the package tzdata on this server")
         today = datetime.fromtimestamp(after_ms // 1000, zone).date()
         # A skipped hour can move yesterday's time past midnight.
         days = filter(self._includes, (today + timedelta(number) for number in count(-1)))
