@@ -38,7 +38,7 @@ export class DraftList {
     </a></li>`;
   }
 
-  /** @param {unknown} empty Shown in place of no rows. */
+  /** @param {unknown} empty What to show if the list is empty. */
   view(empty) {
     const drafts = this.all();
     return drafts.length ? html`<ul class="later-list">${keyed(drafts, (/** @type {Draft} */ { place }) => place, this.#row.bind(this))}</ul>` : empty;

@@ -30,7 +30,7 @@ export class LaterPage {
   #lists;
   #isShown = false;
 
-  /** @param {import("../app.js").App} app @param {() => void} redraw @param {{ list: ListName }} chosen Others choose a list too. */
+  /** @param {import("../app.js").App} app @param {() => void} redraw @param {{ list: ListName }} chosen The list to show. The sidebar sets it too. */
   constructor(app, redraw, chosen) {
     this.#app = app;
     this.#redraw = redraw;

@@ -14,7 +14,7 @@ const ownZone = () => new Intl.DateTimeFormat().resolvedOptions().timeZone;
 const dayName = (/** @type {string} */ day) => day[0].toUpperCase() + day.slice(1);
 const choiceOf = (/** @type {Repeat} */ { Every, Days }) => (String(Days) === String(WORKDAYS) ? "weekday" : Every);
 
-/** Such as "every weekday at 9:00". It names a time zone that is not this browser's. @param {Repeat} repeat */
+/** Returns the rule in words, such as "every weekday at 9:00". It names a time zone that is not this browser's. @param {Repeat} repeat */
 export function repeatText(repeat) {
   const { Days = [], Day, Time, TimeZone = ownZone() } = repeat;
   const days = {

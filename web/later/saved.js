@@ -108,7 +108,7 @@ export class SavedList {
     </li>`;
   }
 
-  /** @param {unknown} empty Shown in place of no rows. */
+  /** @param {unknown} empty What to show if the list is empty. */
   view(empty) {
     const { busy, problem, results, next } = this.#finder;
     return html`

@@ -22,11 +22,11 @@ const SHOWN_MAX = 200;
 /** @typedef {import("../protocol.js").Scheduled} Item */
 
 export class ScheduledList {
-  /** @type {Item[] | null} Those that have failed, then the others by their time. */
+  /** @type {Item[] | null} The listed items: failed ones first, then by time. Null until they are loaded. */
   items = null;
   #app;
   #draw;
-  /** @type {object | null} Null while the page is hidden. An answer counts only for the visit that asked. */
+  /** @type {object | null} Identifies this visit to the page, so that answers to an earlier one are ignored. */
   #visit = null;
   #error = "";
   #load = coalesced(() => this.#read());
@@ -123,7 +123,7 @@ export class ScheduledList {
     </div>${rowMenu(`the ${Kind} of ${when}`, false, () => this.#actions(item))}</li>`;
   }
 
-  /** @param {unknown} empty Shown in place of no rows. */
+  /** @param {unknown} empty What to show if the list is empty. */
   view(empty) {
     const [{ items }, error] = [this, this.#error];
     return html`

@@ -18,7 +18,7 @@ import { RepeatFields, repeatText } from "./repeat.js";
 let unsubscribe;
 
 /**
- * All attempts share one idempotency key while the outcome of one is unknown, so nothing is scheduled twice.
+ * Runs an attempt with an idempotency key. The key stays while an outcome is unknown, so nothing is scheduled twice.
  * @param {{ key: string }} state @param {(key: string) => Promise<unknown>} attempt
  */
 async function once(state, attempt) {
@@ -97,7 +97,7 @@ export function remindOfMessage(app, room, message) {
   askWhen(app, { title: "Remind me", yes: "Remind me", about: `“${excerpt(message, 120)}”`, save });
 }
 
-/** Its room or its thread is gone, so it can only go to a room that its writer chooses anew. @param {Item} item */
+/** Whether the item's room or thread is gone, so that its writer must choose another room. @param {Item} item */
 export const hasLostPlace = ({ Error: code = "" }) => /^(room_not_found|room_became_public|message_not_found)$/.test(code);
 
 /** @param {App} app @param {Item} item */

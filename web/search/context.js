@@ -11,7 +11,7 @@ const AT_ONCE = 3; // requests, which leaves the browser connections for the nex
 export class Context {
   #chat;
   #changed;
-  /** @type {Map<number, (Message | undefined)[] | null>} By the result's ID. Null: it is requested. */
+  /** @type {Map<number, (Message | undefined)[] | null>} Each result's neighbours by its ID, or null while they load. */
   #around = new Map();
   /** @type {Found[]} */
   #waiting = [];
@@ -22,7 +22,7 @@ export class Context {
     this.#changed = changed;
   }
 
-  /** Returns [before, after], or null while they are not known. @param {number} id */
+  /** Returns the messages before and after a result, or null while they are not known. @param {number} id */
   of(id) {
     return this.#around.get(id) ?? null;
   }
@@ -39,7 +39,7 @@ export class Context {
     [this.#around, this.#waiting] = [new Map(), []];
   }
 
-  /** Follows an edit or, without `message`, a deletion. @param {number} id @param {Message} [message] */
+  /** Replaces a neighbour that was edited. Without `message`, removes one that was deleted. @param {number} id @param {Message} [message] */
   amend(id, message) {
     for (const pair of this.#around.values()) {
       const at = pair?.findIndex((each) => each?.ID === id) ?? -1;

@@ -23,7 +23,7 @@ export const orderButton = (query, change) => menuButton(ORDERS[query.order], ()
   ({ label, radio: true, checked: order === query.order, run: () => change({ order }) })), "search-order");
 
 /**
- * The menus offer the people and rooms of the results. Others are typed, and then offered as buttons.
+ * Draws the filters. The menus offer the people and rooms of the results. Others are typed, and then offered as buttons.
  * @param {import("../app.js").App} app @param {Query} query @param {import("../protocol.js").Found[]} results
  * @param {(change: Partial<Query>) => void} change
  */

@@ -7,7 +7,7 @@ import { html } from "../ui/render.js";
 
 /**
  * @typedef {object} Handover What the page shares with the rest of the feature.
- * @property {import("../slot-items.js").Search | null} search The one that the page is to begin with.
+ * @property {import("../slot-items.js").Search | null} search The search that the page runs when it opens.
  * @property {string} room The room of the result that was opened, until the user goes elsewhere.
  */
 

@@ -30,13 +30,13 @@ export const personFilter = (name) => chipFilter({ operator: "from", name, label
 export const roomFilter = (store, name) =>
   chipFilter({ operator: "in", name, label: (roomOf(store, name).direct ? "" : "#") + titleOf(store, name) });
 
-/** The periods that end today. `after:` excludes its day. */
+/** Returns a filter for each of the offered periods, which end today. `after:` excludes its day. */
 export const dateFilters = (now = new Date()) => Object.entries(DAYS).map(([label, days]) => {
   const day = new Date(Date.UTC(now.getFullYear(), now.getMonth(), now.getDate() - days));
   return { term: `after:${day.toISOString().slice(0, 10)}`, label };
 });
 
-/** The text comes last, because its last word may be unfinished. @param {Query} query */
+/** Returns the query as the server reads it. The text comes last, because its last word may be unfinished. @param {Query} query */
 export const textOf = ({ text, filters }) => [...filters.map(({ term }) => term), text].join(" ");
 
 /** Returns the filters with this one added or taken out. A period replaces another. @param {Filter[]} filters @param {Filter} filter */

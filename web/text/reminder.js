@@ -28,6 +28,7 @@ function noteAround(text, phrase) {
 }
 
 /**
+ * Splits the text into a note and its time.
  * `at` or `repeat` is given only if all that the text says about a time was understood. Otherwise those words stay in the note, and
  * `isUnclear` is true.
  * @param {string} typed

@@ -99,7 +99,7 @@ class Search:
 
     @property
     def cursor(self) -> int | None:
-        """The last ID that was searched, beyond which a search that was cut short goes on. None: all is done."""
+        """The message ID from which an interrupted search resumes, or None if the search is complete."""
         return self.resume_before
 
     @property

@@ -18,7 +18,7 @@ from raftchat.search.index_file import IndexFile, Run, after
 from raftchat.search.query import IS_EDIT
 
 _WINDOW_RECORDS = 512
-"""The matcher walks backwards. It gets this many records of a run at a time, and their hits are turned around."""
+"""How many records the matcher gets at a time. It walks backwards, so the hits of each window are reversed."""
 _LISTED_IDS_MAX = 10_000
 """Once at most this many message IDs can enter the page, their edits are looked up instead of searched for."""
 
@@ -30,10 +30,10 @@ class OldestFirst(Search):
     """
 
     _searched: int | None = 0
-    """All IDs up to here are searched. None: all is done."""
+    """The ID up to which all messages have been searched, or None once the search is complete."""
     _only_edits = False
     _edits: list[int] | None = None
-    """Sorted: the only edits that can still change the page. None: any can."""
+    """The sorted log indexes of the edits that can still change the page, or None if any edit can."""
 
     @property
     def cursor(self) -> int | None:

@@ -38,7 +38,7 @@ class Content(Value):
         self.file_sizes()
 
     def file_sizes(self) -> dict[str, int]:
-        """Digest → size of all that must be kept for it. Raises ValueError for a malformed file."""
+        """Return the size of each attached file and picture, by digest. Raises ValueError for a malformed file."""
         return sizes_of([*self.files, *pictures_of(self.link_preview)])
 
 
@@ -55,8 +55,9 @@ class Add(ScheduleAct, tag="add"):
     saved_id: Natural = 0
     """It is a reminder of this saved message, and replaces an earlier one. Without a room, it is a note."""
     for_room: bool = False
+    """Whether it is a reminder that is posted to the entry's room. Needs the feature level `repeat.LEVEL`."""
     counted_ms: _Time = 0
-    """See `Item.for_room` and `Item.counted_ms`. Both need the feature level `repeat.LEVEL`."""
+    """The clock reading from which a repeating reminder's `at_ms` was computed."""
 
 
 class Change(ScheduleAct, tag="change"):

@@ -35,7 +35,7 @@ class Item(NamedTuple):
     is_told: int = 0
     """Its writer has the notice of that failure."""
     for_room: int = 0
-    """It is a reminder for its room, which is posted like a message."""
+    """Whether it is a reminder for its room, which is posted like a message."""
     repeats: int = 0
     next_ms: int = 0
     """The occurrence after this one, or 0 until the leader has planned it."""
@@ -106,7 +106,7 @@ class Rows:
         return list(self._each(self._for_room.scan(key)))
 
     def counted_after(self, time_ms: int) -> Iterator[Item]:
-        """The repeating reminders whose next time was counted from a later time than this."""
+        """The repeating reminders whose next occurrence was computed from a clock reading after `time_ms`."""
         return self._each(self._by_clock.scan(start=(time_ms + 1,)))
 
     def reminder_of(self, account: int, key: bytes, saved_id: int) -> Item | None:

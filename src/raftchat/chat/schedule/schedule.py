@@ -63,7 +63,7 @@ if TYPE_CHECKING:
 OWN_MAX = 10_000
 """Scheduled messages and reminders of one account."""
 FOR_ROOM_MAX = 100
-"""Reminders for one room."""
+"""The most reminders that one room can have."""
 ROOM_GONE = ("room_not_found", "room_became_public")
 """After these failures, the room's name means other readers than those for whom the message was written."""
 
@@ -317,7 +317,7 @@ class Schedule(TablePart):
 
 
 def _moved_on(item: Item, entry: Entry) -> Item:
-    """A repeating reminder at its planned time.
+    """Return a repeating reminder, moved to its next planned occurrence.
 
     `changed_at` gives its next post a new idempotency key. The notice of a failure must keep its key.
     """

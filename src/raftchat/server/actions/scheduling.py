@@ -43,11 +43,11 @@ class When(NamedTuple):
     at_ms: int
     repeat: Repeat | None = None
     counted_ms: int = 0
-    """As in `Item`."""
+    """The clock reading from which `at_ms` was computed, or 0 if a person chose that time."""
 
 
 def first_time(services: Services, repeat: Repeat, from_ms: int = 0) -> When:
-    """The rule's first time that lies ahead, and not before `from_ms`."""
+    """Return the rule's first occurrence that lies in the future, and not before `from_ms`."""
     now_ms = max(services.replica.due_time_ms, services.time_ms())
     # Only the day, because a request that is repeated with its idempotency key must make the same command.
     return When(repeat.next_ms(max(now_ms, from_ms - 1)), repeat, now_ms - now_ms % _DAY_MS)
@@ -121,7 +121,7 @@ async def remind_of_saved(services: Services, writer: Writer, room: bytes, messa
 async def change(
     services: Services, writer: Writer, id: int, when: When | None, text: str | None, room: bytes | None, *, once: bool
 ) -> None:
-    """None leaves a value as it is. With `once`, a reminder no longer repeats. Raises Problem."""
+    """Change a scheduled message or a reminder. None keeps a value, and `once` ends a repetition. Raises Problem."""
     session, item = logged_in(writer), await _own_item(services, writer, id)
     content = services.replica.state.schedule.rows.content(id)
     if when and when.repeat and item.key and not item.for_room:

@@ -34,9 +34,10 @@ class RepeatShape(Shape):
         ),
     ]
     time_zone: Annotated[str | UnsetType, Rule("Such as Europe/Berlin. Without it, that of the account.")] = UNSET
-    days: Annotated[Annotated[list[Weekday], Meta(max_length=len(DAYS))] | UnsetType, Rule("For `week`.")] = UNSET
+    days: Annotated[Annotated[list[Weekday], Meta(max_length=len(DAYS))] | UnsetType, Rule("With `week`.")] = UNSET
     day: Annotated[
-        Annotated[int, Meta(ge=1, le=31)] | UnsetType, Rule("For `month`. A shorter month takes its last day.")
+        Annotated[int, Meta(ge=1, le=31)] | UnsetType,
+        Rule("The day of the month, with `month`. A shorter month takes its last day."),
     ] = UNSET
 
 
@@ -46,7 +47,7 @@ class NewRepeat(RepeatShape):
 
 # `read_when` parses it, so that a refusal can name the member inside.
 REPEAT = Rule(
-    "In place of `At`: it comes again and again. Of times that the cluster has missed, it makes up for one.",
+    "In place of `At`: a rule by which the reminder repeats. After downtime, it comes once for all missed times.",
     schema=lambda config: {name: schema_of(config, NewRepeat)[name] for name in ("required", "properties")},
     code="repeat_invalid",
 )
@@ -59,7 +60,7 @@ class NewReminder(Shape):
 
 
 async def read_reminder(services: Services, session: Session, request: Request) -> tuple[str, When]:
-    """The note and the time of a `NewReminder`. Raises Problem."""
+    """Read a new reminder's note and time from the request's body. Raises Problem."""
     new = parse(NewReminder, body := await read_object(request, services.config), services.config)
     if new.at is UNSET and not isinstance(new.repeat, dict):
         raise missing("At", body)
@@ -69,7 +70,7 @@ async def read_reminder(services: Services, session: Session, request: Request) 
 async def read_when(
     services: Services, session: Session, at: str | UnsetType | None, repeat: dict[str, Any] | UnsetType | None
 ) -> When:
-    """The time of a body that has `At` or `Repeat`. Raises Problem."""
+    """Check a body's `At` or `Repeat`, and return when the reminder comes first. Raises Problem."""
     if not isinstance(repeat, dict):
         assert isinstance(at, str)
         return When(await own_time_ms(services, session, "At", at))
