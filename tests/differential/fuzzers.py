@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable
 
-from tests.differential import bodies, records, requests
+from tests.differential import bodies, phrases, records, requests
 
 FUZZERS: dict[str, Callable[[int], Counter[str]]] = {
     "bodies": bodies.fuzz,
@@ -14,4 +14,5 @@ FUZZERS: dict[str, Callable[[int], Counter[str]]] = {
     "batches": records.fuzz_batches,
     "keys": records.fuzz_keys,
     "values": records.fuzz_values,
+    "phrases": phrases.fuzz,
 }

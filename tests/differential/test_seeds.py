@@ -17,6 +17,7 @@ OUTCOMES = {
     "batches": ("whole", "broken"),
     "keys": ("new", "repeated"),
     "values": ("rich", "plain"),
+    "phrases": ("found", "ruled out"),
 }
 
 

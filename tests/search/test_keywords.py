@@ -71,6 +71,14 @@ def test_page_folds_each_character_as_the_server_does():
     assert [(text, words) for text, words in folded if words != words_of(text).decode()] == []
 
 
+def test_post_is_a_candidate_for_its_own_words_whatever_its_characters():
+    phrases = Phrases()
+    for each in map(chr, (*range(0x3400), *range(0xF900, 0x10000), *range(0x1F100, 0x1F700))):
+        phrases.add(words := words_of(text := f"{each}a{each}{each}b {each} 障{each}c"))
+        assert phrases.candidates([SimpleNamespace(index=1, value=encode_post("zoe", text))]) == [1], text
+        phrases.discard(words)
+
+
 def test_phrases_equal_a_plain_search_while_they_come_and_go():
     random, phrases, known = Random(1), Phrases(), set()
 

@@ -1,140 +1,281 @@
 """Finds which of many phrases a text has, in a time that does not depend on their number.
 
-A Bloom filter knows each phrase, and each run of words that begins one. So most words cost one hash and one read of
-memory, and only what passes the filter becomes a Python object.
+A text becomes one 64-bit hash for each word. A post is hashed straight from its JSON, because writing its folded text
+first takes longer than the whole search. A Bloom filter knows each phrase, and each run of words that begins one, so
+few hashes are looked up in Python. The loops avoid branches on word ends, which a processor cannot predict.
 """
 
 cimport cython
 from cpython cimport array
-from libc.stdint cimport uint64_t
-from libc.stdlib cimport free
-from libc.string cimport memcpy
+from libc.stdint cimport uint8_t, uint32_t, uint64_t
 
-from raftchat.log.record cimport HEADER_BYTES, Record
-from raftchat.search._terms cimport EACH_BYTE, TOP_BITS, Terms, read_terms, trailing_zeros
+from raftchat.search._terms cimport memmem
 
 import array
 
-cdef uint64_t SEED = 0xCBF29CE484222325, MULTIPLIER = 0x9E3779B97F4A7C15
-cdef size_t BLOCKS_MIN = 1024
+from raftchat.search._terms import words_of
 
-# Where in a hash the positions of the filter's bits begin.
+cdef extern from * nogil:
+    bint likely(bint condition)
+    bint unlikely(bint condition)
+    void prefetch "__builtin_prefetch"(const void *address)
+
 cdef enum:
-    WHOLE = 46
-    BEGINNING = 34
+    BASE = 9                            # a word's hash is a polynomial in this, so that it can be built from parts
+    CHARACTERS = 0x40000                # the planes above have no letters
+    BIT_PATTERNS = 1024
+    BLOCKS_MIN = 1024
+
+# What a character does to the words around it.
+cdef enum:
+    UNKNOWN                             # it was not met yet
+    LETTER                              # continues a word
+    ALONE                               # is a word by itself, or only separates words
+    SUFFIX                              # joins the word before it and ends that, as a Thai vowel sign does
+    IRREGULAR                           # anything else, such as the two words of ½
+
+cdef struct Character:
+    uint64_t hashed                     # the hash of its folded bytes
+    uint8_t size                        # their number
+    uint8_t role
+
+# The hashes of a text's words, while it is read.
+cdef struct Words:
+    uint64_t *hashes
+    size_t count
+    uint64_t current                    # the hash of the unfinished word; 0 between words
+
+cdef Character KNOWN[CHARACTERS]
+cdef uint64_t BYTE_HASH[256]
+cdef uint64_t IN_WORD[256]              # all bits are set, unless the byte separates words
+cdef uint64_t POWER[256]                # the powers of BASE
+cdef uint64_t BITS[BIT_PATTERNS]        # the bits that a phrase can have in a block of the filter
 
 
-cdef inline uint64_t hash_word(uint64_t before, const char *text, Py_ssize_t *at) noexcept nogil:
-    """Continue a hash with the word at `at`, and move behind its space. Reads up to seven bytes beyond that."""
-    cdef uint64_t eight, spaces
-    while True:
-        memcpy(&eight, text + at[0], 8)
-        eight ^= EACH_BYTE * c' '
-        spaces = (eight - EACH_BYTE) & ~eight & TOP_BITS
-        if spaces:
-            break
-        before = (before ^ eight) * MULTIPLIER
-        at[0] += 8
-    at[0] += (trailing_zeros(spaces) >> 3) + 1
-    before = (before ^ (eight & (spaces ^ (spaces - 1)))) * MULTIPLIER
-    return (before ^ before >> 32) * MULTIPLIER
+cdef inline uint64_t mixed(uint64_t value) noexcept nogil:
+    return (value ^ value >> 32) * 0x9E3779B97F4A7C15ULL
 
 
-cdef inline uint64_t bits_of(uint64_t hashed, int kind) noexcept nogil:
-    return 1ULL << (hashed >> kind & 63) | 1ULL << (hashed >> kind + 6 & 63) | 1ULL << (hashed >> kind + 12 & 63)
+cdef int fill_tables() except -1:
+    cdef int at, shift
+    cdef bytes folded
+    for at in range(256):
+        folded = words_of(chr(at)).strip() if at < 128 else bytes([at])
+        if folded:
+            BYTE_HASH[at], IN_WORD[at] = mixed(mixed(mixed(folded[0]))), ~0ULL
+        POWER[at] = POWER[at - 1] * BASE if at else 1
+    for at in range(BIT_PATTERNS):
+        for shift in range(40, 64, 6):
+            BITS[at] |= 1ULL << (mixed(mixed(at + 1)) >> shift & 63)
+    return 0
 
 
-cdef inline bytes padded(bytes words):
-    if not words.endswith(b" "):
-        raise ValueError("expected words that each end with a space")
-    return words + bytes(8)
+fill_tables()
+
+
+# Hashing words
+
+cdef int learn(uint32_t code) except -1:
+    """Fill in a character of KNOWN by trying it in `words_of`, so that the rules of folding stay in one place."""
+    cdef uint8_t byte
+    cdef uint64_t hashed = 0
+    text = " " if 0xD800 <= code < 0xE000 else chr(code)
+    cdef bytes folded = words_of(text).strip()
+    for byte in folded:
+        hashed = hashed * BASE + BYTE_HASH[byte]
+    roles = {
+        (b"a" + folded + b"b", folded + b"c"): LETTER,
+        (b"a" + folded, b"b" + folded, b"c"): SUFFIX,
+        tuple(filter(None, (b"a", folded, b"b", folded, b"c"))): ALONE,
+    }
+    KNOWN[code] = Character(hashed, len(folded), roles.get(tuple(words_of(f"a{text}b {text}c").split()), IRREGULAR))
+    return 0
+
+
+cdef inline void end_word(Words *words) noexcept nogil:
+    words.hashes[words.count] = words.current
+    words.count += words.current != 0
+    words.current = 0
+
+
+cdef inline void add_byte(Words *words, uint8_t byte) noexcept nogil:
+    """Add an ASCII character, or any byte of a text that is already folded."""
+    cdef uint64_t in_word = IN_WORD[byte]
+    words.hashes[words.count] = words.current
+    words.count += words.current > in_word
+    words.current = (words.current * BASE + BYTE_HASH[byte]) & in_word
+
+
+cdef inline void add_character(Words *words, Character character) noexcept nogil:
+    if character.role == ALONE:
+        end_word(words)
+    elif character.role == SUFFIX and words.count and not words.current:
+        words.count -= 1
+        words.current = words.hashes[words.count]
+    words.current = words.current * POWER[character.size] + character.hashed
+    if character.role != LETTER:
+        end_word(words)
+
+
+cdef Py_ssize_t hash_json(const uint8_t *at, const uint8_t *end, uint64_t *hashes) except -2:
+    """Hash the words in JSON text, and return their number. Return -1 at a rare character that needs `words_of`."""
+    cdef Words words = Words(hashes, 0, 0)
+    cdef uint32_t code
+    while at < end:
+        code = at[0]
+        if likely(code < 0x80 and code != c'\\'):
+            add_byte(&words, code)
+            at += 1
+            continue
+        if end - at < 2:
+            return -1
+        if code == c'\\':
+            if at[1] == c'u':
+                return -1
+            code = c' '                 # No short escape stands for a letter.
+            at += 2
+        elif code < 0xE0:
+            code = (code & 0x1F) << 6 | (at[1] & 0x3F)
+            at += 2
+        elif code < 0xF0 and end - at >= 3:
+            code = (code & 0x0F) << 12 | (at[1] & 0x3F) << 6 | (at[2] & 0x3F)
+            at += 3
+        elif code == 0xF0 and end - at >= 4:
+            code = (at[1] & 0x3F) << 12 | (at[2] & 0x3F) << 6 | (at[3] & 0x3F)
+            at += 4
+        else:
+            return -1
+        if unlikely(KNOWN[code].role == UNKNOWN):
+            learn(code)
+        if KNOWN[code].role == IRREGULAR:
+            return -1
+        add_character(&words, KNOWN[code])
+    end_word(&words)
+    return words.count
+
+
+# Finding phrases
+
+cdef inline uint64_t phrase_bits(uint64_t hashed) noexcept nogil:
+    return BITS[hashed >> 54]
+
+
+cdef inline uint64_t beginning_bits(uint64_t hashed) noexcept nogil:
+    return phrase_bits(hashed) << 1 | phrase_bits(hashed) >> 63
 
 
 @cython.final
 cdef class Phrases:
-    cdef set known
-    cdef array.array blocks
+    cdef dict known                     # tuples of phrases, by their hash
+    cdef array.array blocks, scratch
     cdef size_t mask, marked
-    cdef Terms terms
 
     def __cinit__(self):
-        self.known = set()
+        self.known, self.scratch = {}, array.array("Q")
         self.refill()
-
-    def __dealloc__(self):
-        free(self.terms.data)
 
     cdef int refill(self) except -1:
         """Make a filter with room to grow. It no longer has the bits of discarded phrases."""
-        cdef size_t size = BLOCKS_MIN, words = sum([phrase.count(b" ") - 1 for phrase in self.known])
+        cdef list phrases = [phrase for same in self.known.values() for phrase in same]
+        cdef size_t size = BLOCKS_MIN, words = sum([self.hash_folded(phrase) for phrase in phrases])
         while size < words:
             size *= 2
         self.blocks, self.mask, self.marked = array.clone(array.array("Q"), size, True), size - 1, 0
-        for phrase in self.known:
-            self.mark(phrase)
+        for phrase in phrases:
+            self.hash_phrase(phrase, True)
         return 0
 
-    cdef inline unsigned long long *block_of(self, uint64_t hashed) noexcept:
-        return self.blocks.data.as_ulonglongs + (hashed >> 16 & self.mask)
+    cdef uint64_t *space_for(self, Py_ssize_t text_bytes) except NULL:
+        """Return `scratch`, large enough for the hashes of a text and for the two lists of `search` behind them."""
+        if len(self.scratch) < 3 * (text_bytes + 1):
+            array.resize(self.scratch, 3 * (text_bytes + 1))
+        return <uint64_t *>self.scratch.data.as_voidptr
 
-    cdef int mark(self, bytes phrase) except -1:
-        cdef bytes text = padded(phrase)
-        cdef Py_ssize_t at = 1, size = len(phrase)
-        cdef uint64_t hashed = SEED
-        while at < size:
-            hashed = hash_word(hashed, text, &at)
-            self.block_of(hashed)[0] |= bits_of(hashed, WHOLE if at == size else BEGINNING)
-            self.marked += 1
-        return 0
+    cdef Py_ssize_t hash_folded(self, bytes folded) except -1:
+        """Hash the words of a result of `words_of` into `scratch`, and return their number."""
+        cdef Words words = Words(self.space_for(len(folded)), 0, 0)
+        cdef uint8_t byte
+        for byte in folded:
+            add_byte(&words, byte)
+        end_word(&words)
+        return words.count
+
+    cdef object hash_phrase(self, bytes phrase, bint marks):
+        """Return a phrase's hash. With `marks`, also enter the phrase and its beginnings into the filter."""
+        cdef Py_ssize_t at, count = self.hash_folded(phrase)
+        cdef uint64_t hashed = 0, bits
+        for at in range(count):
+            hashed = mixed(hashed + (<uint64_t *>self.scratch.data.as_voidptr)[at])
+            if marks:
+                bits = phrase_bits(hashed) if at == count - 1 else beginning_bits(hashed)
+                self.blocks.data.as_ulonglongs[hashed >> 32 & self.mask] |= bits
+                self.marked += 1
+        return hashed
 
     def add(self, bytes phrase not None):
-        if phrase not in self.known:
-            self.mark(phrase)
-            self.known.add(phrase)
+        hashed = self.hash_phrase(phrase, False)
+        if phrase not in (same := self.known.get(hashed, ())):
+            self.known[hashed] = (*same, phrase)
+            self.hash_phrase(phrase, True)
             if self.marked > 2 * self.mask:
                 self.refill()
 
     def discard(self, bytes phrase not None):
-        self.known.discard(phrase)
+        hashed = self.hash_phrase(phrase, False)
+        if others := [each for each in self.known.pop(hashed, ()) if each != phrase]:
+            self.known[hashed] = tuple(others)
 
-    cdef set search(self, const char *text, Py_ssize_t size):
-        """Return the phrases in a text, or None."""
-        cdef Py_ssize_t start, following = 1, end
-        cdef uint64_t hashed, block
-        cdef set found = None
-        while following < size:
-            start = following
-            hashed = hash_word(SEED, text, &following)
-            end = following
-            while True:
-                block = self.block_of(hashed)[0]
-                if not bits_of(hashed, WHOLE) & ~block:
-                    phrase = text[start - 1:end]
-                    if phrase in self.known:
-                        found = found or set()
-                        found.add(phrase)
-                if end == size or bits_of(hashed, BEGINNING) & ~block:
-                    break
-                hashed = hash_word(hashed, text, &end)
-        return found
+    cdef int search(self, size_t count, set found) except -1:
+        """Add the phrases among the `count` words in `scratch` to `found`.
+
+        Each round extends by one word all runs of words that may still become a phrase.
+        """
+        cdef uint64_t *words = <uint64_t *>self.scratch.data.as_voidptr
+        cdef uint64_t *runs = words + count
+        cdef uint64_t *next_words = runs + count
+        cdef const unsigned long long *blocks = self.blocks.data.as_ulonglongs
+        cdef size_t at, word, kept, left = count, mask = self.mask
+        cdef uint64_t hashed, missing
+        for at in range(count):
+            runs[at], next_words[at] = 0, at
+        while left:
+            # Between two batches the filter leaves the cache. This loop lets all its reads wait together.
+            for at in range(left):
+                runs[at] = mixed(runs[at] + words[next_words[at]])
+                prefetch(blocks + (runs[at] >> 32 & mask))
+            kept = 0
+            for at in range(left):
+                hashed, word = runs[at], next_words[at]
+                missing = ~blocks[hashed >> 32 & mask]
+                if unlikely(not phrase_bits(hashed) & missing) and hashed in self.known:
+                    found.update(self.known[hashed])
+                runs[kept], next_words[kept] = hashed, word + 1
+                kept += not beginning_bits(hashed) & missing
+            left = kept - (kept > 0 and next_words[kept - 1] == count)
+        return 0
 
     def find(self, bytes words not None):
-        cdef bytes text = padded(words)
-        return self.search(text, len(words)) or set()
+        cdef set found = set()
+        self.search(self.hash_folded(words), found)
+        return found
 
-    def candidates(self, posts):
-        cdef array.array buffer = array.clone(array.array("b"), HEADER_BYTES, True)
-        cdef bytes value
-        cdef list ids = []
-        for post in posts:
-            value = post.value
-            if len(buffer) < HEADER_BYTES + len(value):
-                array.resize(buffer, HEADER_BYTES + len(value))
-            # `read_terms` takes a record, of whose header it needs only the sizes.
-            (<Record *>buffer.data.as_chars).body_size = len(value)
-            memcpy(buffer.data.as_chars + HEADER_BYTES, <const char *>value, len(value))
-            if not read_terms(&self.terms, <Record *>buffer.data.as_chars, True):
-                raise MemoryError
-            if self.search(self.terms.data, self.terms.size) is not None:
-                ids.append(post.index)
-        return ids
+    def candidates(self, entries):
+        cdef bytes value, name = b'"Message":"'
+        cdef const uint8_t *start
+        cdef const uint8_t *text
+        cdef Py_ssize_t count
+        cdef set found = set()
+        cdef list indexes = []
+        for entry in entries:
+            value = entry.value
+            start = value
+            text = <const uint8_t *>memmem(start, len(value), <const char *>name, len(name))
+            if text == NULL:
+                continue
+            count = hash_json(text + len(name), start + len(value), self.space_for(len(value)))
+            if count > 0:
+                self.search(count, found)
+            if found or count < 0:
+                indexes.append(entry.index)
+                found.clear()
+        return indexes

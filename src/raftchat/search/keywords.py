@@ -23,9 +23,11 @@ _cached_words_of = lru_cache(maxsize=1)(words_of)
 
 
 class Pattern(NamedTuple):
+    """A keyword in the form in which it is searched for."""
+
     words: bytes
     literal: str
-    """What the text must have too, in lower case. Folding drops signs, so `C++` alone would match "plan C"."""
+    """The keyword in lower case if its signs matter, else empty. By its words alone, `C++` would match "plan C"."""
 
     @classmethod
     def of(cls, keyword: str) -> Pattern:
@@ -61,16 +63,13 @@ class KeywordIndex:
         self._revision = 0
         self._own: dict[int, tuple[Choices, dict[Pattern, int]]] = {}
         self._owners: dict[bytes, list[int]] = {}
-        """By the words of a pattern: the accounts that have it."""
+        """The accounts that have a pattern, by the pattern's words."""
         self._literals: dict[bytes, list[str]] = {}
-        """By the same: the `literal` of each owner's pattern, if it has one."""
+        """The non-empty `literal` of each account's pattern, by the pattern's words."""
         self._phrases = Phrases()
         self._searched = range(0)
         self._remembered: set[int] = set()
         """The `candidates` among the entries in `_searched`."""
-
-    def __bool__(self) -> bool:
-        return bool(self._owners)
 
     def patterns_of(self, account: int) -> dict[Pattern, int]:
         """Return an account's patterns, each with the ID above which it counts."""
@@ -98,10 +97,10 @@ class KeywordIndex:
 
     def matches(self, account: int, message_id: int, text: str) -> bool:
         """Whether a message has one of the account's keywords."""
-        return any(
-            after < message_id and pattern.words in _cached_words_of(text) and pattern.has_signs_in(text)
-            for pattern, after in self.patterns_of(account).items()
-        )
+        for pattern, after in self.patterns_of(account).items():
+            if after < message_id and pattern.words in _cached_words_of(text) and pattern.has_signs_in(text):
+                return True
+        return False
 
     def catch_up(self) -> Iterator[None]:
         """Take in everybody's changes, one account at each step. Exhaust it before calling the methods below."""
@@ -111,9 +110,9 @@ class KeywordIndex:
                 yield
             self._revision = revision
 
-    def candidates(self, posts: Iterable[Entry]) -> list[int]:
-        """Return the IDs of at least those posts whose original text has anybody's keyword."""
-        return self._phrases.candidates(posts) if self._owners else []
+    def candidates(self, entries: Iterable[Entry]) -> list[int]:
+        """Return the indexes of at least those posts and edits whose own text has anybody's keyword."""
+        return self._phrases.candidates(entries) if self._owners else []
 
     def remember(self, searched: range, candidates: list[int]) -> None:
         """Keep the `candidates` of a whole range of the log, which spares unread counts a second search."""
