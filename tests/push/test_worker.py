@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import time
+from collections.abc import Callable
+from contextlib import nullcontext
 from functools import partial
 
 import pytest
@@ -12,18 +14,20 @@ from raftchat.chat.accounts.sign_on import Identity
 from raftchat.chat.addresses import allow_list, is_allowed, target_of
 from raftchat.chat.attention.push import SERVICES, SetPolicy
 from raftchat.chat.bots.bots import Tokens, create_bot
+from raftchat.chat.commands import edit_message
 from raftchat.chat.events import Restored
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.chat.team.calls import set_calls
 from raftchat.server.access.identity import digest_of, new_token
 from raftchat.server.outgoing import sender
-from raftchat.server.push import backlog, devices
+from raftchat.server.push import backlog, devices, keyword_rooms
 from raftchat.server.services.services import Services
 from tests.support.rest import problem
 from tests.support.server import changes
 from tests.support.server.faults import plant
 from tests.support.server.manual_maintenance import compact_all
+from tests.support.server.people import FAST
 from tests.support.server.pushes import BACKLOGS, DAY_S, Away, away
 from tests.support.server.team import NAME
 from tests.support.server.waits import Wait, during
@@ -144,16 +148,61 @@ def test_a_new_leader_pushes_keywords_of_a_compacted_segment_by_their_last_edit(
     assert away.texts_until_last() == ["outage one", "outage two"]
 
 
-def test_a_keyword_late_in_a_streamed_answer_is_pushed(away: Away) -> None:
+def begin_answer(away: Away, text: str) -> tuple[int, Callable[[str], object]]:
+    """Give yan the keyword "outage" and begin a bot's answer. Return its ID and a function that ends it."""
     token = new_token(bytes(32))
     tokens = Tokens(digest_of(token.encode()).hex(), "a" * 64)
     away.commit(raise_level(5), create_bot("robot", [], tokens, By(LOCAL_ADMIN, "")))
     away.ask("PUT", "/me/settings", away.yan, {"Keywords": ["outage"]})
     away.say("a", "hello")
-    id = away.ask("POST", "/rooms/a/answers", token, {"Text": "An"}).json()["ID"]
-    wait_for("its beginning is read", lambda: away.worker.call(lambda: any(each.read_index >= id for each in BACKLOGS)))
-    away.ask("POST", f"/rooms/a/answers/{id}", token, {"Text": " outage", "End": True})
-    assert wait_for("a push", lambda: away.phone.texts) == ["An outage"]
+    id = away.ask("POST", "/rooms/a/answers", token, {"Text": text}).json()["ID"]
+    return id, lambda rest: away.ask("POST", f"/rooms/a/answers/{id}", token, {"Text": rest, "End": True})
+
+
+@pytest.mark.parametrize("word", ["outage", "@yan"])
+@pytest.mark.parametrize("fails_over", [False, True])
+def test_keyword_or_mention_late_in_an_answer_is_pushed_after_a_newer_push(
+    away: Away, monkeypatch: pytest.MonkeyPatch, word: str, fails_over: bool
+) -> None:
+    monkeypatch.setattr(devices, "_REPORT_S", 0.02)
+    id, end = begin_answer(away, "See")
+    newer = away.write(away.zoe, "@yan newer")
+    wait_for("the log knows of the newer push", lambda: away.state.push.cursor >= newer)
+    with away.following() if fails_over else nullcontext():
+        end(f" {word}")
+    assert away.texts_until_last() == ["@yan newer", f"See {word}"]
+    assert away.phone.pushes[1]["notification"]["tag"] == f"message-{id}"
+
+
+@pytest.mark.parametrize("first", ["See", "@yan"])
+@pytest.mark.parametrize("is_compacted", [False, True])
+def test_new_leader_pushes_a_finished_answer_once(away: Away, first: str, is_compacted: bool) -> None:
+    with away.following():
+        id, end = begin_answer(away, first)
+        end(" the outage")
+        repeated_end = edit_message(b"a", id, away.account("robot"), "robot", "outage", FAST, {"Streaming": "ended"})
+        away.commit(repeated_end)
+        if is_compacted:
+            compact_all(away.worker)
+    assert away.texts_until_last() == [f"{first} the outage"]
+
+
+@pytest.mark.parametrize("hits_max", [0, 100])
+def test_badge_counts_keywords_from_before_a_failover_and_from_edits_which_do_not_ring(
+    away: Away, monkeypatch: pytest.MonkeyPatch, hits_max: int
+) -> None:
+    monkeypatch.setattr(devices, "_REPORT_S", 0.02)
+    monkeypatch.setattr(keyword_rooms, "_HITS_MAX", hits_max)
+    away.commit(raise_level(5))
+    away.ask("PUT", "/me/settings", away.yan, {"Keywords": ["outage"]})
+    old = away.write(away.zoe, "an old outage")
+    wait_for("the log knows of its push", lambda: away.state.push.cursor >= old)
+    with away.following():
+        away.set("b", ReadID=away.say("b", "hello"))
+    typo = away.write(away.zoe, "an outgae", "b")
+    wait_for("the leader has passed the typo", lambda: away.state.push.cursor >= typo)
+    away.ask("PATCH", f"/rooms/b/messages/{typo}", away.zoe, {"Message": "an outage"})
+    assert (away.texts_until_last(), away.phone.pushes[-1]["app_badge"]) == (["an old outage"], 3)
 
 
 def test_a_message_that_stays_unread_is_pushed_to_somebody_at_a_page(

@@ -152,7 +152,7 @@ class Devices(Kind[Device]):
             return self._warning_for(device, waiting.id)
         if (found := backlog.judge(device, waiting)) is None:
             return None
-        about = device, waiting.key, waiting.id, *found, self._badges.get(device.id)
+        about = device, waiting.key, waiting.message_id, *found, self._badges.get(device.id)
         return notification.of_message(self._services, *about), TTL_S
 
     def _warning_for(self, device: Device, warning: int) -> tuple[bytes, int] | None:
@@ -169,9 +169,13 @@ class Devices(Kind[Device]):
         account = self._replica.state.accounts.by_id.get(device.account)
         self._badges.pop(device.id, None)
         if account is not None and (session := account.sessions.get(device.session)) is not None:
+            # A keyword that the backlog has not reached yet gets its own push, with a new number.
+            rooms = self._backlog.keyword_rooms.may_have if self._backlog else None
             # A push without a number is better than none.
             with self._services.faults.contained("counting a device's unread messages"), suppress(Problem):
-                self._badges[device.id] = await unread_count(self._services, session, self._slices, collapse=True)
+                self._badges[device.id] = await unread_count(
+                    self._services, session, self._slices, collapse=True, may_have_keyword=rooms
+                )
 
     def request(self, device: Device, message: int, time_ms: int) -> tuple[Headers, bytes]:
         return notification.request_for(self._services, device, target_of(device.url).origin, *self._chosen[device.id])

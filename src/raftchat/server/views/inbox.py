@@ -73,11 +73,18 @@ class Candidates:
 
 
 OfferMentions = Callable[[Candidates], Awaitable[None]]
+MayHaveKeyword = Callable[[int, bytes, int], bool]
+"""Takes an account, a room's key and an ID. False spares the search for keywords in the messages above that ID."""
 
 
 class Inbox:
     def __init__(
-        self, services: Services, session: Session, slices: TimeSlices, all_mentions: OfferMentions | None = None
+        self,
+        services: Services,
+        session: Session,
+        slices: TimeSlices,
+        all_mentions: OfferMentions | None = None,
+        may_have_keyword: MayHaveKeyword | None = None,
     ) -> None:
         """Without `all_mentions`, it has only what is unread."""
         self._services, self._session, self._account = services, session, session.account
@@ -86,6 +93,7 @@ class Inbox:
         self._offer_mentions = all_mentions or self._offer_unread_mentions
         self._slices = slices
         self._keywords = keywords_of(services)
+        self._may_have_keyword = may_have_keyword or (lambda *_: True)
         self._counted_threads: set[int] = set()
         self._listed_threads: set[tuple[int, bool]] = set()
 
@@ -203,6 +211,7 @@ class Inbox:
         private = [key for key in state.access.of(account.id) if own.name_in_muted or key not in state.directs.people]
         unread = UnreadCounts.of(self._services)
         name = unread.tails.number_of(account)
+        added_at = min((after for _, after in own.keywords), default=0)
         for number, key in enumerate((*self._services.visibility.public_keys(self._session), *private), 1):
             if number % _ROOMS_PER_STEP == 0:
                 await self._slices.pause_if_due()
@@ -213,8 +222,9 @@ class Inbox:
             read_id = rule.room_done_id(state, account.id, key)
             if room.last_id <= read_id:
                 continue
-            if (own.keywords or unread.may_count_mention(account, key, room, read_id)) and self.hears(key):
-                candidates.offer(key, await unread.mentions(account, key, read_id, self._slices))
+            keywords = bool(own.keywords) and self._may_have_keyword(account.id, key, max(read_id, added_at))
+            if (keywords or unread.may_count_mention(account, key, room, read_id)) and self.hears(key):
+                candidates.offer(key, await unread.mentions(account, key, read_id, self._slices, keywords=keywords))
                 await self._slices.pause_if_due()
 
 
@@ -235,9 +245,16 @@ def _latest_first(
             heapq.heappush(heap, (-found[1].last_reply, key, found))
 
 
-async def unread_count(services: Services, session: Session, slices: TimeSlices, *, collapse: bool = False) -> int:
+async def unread_count(
+    services: Services,
+    session: Session,
+    slices: TimeSlices,
+    *,
+    collapse: bool = False,
+    may_have_keyword: MayHaveKeyword | None = None,
+) -> int:
     """Count the unread inbox, up to COUNT_MAX. With `collapse`, a thread counts once. Raises Problem `unreadable`."""
-    inbox, before = Inbox(services, session, slices), services.replica.applied_index + 1
+    inbox, before = Inbox(services, session, slices, None, may_have_keyword), services.replica.applied_index + 1
     items, _ = await inbox.page(before, COUNT_MAX, inbox.is_first_to_count if collapse else None)
     return len(items)
 

@@ -54,7 +54,7 @@ class UnreadCounts(Feature):
         return (await self._count(account, key, read_id, slices))[0]
 
     async def _count(
-        self, account: Account, key: bytes, read_id: int, slices: TimeSlices
+        self, account: Account, key: bytes, read_id: int, slices: TimeSlices, keywords: bool = True
     ) -> tuple[Unread, Tail | None]:
         """Also the tail, which the cache may not have kept."""
         state, tails = self._replica.state, self.tails
@@ -73,7 +73,7 @@ class UnreadCounts(Feature):
                     counted = tally(tail, floor - 1, last_id, name, account.id, joined, UNREAD_MAX, EXAMINED_MAX)
                     unread = Unread(*counted[:3])
                     if tail.floor <= floor or counted[3]:
-                        if unread.messages and hears_keywords(state, account.id, key):
+                        if keywords and unread.messages and hears_keywords(state, account.id, key):
                             first_id = _first_counted(tail, last_id, name, account.id) if counted[3] else floor
                             ids = await self._by_keyword(account, key, tail, first_id, last_id, slices)
                             unread = Unread(unread.messages, unread.mentions + len(ids), unread.last_personal, ids)
@@ -129,9 +129,11 @@ class UnreadCounts(Feature):
         counted = tally(tail, read_id, room.last_id, name, account.id, True, UNREAD_MAX, EXAMINED_MAX)
         return bool(counted[1]) or not (counted[3] or tail.floor <= read_id + 1 or tail.floor <= room.floor)
 
-    async def mentions(self, account: Account, key: bytes, read_id: int, slices: TimeSlices) -> list[int]:
-        """The IDs above `read_id` that may mention the account: at least those that `count` counts."""
-        unread, tail = await self._count(account, key, read_id, slices)
+    async def mentions(
+        self, account: Account, key: bytes, read_id: int, slices: TimeSlices, *, keywords: bool = True
+    ) -> list[int]:
+        """Return at least the IDs that `count` counts as mentions. Without `keywords`, those are not searched for."""
+        unread, tail = await self._count(account, key, read_id, slices, keywords)
         name = self.tails.number_of(account)
         return [*naming(tail, read_id, name), *unread.by_keyword] if tail and unread.mentions else []
 
