@@ -30,6 +30,8 @@ def test_new_direct_message_or_mention_is_in_view_among_500_rooms(new_context, n
     ada, ben = device(node, "Ada"), device(node, "Ben")
     ada("PUT", "/me/rooms/room-300", Section="Work")
     ada("PATCH", f"/me/sections/{ada('GET', '/me/sections').json()[0]['ID']}", Collapsed=True)
+    ada("PUT", "/me/rooms/room-300", Notify="nothing")
+    ada("PUT", "/me/settings", NameInMuted=True)
     desk, phone = pages = [visit_as(new_context(**how).pages[0], node, "Ada", "/#/room-000") for how in ({}, PHONE)]
     for page in pages:
         expect(page.locator("#rooms h2")).to_have_text(["Direct messages", "Work", "Rooms"])
@@ -43,7 +45,11 @@ def test_new_direct_message_or_mention_is_in_view_among_500_rooms(new_context, n
     ben("POST", f"/rooms/{direct}", Message="psst")
     expect(phone.locator("#menu")).to_have_accessible_name("Show rooms, 1 unread")
     show_sidebar(phone)
-    for room in ("room-499", "room-001", "room-300"):  # Not drawn yet, above the view, and in a collapsed section.
+    for room in (
+        "room-499",
+        "room-001",
+        "room-300",
+    ):  # Not drawn yet, above the view, and muted in a collapsed section.
         ben("POST", f"/rooms/{room}", Message="@Ada look")
         for page in pages:
             expect(page.get_by_role("button", name=f"{room}, 1 new for you")).to_be_in_viewport(ratio=1)
@@ -100,3 +106,18 @@ def test_sections_work_by_keyboard_and_touch_and_follow_to_a_second_browser(new_
     phone.get_by_role("menuitem", name="Remove section").tap()
     phone.tap("#confirm-yes")
     expect(section(desk, "Rooms")).to_have_text(["design", "general", "ops"])
+
+
+def test_sections_show_and_change_without_a_websocket(new_context, node):
+    for room in ("general", "ops"):
+        node.must_post(room, "hello")
+    register(node, "Ada")
+    device(node, "Ada")("PUT", "/me/rooms/ops", Section="Work")
+    page = visit_as(new_context().pages[0], node, "Ada")
+    page.route_web_socket("**/ws*", lambda socket: socket.close())
+    page.reload()
+    expect(section(page, "Work")).to_have_text(["ops"])
+    room_link(page, "general").press("ArrowRight")
+    page.get_by_role("menuitem", name="Move to section").click()
+    page.get_by_role("menuitemradio", name="Work").click()
+    expect(section(page, "Work")).to_have_text(["general", "ops"])

@@ -3,6 +3,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
+import { badgeCount, isBold } from "../../web/frame/rooms.js";
+import { urgentCount } from "../../web/frame/tab.js";
 import { byUrgency, conversationsOf } from "../../web/inbox/conversations.js";
 import { Listing } from "../../web/inbox/listing.js";
 import { Attention, IDLE_MS } from "../../web/state/attention.js";
@@ -132,4 +134,41 @@ test("the inbox's page finds a direct message behind more replies than it loads"
   await listing.refresh();
   await listing.extend(10);
   assert.deepEqual(byUrgency(conversationsOf(listing.items.values())).map(({ room }) => room), ["dm", "r"]);
+});
+
+const named = (n) => ({ ...ID(n, "ben"), Mentions: ["me"] });
+
+test("one's name in a muted room marks that room and counts in the tab, but @all does not", async (t) => {
+  const { store, lists, pass, tell } = connected(t);
+  const room = Object.assign(store.noteRoom("muted"), { notify: "nothing", unread: 2, mentions: 2 });
+  Object.assign(store.rooms.get("r"), { notify: "all", unread: 5 });
+  const signs = () => [isBold(store, "muted"), urgentCount(store)];
+  tell("Notifications", { Keywords: [], NameInMuted: true });
+  tell("message", "muted", mention(3));
+  assert.deepEqual(signs(), [false, 5]);
+  tell("message", "muted", named(4));
+  assert.deepEqual([...signs(), badgeCount(store, "muted")], [true, 6, 1]);
+  room.doneID = 4;
+  store.changed("read", "muted");
+  assert.deepEqual(signs(), [false, 5]);
+
+  room.doneID = 0;
+  tell("myroom", { Name: "muted", Notify: "nothing", Mentions: 2 });
+  await pass(1000);
+  await lists.answer({ results: [{ RoomName: "muted", Post: named(4), Reason: "mention" }], next: null, index: 10 });
+  assert.deepEqual(signs(), [true, 6], "marking it as unread brings it back");
+});
+
+test("without a stream, the inbox counts what the server lists of a muted room, and drops a room that is muted later", async (t) => {
+  const { store, lists, pass } = connected(t);
+  store.noteRoom("muted").notify = "nothing";
+  store.connection = { name: "waiting" };
+  store.changed("connection");
+  await pass(1000);
+  const results = ["muted", "r"].map((RoomName, n) => ({ RoomName, Post: named(9 - n), Reason: "mention" }));
+  await lists.answer({ results, next: null, index: 10 });
+  assert.equal(store.inboxCount, 2);
+  store.rooms.get("r").notify = "nothing";
+  store.changed("rooms");
+  assert.deepEqual([...store.inboxRooms], [["muted", 1]]);
 });

@@ -54,7 +54,7 @@ export class OutOfView {
     this.#changed = changed;
   }
 
-  /** Call it after each draw. */
+  /** Observes the unread rows. Call it after each draw of the sidebar. */
   watch() {
     const { find } = this.#app;
     this.#urgent ??= new HiddenRows({ root: find("rooms") }, this.#changed);
@@ -65,6 +65,7 @@ export class OutOfView {
   }
 
   /**
+   * Returns the buttons that lead to the unread rooms out of view.
    * @param {string[]} names All rooms of the sidebar.
    * @param {string | undefined} undrawn The first unread room that has no row yet.
    * @param {(room: string) => void} scrollTo

@@ -12,7 +12,9 @@ const UNLISTED = { unread: 0, mentions: 0, lastID: 0, role: "", joined: false, s
 export const roomOf = (store, name) => store.rooms.get(name) ?? UNLISTED;
 export const isMuted = (room) => room.notify === "nothing";
 export const hasUnread = (room) => Boolean(room.unread || room.some);
-export const isBold = (store, name) => store.threadNews.has(name) || (hasUnread(roomOf(store, name)) && !isMuted(roomOf(store, name)));
+// A muted room has news only where the inbox has some: a mention by name, for those who have chosen that.
+export const hasNews = (store, name) => (isMuted(roomOf(store, name)) ? store.inboxRooms.has(name) : hasUnread(roomOf(store, name)));
+export const isBold = (store, name) => store.threadNews.has(name) || hasNews(store, name);
 export const roomIconName = (room) =>
   room.isNotes ? "edit" : room.direct ? "users" : room.archived ? "archive" : room.role ? "lock" : "hash";
 export const badgeText = (count, more = false) => Math.min(count, COUNT_MAX) + (more || count > COUNT_MAX ? "+" : "");
@@ -20,7 +22,8 @@ export const badgeText = (count, more = false) => Math.min(count, COUNT_MAX) + (
 // The number beside a room: its unread direct messages or mentions, with those in threads.
 export function badgeCount(store, name) {
   const room = roomOf(store, name);
-  return (store.threadNews.get(name)?.length ?? 0) + (room.direct && !isMuted(room) ? room.unread : room.mentions);
+  const inRoom = isMuted(room) ? store.inboxRooms.get(name) ?? room.mentions : room.direct ? room.unread : room.mentions;
+  return (store.threadNews.get(name)?.length ?? 0) + inRoom;
 }
 
 // A direct room is called after the other people in it.

@@ -213,7 +213,7 @@ function row(store, name, isTabStop, openMenu, hasDraft) {
   const inThreads = store.threadNews.get(name)?.length ?? 0;
   const count = badgeCount(store, name);
   const isDraft = hasDraft && !isCurrent;
-  const looks = [isDraft, inThreads, title, partner && people.revision, isOnline, room.archived];
+  const looks = [isDraft, inThreads, count, isBold(store, name), title, partner && people.revision, isOnline, room.archived];
   return memo([...looks, unread, some, mentions, notify, role, isCurrent, isTabStop], () => html`
     <li data-room=${name}>
       <a href=${permalink(name)} class=${isBold(store, name) ? "has-unread" : isMuted(room) ? "muted" : ""} title=${title}

@@ -6,8 +6,9 @@ import { badgeText, isMuted } from "./rooms.js";
 // the rooms count mentions and direct messages too.
 export function urgentCount(store) {
   let sum = store.quietCount;
-  for (const room of store.rooms.values()) {
-    if (room.joined && !isMuted(room)) sum += room.direct || room.notify === "all" ? room.unread : room.mentions;
+  for (const [name, room] of store.rooms) {
+    if (isMuted(room)) sum += store.inboxRooms.get(name) ?? 0;
+    else if (room.joined) sum += room.direct || room.notify === "all" ? room.unread : room.mentions;
   }
   return Math.max(sum, store.inboxCount);
 }

@@ -129,7 +129,10 @@ export class Card {
     return { text, undo: () => inbox.markDone(room, doneID).then(() => show(false)) };
   }
 
-  /** Returns the function that undoes it, which throws Problem. Undefined if nothing was unread. @param {number} last */
+  /**
+   * Marks the room or thread as read up to an ID. Returns a function that undoes it, or undefined if nothing was unread.
+   * @param {number} last
+   */
   #markRead(last) {
     const { store, session, threads } = this.#app;
     const { room, thread } = this.#conversation;
@@ -144,7 +147,7 @@ export class Card {
     return this.#conversation.items.filter(this.#host.isUnread);
   }
 
-  /** Whether it may have unread items that are not loaded. */
+  /** Whether the conversation may have unread items that are not loaded. */
   get #mayHaveMore() {
     const { room, thread, items } = this.#conversation;
     if (this.#host.isComplete()) return false;

@@ -32,7 +32,7 @@ export function conversationsOf(items) {
 }
 
 /**
- * Direct messages first, then mentions, keywords and replies. Within each, the order stays.
+ * Sorts conversations: direct messages first, then mentions, keywords and replies. Within each, the order stays.
  * @param {Conversation[]} conversations
  */
 export function byUrgency(conversations) {

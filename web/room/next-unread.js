@@ -2,7 +2,7 @@
 // It ends in the inbox, which says that nothing is left.
 
 import { goTo, goToThread } from "../frame/parts.js";
-import { hasUnread, isMuted } from "../frame/rooms.js";
+import { hasNews, hasUnread } from "../frame/rooms.js";
 import { isMac, letterOf } from "../ui/keys.js";
 
 export const NEXT_UNREAD_KEYS = isMac() ? "⌥J" : "Alt+J";
@@ -43,7 +43,7 @@ function advance({ store, threads }, timeline, scroll) {
  */
 export function nextPlace({ store, inbox, beside }) {
   const isOpen = store.shown === "room";
-  const rooms = [...store.rooms].filter(([, room]) => room.joined && hasUnread(room) && !isMuted(room));
+  const rooms = [...store.rooms].filter(([name, room]) => room.joined && hasNews(store, name));
   const places = (/** @type {boolean} */ forUser) =>
     rooms.filter(([, { direct, mentions }]) => Boolean(direct || mentions) === forUser).map(([room]) => ({ room, thread: 0 }));
   const isElsewhere = (/** @type {{ room: string, thread: number }} */ { room, thread }) =>

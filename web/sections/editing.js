@@ -18,6 +18,7 @@ const NAME = {
 /** @param {import("../app.js").App} app @param {import("./list.js").Sections} sections */
 export function buildEditing({ store, chat, notice, find, ask }, sections) {
   const failed = (/** @type {unknown} */ problem) => notice(errorText(problem));
+  const refresh = () => sections.refresh();
   /** @type {{ title: string, yes: string, send(name: string): unknown } | undefined} */
   let task;
   const dialog = new FormDialog({
@@ -36,11 +37,11 @@ export function buildEditing({ store, chat, notice, find, ask }, sections) {
     Object.assign(/** @type {HTMLInputElement} */ (find("section-form-name")), { value: name }).select();
   };
 
-  /** @param {string} room */
+  /** Asks into which section a room should move. @param {string} room */
   function showMove(room) {
     const { starred, direct } = roomOf(store, room);
     // With its star, the room would stay in "Starred".
-    const move = (/** @type {string} */ Section) => chat.setMyRoom(room, { Section, ...(starred && { Starred: false }) });
+    const move = (/** @type {string} */ Section) => chat.setMyRoom(room, { Section, ...(starred && { Starred: false }) }).then(refresh);
     const create = () => askName({ title: "New section", yes: "Create", send: move });
     if (!sections.all.length) return create();
     const current = sections.all.find(({ Rooms }) => Rooms.includes(room))?.Name ?? "";
@@ -55,14 +56,14 @@ export function buildEditing({ store, chat, notice, find, ask }, sections) {
     ], "Move to section");
   }
 
-  /** @param {EventTarget | null} opener @param {Section} section */
+  /** Shows a section's menu. @param {EventTarget | null} opener @param {Section} section */
   function showOptions(opener, { ID: id, Name, Rooms }) {
-    const rename = () => askName({ title: "Rename section", yes: "Save", send: (name) => chat.changeSection({ id, name }) }, Name);
+    const rename = () => askName({ title: "Rename section", yes: "Save", send: (name) => chat.changeSection({ id, name }).then(refresh) }, Name);
     const remove = async () => {
       const explain = "You stay in its rooms, and they return to their usual place in the sidebar.";
       if (Rooms.length && !(await ask(`Remove the section ${Name}?`, { explain, yes: "Remove", danger: true }))) return;
       find("section-rooms").querySelector("button")?.focus({ preventScroll: true });
-      await chat.deleteSection(id).catch(failed);
+      await chat.deleteSection(id).then(refresh).catch(failed);
     };
     showMenu(opener, [
       { heading: Name },

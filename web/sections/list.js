@@ -4,15 +4,18 @@ import { coalesced } from "../state/coalesce.js";
 import { byName } from "../text/names.js";
 
 /** @typedef {import("../protocol.js").Section} Section */
+/** @typedef {string | symbol | null} Version As the stream told it. A symbol stands for an unknown one, and null for none yet. */
 
 const RETRY_MS = 3000;
 
 export class Sections {
-  /** @type {Section[]} In order of name. */
+  /** @type {Section[]} The account's sections, sorted by name. */
   all = [];
   #app;
-  #wanted = "";
-  #known = "";
+  /** @type {Version} */
+  #wanted = null;
+  /** @type {Version} */
+  #known = null;
   /** @type {Map<number, boolean>} What the user has collapsed or expanded, until the cluster has it. */
   #chosen = new Map();
 
@@ -25,10 +28,18 @@ export class Sections {
     });
     let account = store.account?.ID;
     store.on("account", () => {
-      if (account && account !== store.account?.ID) [this.all, this.#known] = [[], ""];
+      if (account && account !== store.account?.ID) [this.all, this.#known] = [[], null];
       account = store.account?.ID;
       this.#load();
     });
+    store.on("connection", () => store.connection.name === "waiting" && this.#wanted === null && this.refresh());
+  }
+
+  /** Reads the sections again, unless a stream is open to tell of changes. Behind a proxy without WebSockets, none ever is. */
+  refresh() {
+    if (this.#app.store.connection.name === "open") return;
+    this.#wanted = Symbol();
+    this.#load();
   }
 
   /** @param {Section} section */

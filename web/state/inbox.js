@@ -15,7 +15,12 @@ const SPREAD_MS = 15_000; // all pages of a node reconnect together
 
 /**
  * @typedef {import("./threads.js").Message} Message
- * @typedef {{ room: string, message: Message, isFollowed: boolean, reason?: string }} Item `reason`: as the server listed it.
+ * @typedef {object} Item An unread message of the inbox.
+ * @property {string} room
+ * @property {Message} message
+ * @property {boolean} isFollowed Whether the user follows its thread.
+ * @property {string} [reason] Why the server listed it.
+ * @property {boolean} [passedMute] Whether the server listed it although its room is muted, or is not known here yet.
  */
 
 export class Inbox {
@@ -160,10 +165,12 @@ export class Inbox {
     });
     // Marking as unread, unmuting and joining bring back what is not kept here.
     chat.on("myroom", ({ Name, Notify, Mentions }) => {
-      if (Mentions && Notify !== "nothing" && !this.messagesIn(Name).length) this.#want();
+      const isHeard = Notify !== "nothing" || preferencesOf(store)?.NameInMuted;
+      if (Mentions && isHeard && !this.messagesIn(Name).length) this.#want();
       const readID = store.rooms.get(Name)?.doneID ?? 0;
       if (Notify === "nothing") this.#muted.add(Name);
-      else if (this.#muted.delete(Name) || readID < (this.#readIDs.get(Name) ?? 0)) this.#want();
+      else if (this.#muted.delete(Name)) this.#want();
+      if (isHeard && readID < (this.#readIDs.get(Name) ?? 0)) this.#want();
       this.#readIDs.set(Name, readID);
     });
     chat.onFrame("threads", "MyThread", ({ MyThread: { ID, Following } }) => {
@@ -184,7 +191,7 @@ export class Inbox {
   #belongs(item) {
     const [{ account }, { room, message, isFollowed }] = [this.#store, item];
     if (!account || message.ID < account.ID || message.User === account.User) return false;
-    if (isSilenced(this.#store, room, message)) return false;
+    if (isSilenced(this.#store, room, message, item.passedMute)) return false;
     const isMeant = isFollowed || (!message.ThreadOnly && this.#isAddressed(item));
     return isMeant && !this.#threads.isRead(room, message);
   }
@@ -217,6 +224,10 @@ export class Inbox {
     store.threadNews = new Map();
     for (const { room, message } of quiet.filter((item) => this.#isAddressed(item))) {
       store.threadNews.set(room, [...(store.threadNews.get(room) ?? []), message]);
+    }
+    store.inboxRooms = new Map();
+    for (const { room, message } of items.values()) {
+      if (!message.ThreadOnly) store.inboxRooms.set(room, (store.inboxRooms.get(room) ?? 0) + 1);
     }
     store.changed("inbox", gone);
   }
@@ -270,9 +281,10 @@ export class Inbox {
     this.#deleted = null;
     if (turn !== this.#turn || (!page && this.#isSupported)) return;
     /** @type {Item[]} */
-    const listed = (page?.results ?? []).map(({ RoomName, Post, Reason }) => (
-      { room: RoomName, message: Post, reason: Reason, isFollowed: Reason === "reply" || Boolean(Post.ThreadOnly) }
-    ));
+    const listed = (page?.results ?? []).map(({ RoomName, Post, Reason }) => ({
+      room: RoomName, message: Post, reason: Reason, isFollowed: Reason === "reply" || Boolean(Post.ThreadOnly),
+      passedMute: (store.rooms.get(RoomName)?.notify ?? "nothing") === "nothing",
+    }));
     for (const { room } of listed) store.changed("shown", room);
     const later = [...this.#items.values()].filter(({ message }) => page && message.ID > page.index);
     this.#items = new Map([...listed.reverse(), ...later].map((item) => [item.message.ID, item]));

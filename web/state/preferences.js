@@ -13,13 +13,13 @@ import { isDirect } from "./room-settings.js";
 /** @type {WeakMap<Store, Choices & { account: number, json: string, test: ReturnType<typeof keywordTest> }>} */
 const told = new WeakMap();
 
-/** Null until the stream has told them. @param {Store} store */
+/** Returns the account's choices, or null until the stream has told them. @param {Store} store */
 export function preferencesOf(store) {
   const own = told.get(store);
   return own && own.account === store.account?.ID ? own : null;
 }
 
-/** @param {Store} store @param {import("../app.js").Chat} chat */
+/** Keeps the choices current from the stream. @param {Store} store @param {import("../app.js").Chat} chat */
 export function followPreferences(store, chat) {
   chat.onFrame("notifications", "Notifications", ({ Notifications: choices }) => {
     const [before, json] = [preferencesOf(store), JSON.stringify(choices)];
@@ -36,6 +36,10 @@ export function hasKeyword(store, name, message) {
   return Boolean(counts && preferencesOf(store)?.test(message));
 }
 
-/** Whether a message is kept from the user because its room is muted. @param {Store} store @param {string} name @param {Message} message */
-export const isSilenced = (store, name, message) =>
-  store.rooms.get(name)?.notify === "nothing" && !(preferencesOf(store)?.NameInMuted && message.Mentions?.includes(store.name));
+/**
+ * Whether a message is kept from the user because its room is muted.
+ * @param {Store} store @param {string} name @param {Message} message
+ * @param {boolean} [assumed] Stands for `NameInMuted` while no stream has told the choices.
+ */
+export const isSilenced = (store, name, message, assumed = false) =>
+  store.rooms.get(name)?.notify === "nothing" && !((preferencesOf(store)?.NameInMuted ?? assumed) && message.Mentions?.includes(store.name));

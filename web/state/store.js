@@ -44,6 +44,7 @@ export class Store {
     this.inboxCount = 0; // unread messages that are meant for the account, a thread counting once; at most 100
     this.quietCount = 0; // those of them that stay in their threads, which no room counts
     this.threadNews = new Map(); // room → the mentions and direct messages among these, oldest first
+    this.inboxRooms = new Map(); // room → how many unread messages of the inbox it shows
     this.online = new Set(); // names
     this.typing = new Map(); // name → { room, timer }
     this.connection = { name: "connecting", node: null, retryAt: null };

@@ -1,6 +1,6 @@
 // The page's own sound for a notification: two short tones.
 
-/** Returns false if it cannot play: browsers allow no sound before the first click in a page. */
+/** Plays the chime. Returns false if it cannot: browsers allow no sound before the first click in a page. */
 export function chime() {
   if (!navigator.userActivation?.hasBeenActive) return false;
   const audio = new AudioContext();
