@@ -79,7 +79,7 @@ def service() -> Iterator[PushService]:
 
 @pytest.fixture(scope="module")
 def teams(talk: Talk, service: PushService) -> Iterator[list[Team]]:
-    """With keywords, and without."""
+    """Two running teams: the first with keywords, the second without."""
     with nodes_with_accounts(1, PEOPLE) as one, nodes_with_accounts(1, PEOPLE) as other:
         teams = [Team(one), Team(other)]
         for team, keywords in zip(teams, (talk.keywords, {}), strict=True):

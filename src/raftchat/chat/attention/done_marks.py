@@ -59,7 +59,7 @@ class DoneMarks(Part):
     def __init__(self, journal: Journal) -> None:
         super().__init__(journal)
         self._of: dict[int, dict[bytes, _Mark]] = {}
-        """By account and room key, the oldest first."""
+        """The marks by account and room key. Each account's oldest comes first."""
 
     def __len__(self) -> int:
         return len(self._of)

@@ -42,10 +42,12 @@ _Text = Annotated[str, msgspec.Meta(min_length=1, max_length=KEYWORD_MAX_CHARACT
 
 
 class Choices(NamedTuple):
+    """What one account wants to be notified of, and how."""
+
     keywords: tuple[tuple[str, int], ...] = ()
-    """Each with the index of the entry that added it. It counts only in later messages."""
+    """The keywords, each with the index of the entry that added it. A keyword counts only in later messages."""
     notify: Notify = "mentions"
-    """For the rooms without a choice of their own, except direct ones."""
+    """Which messages notify in a room that has no choice of its own. It does not apply to direct rooms."""
     name_in_muted: bool = False
     sound: Sound = "system"
 
@@ -59,7 +61,7 @@ DEFAULTS = Choices()
 
 
 class SetPreferences(Requested):
-    """None leaves a value as it is."""
+    """Change an account's choices of notifications. None leaves a value as it is."""
 
     kind = KIND_PREFERENCES
     by: Positive
@@ -74,7 +76,7 @@ def _looks_like_preferences(key_size: int, body: bytes) -> bool:
 
 
 class PreferencesChanged(NamedTuple):
-    """An event."""
+    """An event: an account has set its choices of notifications."""
 
     account: int
 

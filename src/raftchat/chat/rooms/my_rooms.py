@@ -377,9 +377,8 @@ class MyRooms(TablePart, RecordRows):
         types = [type(value) for value in Record()]
         for account, _, rows in value["Accounts"]:
             for name, *values in rows:
-                if [type(value) for value in values] != types or (
-                    record := Record(*values)
-                ).notify not in STORED_NOTIFY:
+                record = Record(*values) if [type(value) for value in values] == types else None
+                if record is None or record.notify not in STORED_NOTIFY:
                     raise ValueError(f"not a chat state: a record of room {name!r} is invalid")
                 self._store(account, key := name.encode(), record, self.stored(account, key))
 

@@ -12,9 +12,9 @@ from raftchat.table.table import Table
 
 NOTIFY = ("all", "mentions", "nothing")
 BY_DEFAULT, ONLY_MENTIONS = "mentions", "only_mentions"
-"""A stored `mentions` follows the account's default for rooms. The other one, from feature level 5 on, overrides it."""
+"""A stored `mentions` follows the account's default for rooms. `only_mentions` (feature level 5) overrides it."""
 STORED_NOTIFY = (*NOTIFY, ONLY_MENTIONS)
-"""A row has the position in this list."""
+"""The values of a record's `notify`. A row stores the position in this list."""
 _CACHED_ACCOUNTS_MAX = 16
 _CACHED_RECORDS_MAX = 2_000
 """Of one account. With more, one scan would hold up the event loop."""

@@ -38,7 +38,7 @@ if TYPE_CHECKING:
 KIND_SECTION = 73
 LEVEL = 5
 SECTIONS_MAX = 50
-"""Of one account."""
+"""The most sections that one account can have."""
 NAME_MAX_CHARACTERS = 60
 
 
@@ -104,7 +104,7 @@ class Sections(TablePart):
         self._by_account = Keyspace(table, Space.SECTION_OF_ROOM)
         """Account and room key → the section's ID."""
         self._by_room = Keyspace(table, Space.SECTIONS_WITH_ROOM)
-        """Room key, account."""
+        """Pairs of a room key and an account that has the room in a section."""
 
     def __bool__(self) -> bool:
         return bool(self._of)

@@ -13,7 +13,7 @@ from raftchat.server.http.shape import Rule, Shape
 
 class Keyword(Shape):
     text: str
-    after: Annotated[int, Rule("It counts in messages with a higher ID.")]
+    after: Annotated[int, Rule("The keyword counts in messages with a higher ID.")]
 
 
 class NotificationChoices(Shape):

@@ -94,7 +94,7 @@ class OwnSettings(Shape):
     notify: Annotated[
         Notify | UnsetType,
         Rule(
-            "For all rooms without a choice of their own, except direct ones. Default: `mentions`.",
+            "Which messages notify in rooms without their own choice, except direct ones. Default: `mentions`.",
             code="notify_invalid",
         ),
     ] = UNSET
@@ -103,7 +103,7 @@ class OwnSettings(Shape):
     )
     sound: Annotated[
         Sound | UnsetType,
-        Rule("Of notifications. Only an open page plays `chime`. Default: `system`.", code="sound_invalid"),
+        Rule("The sound of notifications. Only an open page plays `chime`. Default: `system`.", code="sound_invalid"),
     ] = UNSET
 
 

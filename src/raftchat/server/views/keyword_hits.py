@@ -17,7 +17,7 @@ from raftchat.server.services.applying.replica import Replica
 
 _STEP_POSTS = 128
 _PATTERN_ROWS = 30
-"""What a pattern takes besides its IDs, in rows of 8 bytes."""
+"""The memory that a pattern takes besides its IDs, in rows of 8 bytes."""
 
 
 class KeywordHits:
@@ -25,12 +25,12 @@ class KeywordHits:
 
     def __init__(self, last_id: int) -> None:
         self._floor, self._last_id = last_id + 1, last_id
-        """The IDs that were searched."""
+        """The first and the last ID of the range that was searched."""
         self._ids: dict[Pattern, array[int]] = {}
         self.changed: set[int] = set()
-        """IDs of the messages that were edited or deleted since."""
+        """IDs of the messages that were edited or deleted after they were searched."""
         self.size = 0
-        """In rows."""
+        """The memory that the hits take, in rows of 8 bytes."""
 
     def of(self, patterns: Mapping[Pattern, int], floor: int, last_id: int) -> set[int]:
         """Return the IDs in a range that have one of an account's patterns."""

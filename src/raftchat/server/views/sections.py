@@ -12,7 +12,7 @@ class Section(Shape):
     id: int
     name: str
     collapsed: bool
-    rooms: Annotated[list[str], Rule("Their names. A room keeps its section while it is left, or is in the trash.")]
+    rooms: Annotated[list[str], Rule("The names of its rooms, also of those that were left or are in the trash.")]
 
 
 def sections_of(state: ChatState, account: int) -> list[Section]:
