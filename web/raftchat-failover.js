@@ -47,7 +47,7 @@ export class Failover {
     }
   }
 
-  /** Moves to a node that is ready, unless the current one is. For a client without a stream, which would do that. */
+  /** Moves to a node that is ready, unless the current one is. Only a client without a stream needs this: a stream fails over by itself. */
   async ensureReady() {
     const own = this.#client.current();
     const ifReady = async (/** @type {URL} */ node) => ((await this.#probe(node)) === null ? Promise.reject(new Error("not ready")) : node);

@@ -8,8 +8,9 @@ const HOME = worker.registration.scope;
 const ASSETS = `${HOME}web/assets/`;
 const CACHE = `page ${HOME}`;
 const PATIENCE_MS = 2000;
-const SINGLE_NODE_PATIENCE_MS = 10_000; // the kept page has no other node to go to, and may be of an older version
-const FIRST_LOAD_ONLY = "X-First-Load-Only"; // a header of the kept page
+// How long a load waits for the only node. That is longer, because the cached page has no other node to go to.
+const SINGLE_NODE_PATIENCE_MS = 10_000;
+const FIRST_LOAD_ONLY = "X-First-Load-Only"; // this header marks a page that was cached without its on-demand files
 const ASSET_NAME = /[\w-]+\.[0-9a-f]{16}\.\w+/g;
 const ANY_ENCODING = { cacheName: CACHE, ignoreVary: true };
 
@@ -77,7 +78,8 @@ async function store(page, isFirstLoadOnly) {
   await Promise.all((await cache.keys()).filter(isOld).map((request) => cache.delete(request)));
 }
 
-let latestWish = ""; // a page asks again when it learns of other nodes, and the fetches may overtake each other
+// What a page last asked to keep. It asks again when it learns of other nodes, and the fetches may overtake each other.
+let latestWish = "";
 let storing = Promise.resolve();
 
 /**

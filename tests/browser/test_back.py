@@ -5,16 +5,18 @@ from playwright.sync_api import Page, expect
 
 from tests.browser.looks import PHONE
 from tests.browser.messages import as_ada, choose, row
+from tests.browser.photos import post_photos
 from tests.support.browser.fixtures import NewContext
-from tests.support.browser.page import open_room, open_settings, room_link
+from tests.support.browser.page import open_room, open_settings, room_link, visit
 from tests.support.nodes.cluster import Node
+from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 
 
 @pytest.fixture
 def phone(new_context: NewContext, node: Node) -> Page:
-    """Ada has gone from `general` to `ops`."""
+    """A phone on which Ada has gone from `general` to `ops`."""
     for room in ("general", "ops", "plans"):
         node.must_post(room, "hello")
     page = as_ada(new_context(**PHONE).pages[0], node)
@@ -23,6 +25,7 @@ def phone(new_context: NewContext, node: Node) -> Page:
 
 
 def back_to(page: Page, room: str, overlays: int = 0) -> None:
+    """Press Back, and expect that room with so many overlays still open."""
     page.go_back()
     expect(page.locator("dialog[open], #side.open, #beside")).to_have_count(overlays)
     expect(page.locator("#title")).to_have_text(room)
@@ -76,3 +79,65 @@ def test_a_thread_outlasts_its_dialogs_a_reload_and_another_room(phone: Page, no
     if width == 390:
         back_to(phone, "ops")
     back_to(phone, "general")
+
+
+def test_back_closes_the_picture_viewer_however_many_pictures_were_seen(new_context: NewContext, node: Node) -> None:
+    page = visit(new_context().pages[0], node)
+    open_room(page, "ops")
+    post_photos(page, 2, width=200)
+    page.locator(".message[data-id] .file-picture").first.click()
+    page.get_by_role("button", name="Next picture").click()
+    expect(page.locator("#viewer")).to_contain_text("2 of 2")
+    back_to(page, "ops")
+    back_to(page, "general")
+
+
+@pytest.fixture
+def new_tab(phone: Page) -> Page:
+    """A tab whose history begins in `ops`, like that of an installed app."""
+    with phone.context.expect_page() as opened:
+        phone.evaluate("open(location.href, '_blank', 'noopener')")
+    expect(opened.value.locator("#title")).to_have_text("ops")
+    return opened.value
+
+
+def expect_first_entry(page: Page) -> None:
+    """Wait until the tab is at the start of its history, where a phone's Back leaves the app."""
+    wait_for("the first history entry", lambda: page.evaluate("!navigation.canGoBack"), 20)
+
+
+def test_closed_overlays_cost_no_step_at_the_start_of_the_history(new_tab: Page) -> None:
+    new_tab.tap("#menu")
+    new_tab.tap("#main-menu")
+    new_tab.keyboard.press("Escape")
+    room_link(new_tab, "ops").tap()
+    expect_first_entry(new_tab)
+    new_tab.tap("#menu")
+    room_link(new_tab, "plans").tap()
+    expect(new_tab.locator("#title")).to_have_text("plans")
+    back_to(new_tab, "ops")
+    expect_first_entry(new_tab)
+    new_tab.go_forward()
+    expect(new_tab.locator("#title")).to_have_text("plans")
+
+
+def test_leaving_a_closed_overlays_entry_undoes_nothing_that_happens_meanwhile(new_tab: Page) -> None:
+    for meanwhile, room, menus in (
+        ("document.querySelector('#to-settings').click()", "ops", 1),
+        ("location.hash = '#/plans'", "plans", 0),
+    ):
+        new_tab.tap("#switch")
+        expect(new_tab.locator("dialog[open]")).to_have_count(1)
+        new_tab.evaluate(f"""new Promise((resolve) => {{
+            history.go = (steps) => {{
+                delete history.go;
+                {meanwhile};
+                history.go(steps);
+                navigation.oncurrententrychange = (event) => event.navigationType === "traverse" && setTimeout(resolve);
+            }};
+            document.querySelector("dialog[open]").close();
+        }})""")
+        expect(new_tab.locator("#title")).to_have_text(room)
+        expect(new_tab.get_by_role("menu")).to_have_count(menus)
+        back_to(new_tab, "ops")
+        expect_first_entry(new_tab)

@@ -17,6 +17,7 @@ pytestmark = [pytest.mark.browser, pytest.mark.process]
 
 
 def wait_until_kept(page: Page) -> None:
+    """Wait until the service worker has cached the page."""
     wait_for("the page is kept", lambda: page.evaluate("caches.match('/', { ignoreVary: true }).then(Boolean)"), 30)
 
 
@@ -39,11 +40,21 @@ def test_a_reload_without_the_only_server_keeps_the_draft(
     page.press("#message", "Enter")
     expect(page.locator("#notice")).to_contain_text("Your text is kept")
     expect(page.locator("#user")).to_be_hidden()
+    page.fill("#message", "from the tunnel")
+    page.reload()
+    page.click("#to-create")
+    expect(page.locator("#notice")).to_contain_text("could not be loaded")
+    page.click("#send")
+    expect(page.locator("#notice")).to_contain_text("Your text is kept")
     node.start()
+    expect(page.locator("#notice")).to_contain_text("still a draft")
     expect(page.locator("#to-account")).to_have_text("Ada")
     page.press("#message", "Enter")
-    expect(page.locator(".message[data-id] .text")).to_have_text(["from the train"])
+    expect(page.locator(".message[data-id] .text")).to_have_text(["from the tunnel"])
+    expect(page.locator("#notice")).to_be_empty()
     assert node.history("general")[0]["User"] == "Ada"
+    page.click("#to-create")
+    expect(page.locator("#create-name")).to_be_visible()
 
 
 @pytest.mark.deep
@@ -69,20 +80,37 @@ def test_the_login_fails_over_with_and_without_a_reload(
         expect_live(page)
 
 
+def split_dns(port: int) -> tuple[str, str]:
+    """Return a URL whose name has two addresses, and the argument by which Chromium takes one of them for public."""
+    return f"http://localhost:{port}/", f"--ip-address-space-overrides=[::1]:{port}=public,127.0.0.1:{port}=local"
+
+
+def at_public_address(node: Node, port: int) -> ExitStack:
+    """Serve the node at the address that `split_dns` calls public, until the returned context ends."""
+    serving = ExitStack()
+    try:
+        serving.enter_context(network(node.url, "::1", port))
+    except OSError:
+        pytest.skip("there is no IPv6 loopback")
+    return serving
+
+
+def accept_reload(page: Page) -> None:
+    """Wait for the offer to reload a page whose socket is blocked, take it, and expect a connection."""
+    reload = page.locator("#state").get_by_role("button", name="Reload")
+    expect(reload.or_(page.locator("#state[data-state=live]"))).to_be_attached(timeout=60_000)
+    if not reload.count():
+        pytest.skip("this Chromium does not block the socket")
+    reload.click()
+    expect_live(page)
+
+
 @pytest.mark.parametrize("service_workers", ["allow", pytest.param("block", marks=pytest.mark.deep)])
 def test_split_dns_does_not_leave_the_page_offline(new_context: NewContext, node: Node, service_workers: str) -> None:
-    """`localhost` has two addresses. Chromium is told that one is public and one private, and one listens at a time."""
     port = free_port()
-    url, spaces = (
-        f"http://localhost:{port}/",
-        f"--ip-address-space-overrides=[::1]:{port}=public,127.0.0.1:{port}=local",
-    )
+    url, spaces = split_dns(port)
     kept_open, reopened = (new_context(arguments=[spaces], service_workers=service_workers).pages[0] for _ in range(2))
-    with ExitStack() as at_home:
-        try:
-            at_home.enter_context(network(node.url, "::1", port))
-        except OSError:
-            pytest.skip("there is no IPv6 loopback")
+    with at_public_address(node, port):
         for page in (kept_open, reopened):
             page.goto(url)
             expect_live(page)
@@ -93,12 +121,7 @@ def test_split_dns_does_not_leave_the_page_offline(new_context: NewContext, node
     with network(node.url, "127.0.0.1", port):
         reopened.goto(url)
         expect_live(reopened)
-        reload = kept_open.locator("#state").get_by_role("button", name="Reload")
-        expect(reload.or_(kept_open.locator("#state[data-state=live]"))).to_be_attached(timeout=60_000)
-        if not reload.count():
-            pytest.skip("this Chromium does not block the socket")
-        reload.click()
-        expect_live(kept_open)
+        accept_reload(kept_open)
         expect(kept_open.locator("#message")).to_have_value("a draft")
         # The cure lasts: the next load's first socket opens.
         sockets: list[object] = []
@@ -106,3 +129,23 @@ def test_split_dns_does_not_leave_the_page_offline(new_context: NewContext, node
         reopened.reload()
         expect_live(reopened)
         assert len(sockets) == 1
+
+
+@pytest.mark.deep
+def test_split_dns_recovers_if_only_the_login_was_seen_at_the_public_address(
+    new_context: NewContext, new_cluster: Callable[..., Cluster]
+) -> None:
+    node, port = new_cluster(1, "--auth", "required").start()[1], free_port()
+    register(node, "ada", Role="admin")
+    url, spaces = split_dns(port)
+    page = new_context(arguments=[spaces], service_workers="allow").pages[0]
+    with at_public_address(node, port):
+        page.goto(url)
+        wait_until_kept(page)
+        page.goto("about:blank")
+    with network(node.url, "127.0.0.1", port):
+        page.goto(url)
+        page.fill("#login-user", "ada")
+        page.fill("#login-password", PASSWORD)
+        page.keyboard.press("Enter")
+        accept_reload(page)

@@ -15,7 +15,8 @@ from tests.browser.looks import PICTURES
 from tests.browser.webdriver import ENTER, ESCAPE, Browser, firefox, webkit
 from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import log_in
-from tests.support.nodes.cluster import Node
+from tests.support.nodes.cluster import Cluster, Node
+from tests.support.nodes.files import Person
 from tests.support.nodes.people import PASSWORD, register, setup_link
 from tests.support.repository import ROOT
 
@@ -24,6 +25,21 @@ pytestmark = [pytest.mark.browser, pytest.mark.process, pytest.mark.deep]
 LIVE = "return document.querySelector('#state[data-state=live]')"
 NO_DIALOG = "return !document.querySelector('dialog[open]')"
 SENT = ".message[data-id]"
+SCANNED_PDF = b"""%PDF-1.4
+1 0 obj <</Type/Catalog/Pages 2 0 R>> endobj
+2 0 obj <</Type/Pages/Count 1/Kids[3 0 R]>> endobj
+3 0 obj <</Type/Page/Parent 2 0 R/MediaBox[0 0 200 100]/Contents 4 0 R
+/Resources<</Font<</F<</Type/Font/Subtype/Type1/BaseFont/Helvetica>>>>>>>> endobj
+4 0 obj <<>> stream
+BT/F 12 Tf 70 70 Td(The plan)Tj ET 1 0 0 rg 50 0 0 50 0 50 cm
+BI/W 8/H 8/IM true/F[/AHx/CCF]/DP[null<</K -1/Columns 8/BlackIs1 true>>] ID FF001001> EI
+endstream endobj
+trailer <</Root 1 0 R>>
+%%EOF"""
+"""One page with a text, and at its top left a red square in the fax coding of scanners."""
+
+Start = Callable[[Path], AbstractContextManager[Browser]]
+in_both_browsers = pytest.mark.parametrize("start", [firefox, webkit])
 
 
 def set_up_the_team(browser: Browser, node: Node) -> None:
@@ -96,10 +112,8 @@ def use_dialogs(browser: Browser) -> None:
 
 
 @pytest.mark.timeout(400)
-@pytest.mark.parametrize("start", [firefox, webkit])
-def test_the_main_ways_work(
-    start: Callable[[Path], AbstractContextManager[Browser]], node: Node, tmp_path: Path
-) -> None:
+@in_both_browsers
+def test_the_main_ways_work(start: Start, node: Node, tmp_path: Path) -> None:
     with start(tmp_path) as browser:
         set_up_the_team(browser, node)
         log_out_and_in(browser, node)
@@ -115,6 +129,85 @@ def test_the_main_ways_work(
         if os.environ.get("RAFTCHAT_TEST_PICTURES"):
             PICTURES.mkdir(parents=True, exist_ok=True)
             (PICTURES / f"{start.__name__}.png").write_bytes(browser.screenshot())
+
+
+def back_to(browser: Browser, room: str) -> None:
+    """Go back, and expect that room with nothing over it."""
+    browser.run("history.back()")
+    browser.until("return !document.querySelector('dialog[open], #beside')")
+    browser.see("#title", room)
+
+
+@pytest.mark.timeout(400)
+@in_both_browsers
+def test_back_closes_overlays_and_skips_closed_ones(start: Start, node: Node, tmp_path: Path) -> None:
+    for room in ("general", "ops", "plans"):
+        node.must_post(room, f"hello {room}")
+    with start(tmp_path) as browser:
+        browser.send("SetWindowRect", width=900, height=700)  # A thread covers its room.
+        browser.run("location.replace(arguments[0])", node.url)
+        browser.until(LIVE)
+        assert browser.run("return history.length") == 1
+        browser.click("#switch")
+        browser.type("#switcher-name", ESCAPE)
+        browser.until("return history.length === 2 && history.state.depth === 0")
+        for room in ("ops", "plans"):
+            browser.click("#switch")
+            browser.type("#switcher-name", room + ENTER)
+            browser.see(SENT, f"hello {room}")
+        browser.click("#to-settings")
+        browser.click("[role=menuitem]", "Room settings")
+        browser.see("#settings-facts")
+        back_to(browser, "plans")
+        browser.click(f"{SENT} .text")
+        browser.click(f"{SENT}:hover [data-act=more]")
+        browser.click("[role=menuitem]", "thread")
+        browser.see("#beside")
+        for room in ("plans", "ops", "general"):
+            back_to(browser, room)
+        browser.until("return history.state.depth === 0")
+        for room in ("ops", "plans"):
+            browser.run("history.forward()")
+            browser.see("#title", room)
+
+
+@pytest.mark.timeout(400)
+@in_both_browsers
+def test_the_page_loads_without_its_server(start: Start, new_cluster: Callable[..., Cluster], tmp_path: Path) -> None:
+    node = new_cluster(1).start()[1]
+    with start(tmp_path) as browser:
+        set_up_the_team(browser, node)
+        browser.until("return caches.match('/', { ignoreVary: true }).then(Boolean)")
+        browser.type("#message", "from the train")
+        node.stop()
+        browser.visit(node.url)
+        browser.see("#state-text", "Offline")
+        browser.click("#send")
+        browser.see("#notice", "Your text is kept")
+        node.start()
+        browser.see("#notice", "still a draft")
+        browser.click("#send")
+        browser.see(SENT, "from the train")
+        assert browser.errors() == []
+
+
+@pytest.mark.timeout(400)
+@in_both_browsers
+def test_files_are_read_in_place(start: Start, node: Node, tmp_path: Path) -> None:
+    with Person(node) as guest:
+        for file in {"plan.pdf": SCANNED_PDF, "cut.pdf": SCANNED_PDF[:40], "costs.csv": b"item,price\ntea,3"}.items():
+            guest.post("/rooms/general", files={"file": file}).raise_for_status()
+    with start(tmp_path) as browser:
+        browser.visit(node.url)
+        browser.click(".file-document a", "plan.pdf")
+        browser.see(".pdf-text", "The plan")
+        corner = "document.querySelector('.pdf canvas').getContext('2d').getImageData(5, 5, 1, 1)"
+        browser.until(f"return {corner}.data.join() === '255,0,0,255'")
+        for name, text in {"cut.pdf": "This PDF cannot be read", "costs.csv": "price"}.items():
+            back_to(browser, "general")
+            browser.click(".file-document a", name)
+            browser.see("dialog[open]", text)
+        assert browser.errors() == []
 
 
 def test_a_form_dialog_works_without_check_visibility(new_context: NewContext, node: Node) -> None:

@@ -7,18 +7,20 @@
 import { read, write } from "../state/storage.js";
 import { home, reinstallWorker } from "./registration.js";
 
-const FAILURES_MIN = 3; // fewer can be a node that has just started
+const FAILURES_MIN = 3; // failed sockets in a row that count as blocked; a node that has just started can cause fewer
 const PROBE_TIMEOUT_MS = 5000;
 
+/** `needsReload` makes the header offer a reload. */
 export const socket = { needsReload: false };
 
 const mayBeBlocked = async () => (await navigator.permissions.query(/** @type {any} */ ({ name: "local-network" }))).state !== "granted";
 const isHostReady = async () => (await fetch(`${home()}readyz`, { signal: AbortSignal.timeout(PROBE_TIMEOUT_MS) })).ok;
 
-/** @param {import("../app.js").App} app */
+/** Reloads the page, or offers to, when its sockets keep failing while its host answers requests. @param {import("../app.js").App} app */
 export function watchForBlockedSocket({ store, chat }) {
-  // Behind a proxy without WebSockets the symptom is the same, and reloading must not become a loop.
-  let hasWorked = read("socket.worked", false);
+  // Behind a proxy without WebSockets the symptom is the same, and reloading must not become a loop. So there is one attempt
+  // after each socket that worked, and one before the first, because the login page may have installed the worker.
+  let mayRecover = read("socket.worked", Boolean(navigator.serviceWorker?.controller));
   let outage = { failures: 0 };
   let [isConnectingHome, isUsed] = [false, false];
   for (const use of ["keydown", "pointerdown", "input", "drop"]) addEventListener(use, () => (isUsed = true), { capture: true, once: true });
@@ -33,16 +35,16 @@ export function watchForBlockedSocket({ store, chat }) {
     if (++during.failures !== FAILURES_MIN) return;
     await reinstallWorker();
     if (during !== outage) return;
-    write("socket.worked", false);
+    const isAttemptStored = write("socket.worked", false);
     socket.needsReload = true;
     // A reload would lose a form's text or a chosen file, so somebody who has used the page is asked.
-    if (isUsed || read("socket.worked", false)) store.changed("header");
+    if (isUsed || !isAttemptStored) store.changed("header");
     else location.reload();
   };
-  chat.on("hello", () => write("socket.worked", (hasWorked = true)));
+  chat.on("hello", () => write("socket.worked", (mayRecover = true)));
   chat.on("state", ({ name, node }) => {
     if (name === "open" || name === "login") reset();
-    if (name === "waiting" && isConnectingHome && hasWorked) onFailure().catch(reset);
+    if (name === "waiting" && isConnectingHome && mayRecover) onFailure().catch(reset);
     isConnectingHome = name === "connecting" && node.href === home();
   });
 }

@@ -7,7 +7,7 @@ import { activeRegistration, home } from "./registration.js";
 
 /** @typedef {import("../app.js").App} App */
 
-/** Has the service worker keep the page's files, for a reload. Returns the function that asks it. @param {App} app */
+/** Returns a function that asks the service worker to cache the page's files, for a reload without its host. @param {App} app */
 function fileKeeper({ chat }) {
   let asked = "";
   return () => {
@@ -31,14 +31,16 @@ async function learnNodeNames({ chat }) {
   chat.setNodeNames(urls);
 }
 
-/** A page that was loaded offline does not know its account yet, and must not take it for a guest. @param {App} app */
+/** Refuses to send until a page that was loaded offline knows its account. It would post as a guest otherwise. @param {App} app */
 function waitForAccount({ store, find, notice }) {
   let isTold = false;
   store.on("identified", () => {
     find("app").classList.toggle("unidentified", store.isUnidentified);
-    if (isTold) notice("");
+    // Other messages go out by themselves after an outage, so the writer could expect that of this one.
+    if (isTold) notice("Connected again. Your text is still a draft, and was not sent.");
   });
   slots.sendChecks.add(() => {
+    if (isTold) notice("");
     isTold = store.isUnidentified && !store.account;
     if (isTold) notice("Not sent, because the page has not reached a server yet. Your text is kept.");
     return isTold;

@@ -13,7 +13,7 @@ export async function ownRegistration() {
   return registration?.scope === home() ? registration : null;
 }
 
-/** Registers the worker, and waits until it is active. @param {string} version Another one installs it anew. */
+/** Registers the worker, and waits until it is active. @param {string} version A new value makes the browser install it again. */
 async function register(version) {
   const registration = await navigator.serviceWorker.register(policy?.createScriptURL(version) ?? workerURL(version), { scope: home() });
   // `navigator.serviceWorker.ready` could be that other cluster's.

@@ -8,7 +8,7 @@ import { html } from "../ui/render.js";
 
 const NEW_MS = 7 * 86_400_000;
 
-/** @param {import("../app.js").App} app */
+/** Shows the welcome in the sidebar, or below the header on a phone. @param {import("../app.js").App} app */
 export function mountWelcome({ store, files, find }) {
   const narrow = matchMedia("(max-width: 720px)"); // there the sidebar is a closed drawer
   let missing = "";
