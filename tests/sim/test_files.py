@@ -9,6 +9,8 @@ from itertools import count, islice
 
 import pytest
 
+from raftchat.chat.files import attachments
+from raftchat.chat.files.references import References
 from raftchat.ipc.file_requests import Holding
 from raftchat.node.files.completeness import Completeness
 from raftchat.node.files.inventory import Inventory
@@ -40,9 +42,10 @@ def test_acknowledged_files_stay_and_all_others_go(figure: Callable[[str], None]
     results = [run(seed) for seed in range(SEEDS)]
     assert {result.seed: result.violation for result in results if result.violation} == {}
     reached = sum((Counter(result.reached) for result in results), Counter())
-    names = ("file posted", "file deleted", "upload: failed", "file refused by a full disk", "disk lost")
+    common = ("file posted", "file deleted", "thumbnail posted", "link preview posted")
+    names = (*common, "upload: failed", "file refused by a full disk", "disk lost")
     figure(f"files in {SEEDS} simulated runs: { ({name: reached[name] for name in names}) }")
-    assert min(reached["file posted"], reached["file deleted"]) > SEEDS
+    assert min(reached[name] for name in common) > SEEDS
 
 
 def replacing_seeds(seeds: int = SEEDS) -> Iterator[int]:
@@ -69,9 +72,14 @@ def test_a_member_that_calls_itself_complete_too_early_is_found(monkeypatch: pyt
 
 @pytest.mark.parametrize(
     "bug",
-    [(Majority, "outcome", lambda *_: Holding.STORED), (Inventory, "deletable", lambda _: ())],
-    ids=["no majority", "no clean-up"],
+    [
+        (Majority, "outcome", lambda *_: Holding.STORED),
+        (Inventory, "deletable", lambda _: ()),
+        (References, "forget_link_picture", lambda *_: None),
+        (attachments, "RENDITIONS", ("Preview",)),
+    ],
+    ids=["no majority", "no clean-up", "removed preview keeps its picture", "thumbnail is not kept"],
 )
-def test_planted_bugs_are_found(bug: tuple[type, str, object], monkeypatch: pytest.MonkeyPatch) -> None:
+def test_planted_bugs_are_found(bug: tuple[object, str, object], monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(*bug)
     assert any(run(seed).checker == "files" for seed in range(SEEDS))

@@ -1,5 +1,7 @@
 """A simulated client that uploads, posts and deletes files, against each node's real `Inventory` and `Majority`.
 
+A file is an attachment, its thumbnail, or the picture of a link preview, which an edit may remove.
+
 A disk is a set of digests, and a transfer is a delay over a link that may be cut. Raft, the read index and the chat
 state come from the simulator. An operator replaces a disk as soon as no member says that it is recovering. The client
 runs as an optional fault, so runs without it are unchanged.
@@ -11,9 +13,12 @@ from dataclasses import replace
 from hashlib import sha256
 from random import Random
 
-from raftchat.chat.commands import KIND_POST, Command, delete_message, set_retention
-from raftchat.chat.files.attachments import attachment
+from raftchat.chat.accounts.account_commands import LOCAL_ADMIN
+from raftchat.chat.commands import KIND_POST, Command, delete_message, edit_message, set_retention
+from raftchat.chat.files.attachments import THUMBNAIL_LEVEL, attachment
 from raftchat.chat.files.commands import LEVEL, note_upload
+from raftchat.chat.links.state import LEVEL as LINKS_LEVEL
+from raftchat.chat.links.state import SetLinkPreviews
 from raftchat.chat.long_json import dumps
 from raftchat.chat.messages.message import encode_post
 from raftchat.chat.retention.policy import Policy
@@ -33,6 +38,7 @@ from .worker import Post, Request
 
 TICK_US = 250 * MS
 DAY_MS = 3_000
+LINK = {"URL": "http://news.test", "Host": "news.test", "Title": "News"}
 
 
 class Disk(set[str]):
@@ -64,6 +70,8 @@ class Uploader(Fault):
         """Files that lost a copy with a replaced disk, and may be on less than a majority since."""
         self._replaces = random.random() < 0.7
         self._posted: list[tuple[bytes, int, str]] = []
+        self._links: dict[int, tuple[str, Command]] = {}
+        """For each message with a link preview, by its ID: the preview's picture, and the edit that removes it."""
         self._uploads = 0
         self._reached = simulation.trace.reached
         simulation.observers.ended.append(self._ended)
@@ -109,6 +117,7 @@ class Uploader(Fault):
             if inventory.due_ms <= node.clock.monotonic_ms():
                 self._confirm(node)
         self._require_on_majority()
+        self._require_references()
         self._replace_a_disk()
         self.simulation.scheduler.after(TICK_US, self._tick)
 
@@ -162,12 +171,20 @@ class Uploader(Fault):
             self._submit(node, set_retention(b"files", Policy(max_file_bytes=random.choice((None, 3)))))
         elif chance < 0.3 and self._posted:
             self._submit(node, delete_message(*random.choice(self._posted)[:2], 0))
+        elif chance < 0.38 and self._links:
+            self._submit(node, random.choice([*self._links.values()])[1])
+        elif chance > 0.97 and node.maintenance.state.level >= LINKS_LEVEL:
+            on, allowed = random.choice((None, True, False)), random.choice((None, [], [LINK["URL"]]))
+            self._submit(node, SetLinkPreviews(LOCAL_ADMIN, random.randbytes(32).hex(), on, allowed).command())
         elif not self._disks[node.id].is_full:
             # Old bytes come again, so that clean-up races their posts.
             self._uploads += 1
-            digest = sha256(b"%d" % random.randint(self._uploads // 2, self._uploads)).hexdigest()
-            self._place(node, node.life, digest)
-            self._ask(node, node.life, digest, Majority(self._config, node.clock.monotonic_ms()))
+            count = random.randint(1, 2) if node.maintenance.state.level >= max(THUMBNAIL_LEVEL, LINKS_LEVEL) else 1
+            numbers = random.sample(range(self._uploads // 2, self._uploads + 1), count)
+            digests = [sha256(b"%d" % number).hexdigest() for number in numbers]
+            for digest in digests:
+                self._place(node, node.life, digest)
+            self._ask(node, node.life, digests, Majority(self._config, node.clock.monotonic_ms()))
 
     def _replace_a_disk(self) -> None:
         simulation, nodes = self.simulation, self._running()
@@ -184,34 +201,51 @@ class Uploader(Fault):
             self._disks[node.id].clear()
             simulation.restart_later(node, 50 * MS)
 
-    def _ask(self, node: SimNode, life: int, digest: str, majority: Majority) -> None:
+    def _ask(self, node: SimNode, life: int, digests: list[str], majority: Majority) -> None:
         if node not in self._running() or node.life != life:
             return
         now_ms = node.clock.monotonic_ms()
         for other in self._running():
             if self._reaches(node, other):
-                is_there = self._inventory(other).promise(digest, other.clock.monotonic_ms())
-                majority.answered(other.id, Holding.STORED if is_there else self._fetch(other, digest), now_ms)
+                inventory, its_ms = self._inventory(other), other.clock.monotonic_ms()
+                lacking = [self._fetch(other, digest) for digest in digests if not inventory.promise(digest, its_ms)]
+                majority.answered(other.id, lacking[0] if lacking else Holding.STORED, now_ms)
         outcome = majority.outcome(self._disks, now_ms)
         self._reached[f"upload: {outcome.name.lower()}"] += 1
         if outcome is Holding.FETCHING:
-            self.simulation.scheduler.after(TICK_US, self._ask, node, life, digest, majority)
+            self.simulation.scheduler.after(TICK_US, self._ask, node, life, digests, majority)
         elif outcome is Holding.STORED:
-            self._post(node, digest)
+            self._post(node, digests)
 
-    def _post(self, node: SimNode, digest: str) -> None:
-        file, room = attachment(digest, "a", 1), self.random.choice((b"files", b"room-0"))
+    def _post(self, node: SimNode, digests: list[str]) -> None:
+        """Post the first file as an attachment, and a second one as its thumbnail or as the picture of a link."""
+        file, room = attachment(digests[0], "a", 1), self.random.choice((b"files", b"room-0"))
         if self.random.random() < 0.2:
             self._submit(node, note_upload(file, DAY_MS))
             return
-        post = self._submit(node, Command(KIND_POST, room, encode_post("u", "", {"Files": [file]})))
+        files, preview = [file], None
+        if len(digests) > 1 and self.random.random() < 0.4:
+            file |= {"Thumbnail": digests[1], "ThumbnailSize": 1}
+        elif len(digests) > 1:
+            preview = LINK | {"Picture": {"Hash": digests[1], "Size": 1, "Width": 16, "Height": 16}}
+            if self.random.random() < 0.5:
+                files, digests = [], digests[1:]
+        value = encode_post("u", LINK["URL"], {"Files": files, "LinkPreview": preview})
+        post = self._submit(node, Command(KIND_POST, room, value))
         self.simulation.scheduler.after(self._config.request_timeout_ms * MS, post.settle, "unknown")
 
         def answered() -> None:
-            if post.outcome == "ok":
+            if post.outcome != "ok":
+                return
+            for digest in digests:
                 require(self._is_safe(digest), f"{digest} is on no majority at its 201")
                 self._posted.append((room, post.index, digest))
-                self._reached["file posted"] += 1
+            self._reached["file posted"] += 1
+            self._reached["thumbnail posted"] += "Thumbnail" in file
+            if preview:
+                edit = edit_message(room, post.index, 1, "u", "no link", self._config, {"Files": files})
+                self._links[post.index] = digests[-1], edit
+                self._reached["link preview posted"] += 1
 
         post.on_outcome = answered
 
@@ -235,6 +269,19 @@ class Uploader(Fault):
                     if not self._is_safe(digest):
                         is_shown = node.maintenance.state.files.references.shows(room, index, digest)
                         require(not is_shown, f"the file of message {index} has {self._copies(digest)} copies left")
+
+    def _require_references(self) -> None:
+        """A message keeps its files until it is deleted, and the picture of its link until it is edited."""
+        for node in self._running():
+            state = node.maintenance.state
+            for room, index, digest in self._posted:
+                if room not in state.rooms or not state.rooms[room].floor <= index <= state.applied_index:
+                    continue
+                change, is_shown = state.changes.of(index), state.files.references.shows(room, index, digest)
+                if change and (change.deleted or digest == self._links[index][0]):
+                    require(not is_shown, f"message {index} keeps a file that it no longer shows")
+                elif room != b"files":  # There retention removes files.
+                    require(is_shown, f"message {index} has lost a file")
 
     def _ended(self) -> None:
         """In the end each node has exactly the files that messages show."""
