@@ -15,6 +15,7 @@ type Events = {
   hello: [hello: api.StreamStart];
   reset: [reset: api.StreamGap];
   state: [state: { name: string; node: URL; retryAt: number | null }];
+  outbox: [entry: { state: string; room: string; ID?: number; linkPreview?: string }];
   login: [];
 };
 

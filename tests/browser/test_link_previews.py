@@ -12,6 +12,7 @@ from tests.support.waiting import wait_for
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 
 MARKUP = "<img src=/spy onerror=alert(1)> **bold**"
+DROPPED = "its link preview could not be added"
 
 
 @pytest.fixture
@@ -61,6 +62,7 @@ def test_writer_sees_and_removes_previews_and_no_browser_contacts_the_site(new_c
 
     field.fill(f"Without its card: {site.url}/news")
     expect(draft).to_contain_text(TITLE)
+    assert page.get_by_text(DROPPED).count() == 0
     assert complaints(page) == []
     draft.get_by_role("button", name="Remove preview").press("Enter")
     page.keyboard.press("Enter")
@@ -78,6 +80,23 @@ def test_writer_sees_and_removes_previews_and_no_browser_contacts_the_site(new_c
     expect(reader.locator(cards)).to_have_text([MARKUP])
     assert all(url.startswith(node.url) and "spy" not in url for url in requested)
     assert {headers["User-Agent"].partition("/")[0] for headers in site.headers} == {"raft-chat"}
+
+
+def test_writer_is_told_if_the_preview_went_stale_while_the_message_waited(new_context, node, site):
+    page, waiting = new_context().pages[0], []
+    set_up_with_previews(page, node, site)
+    page.fill("#message", f"{site.url}/news")
+    expect(page.locator("#composer .link-draft")).to_contain_text(TITLE)
+    page.route(
+        "**/rooms/general*", lambda route: waiting.append(route) if route.request.method == "POST" else route.fallback()
+    )
+    page.press("#message", "Enter")
+    # Playwright calls handlers only during a call.
+    wait_for("the post", lambda: page.title() and waiting)
+    assert page.request.put(f"{node.url}/team/link-previews", data={"On": False}, headers={"Origin": node.url}).ok
+    waiting[0].fallback()
+    expect(page.get_by_text(DROPPED)).to_be_visible()
+    assert "LinkPreview" not in node.history("general")[-1]
 
 
 def test_text_of_a_thread_gets_the_whole_width_on_a_desktop(new_context, node):

@@ -17,6 +17,7 @@ function writer({ mock }) {
     draft.follow(text, place, settings);
     mock.timers.tick(5000);
   };
+  write("");
   return { draft, asked, answers, write };
 }
 
@@ -25,6 +26,46 @@ test("a typed link is fetched once, when a space follows it", (context) => {
   const text = `see ${LINK} and more`;
   for (let end = 1; end <= text.length; end++) write(text.slice(0, end));
   assert.deepEqual(asked, [LINK]);
+});
+
+for (const [before, after] of [["see ", " and more"], ["", "\nmore"], ["see ", "more"], ["[this](", ") and more"]]) {
+  test(`a link that is typed before ${JSON.stringify(after)} is fetched only when it is complete`, (context) => {
+    const { asked, write } = writer(context);
+    for (let end = 0; end <= LINK.length; end++) write(before + LINK.slice(0, end) + after);
+    assert.deepEqual(asked, []);
+    write(after.startsWith(")") ? `${before}${LINK}${after}.` : `${before}${LINK} ${after}`);
+    assert.deepEqual(asked, [LINK]);
+  });
+}
+
+test("a link is not fetched while it is corrected, or while a keyboard completes its words", (context) => {
+  const { asked, write } = writer(context);
+  for (const link of [LINK, "https://new.test/a", "https://ne.test/a", "https://", "https://newspapers"]) write(`see ${link} now`);
+  assert.deepEqual(asked, [LINK]);
+});
+
+test("a draft that is opened again fetches its link only if that was complete", (context) => {
+  const { asked, write } = writer(context);
+  write(LINK);
+  write("see https://news.te now", "b");
+  write("see https://news.te now", "b", {});
+  write(LINK);
+  assert.deepEqual(asked, [LINK, LINK]);
+});
+
+test("nothing is fetched while previews are off", (context) => {
+  const { asked, write } = writer(context);
+  for (const text of ["", LINK]) write(text, "a", null);
+  assert.deepEqual(asked, []);
+});
+
+test("a card is replaced by a note before its token expires", async (context) => {
+  const { draft, answers, write } = writer(context);
+  write(LINK);
+  await answers[0]();
+  assert.equal(draft.fetched.Token, LINK);
+  context.mock.timers.tick(23.5 * 3600_000);
+  assert.deepEqual([draft.fetched, draft.failure.message], [null, "It has expired."]);
 });
 
 test("links in code, in commands and to the chat are not fetched", (context) => {

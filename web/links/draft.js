@@ -4,9 +4,11 @@ import { hrefsIn, parseURL } from "../text/links.js";
 import { blocks } from "../text/markdown.js";
 import { withClosedFence } from "../writing/code.js";
 
+/** An edit that replaces text with at least so many characters is a paste, and no keyboard's correction. */
 const PASTED_MIN_CHARACTERS = 8;
-const PASTED_MS = 100;
-const TYPED_MS = 1000;
+const FETCH_AFTER_MS = 300;
+/** How long a card is offered. Nodes accept its token for a day. */
+const EXPIRES_AFTER_MS = 23 * 3600_000;
 
 /** @typedef {import("../protocol.js").Answers["POST"]["me/link-previews"]} Fetched */
 
@@ -26,16 +28,33 @@ function linksIn(text) {
   return hrefsIn(blocks(closed)).filter((href) => !href.includes("#/"));
 }
 
+/**
+ * Whether an edit shows that a link is complete: it pastes the link, or leaves the caret outside the link's word.
+ * Half a link would be a request to somebody else, such as example.co on the way to example.com.
+ * @param {string} url @param {string} before @param {string} text The draft after the edit.
+ */
+function completes(url, before, text) {
+  let [start, caret, oldEnd] = [0, text.length, before.length];
+  while (start < caret && text[start] === before[start]) start++;
+  while (start < caret && start < oldEnd && text[caret - 1] === before[oldEnd - 1]) [caret, oldEnd] = [caret - 1, oldEnd - 1];
+  const word = text.slice(0, caret).split(/\s/).at(-1) + text.slice(caret).split(/\s/)[0];
+  return !word.includes(url) || caret - start >= (start < oldEnd ? PASTED_MIN_CHARACTERS : url.length);
+}
+
+/** The preview of the link in one composer's draft. */
 export class DraftPreview {
   /** @type {Fetched | null} */
   fetched = null;
-  /** @type {unknown} The Problem that says why there is none. */
+  /** @type {unknown} The Problem that says why the link has no preview. */
   failure = null;
   #fetch;
   #changed;
-  /** @type {Map<string, string[]>} By place: the links whose previews the writer has removed. */
+  /** @type {Map<string, string[]>} For each draft, by its place: the links whose previews the writer has removed. */
   #dismissed = new Map();
-  #known = { text: "", place: "", settings: {} };
+  /** @type {Map<string, string>} For each draft, by its place: the link that is known to be complete. */
+  #complete = new Map();
+  /** @type {{ text: string, place: string, settings: object | null }} */
+  #known = { text: "", place: "", settings: null };
   #wanted = { url: "" };
 
   /** @param {(url: string) => Promise<Fetched>} fetch @param {() => void} changed */
@@ -44,20 +63,23 @@ export class DraftPreview {
     this.#changed = changed;
   }
 
-  /** Fetches the preview of the text's first link, and again for other `settings`. @param {string} text @param {string} place @param {object} settings */
+  /**
+   * Fetches the preview of the draft's first link, once that is complete. Call it after each edit.
+   * @param {string} text @param {string} place Names the draft.
+   * @param {object | null} settings Null while previews are off. Another object makes it fetch again.
+   */
   follow(text, place, settings) {
     const known = this.#known;
     const isSameDraft = place === known.place && settings === known.settings;
     if (isSameDraft && text === known.text) return;
     this.#known = { text, place, settings };
     if (!text) this.#dismissed.delete(place);
-    const url = linksIn(text).find((link) => !this.#dismissed.get(place)?.includes(link)) ?? "";
-    if (isSameDraft && url === this.#wanted.url) return;
-    // Half a link would be a request to somebody else, such as example.co on the way to example.com.
-    const added = text.length - known.text.length;
-    const isTyped = added < PASTED_MIN_CHARACTERS && (text.startsWith(known.text) || known.text.startsWith(text));
-    const isUnfinished = isTyped && !/\s/.test(text.slice(text.indexOf(url)));
-    this.#want(isUnfinished && (text !== known.text || !this.#wanted.url) ? "" : url, added >= url.length ? PASTED_MS : TYPED_MS);
+    const url = linksIn(settings ? text : "").find((link) => !this.#dismissed.get(place)?.includes(link)) ?? "";
+    const isComplete = url && (url === this.#complete.get(place) || (isSameDraft && completes(url, known.text, text)));
+    if (isComplete) this.#complete.set(place, url);
+    else this.#complete.delete(place);
+    const wanted = isComplete ? url : "";
+    if (!isSameDraft || wanted !== this.#wanted.url) this.#want(wanted);
   }
 
   /** Removes the preview. Only a link that is added later gets another. */
@@ -67,17 +89,19 @@ export class DraftPreview {
     this.#changed();
   }
 
-  /** @param {string} url */
-  #want(url, afterMs = 0) {
+  /** Drops the current preview, and fetches that of `url` unless it is empty. @param {string} url */
+  #want(url) {
     const wanted = (this.#wanted = { url });
     this.fetched = this.failure = null;
     if (!url) return;
-    setTimeout(async () => {
-      if (wanted !== this.#wanted) return;
-      const outcome = await this.#fetch(url).then((fetched) => ({ fetched }), (failure) => ({ failure }));
+    const show = (/** @type {object} */ outcome) => {
       if (wanted !== this.#wanted) return;
       Object.assign(this, outcome);
       this.#changed();
-    }, afterMs);
+    };
+    setTimeout(() => wanted === this.#wanted && this.#fetch(url).then((fetched) => {
+      show({ fetched });
+      setTimeout(show, EXPIRES_AFTER_MS, { fetched: null, failure: new Error("It has expired.") });
+    }, (failure) => show({ failure })), FETCH_AFTER_MS);
   }
 }

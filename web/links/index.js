@@ -18,6 +18,11 @@ export function mountLinks(app) {
     settings = LinkPreviews;
     store.changed("composer");
   });
+  // A node posts a message without its preview rather than refuse it, and only the stored message shows that.
+  chat.on("outbox", async ({ state, linkPreview, room, ID }) => {
+    const posted = state === "sent" && linkPreview && (await chat.message({ room, id: ID }).catch(() => null));
+    if (posted && !posted.LinkPreview && !posted.EditedAt) app.notice("Your message was sent, but its link preview could not be added.");
+  });
 
   slots.composerParts.add(({ prefix, draw, focus }) => {
     const draft = new DraftPreview((url) => chat.fetchLinkPreview(url), draw);
@@ -28,7 +33,7 @@ export function mountLinks(app) {
     return {
       members: () => ({ linkPreview: draft.fetched?.Token }),
       view(text, place) {
-        draft.follow(settings.On && store.account ? text : "", place, settings);
+        draft.follow(text, place, settings.On && store.account ? settings : null);
         const { fetched, failure } = draft;
         return html`<div class="link-draft" aria-live="polite">${(fetched || failure) && html`
           ${fetched ? cardView(chat, fetched.Preview, -1) : html`<small>No preview. ${errorText(failure)}</small>`}
