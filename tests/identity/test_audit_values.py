@@ -78,7 +78,7 @@ ACTS = [
     ("PUT /team/groups/ops", {"Users": ["eve"]}, "set group", {"Users": ["eve"], "Added": ["eve"], "Removed": ["bob"]}),
     ("DELETE /team/groups/ops", None, "remove group", None),
     ("PUT /team/profile", {"Name": "Acme", "Closed": True}, "name and close team", {"Name": "Acme", "Closed": True}),
-    ("PUT /team/link-previews", {"On": False}, "turn link previews", {"On": False}),
+    ("PUT /team/link-previews", {"On": True}, "turn link previews", {"On": True}),
     ("PUT /team/link-previews", {"Allowed": ["10.0.0.0/8"]}, "allow link previews", {"Allowed": ["10.0.0.0/8"]}),
     ("PUT /team/calls", {"URL": CALLS}, "set calls", {"URL": CALLS}),
     ("PUT /team/push", {"On": False}, "turn pushes", {"On": False}),

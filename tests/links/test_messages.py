@@ -27,7 +27,7 @@ PREVIEW = TEXT_ONLY | {"Picture": {"Hash": HASH, "Size": len(PICTURE), "Width": 
 
 @pytest.fixture
 def old_team(tmp_path, site):
-    """bob is its administrator."""
+    """A team at feature level 4, whose administrator is bob."""
     with running_archive(tmp_path) as team:
         team.commit(raise_level(4), accounts.set_role(team.account("bob"), accounts.Role.ADMIN, ADMIN))
         yield team
@@ -36,11 +36,11 @@ def old_team(tmp_path, site):
 @pytest.fixture
 def team(old_team):
     old_team.commit(raise_level(5))
-    assert settle(old_team, On=True) == {"On": True, "Allowed": []}
+    assert put_settings(old_team, On=True) == {"On": True, "Allowed": []}
     return old_team
 
 
-def settle(team, **change):
+def put_settings(team, **change):
     return team.ask("PUT", "/team/link-previews", team.bob, change).json()
 
 
@@ -71,12 +71,20 @@ def test_nothing_is_fetched_until_an_administrator_says_so_and_never_for_guests(
     assert "LinkPreview" not in post(team, "a program's own field")
     team.commit(raise_level(5))
     assert team.ask("PUT", "/team/link-previews", team.yan, {"On": True}).status_code == 403
-    assert settle(team, Allowed=WIKI) == {"On": False, "Allowed": WIKI}
+    assert put_settings(team, Allowed=WIKI) == {"On": False, "Allowed": WIKI}
     assert fetch(team)["code"] == "link_previews_off"
-    assert settle(team, On=True) == {"On": True, "Allowed": WIKI}
+    assert put_settings(team, On=True) == {"On": True, "Allowed": WIKI}
     assert fetch(team, login="")["code"] == "login_required"
     assert "LinkPreview" not in post(team, None)
     assert site.dialled == []
+
+
+def test_audit_log_records_only_the_settings_that_changed(team):
+    for allowed in (WIKI, WIKI, WIKI[:1]):
+        put_settings(team, On=True, Allowed=allowed)
+    records = team.ask("GET", "/audit", team.bob).json()
+    changes = sorted(record["Of"] for record in records if "link previews" in record["What"])
+    assert changes == ["+10.0.0.0/24 +http://wiki.test", "-http://wiki.test", "on"]
 
 
 def test_preview_is_stored_with_the_message_and_its_picture_is_no_attachment(team, site):
@@ -139,12 +147,12 @@ def test_post_that_is_repeated_after_its_preview_went_stale_is_one_message(team)
     team.worker.call(team.worker.raft.know_keys)
     token, key = fetch(team)["Token"], {"Idempotency-Key": "once"}
     first = post(team, token, headers=key)
-    settle(team, Allowed=[])
+    put_settings(team, Allowed=[])
     assert post(team, token, headers=key) == first
     assert "LinkPreview" not in post(team, token)
 
 
-def test_picture_that_cannot_be_kept_costs_only_the_picture(team):
+def test_preview_is_posted_without_a_picture_that_cannot_be_stored(team):
     token = fetch(team)["Token"]
     team.not_kept[HASH] = Holding.DISK_FULL
     assert post(team, token)["LinkPreview"] == fetch(team)["Preview"] == TEXT_ONLY
@@ -183,7 +191,7 @@ def test_intranet_needs_its_own_list_and_stays_closed_to_external_people(team, s
     wiki = "http://wiki.test/news"
     team.ask("PUT", "/hooks/outgoing", team.bob, {"Allowed": WIKI}).raise_for_status()
     assert fetch(team, wiki)["code"] == "no_link_preview"
-    settle(team, Allowed=WIKI)
+    put_settings(team, Allowed=WIKI)
     team.ask("PUT", "/team/profile", team.bob, {"Closed": True}).raise_for_status()
     team.ask("PUT", "/users/yan/role", team.bob, {"Role": "external"}).raise_for_status()
     assert fetch(team, wiki) == fetch(team, "http://unknown.test/news")
@@ -192,7 +200,7 @@ def test_intranet_needs_its_own_list_and_stays_closed_to_external_people(team, s
 
 
 def test_preview_is_withheld_if_its_site_is_forbidden_during_the_fetch(team):
-    settle(team, Allowed=WIKI)
+    put_settings(team, Allowed=WIKI)
     with during(team.worker, Wait.STORING, SetLinkPreviews(team.account("bob"), "a" * 64, allowed=[]).command()):
         assert fetch(team, "http://wiki.test/news")["code"] == "no_link_preview"
 

@@ -8,8 +8,7 @@ from msgspec import UNSET, Meta, UnsetType
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.addresses import ALLOWED_MAX, allow_list
-from raftchat.chat.audit.record import list_value
+from raftchat.chat.addresses import ALLOWED_MAX
 from raftchat.chat.hooks.commands import LEVEL, OFF, allow_targets, switch_outgoing
 from raftchat.server.access.administration import cluster_manager, settled_administrator
 from raftchat.server.access.commits import commit_account_change
@@ -18,22 +17,16 @@ from raftchat.server.access.respond import json_response
 from raftchat.server.http import api
 from raftchat.server.http.body import read_shape
 from raftchat.server.http.shape import Rule, Shape
+from raftchat.server.routes.allow_lists import allow_list_rule, audit_allow_list
 from raftchat.server.routes.request import query_of
 from raftchat.server.services.services import Services
-
-_AUDITED_MAX = 500
-"""Characters of a change in `Of` of its audit record."""
-
 
 _Allowed = Annotated[
     list[str],
     Meta(max_length=ALLOWED_MAX),
-    Rule(
+    allow_list_rule(
         "Origins of receivers (`https://bot.example.org`), at first none. A name that leads to an internal"
         " address also needs that address or its network (10.0.0.0/24).",
-        check=lambda entries, config: allow_list(entries),
-        code="allowed_invalid",
-        restricts=True,
     ),
 ]
 _Enabled = Annotated[
@@ -96,8 +89,6 @@ async def _put_hook_policy(services: Services, request: Request) -> Response:
         await manager.audit(services, "turn outgoing hooks", "on" if enabled else "off", {"Enabled": enabled})
         await commit_account_change(services, manager.session, switch_outgoing(by, epoch))
     if allowed is not UNSET and allowed != hooks.allowed:
-        changes = (("+" if entry in allowed else "-") + entry for entry in sorted({*allowed} ^ {*hooks.allowed}))
-        of = " ".join(changes)[:_AUDITED_MAX]
-        await manager.audit(services, "allow hook receivers", of, {"Allowed": list_value(allowed)})
+        await audit_allow_list(services, manager, "allow hook receivers", hooks.allowed, allowed)
         await commit_account_change(services, manager.session, allow_targets(by, allowed))
     return _policy_response(services)

@@ -8,8 +8,7 @@ from msgspec import UNSET, Meta, UnsetType
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.addresses import ALLOWED_MAX, allow_list
-from raftchat.chat.audit.record import list_value
+from raftchat.chat.addresses import ALLOWED_MAX
 from raftchat.chat.links.state import LEVEL, SetLinkPreviews
 from raftchat.server.access.administration import cluster_manager, settled_administrator
 from raftchat.server.access.commits import commit_account_change
@@ -17,22 +16,20 @@ from raftchat.server.access.identity import caller_of
 from raftchat.server.access.respond import json_response
 from raftchat.server.http import api
 from raftchat.server.http.body import read_shape
-from raftchat.server.http.shape import Rule, Shape
+from raftchat.server.http.shape import Rule, Shape, given
+from raftchat.server.routes.allow_lists import allow_list_rule, audit_allow_list
 from raftchat.server.routes.request import query_of
 from raftchat.server.services.services import Services
 
-_AUDITED_MAX_CHARACTERS = 500
-
-_On = Annotated[bool, Rule("False at first, and after a restore or an import.", restricts=True)]
+_On = Annotated[
+    bool, Rule("Whether links get previews. False at first, and after a restore or an import.", restricts=True)
+]
 _Allowed = Annotated[
     list[str],
     Meta(max_length=ALLOWED_MAX),
-    Rule(
+    allow_list_rule(
         "Origins of the intranet (`https://wiki.example.org`), and the networks that their names lead to (10.0.0.0/24)."
         " Every member can read the titles, descriptions and pictures there. The list of hooks does not count.",
-        check=lambda entries, config: allow_list(entries),
-        code="allowed_invalid",
-        restricts=True,
     ),
 ]
 
@@ -80,15 +77,15 @@ async def _get_settings(services: Services, request: Request) -> Response:
 )
 async def _put_settings(services: Services, request: Request) -> Response:
     manager = cluster_manager(services, caller_of(request.scope))
-    given = await read_shape(request, services.config, LinkPreviewSettingsChange)
+    change = await read_shape(request, services.config, LinkPreviewSettingsChange)
+    on, allowed = given(change.on), given(change.allowed)
+    await services.wait_current()
     await services.require_level(LEVEL)
-    change = SetLinkPreviews(manager.by.account, services.random_bytes(32).hex())
-    if given.on is not UNSET:
-        change.on = given.on
-        await manager.audit(services, "turn link previews", "on" if given.on else "off", {"On": given.on})
-    if given.allowed is not UNSET:
-        change.allowed = given.allowed
-        of = " ".join(given.allowed)[:_AUDITED_MAX_CHARACTERS] or "none"
-        await manager.audit(services, "allow link previews", of, {"Allowed": list_value(given.allowed)})
-    await commit_account_change(services, manager.session, change.command())
+    settings = services.replica.state.link_previews
+    if on not in (None, settings.is_on):
+        await manager.audit(services, "turn link previews", "on" if on else "off", {"On": on})
+    if allowed is not None:
+        await audit_allow_list(services, manager, "allow link previews", settings.allowed, allowed)
+    command = SetLinkPreviews(manager.by.account, services.random_bytes(32).hex(), on, allowed).command()
+    await commit_account_change(services, manager.session, command)
     return _settings_response(services)

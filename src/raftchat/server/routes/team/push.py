@@ -10,9 +10,8 @@ from msgspec import UNSET, Meta, UnsetType
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.addresses import ALLOWED_MAX, allow_list, is_allowed, target_of
+from raftchat.chat.addresses import ALLOWED_MAX, is_allowed, target_of
 from raftchat.chat.attention.push import LEVEL, Device, SetKey, SetPolicy
-from raftchat.chat.audit.record import list_value
 from raftchat.chat.errors import Refused
 from raftchat.config import Config
 from raftchat.server.access.administration import administrator, cluster_manager
@@ -24,12 +23,12 @@ from raftchat.server.http.body import read_shape
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.shape import Rule, Shape, given
 from raftchat.server.push import protocol
+from raftchat.server.routes.allow_lists import allow_list_rule, audit_allow_list
 from raftchat.server.routes.request import settle_read
 from raftchat.server.services.link.pending import rfc3339
 from raftchat.server.services.services import Services
 
 _CONTACT = r"^(mailto:[!-?A-~]{1,64}@|https://)[A-Za-z0-9.-]{1,200}\.[A-Za-z]{2,24}(/[!-~]{0,200})?$|^$"
-_AUDITED_MAX = 500
 
 
 def _checked_contact(contact: str, config: Config) -> None:
@@ -49,12 +48,10 @@ _Contact = Annotated[
 _Allowed = Annotated[
     list[str],
     Meta(max_length=ALLOWED_MAX),
-    Rule(
+    allow_list_rule(
         "Origins of push services, as for outgoing hooks; a host may begin with `*.`. At first those of Apple, Google,"
         " Microsoft and Mozilla.",
-        check=lambda entries, config: allow_list(entries, wildcards=True),
-        code="allowed_invalid",
-        restricts=True,
+        wildcards=True,
     ),
 ]
 
@@ -149,10 +146,8 @@ async def _put_push(services: Services, request: Request) -> Response:
     push = services.replica.state.push
     if on not in (None, push.is_on):
         await manager.audit(services, "turn pushes", "on" if on else "off", {"On": on})
-    if allowed is not None and (changed := sorted({*allowed} ^ {*push.allowed})):
-        changes = (("+" if entry in allowed else "-") + entry for entry in changed)
-        of = " ".join(changes)[:_AUDITED_MAX]
-        await manager.audit(services, "allow push services", of, {"Allowed": list_value(allowed)})
+    if allowed is not None:
+        await audit_allow_list(services, manager, "allow push services", push.allowed, allowed)
     if contact not in (None, push.contact):
         await manager.audit(services, "set push contact", "", {"Contact": contact})
     await commit_account_change(
