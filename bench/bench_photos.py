@@ -5,7 +5,9 @@ Chromium emulates the link. A real one also delivers what its buffers hold of an
 
 from __future__ import annotations
 
+from collections import Counter
 from statistics import median
+from typing import Any
 
 import pytest
 from playwright.sync_api import Page
@@ -36,34 +38,43 @@ OPEN = """async (room) => {
   return performance.now() - began;
 }"""
 LOADED = """async () => {
-  do await new Promise((resolve) => setTimeout(resolve, 500));
-  while ([...document.querySelectorAll("#log img")].some((image) => !image.complete));
+  // One look could fall between the end of a download and the start of the next.
+  for (let quiet = 0; quiet < 3; ) {
+    await new Promise((resolve) => setTimeout(resolve, 300));
+    quiet = [...document.querySelectorAll("#log img")].every((image) => image.complete) ? quiet + 1 : 0;
+  }
 }"""
 
 
 class Phone:
+    """A page behind the slow link."""
+
     def __init__(self, page: Page) -> None:
         self._page = page
-        self._sizes: list[int] = []
+        self._sizes: Counter[str] = Counter()
+        """The bytes received for each request, also if it was aborted."""
         self._network = page.context.new_cdp_session(page)
         self._network.send("Network.enable")
-        self._network.on("Network.loadingFinished", lambda event: self._sizes.append(event["encodedDataLength"]))
-
-    def _limit(self, bytes_per_s: int) -> None:
-        rates = {"downloadThroughput": bytes_per_s, "uploadThroughput": bytes_per_s}
+        self._network.on("Network.dataReceived", self._received)
+        self._network.on("Network.loadingFinished", self._finished)
+        rates = {"downloadThroughput": BYTES_PER_S, "uploadThroughput": BYTES_PER_S}
         self._network.send("Network.emulateNetworkConditions", {"offline": False, "latency": LATENCY_MS, **rates})
 
-    def kilobytes_of(self, room: str, bytes_per_s: int) -> float:
+    def _received(self, event: dict[str, Any]) -> None:
+        self._sizes[event["requestId"]] += event["dataLength"]
+
+    def _finished(self, event: dict[str, Any]) -> None:
+        self._sizes[event["requestId"]] = event["encodedDataLength"]
+
+    def kilobytes_of(self, room: str) -> float:
         """Open a room, and count what arrives until no picture is being loaded."""
-        self._limit(bytes_per_s)
         self._sizes.clear()
         self._page.evaluate(OPEN, room)
         self._page.evaluate(LOADED)
-        return sum(self._sizes) / 1000
+        return self._sizes.total() / 1000
 
     def next_room_ms(self, room: str) -> float:
         """Open a room, and leave it for another while its pictures are on their way."""
-        self._limit(BYTES_PER_S)
         self._page.evaluate(OPEN, room)
         self._page.wait_for_timeout(400)
         return float(self._page.evaluate(OPEN, "next"))
@@ -88,7 +99,7 @@ def test_photos_on_a_slow_link(benchmark: BenchmarkFixture, page: Page, new_cont
     register(node, "grace")
 
     def new_phone() -> Phone:
-        """Each measurement gets its own, so that no picture or message comes from a cache."""
+        """Open the page in a new browser context, so that no picture or message comes from a cache."""
         return Phone(visit_as(new_context(**PHONE).pages[0], node, "grace", "/#/empty"))
 
     def measure() -> None:
@@ -98,9 +109,6 @@ def test_photos_on_a_slow_link(benchmark: BenchmarkFixture, page: Page, new_cont
             name, ms = f"photos: {kind}, {count} in a message", new_phone().next_room_ms(room)
             compared = {"reference": "after text", "ratio": ms / usual_ms, "floor": "ratio <= 1.5"}
             add_figure(benchmark, f"{name}, the next room", ms, "ms", **compared)
-            if kind == "thumbnails":
-                add_figure(benchmark, name, new_phone().kilobytes_of(room, BYTES_PER_S), "KB", floor="figure <= 600")
-            else:  # The same bytes would take minutes on the slow link.
-                add_figure(benchmark, name, new_phone().kilobytes_of(room, 1000 * BYTES_PER_S), "KB")
+            add_figure(benchmark, name, new_phone().kilobytes_of(room), "KB", floor="figure <= 600")
 
     run_once(benchmark, measure)

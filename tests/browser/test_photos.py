@@ -12,6 +12,7 @@ from tests.browser.photos import post_photos
 from tests.support.browser.page import open_room
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.files import PNG, Person
+from tests.support.stand_ins.website import png
 from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
@@ -65,3 +66,44 @@ def test_few_pictures_load_at_once_and_those_that_leave_the_screen_are_aborted(p
     expect_running(0, 1, 2)
     open_room(page, "general")
     expect_running()
+
+
+def post_pictures(node: Node, *sizes: int) -> None:
+    """Post one message to the room "photos", whose pictures have these sizes and no thumbnails."""
+    with Person(node) as program:
+        files = [program.upload(png(40, 30).ljust(size, b"\0"), f"{size}.png") for size in sizes]
+        program.post("/rooms/photos", json={"User": "bot", "Files": files}).raise_for_status()
+
+
+def test_large_picture_shows_its_size_and_loads_on_request_if_the_browser_saves_data(page: Page, node: Node) -> None:
+    post_pictures(node, 48_000, 300_000)
+    page.evaluate("Object.defineProperty(navigator.connection, 'saveData', { value: true })")
+    open_room(page, "photos")
+    small, large = (page.locator("#log").get_by_alt_text(name) for name in ("48000.png", "300000.png"))
+    expect(small).to_have_js_property("naturalWidth", 40)
+    assert large.get_attribute("src") is None
+    looks_right(page)
+    page.get_by_role("link", name=re.compile(r"Show picture\s+\d+\sKi?B", re.IGNORECASE)).press("Enter")
+    expect(page.locator("#viewer img")).to_have_js_property("naturalWidth", 40)
+    page.keyboard.press("Escape")
+    for room in ("general", "photos"):
+        open_room(page, room)
+    expect(large).to_have_js_property("naturalWidth", 40)
+
+
+def test_slow_download_defers_pictures_of_its_size_for_some_minutes(page: Page, node: Node) -> None:
+    post_pictures(node, *range(300_000, 300_005))
+    hanging: list[Request] = []
+    page.route(re.compile(r"/files/.*/3\d+\.png"), lambda route: hanging.append(route.request))
+    open_room(page, "photos")
+    deferred = page.get_by_role("link", name="Show picture")
+    expect(deferred).to_have_count(5, timeout=30_000)
+    wait_for("aborted downloads", lambda: page.title() and all(request.failure for request in hanging))
+    post_pictures(node, 100_000)
+    expect(page.get_by_alt_text("100000.png")).to_have_js_property("naturalWidth", 40)
+    assert len(hanging) == 3
+    page.unroute_all()
+    page.evaluate("() => { const { now } = Date; Date.now = () => now() + 5 * 60_000; }")
+    for room in ("general", "photos"):
+        open_room(page, room)
+    expect(page.get_by_alt_text("300004.png")).to_have_js_property("naturalWidth", 40)

@@ -21,7 +21,7 @@ export function mountFiles(app) {
   const avatarStyles = new CSSStyleSheet();
   document.adoptedStyleSheets = [avatarStyles];
   app.files = { unsent, ...lazyDialogs(app), maxUpload: Infinity, avatars: new Map() };
-  defineQueuedPicture();
+  defineQueuedPicture(chat);
   defineFileList(app);
 
   chat.on("pictures", ({ Logo, Avatars, MaxUpload }) => {

@@ -57,9 +57,13 @@ function rowView(file, { app, source, tabIndex }) {
 function pictureView(file, { app, source, tabIndex, measure, isGrid }) {
   const small = source(file, true);
   const loaded = (image) => measure(file, image.naturalWidth, image.naturalHeight);
+  const show = (link) => {
+    link.querySelector("queued-picture")?.want();
+    app.files.showPicture(link);
+  };
   return html`
     <a class="file-box file-picture" href=${filePath(file)} .style=${isGrid ? "" : boxStyle(file)} .file=${file} tabindex=${tabIndex}
-      aria-haspopup="dialog" @click=${opening(app.files.showPicture)}>
+      aria-haspopup="dialog" @click=${opening(show)}>
       ${small.failure ? fileLabel(file, small.failure) : queuedPicture(small, file.Alt || shownName(file), loaded)}
     </a>`;
 }

@@ -2,13 +2,13 @@
 
 import { encode, withDecoded } from "./previews.js";
 
-// Thirty photos stay below 600 KB. A screenshot gets more, because its text must stay legible.
+// The limits of a thumbnail, which keep thirty photos below 600 KB. A screenshot gets more, because its text must stay legible.
 const PHOTO = { pixels: 640 * 480, bytes: 18_000 };
 const DRAWING = { pixels: 840 * 600, bytes: 48_000 };
 const QUALITY = 0.55;
 
 /**
- * Shrinks a preview until it fits. Resolves to null if it is small enough itself, or cannot be read.
+ * Makes a thumbnail from a preview. Resolves to null if the preview is small enough itself, or cannot be read.
  * @param {Blob} preview @returns {Promise<Blob | null>}
  */
 export async function thumbnailOf(preview) {
