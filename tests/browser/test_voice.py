@@ -73,6 +73,14 @@ def test_recording_stays_in_its_rooms_draft_when_another_room_opens(phone: Page,
     expect(phone.locator(".tray")).to_contain_text("Voice note")
 
 
+def test_recording_stops_after_ten_minutes_and_says_so(phone: Page) -> None:
+    dialog = record(phone)
+    phone.evaluate("() => { const now = performance.now.bind(performance); performance.now = () => now() + 600_000; }")
+    expect(dialog.get_by_role("alert")).to_have_text("The recording stopped at the limit of 10:00.")
+    expect(dialog.get_by_role("button", name="Send")).to_be_visible()
+    expect_released(phone)
+
+
 @pytest.mark.deep
 def test_microphone_that_is_allowed_after_the_dialog_closed_is_released(phone: Page) -> None:
     phone.evaluate("() => { window.permission = new Promise((resolve) => (window.allow = resolve)); }")

@@ -33,7 +33,7 @@ def test_forbidden_place_is_not_reached_by_a_link_a_redirect_or_a_picture(site, 
     assert (site.dialled, site.asked) == ([PUBLIC] * 2, ["/away", "/page"])
 
 
-def test_name_with_both_kinds_of_address_is_reached_at_the_public_one(site):
+def test_name_with_an_internal_and_a_public_address_is_reached_at_the_public_one(site):
     assert fetch("http://both.test/news").title == TITLE
     assert set(site.dialled) == {PUBLIC}
 
@@ -81,7 +81,7 @@ def test_endless_or_useless_answer_is_refused_with_its_reason(site, pieces, why)
         fetch("http://news.test/bad")
 
 
-def test_hanging_picture_costs_the_picture_and_hanging_page_the_preview(site, monkeypatch):
+def test_hanging_picture_is_left_out_and_hanging_page_gets_no_preview(site, monkeypatch):
     site.pages["/page"] = answer(og(title="Title", image="/hangs"))
     monkeypatch.setattr(fetching, "PICTURE_TIMEOUT_S", 0.05)
     assert fetch("http://news.test/page") == ("news.test", "Title", "", b"")

@@ -1,7 +1,7 @@
 // Cuts a text file into parts that can be read by themselves, and finds their encoding. No DOM.
 
 export const PART_BYTES = 64 * 1024;
-/** How far a part goes on to finish its last line. */
+/** How many bytes a part may exceed its size by, to finish its last line. */
 export const OVERLAP_BYTES = 4 * 1024;
 
 /** Returns "utf-16le" or "utf-16be" by a file's byte order mark or its zeros, and otherwise "". @param {Uint8Array} head */

@@ -4,7 +4,11 @@ import { slots } from "../slots.js";
 import { element } from "../ui/element.js";
 import { onDemand } from "../ui/on-demand.js";
 
-/** Names count too: Windows calls a CSV an Excel file, and a rotated log has no type. @param {import("../protocol.js").File} file */
+/**
+ * Returns how a file is shown, or null if it can only be downloaded.
+ * Its name counts too: Windows calls a CSV an Excel file, and a rotated log has no type.
+ * @param {import("../protocol.js").File} file
+ */
 function formatOf({ Name, Type }) {
   if (Type === "application/pdf" || /\.pdf$/i.test(Name)) return "pdf";
   if (Type === "text/csv" || /\.[ct]sv$/i.test(Name)) return "table";

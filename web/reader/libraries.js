@@ -11,7 +11,7 @@ let failures = 0;
 
 export const notLoaded = () => new Error("The reader for this file could not be loaded. Try again, or download the file.");
 
-/** Resolves to the global that the script sets. @param {string} name @param {string} url @param {string} type */
+/** Loads a script once, and resolves to the global `name` that it sets. @param {string} name @param {string} url @param {string} type */
 async function load(name, url, type) {
   if (globals[name]) return globals[name];
   // A browser remembers a module that has failed, so the next try needs another address.

@@ -40,18 +40,18 @@ function load(pdfjs, { size, read, signal, fail }) {
   });
   signal.addEventListener("abort", () => {
     task.destroy().catch(() => {});
-    // It needs a moment to release the document's fonts, but one that is stuck never answers.
+    // The worker needs a moment to release the document's fonts, but one that is stuck never answers.
     setTimeout(() => port.terminate(), 1000);
   });
   return task.promise;
 }
 
-/** Fills a sheet until `signal` is aborted. @param {any} pdfjs @param {any} pdf @param {HTMLElement} sheet @param {AbortSignal} signal */
+/** Draws a page into `sheet`, and frees it when `signal` is aborted. @param {any} pdfjs @param {any} pdf @param {HTMLElement} sheet @param {AbortSignal} signal */
 async function drawPage(pdfjs, pdf, sheet, signal) {
   const page = await pdf.getPage(Number(sheet.dataset.page));
   signal.throwIfAborted();
   const { width, height } = page.getViewport({ scale: 1 });
-  // Sharper than the screen, for a pinch.
+  // Sharper than the screen, so that it stays legible when zoomed with two fingers.
   const scale = Math.min((1.5 * devicePixelRatio * sheet.clientWidth) / width, Math.sqrt(PIXELS_MAX / (width * height)));
   const viewport = page.getViewport({ scale });
   const canvas = element("canvas", { width: Math.ceil(viewport.width), height: Math.ceil(viewport.height) });

@@ -10,18 +10,18 @@ import { openPdf } from "./pdf.js";
 import { openText } from "./text.js";
 
 /**
- * @typedef {object} Host What a format gets from the dialog.
- * @property {HTMLElement} stage It scrolls.
- * @property {number} size
- * @property {(start: number, end: number) => Promise<Uint8Array>} read
+ * @typedef {object} Host What the dialog offers to the code that shows a PDF or a text.
+ * @property {HTMLElement} stage The scrolling element that holds the content.
+ * @property {number} size The file's size in bytes.
+ * @property {(start: number, end: number) => Promise<Uint8Array>} read Downloads a range of the file, without the byte at `end`.
  * @property {AbortSignal} signal Aborted when the dialog closes or shows a failure.
  * @property {(part?: number) => void} show Shows that part, or the current one again.
- * @property {(problem: unknown) => void} fail
+ * @property {(problem: unknown) => void} fail Shows the problem in place of the content.
  *
- * @typedef {object} Content
- * @property {number} parts
- * @property {(part: number) => Promise<unknown>} view
- * @property {() => unknown} controls
+ * @typedef {object} Content An opened file.
+ * @property {number} parts The number of parts that it is shown in.
+ * @property {(part: number) => Promise<unknown>} view Loads a part, and resolves to what shows it.
+ * @property {() => unknown} controls Returns the buttons below the content.
  * @property {boolean} [isSequential] A part can be shown only after the one before it.
  */
 
@@ -35,7 +35,7 @@ export class Reader {
   #attempt = new AbortController();
   /** @type {Content | null} */
   #content = null;
-  /** @type {unknown} Null while it is being loaded. */
+  /** @type {unknown} The part or the failure that is shown. Null while loading. */
   #view = null;
   #part = 0;
   #turn = 0;
@@ -52,7 +52,10 @@ export class Reader {
     this.#source = new Source(app.chat, file, { changed: () => this.#draw() });
   }
 
-  /** @param {HTMLElement} link The file in its message. The dialog closes when that goes: deleted, or no longer for this user. */
+  /**
+   * Opens the dialog. It closes when the file's message is deleted, or hidden from this user.
+   * @param {HTMLElement} link The file's link in that message.
+   */
   open(link) {
     const dialog = this.#dialog;
     const removals = new MutationObserver(() => link.isConnected || dialog.close());

@@ -6,7 +6,7 @@ import { loadPapa } from "./libraries.js";
 import { Table } from "./table.js";
 
 const HEAD_BYTES = 1024;
-/** Bytes do not tell which of these they are in, so the user chooses. */
+/** The encodings that the user can choose for a file that is not Unicode. Its bytes do not tell which is right. */
 const ENCODINGS = {
   "windows-1252": "Western",
   macintosh: "Western (Mac)",

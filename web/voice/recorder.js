@@ -6,7 +6,7 @@ const FORMATS = [
   { mimeType: "audio/webm;codecs=opus", ending: "webm", audioBitsPerSecond: 32_000 },
   { mimeType: "audio/mp4", ending: "m4a", audioBitsPerSecond: 96_000 },
 ];
-/** With a margin for the container. */
+/** The most bytes that a second of recording takes, with a margin for the file's container. */
 export const BYTES_PER_SECOND_MAX = 16_000;
 
 /** @type {Record<string, string>} */

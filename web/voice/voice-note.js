@@ -6,7 +6,7 @@ import { icon } from "../ui/icons.js";
 import { html } from "../ui/render.js";
 import { BYTES_PER_SECOND_MAX, record } from "./recorder.js";
 
-/** @typedef {{ isShown(): boolean, attach(file: File): void, send(file: File): void }} Draft From `Tray.pinned`. */
+/** @typedef {{ isShown(): boolean, attach(file: File): void, send(file: File): void }} Draft The draft that gets the recording. */
 
 const SECONDS_MAX = 10 * 60;
 
@@ -15,7 +15,7 @@ const clock = (/** @type {number} */ seconds) => `${Math.floor(seconds / 60)}:${
 /** One attempt at a recording. */
 class Take {
   stop = new AbortController();
-  /** @type {number | null} Null until the microphone is on. */
+  /** @type {number | null} The recording's length so far. Null until the microphone is on. */
   seconds = null;
   url = "";
   problem = "";
@@ -69,7 +69,7 @@ export class VoiceNote {
     else this.#dialog.show(".yes");
   }
 
-  /** @param {"attach" | "send" | "discard"} fate */
+  /** Closes the dialog, and attaches, sends or discards the recording. @param {"attach" | "send" | "discard"} fate */
   async #end(fate) {
     const take = this.#take;
     if (!take) return;

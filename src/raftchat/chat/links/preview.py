@@ -16,7 +16,7 @@ TITLE_MAX_CHARACTERS = 200
 DESCRIPTION_MAX_CHARACTERS = 300
 PICTURE_MAX_BYTES = 512 * 1024
 PICTURE_MAX_PIXELS = 4096
-"""Width or height. A small file can unfold into gigabytes in a reader's browser."""
+"""A picture's greatest width and height. A small file can unfold into gigabytes in a reader's browser."""
 
 _Pixels = Annotated[int, Meta(ge=1, le=PICTURE_MAX_PIXELS)]
 
@@ -30,7 +30,7 @@ class Picture(Value):
 
 class Preview(Value):
     url: Annotated[str, Meta(pattern=r"\Ahttps?://", max_length=URL_SIZE_MAX)]
-    """As the message's text has it."""
+    """The link, exactly as the message's text has it."""
     host: Annotated[str, Meta(pattern=r"\A[a-z0-9_.:\[\]-]{1,260}\Z")]
     """The host that served the page, after all redirects."""
     title: Annotated[str, Meta(min_length=1, max_length=TITLE_MAX_CHARACTERS)]

@@ -33,12 +33,12 @@ LEVEL = 5
 
 
 class SetLinkPreviews(Requested):
-    """Changes the team's settings. What is left out stays."""
+    """Changes the team's settings. A field that is left out keeps its value."""
 
     kind = KIND_LINK_PREVIEWS
     by: int
     key: Digest
-    """Random. It replaces the old key, so nothing that was fetched under the old settings can be posted."""
+    """A new random key for sealing previews, so that nothing that was fetched under the old settings can be posted."""
     on: Omittable[bool] = None
     allowed: Omittable[list[str]] = None
 
@@ -48,6 +48,8 @@ class LinkPreviewsChanged(NamedTuple):
 
 
 class LinkPreviews(Part):
+    """The team's settings for previews of links."""
+
     member = "LinkPreviews"
     # A preview is erased with its message's text, and its picture with the message's files.
     unaffected_by = (AccountDeleted, ReadersChanged, MessageDeleted, MessagesRemoved, RoomRemoved)
@@ -55,7 +57,7 @@ class LinkPreviews(Part):
     def __init__(self, journal: Journal) -> None:
         super().__init__(journal)
         self.key = ""
-        """Seals a fetched preview until it is posted, through any node. Empty while previews are off."""
+        """The key that seals a fetched preview until it is posted, through any node. Empty while previews are off."""
         self.allowed: list[str] = []
         """The intranet's origins and networks that members may get previews of (`chat/addresses.py`)."""
 

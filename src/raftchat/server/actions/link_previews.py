@@ -28,7 +28,7 @@ def token_of(services: Services, session: Session, preview: Preview, key: str) -
 
 
 def names_preview(body: dict[str, Any]) -> bool:
-    """Whether a post has a token. The object that is served under the same name is ignored if it is posted back."""
+    """Whether a post's `LinkPreview` is a token. A served preview that a program posts back is none."""
     return type(body.get("LinkPreview")) is str
 
 

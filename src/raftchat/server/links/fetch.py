@@ -37,7 +37,7 @@ _PICTURES_TRIED = 2
 _PICTURE_MIN_PIXELS = 16
 """A picture's least width and height. Smaller ones are trackers or placeholders."""
 _WEB_PORTS = (80, 443)
-"""A firewall may open other ports of a public address to the nodes alone, such as their own."""
+"""The only ports of public sites that are fetched from. A firewall may open others to the nodes alone."""
 _HTML_TYPES = ("text/html", "application/xhtml+xml")
 _ACCEPT_PAGE = "text/html,application/xhtml+xml,*/*;q=0.5"
 _ACCEPT_PICTURE = "image/webp,image/jpeg,image/png,image/gif"
@@ -50,7 +50,7 @@ class Fetched(NamedTuple):
     title: str
     description: str
     picture: bytes
-    """Empty if the page has none that can be shown."""
+    """The picture's file. Empty if the page has none that can be shown."""
 
 
 class _Answer(NamedTuple):
@@ -60,10 +60,11 @@ class _Answer(NamedTuple):
 
 
 class Fetch:
-    """The requests for one link."""
+    """Makes the requests for one link's preview: the page, its redirects and its picture."""
 
     def __init__(self, config: Config, lookups: Executor, allowed: Sequence[str], own_hosts: Container[str]) -> None:
-        """`lookups`: resolves names. `allowed`: what the asker may read of the intranet. `own_hosts`: the chat's."""
+        """`lookups` runs the DNS lookups. `allowed` has the intranet's origins and networks that may be fetched.
+        `own_hosts` has the chat's own hosts, which are never fetched."""
         self._config, self._lookups, self._allowed, self._own_hosts = config, lookups, allowed, own_hosts
 
     async def preview(self, url: str) -> Fetched:

@@ -23,7 +23,7 @@ _DEPTH_MAX = 256
 _TAG_MAX_BYTES = 256 * 1024
 """The longest tag that is parsed. Its attributes are parsed in one step, which blocks the worker."""
 _TAGS_AFTER_LAST = 300
-"""OpenGraph's tags stand together, but not always in the head. Reading ends so many tags of the body after them."""
+"""How many more tags of the body are read after the last useful one. OpenGraph's are not always in the head."""
 _VALUE_MAX_CHARACTERS = URL_SIZE_MAX + 1
 
 _TITLES = ("og:title", "twitter:title", "<title>")
@@ -39,18 +39,18 @@ class Page(NamedTuple):
     title: str
     description: str
     pictures: list[str]
-    """URLs, the best first. They may be relative."""
+    """The URLs of the page's pictures, the best first. They may be relative."""
     base: str
-    """Of `<base href>`, or empty."""
+    """The URL in the page's `<base href>`, or empty."""
 
 
 class _Tags:
-    """The parser's target. It keeps the first value of each tag that a preview needs."""
+    """Receives lxml's events, and keeps the first value of each tag that a preview needs."""
 
     def __init__(self) -> None:
         self.found: dict[str, str] = {}
         self.pending_bytes = 0
-        """What the parser was fed since it last reported a tag or text."""
+        """How many bytes the parser was fed since it last reported a tag or text."""
         self._depth = self._foreign_depth = self._tags_since_found = 0
         self._is_in_body = False
         self._title: str | None = None
@@ -101,7 +101,10 @@ class _Tags:
 
 
 async def read_page(html: bytes, content_type: str) -> Page:
-    """Read a page, or its beginning. As in browsers, a byte order mark overrides the header, and that a `<meta>`."""
+    """Return what a preview needs from a page, which may be cut off.
+
+    As in browsers, the encoding comes from a byte order mark, else from `content_type`, else from a `<meta>`.
+    """
     from webencodings import lookup
 
     of_header = lookup(_charset_in(content_type))

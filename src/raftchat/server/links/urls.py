@@ -10,7 +10,7 @@ from raftchat.chat.addresses import URL_SIZE_MAX, Target, target_of
 
 _KEPT_IN_PATH = re.sub('["<>`]', "", punctuation)
 _AMBIGUOUS = re.compile(r"[\x00-\x1f\x7f\\]")
-"""Browsers and Python find different hosts in a URL with one of these."""
+"""Characters that are refused in a URL, because browsers and Python would find different hosts in it."""
 
 
 class NoPreview(Exception):

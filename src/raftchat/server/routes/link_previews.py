@@ -41,9 +41,11 @@ from raftchat.server.services.services import Services
 from raftchat.units import format_duration, format_size
 
 PER_MINUTE_MAX = 20
-"""Of one account."""
+"""The most links that a worker fetches for one account in a minute."""
 OWN_AT_ONCE_MAX = 3
+"""The most links that a worker fetches for one account at once."""
 AT_ONCE_MAX = 16
+"""The most links that a worker fetches at once, for all accounts together."""
 
 declare("link_previews_off", Kind(409, False, "No administrator has turned on previews of links."))
 declare("no_link_preview", Kind(422, False, "The link may not be fetched, or its site gave nothing to show."))
@@ -51,7 +53,7 @@ declare("too_many_link_previews", Kind(429, True, "Too many previews of links we
 
 
 class Link(Shape):
-    url: Annotated[str, Rule("Exactly as the message's text has it.")]
+    url: Annotated[str, Rule("The link, exactly as the message's text has it.")]
 
 
 class Fetches(Feature):
@@ -91,7 +93,7 @@ class Fetches(Feature):
     body=api.json_body(Link),
 )
 async def _fetch_preview(services: Services, request: Request) -> Response:
-    # It has its own rate, because a preview must not use up that of its message.
+    # Fetching has its own rate limit, so that previews do not use up `--post-rate`.
     session, writer = own_session(request), admit_piece(caller_of(request.scope))
     url, fetches = (await read_shape(request, services.config, Link)).url, Fetches.of(services)
     await services.wait_current()
@@ -149,7 +151,7 @@ async def _stored(services: Services, request: Request, writer: Writer, picture:
     "Remove the preview of a link from a message",
     answers=api.COMMITTED,
     errors=(400, 401, 403, 404, 409, 422, 429, 503, 507),
-    description="For its author. It is an edit that keeps the text. 204 also if the message has no preview.",
+    description="Only the author may. It counts as an edit. The answer is 204 also if there was no preview.",
     parameters=[MESSAGE_ID],
 )
 async def _remove_preview(services: Services, request: Request) -> Response:
@@ -167,7 +169,7 @@ def _schemas(config: Config) -> Json:
         "LinkPreview": api.shape(
             {
                 "URL": text("The link, as the message's text has it. An edit that removes it removes the preview."),
-                "Host": text("That served the page, after redirects. An international name is in Punycode."),
+                "Host": text("The host that served the page, after redirects. An international name is in Punycode."),
                 "Title": text("Plain text from the page."),
             },
             Description=text("Plain text from the page."),
