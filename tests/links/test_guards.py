@@ -47,6 +47,12 @@ def test_allowed_internal_site_opens_neither_its_neighbours_nor_itself_to_public
     assert fetch("http://wiki.test/wiki", WIKI).picture == PICTURE
 
 
+def test_public_page_is_fetched_beside_an_allow_list_but_not_its_picture_from_the_intranet(site):
+    site.pages["/page"] = answer(og(title="Title", image="http://wiki.test/cover.png"))
+    assert fetch("http://news.test/page", WIKI) == ("news.test", "Title", "", b"")
+    assert site.dialled == [PUBLIC]
+
+
 def test_host_is_the_last_one_in_punycode_whatever_the_page_claims(site):
     site.pages["/x"] = redirect("https://nеws.test/page", 301)  # With a Cyrillic letter.
     site.pages["/page"] = answer(og(title="Bank", url="https://bank.test/", site_name="bank.test"))
