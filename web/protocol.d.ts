@@ -261,6 +261,7 @@ export type Answers = {
     "rooms/{}/hooks": Hook;
     "rooms/{}/hooks/{}/retry": null;
     "rooms/{}/messages/{}/clicks": null;
+    "rooms/{}/polls": PostedPoll;
     "rooms/{}/reminders": {
       ID: number;
     };
@@ -980,6 +981,14 @@ export type Message = {
     ID: number;
   };
   Call?: string;
+  Poll?: {
+    Question: string;
+    Options: {
+      Emoji: string;
+      Text: string;
+    }[];
+    Multiple: boolean;
+  };
   LinkPreview?: LinkPreview;
   Layout?: Layout;
   Fallback?: boolean;
@@ -1217,6 +1226,10 @@ export type PostFrame = {
 export type Posted = {
   ID: number;
   PostedAt: string;
+};
+
+export type PostedPoll = {
+  ID: number;
 };
 
 export type PresenceChange = {

@@ -190,6 +190,13 @@ export class Calls {
     return this.#postOnce(`${roomPath(room)}/calls`, randomKey());
   }
 
+  // ---- polls; `react` with an option's emoji votes
+
+  /** @param {{ room: string, question: string, options: string[], multiple?: boolean, replyTo?: number, threadOnly?: boolean, key?: string }} poll */
+  postPoll({ room, question, options, multiple, replyTo, threadOnly, key = randomKey() }) {
+    return this.#postOnce(`${roomPath(room)}/polls`, key, { Question: question, Options: options, Multiple: multiple, ReplyTo: replyTo, ThreadOnly: threadOnly });
+  }
+
   // ---- sections; `setMyRoom` with `Section` creates and fills them
 
   sections() {

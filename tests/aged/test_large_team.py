@@ -1,4 +1,4 @@
-"""Sections, keywords, previews, thumbnails and repeating reminders on a cluster with a past."""
+"""Sections, keywords, previews, thumbnails, polls and repeating reminders on a cluster with a past."""
 
 from dataclasses import replace
 
@@ -14,7 +14,7 @@ from tests.support.waiting import wait_for
 pytestmark = [pytest.mark.process, pytest.mark.deep]
 
 
-def test_choices_previews_and_reminders_outlast_compaction_a_new_disk_and_the_leader(new_cluster):
+def test_choices_previews_polls_and_reminders_outlast_compaction_a_new_disk_and_the_leader(new_cluster):
     cluster = aged.age(new_cluster(1))
     ada, bob = (account(cluster[1], name) for name in ("ada", "bob"))
     with (
@@ -31,6 +31,9 @@ def test_choices_previews_and_reminders_outlast_compaction_a_new_disk_and_the_le
         photo = replace(other.upload(b"large", name="a.jpg"), thumbnail=other.upload(b"small", name="thumbnail").hash)
         posted = other.post(aged.ROOM, url, link_preview=fetched.token, files=[photo]).id
         other.edit(aged.ROOM, posted, f"a RELIC: {url}")
+        poll = own.post_poll("polls", "Keep it?", ["yes", "no"])
+        for voter in (own, other):
+            voter.react("polls", poll, "1️⃣")
     aged.compact(cluster, cluster[1].must_post("filler", "only snapshots have all this"))
     cluster.replace_disk(node := cluster[2])
     command("member", "transfer", 3, "--url", node.url)
@@ -43,6 +46,8 @@ def test_choices_previews_and_reminders_outlast_compaction_a_new_disk_and_the_le
         for digest, content in (fetched.preview["Picture"]["Hash"], PICTURE), (photo.thumbnail, b"small"):
             assert node.get(f"/files/{digest}/picture").content == content
         assert [found.message.text for found in chat.search("relic", oldest_first=True)] == node.texts(aged.ROOM)
+        chat.react("polls", poll, "2️⃣")
+        assert chat.message("polls", poll).votes == {"yes": ("bob",), "no": ("ada",)}
         (planned,) = chat.room_reminders(aged.ROOM)
         chat.change_scheduled(reminder, at="now")
         wait_for("the reminder", lambda: "dust it" in node.texts(aged.ROOM)[-1])

@@ -20,7 +20,8 @@ from raftchat.chat.attention.preferences import SetPreferences
 from raftchat.chat.bots import answers, bot_passes, bot_places, bots
 from raftchat.chat.bots.options import Options
 from raftchat.chat.commands import KIND_MEMBERSHIP, KIND_NOOP, KIND_POST, Command
-from raftchat.chat.conversation.commands import pin
+from raftchat.chat.conversation import polls
+from raftchat.chat.conversation.commands import pin, react
 from raftchat.chat.feature_level import FIRST, KNOWN, raise_level
 from raftchat.chat.files import commands as files
 from raftchat.chat.files.attachments import THUMBNAIL_LEVEL, attachment
@@ -99,6 +100,7 @@ class FullStory(Story):
         if level >= 4:
             groups += [self._health, self._trash, self._join_tokens, self._domain, self._habits, self._vacuum]
             groups += [self._schedule, self._externals, self._factors, self._answers] * 2
+        groups += [self._votes] * (level >= polls.LEVEL)
         groups += [self._audit] * (level >= 5)
         groups += [self._sections] * (level >= sections.LEVEL)
         found = [each for each in random.choice(groups)() if _level_for(each) <= level]
@@ -161,6 +163,14 @@ class FullStory(Story):
         options += [reply | {"ThreadOnly": bool(message)}, {"Guest": True}] * (level >= GUEST_LEVEL)
         options += [{"LinkPreview": self._link_preview()}] * (level >= 5)
         return {name: value for each in options if self.random.random() < 0.25 for name, value in each.items()}
+
+    def _votes(self):
+        poll = polls.new_poll(TEXT, ["yes", "no"], multiple=False)
+        emoji, message = self.random.choice(polls.option_emoji(poll)), self._message() or 1
+        return [
+            Command(KIND_POST, self.key, encode_post(self._name(self.account), TEXT, {"Poll": poll})),
+            react(self.key, message, self.account, emoji, replaces=polls.replaced_by(poll, emoji)),
+        ]
 
     def _link_preview(self):
         picture = {"Hash": self.random.choice("15") * 64, "Size": 10, "Width": 20, "Height": 20}

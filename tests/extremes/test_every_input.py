@@ -48,6 +48,7 @@ BODIES = {
     "put /me/rooms/{room}": {"Starred": True},
     "put /me/rooms/{room}/done": {"DoneID": 1},
     "put /me/threads/{room}/{id}": {"Following": True},
+    "post /rooms/{room}/polls": {"Options": ["yes", "no"]},
     "put /rooms/{room}/settings": {"Title": "Hall"},
     "put /team/profile": {"Name": "Team"},
     "put /users/{user}/profile": {"Title": "chief"},

@@ -460,6 +460,7 @@ def test_what_routes_answer_is_documented(shared: Worker) -> None:
         ("/rooms/{room}/messages/{id}/link-preview", "delete"): [("/rooms/a/messages/1/link-preview", b"", 401)],
         ("/team/calls", "get"): [("/team/calls", b"", 200)],
         ("/team/calls", "put"): [("/team/calls", b"{", 400)],
+        ("/rooms/{room}/polls", "post"): [("/rooms/a/polls", b"", 401)],
         ("/rooms/{room}/calls", "post"): [("/rooms/a/calls", b"", 401)],
         ("/team/logo", "get"): [("/team/logo", b"", 404)],
         ("/team/logo", "put"): [("/team/logo", b"{", 422)],

@@ -1,4 +1,4 @@
-"""A simulated client that replies, reacts and pins, also where the message, the room or the permission is gone.
+"""A simulated client that replies, reacts, votes and pins, also where the message, room or permission is gone.
 
 It uses the accounts of `AccountClient`. Each node's pages and resumed stream must always match a model built from the
 committed history. The client runs as an optional fault, so runs without it are unchanged.
@@ -14,6 +14,7 @@ import orjson
 
 from raftchat.chat.apply import apply_command
 from raftchat.chat.commands import KIND_POST
+from raftchat.chat.conversation import polls
 from raftchat.chat.conversation.commands import LEVEL, pin, react
 from raftchat.chat.conversation.store import Changed
 from raftchat.chat.messages.message import encode_post
@@ -56,14 +57,17 @@ class ConversationClient(Fault):
         nodes = [node for node in simulation.up() if node.maintenance.state.level >= LEVEL]
         messages = [post for post in simulation.clients.posts if post.outcome == "ok"][-6:]
         if nodes and messages and simulation.account_client.accounts:
-            batch = [self._about(self.random.choice(messages)) for _ in range(3)]
+            has_polls = any(node.maintenance.state.level >= polls.LEVEL for node in nodes)
+            batch = [self._about(self.random.choice(messages), has_polls) for _ in range(3)]
             simulation.clients._send(self.random.choice(nodes).id, batch)
 
-    def _about(self, message: Post) -> Post:
+    def _about(self, message: Post, has_polls: bool) -> Post:
         random, posts = self.random, self.simulation.clients.posts
         by, on, chance = random.choice(self.simulation.account_client.accounts), random.random() < 0.7, random.random()
         if chance < 0.6:
-            return Post(0, record=pack(*react(message.room, message.index, by, random.choice("👍🎉"), on)))
+            emoji, other = random.choice(("👍🎉", "🎉👍"))
+            replaces = (other,) if has_polls and on and chance < 0.3 else ()
+            return Post(0, record=pack(*react(message.room, message.index, by, emoji, on, replaces)))
         if chance < 0.8:
             return Post(0, record=pack(*pin(message.room, message.index, by, on)))
         root = orjson.loads(b"{%b}" % message.value).get("Thread", message.index)

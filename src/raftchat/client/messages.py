@@ -108,6 +108,28 @@ class MessageCalls(Connection):
         before = "idempotent-replayed" in response.headers
         return Posted(answer["ID"], datetime.fromisoformat(answer["PostedAt"]), key, before)
 
+    async def post_poll(
+        self,
+        room: str,
+        question: str,
+        options: Sequence[str],
+        *,
+        multiple: bool = False,
+        reply_to: int | None = None,
+        thread_only: bool = False,
+        key: str | None = None,
+    ) -> int:
+        """Post a poll, and return its message's ID. To vote, `react` with the emoji of an option: 1️⃣, 2️⃣ and so on.
+
+        With `multiple`, a person may vote for several options. The other arguments are as in `post`.
+        """
+        poll = {"Question": question, "Options": options, "Multiple": multiple}
+        body = {**poll, "ReplyTo": reply_to, "ThreadOnly": thread_only}
+        key = self._key(key)
+        path, headers = f"{room_path(room)}/polls", {"Idempotency-Key": key}
+        response = await self._request("POST", path, json=body, headers=headers, key=key)
+        return int(response.json()["ID"])
+
     async def edit(
         self, room: str, message_id: int, text: str, *, key: str | None = None, layout: Layout = ()
     ) -> datetime:

@@ -202,6 +202,7 @@ class SyncClient:
     messages = _call(Client.messages)
     history = _each(Client.history)
     message_at = _call(Client.message_at)
+    post_poll = _call(Client.post_poll)
     react = _call(Client.react)
     unreact = _call(Client.unreact)
     pin = _call(Client.pin)

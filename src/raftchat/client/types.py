@@ -100,6 +100,14 @@ class Message:
     """This reply did not mark its thread as read for its author."""
     link_preview: Mapping[str, Any] | None = field(default=None, hash=False)
     """`URL`, `Host` and `Title` of a link in the text, and perhaps `Description` and `Picture`."""
+    poll: Mapping[str, Any] | None = field(default=None, hash=False)
+    """A poll's `Question`, `Options` and `Multiple`. Each option has its `Text`, and the `Emoji` that votes for it."""
+
+    @property
+    def votes(self) -> dict[str, tuple[str, ...]]:
+        """Who voted for each option, by the option's text. It is empty unless the message is a poll."""
+        users = {reaction.emoji: reaction.users for reaction in self.reactions}
+        return {each["Text"]: users.get(each["Emoji"], ()) for each in self.poll["Options"]} if self.poll else {}
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Message:
@@ -121,6 +129,7 @@ class Message:
             scheduled=value.get("Scheduled"),
             reminder=value.get("Reminder"),
             call=value.get("Call"),
+            poll=value.get("Poll"),
             link_preview=value.get("LinkPreview"),
             layout=tuple(value.get("Layout", ())),
             fallback=value.get("Fallback", False),
@@ -149,6 +158,7 @@ class Message:
             "Scheduled": self.scheduled,
             "Reminder": self.reminder,
             "Call": self.call,
+            "Poll": self.poll,
             "Layout": list(self.layout),
             "Fallback": self.fallback,
             "Source": self.source,

@@ -5,6 +5,7 @@ from __future__ import annotations
 from bisect import bisect_left
 from collections import deque
 from collections.abc import Hashable, Iterable, Iterator
+from contextlib import suppress
 from functools import cached_property, partial
 from itertools import zip_longest
 from typing import Any
@@ -13,6 +14,7 @@ from raftchat.chat.attention.threads import accounts_in
 from raftchat.chat.commands import KIND_NOOP, KIND_POST, Command, delete_message
 from raftchat.chat.conversation.commands import is_emoji, pin, react
 from raftchat.chat.conversation.mentions import EVERYBODY, fitting, mentions_in
+from raftchat.chat.conversation.polls import Poll, new_poll, replaced_by
 from raftchat.chat.events import MessageImported
 from raftchat.chat.files.attachments import ATTACHMENTS_MAX
 from raftchat.chat.links.preview import if_linked
@@ -97,6 +99,7 @@ class History:
         id = self._log.last_index + 1
         members["Guest"], members["Call"] = message.guest, message.call
         members["LinkPreview"] = if_linked(message.link_preview, text, self._log.config.message_size_max_bytes)
+        poll = members["Poll"] = self._poll(key, message)
         if message.of_bot:
             members |= checked_members(message.of_bot, text, self._log.config, self._lose, _where(key, message))
         if message.reminds_of and (saved_id := self.id_of((source, *message.reminds_of))):
@@ -118,13 +121,14 @@ class History:
             self._log.append(Command(KIND_POST, key, encode_post(user, piece or "", {**members, "Files": shown})))
             members.pop("Mentions", None)
             members.pop("LinkPreview", None)
+            members.pop("Poll", None)
         if self._log.last_index > id:
             self._lose("long message: split into several", _where(key, message))
         if len(copies) > 1:
             self._lose("copy of a message that several exports have", _where(key, message))
         reactions = {(emoji, name): number for number, copy in copies for emoji, name in copy.reactions}
         for (emoji, name), number in reactions.items():
-            if refusal := self._react(number, key, id, emoji, name):
+            if refusal := self._react(number, key, id, emoji, name, poll):
                 self._lose(f"reaction: {refusal}", f"{emoji} by {name} to {_where(key, message)}")
         if any(copy.pinned for _, copy in copies) and (refusal := self._log.commit(pin(key, id, 0))):
             self._lose(f"pin: {refusal}", _where(key, message))
@@ -132,6 +136,17 @@ class History:
             if copy.others:
                 thread, account_of = members.get("Thread", id), partial(self._account_of, number)
                 self._add_others(MessageImported(key, id, thread, copy.others, account_of), message)
+
+    def _poll(self, key: bytes, message: Message) -> Poll | None:
+        """Return the message's poll. One that this version could not have posted is reported and left out."""
+        if (given := message.poll) is None:
+            return None
+        with suppress(*MALFORMED):
+            options = [option["Text"] for option in given["Options"]]
+            if (poll := new_poll(given["Question"], options, multiple=bool(given["Multiple"]))) == given:
+                return poll
+        self._lose("malformed poll: only its text and reactions are kept", _where(key, message))
+        return None
 
     def _note_attention(self, key: bytes, id: int, copies: Copies, members: dict[str, Any]) -> None:
         """Note what a message tells about followers and read marks. raft-chat's own export has that in `others`."""
@@ -223,7 +238,7 @@ class History:
         account = accounts.get((source, typed)) or accounts.get((source, typed.lower()))
         return account.name if account and (key not in access.rooms or access.role(key, account.id)) else None
 
-    def _react(self, source: int, key: bytes, id: int, emoji: str, name: str) -> str | None:
+    def _react(self, source: int, key: bytes, id: int, emoji: str, name: str, poll: Poll | None) -> str | None:
         """Returns why the reaction is lost, or None."""
         if not (is_emoji(emoji) or name_in(emoji)):
             return "custom emoji with an invalid name"
@@ -231,7 +246,8 @@ class History:
             return "by somebody without an account"
         self._roster.admit(key, account.id)
         self.own_emoji.update(filter(None, [name_in(emoji)]))
-        return self._log.commit(react(key, id, account.id, usual_form(emoji)))
+        emoji = usual_form(emoji)
+        return self._log.commit(react(key, id, account.id, emoji, replaces=replaced_by(poll, emoji)))
 
 
 def _where(key: bytes, message: Message) -> str:

@@ -48,7 +48,7 @@ _READ_HERE = frozenset(
     (
         *("RoomName", "Room", "ID", "PostedAt", "EditedAt", "User", "Message", "ReplyTo", "Thread", "Pinned", "Guest"),
         *("Hook", "Mentions", "Reactions", "Files", "ThreadOnly", "Namesakes", "Call", "Reminder", "FirstMessage"),
-        "LinkPreview",
+        *("LinkPreview", "Poll"),
         *bot_members.NAMES,
     )
 )
@@ -223,6 +223,7 @@ def _message(room: str, post: dict[str, Any], number: int) -> Message:
     for reaction in post.get("Reactions") or ():
         message.reactions += [(text(reaction["Emoji"]), text(user)) for user in reaction["Users"]]
     message.files = [_file(one) for one in post.get("Files") or ()]
+    message.poll = post.get("Poll")
     message.link_preview = post.get("LinkPreview")
     message.of_bot = _picked(post, bot_members.NAMES)
     message.others = {name: value for name, value in post.items() if name not in _READ_HERE}

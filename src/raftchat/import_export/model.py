@@ -147,6 +147,8 @@ class Message:
     """Set if a program wrote it."""
     guest: bool = False
     call: str = ""
+    poll: Any = None
+    """The member `Poll` as it is served. It is not checked yet."""
     link_preview: Any = None
     """As it is served, with a `Path` in its picture. Staging checks it."""
     of_bot: dict[str, Any] = field(default_factory=dict)

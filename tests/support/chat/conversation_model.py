@@ -33,6 +33,8 @@ class Model:
             if said["By"] not in (state.accounts.by_id if private is None else private.members):
                 return
             if said["On"]:
+                for replaced in () if what in self._toggles else said.get("Replaces", ()):
+                    self._toggles.pop((said["ID"], replaced, said["By"]), None)
                 self._toggles.setdefault(what)
             else:
                 self._toggles.pop(what, None)

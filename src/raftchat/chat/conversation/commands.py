@@ -33,6 +33,8 @@ class React(Requested):
     on: bool
     emoji: Filled
     """Not checked with `is_emoji`: later versions may accept more."""
+    replaces: tuple[Filled, ...] = ()
+    """The emoji whose reactions by this account go when this one is added. It needs `polls.LEVEL`."""
 
     def __post_init__(self) -> None:
         if len(self.emoji.encode()) > EMOJI_SIZE_MAX_BYTES:
@@ -57,9 +59,9 @@ def is_emoji(text: str) -> bool:
     return _EMOJI.fullmatch(text) is not None
 
 
-def react(key: bytes, message_id: int, by: int, emoji: str, on: bool = True) -> Command:
+def react(key: bytes, message_id: int, by: int, emoji: str, on: bool = True, replaces: tuple[str, ...] = ()) -> Command:
     """The caller checks `is_emoji`, and that the message was posted to the room `key`."""
-    return React(message_id, by, on, emoji).command(key)
+    return React(message_id, by, on, emoji, replaces).command(key)
 
 
 def pin(key: bytes, message_id: int, by: int, on: bool = True) -> Command:

@@ -16,7 +16,7 @@ import orjson
 
 from raftchat.chat.conversation._render import EMOJI_PER_MESSAGE_MAX, decorated
 from raftchat.chat.conversation._rows import FIRST_EMOJI, PINNED, REMOVAL, REPLY, THREAD, Rows
-from raftchat.chat.conversation.commands import KIND_PIN, KIND_REACTION, LEVEL, Toggle, parse_toggle
+from raftchat.chat.conversation.commands import KIND_PIN, KIND_REACTION, LEVEL, React, Toggle, parse_toggle
 from raftchat.chat.dead_rows import DeadRows
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
@@ -88,6 +88,8 @@ class Reacted(NamedTuple):
     account: int
     user: str
     on: bool
+    is_exclusive: bool
+    """Whether it is a vote in a poll that allows only one."""
 
 
 class ReactionsHidden(NamedTuple):
@@ -162,6 +164,11 @@ class Conversation(TablePart):
         found = self.rows.changed(last.stamp, last.id, limit, lambda room: wanted(keys[room]))
         return [Changed(stamp, message_id, keys[room]) for stamp, message_id, room in found]
 
+    def has_room_for(self, key: bytes, message_id: int, emoji: Iterable[str]) -> bool:
+        """Whether all these emoji fit on the message, beside those that it has."""
+        _, tags = self.rows.reactions(self._room_of(key, message_id), message_id)
+        return len(tags) + sum(self._tags.get(each) not in tags for each in emoji) <= EMOJI_PER_MESSAGE_MAX
+
     def is_latest(self, changed: Changed) -> bool:
         return self.rows.stamp(self._room_of(changed.key, changed.id), changed.id) == changed.stamp
 
@@ -189,11 +196,21 @@ class Conversation(TablePart):
         if self.is_done(entry.key, toggle):
             return None
         refusal = self._change(entry.key, toggle, entry.index)
-        if refusal is None and toggle.emoji is not None and toggle.by:
+        if refusal is None and isinstance(toggle, React):
             changed, user = Changed(2 * entry.index, toggle.id, entry.key), state.accounts.by_id[toggle.by].name
-            self._journal.note(Reacted(changed, toggle.emoji, toggle.by, user, toggle.on))
-            state.tell(ReactionChanged(toggle.id, toggle.by, toggle.emoji, toggle.on, entry))
+            for each in (*self._withdraw_replaced(entry, toggle), toggle):
+                self._journal.note(Reacted(changed, each.emoji, each.by, user, each.on, bool(each.replaces)))
+                state.tell(ReactionChanged(each.id, each.by, each.emoji, each.on, entry))
         return refusal
+
+    def _withdraw_replaced(self, entry: Entry, reaction: React) -> list[React]:
+        """Take back the account's reactions that this one replaces. Returns a withdrawal for each that it had."""
+        withdrawals = []
+        for emoji in reaction.replaces:
+            if not self.is_done(entry.key, withdrawal := React(reaction.id, reaction.by, False, emoji)):
+                self._change(entry.key, withdrawal, entry.index)
+                withdrawals.append(withdrawal)
+        return withdrawals
 
     def toggle(self, key: bytes, toggle: Toggle, index: int) -> str | None:
         """Apply a reaction or pin of a live message. Returns the code of the limit that prevents it, if any."""

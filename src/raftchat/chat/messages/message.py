@@ -28,6 +28,7 @@ MEMBERS: dict[str, type] = {
     "Scheduled": int,
     "Reminder": dict,
     "Call": str,
+    "Poll": dict,
     "Layout": list,
     "Fallback": bool,
     "Source": str,

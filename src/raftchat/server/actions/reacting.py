@@ -1,16 +1,16 @@
-"""Reactions and pins. Both are switches, so repeating one changes nothing."""
+"""Reactions, which include the votes in polls, and pins. Both are switches, so repeating one changes nothing."""
 
 from __future__ import annotations
 
 from raftchat.chat.accounts.account_commands import bind_to_session
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.commands import Command
-from raftchat.chat.conversation import commands
+from raftchat.chat.conversation import commands, polls
 from raftchat.chat.team.emoji import name_in
 from raftchat.ipc.outcome import Failure, Posted
 from raftchat.server.access.commits import outcome_of
 from raftchat.server.access.rights import require_room
-from raftchat.server.actions.reach import find_message
+from raftchat.server.actions.reach import Message, find_message
 from raftchat.server.actions.writing import Writer, logged_in
 from raftchat.server.http.problems import Problem, failed_change, refused_command
 from raftchat.server.services.services import Services
@@ -23,8 +23,13 @@ async def react(services: Services, writer: Writer, room: bytes, message_id: int
     require_room(session, room)
     if not (commands.is_emoji(emoji) or await _is_teams(services, emoji, may_be_removed=not on)):
         raise Problem("emoji_invalid", "A reaction is one emoji: the character, or :name: for one of the team's.")
-    command = commands.react(room, message_id, session.account.id, usual_form(emoji), on)
-    return await _toggle(services, writer, session, command)
+    found = await find_message(services, writer, room, message_id, level=commands.LEVEL)
+    emoji, poll = usual_form(emoji), found.members.get("Poll") if found and on else None
+    options, conversation = polls.option_emoji(poll), services.replica.state.conversation
+    if options and emoji not in options and not conversation.has_room_for(room, message_id, [*options, emoji]):
+        raise refused_command("too_many_reactions")  # It would leave no room for an option's first vote.
+    command = commands.react(room, message_id, session.account.id, emoji, on, polls.replaced_by(poll, emoji))
+    return await _toggle(services, session, found, command)
 
 
 async def _is_teams(services: Services, code: str, *, may_be_removed: bool) -> bool:
@@ -38,14 +43,15 @@ async def _is_teams(services: Services, code: str, *, may_be_removed: bool) -> b
 async def pin(services: Services, writer: Writer, room: bytes, message_id: int, *, on: bool) -> bool:
     """Pin a message, or unpin it. False: it was so already. Raises Problem."""
     session = logged_in(writer)
-    return await _toggle(services, writer, session, commands.pin(room, message_id, session.account.id, on))
+    found = await find_message(services, writer, room, message_id, level=commands.LEVEL)
+    return await _toggle(services, session, found, commands.pin(room, message_id, session.account.id, on))
 
 
-async def _toggle(services: Services, writer: Writer, session: Session, command: Command) -> bool:
+async def _toggle(services: Services, session: Session, found: Message | None, command: Command) -> bool:
     """Switching off succeeds even if there is no such message."""
     room, toggle = command.key, commands.parse_toggle(command)
     refusal = None
-    if await find_message(services, writer, room, toggle.id, level=commands.LEVEL) is None:
+    if found is None:
         refusal = "message_not_found"
     elif services.replica.state.room_settings.is_archived(room):
         refusal = "room_archived"

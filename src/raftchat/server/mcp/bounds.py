@@ -6,6 +6,7 @@ from collections.abc import Iterable
 
 import orjson
 
+from raftchat.chat.conversation.polls import option_emoji
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
 
@@ -42,6 +43,7 @@ MESSAGE = api.shape(
     _ALWAYS,
     **_UNCHANGED,
     Hook=described(FLAG, "A program posted it through a webhook, so User proves nothing."),
+    Poll=described(TEXT, "Of a poll: single or multiple choice. A vote is a reaction with an option's number emoji."),
     Shortened=described(FLAG, "read_room with Around=ID and Limit=1 has the whole text."),
     Files=array(api.shape(_FILE)),
     Reactions=array(
@@ -59,7 +61,11 @@ def brief(post: Json, *, whole_text: bool = False) -> Json:
         shown["Hook"] = True
     if files := post.get("Files"):
         shown["Files"] = [{name: file[name] for name in _FILE} for file in files]
-    if reactions := post.get("Reactions"):
+    if poll := post.get("Poll"):
+        shown["Poll"] = "multiple choice" if poll["Multiple"] else "single choice"
+    options = option_emoji(poll)
+    # Votes go first, so that the limit cuts off only other reactions.
+    if reactions := sorted(post.get("Reactions", ()), key=lambda each: each["Emoji"] not in options):
         shown["Reactions"] = [each | {"Users": each["Users"][:REACTORS_MAX]} for each in reactions[:REACTIONS_MAX]]
     return shown
 

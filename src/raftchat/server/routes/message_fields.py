@@ -65,6 +65,17 @@ def served_schemas() -> dict[str, Json]:
         "Reminder": api.shape({"RoomName": {"type": "string"}, "ID": api.ID})
         | {"description": "The saved message that this reminds of."},
         "Call": {"type": "string", "description": "The URL of the meeting that it invites to. An edit removes it."},
+        "Poll": api.shape(
+            {
+                "Question": {"type": "string"},
+                "Options": {
+                    "type": "array",
+                    "items": api.shape({"Emoji": {"type": "string"}, "Text": {"type": "string"}}),
+                },
+                "Multiple": {"type": "boolean"},
+            }
+        )
+        | {"description": "A poll, which `Message` repeats as text. Its votes are the `Reactions` with these emoji."},
         "LinkPreview": {"type": "object", **api.ref("LinkPreview")},
         "Layout": {"type": "array", **api.ref("Layout")},
         "Fallback": {"type": "boolean", "description": "`Layout` is shown in place of the text, not below it."},

@@ -24,6 +24,9 @@ from raftchat.server.services.visibility import Login, Visibility
 HOLD_MIN_S, HOLD_MAX_S = 0.25, 1
 """The time doubles while reactions keep coming. The first after a quiet time is not held, and nobody's own is."""
 
+_Subject = tuple[bytes, int, str]
+"""What one frame is about: a room's key, a message's ID, and an emoji."""
+
 
 class Holding(Sink, Protocol):
     """A socket. Its next write, even of nothing, takes `held` away and first sends what that returns."""
@@ -114,15 +117,35 @@ class ReactionFrames:
 
     def _render(self, reactions: list[Reacted]) -> dict[bytes, bytes]:
         state = self._replica.state
-        merged: dict[tuple[bytes, int, str], dict[str, bool]] = {}
-        for (_, message_id, key), emoji, _, name, on in reactions:
+        merged: dict[_Subject, dict[str, bool]] = {}
+        for (_, message_id, key), emoji, _, name, on, _ in reactions:
             # A private room that was removed meanwhile is hidden from nobody, so its messages must be left out here.
             if state.may_be_live(key, message_id):
                 merged.setdefault((key, message_id, emoji), {})[name] = on
         frames: dict[bytes, list[bytes]] = {}
-        for (key, message_id, emoji), people in merged.items():
-            added, removed = ([name for name, on in people.items() if on is wanted] for wanted in (True, False))
+        polls = {reaction.changed.id for reaction in reactions if reaction.is_exclusive}
+        for (key, message_id, emoji), added, removed in _in_sending_order(merged, polls):
             reacted = {"ID": message_id, "Emoji": emoji, "Added": added, "Removed": removed}
             frame = {"RoomName": key.decode(), "Reacted": reacted, "AsOf": state.applied_index}
             frames.setdefault(key, []).append(text_frame(orjson.dumps(frame)))
         return {key: b"".join(parts) for key, parts in frames.items()}
+
+
+def _in_sending_order(
+    merged: dict[_Subject, dict[str, bool]], polls: set[int]
+) -> list[tuple[_Subject, list[str], list[str]]]:
+    """Return each frame's subject, and the names that it adds and removes.
+
+    In these single-choice `polls`, all removals go first. Otherwise a client would see two votes of one person between
+    two frames.
+    """
+    first: list[tuple[_Subject, list[str], list[str]]] = []
+    rest = []
+    for subject, people in merged.items():
+        added, removed = ([name for name, on in people.items() if on is wanted] for wanted in (True, False))
+        if removed and subject[1] in polls:
+            first.append((subject, [], removed))
+            removed = []
+        if added or removed:
+            rest.append((subject, added, removed))
+    return first + rest

@@ -1,0 +1,65 @@
+"""Polls: the member `Poll` of a message, its limits, and the text that stands for it.
+
+Each option has an emoji, and a vote is a reaction with that emoji. So polls have no state of their own.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from raftchat.chat.conversation.escaping import as_sentence
+from raftchat.chat.errors import Refused
+
+LEVEL = 5
+"""The feature level of a post's `Poll` and of a reaction's `Replaces`."""
+OPTION_EMOJI = (*(f"{digit}\ufe0f\u20e3" for digit in range(1, 10)), "🔟")
+OPTIONS_MIN, OPTIONS_MAX = 2, len(OPTION_EMOJI)
+QUESTION_MAX_CHARACTERS = 300
+OPTION_MAX_CHARACTERS = 100
+
+_BLANKS = re.compile(r"[\s\x00-\x1f\x7f-\x9f\u200b\u202a-\u202e\u2066-\u2069\ufeff]+")
+"""White space, and the characters that are invisible or would reverse the text after them."""
+
+Poll = Mapping[str, Any]
+"""A message's member `Poll`, as `new_poll` makes it."""
+
+
+def new_poll(question: str, options: Sequence[str], *, multiple: bool) -> Poll:
+    """Return the member `Poll`, with each text on one line. Raises Refused `question_invalid`, `options_invalid`."""
+    if len(question) > QUESTION_MAX_CHARACTERS or not (question := _one_line(question)):
+        raise Refused("question_invalid", f"A poll needs a question of 1 to {QUESTION_MAX_CHARACTERS} characters.")
+    if not OPTIONS_MIN <= len(options) <= OPTIONS_MAX:
+        raise Refused("options_invalid", f"A poll needs {OPTIONS_MIN} to {OPTIONS_MAX} options.")
+    texts: list[str] = []
+    for number, option in enumerate(options, 1):
+        if len(option) > OPTION_MAX_CHARACTERS or not (text := _one_line(option)):
+            raise Refused("options_invalid", f"Option {number} must have 1 to {OPTION_MAX_CHARACTERS} characters.")
+        if text in texts:
+            raise Refused("options_invalid", f"The option “{text}” is there twice.")
+        texts.append(text)
+    numbered = [{"Emoji": emoji, "Text": text} for emoji, text in zip(OPTION_EMOJI, texts, strict=False)]
+    return {"Question": question, "Options": numbered, "Multiple": multiple}
+
+
+def poll_text(poll: Poll) -> str:
+    """Return the Markdown of a poll's message, for search, pushes and every program that does not know polls."""
+    options = (f"{option['Emoji']} {as_sentence(option['Text'])}" for option in poll["Options"])
+    return "\n".join((f"Poll: {as_sentence(poll['Question'])}", *options))
+
+
+def option_emoji(poll: Poll | None) -> list[str]:
+    """Return the emoji that count as votes. A message without a poll has none."""
+    return [option["Emoji"] for option in poll["Options"]] if poll else []
+
+
+def replaced_by(poll: Poll | None, emoji: str) -> tuple[str, ...]:
+    """Return the reactions that one with `emoji` takes back: the other options, if a poll allows only one vote."""
+    if poll is None or poll["Multiple"] or emoji not in (options := option_emoji(poll)):
+        return ()
+    return tuple(other for other in options if other != emoji)
+
+
+def _one_line(text: str) -> str:
+    return _BLANKS.sub(" ", text).strip()
