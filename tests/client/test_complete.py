@@ -56,6 +56,7 @@ NOT_IN_JAVASCRIPT = {
 RELEASED_NAMES = {"let_in", "take_out", "conversation", "social", "files", "hooks", "team"}
 CALLS = {name for name in dir(Client) if not name.startswith("_")} - RELEASED_NAMES
 ARGUMENTS: dict[str, list[Any]] = {
+    "Sequence[str]": [["a", "b"]],
     "str": ["🙂"],
     "int": [7],
     "Iterable[int]": [[7]],
