@@ -235,7 +235,7 @@ def renewal(company: Company, ann: Page) -> None:
         ann.get_by_role("link", name="Stay logged in").click()
     expect(opened.value.locator("#sign-on-page")).to_contain_text("You stay logged in")
     opened.value.close()
-    ann.get_by_role("button", name="Later", exact=True).click()
+    ann.get_by_role("region", name="Your login").get_by_role("button", name="Not now").click()
     expect(ann.locator("#renewal")).to_be_hidden()
     expect(ann.locator("#message")).to_have_value("a draft")
     after = me(ann)["Session"]

@@ -21,7 +21,7 @@ export function offerRenewal({ store }, signOn, base) {
     <section class="renewal buttons" id="renewal" aria-label="Your login">
       <span>Your login and your notifications here end on ${WHEN.format(renewal.endsAt)}.</span>
       <a class="button yes" href=${link} target="_blank" rel="noopener">Stay logged in</a>
-      <button type="button" @click=${postpone}>Later</button>
+      <button type="button" @click=${postpone}>Not now</button>
     </section>`, parent);
   store.on("account", () => {
     renewal = forLogin();
