@@ -146,3 +146,15 @@ def test_a_certificate_of_somebody_else_is_not_taken(new_context: NewContext, ce
         wait_for("serving", lambda: "ready on" in cluster[1].output.read_text(), 60)
         with pytest.raises(Exception, match="ERR_CERT_AUTHORITY_INVALID"):
             page.goto(url)
+
+
+def test_the_login_page_learns_the_names_of_the_nodes_for_its_failover(
+    new_context: NewContext, certificate: Certificate, new_cluster: Callable[..., Cluster]
+) -> None:
+    """Without `--domain` the list is empty. `test_failing_hosts.py` has the failover itself."""
+    node = new_cluster(1, "--auth", "required").start()[1]
+    with https_proxy(node.url, certificate) as url:
+        page = new_context(arguments=trusting(certificate)).pages[0]
+        page.goto(url)
+        stored = "Object.entries(localStorage).find(([name]) => name.endsWith('.nodes'))?.[1]"
+        assert wait_for("the stored names", lambda: page.evaluate(stored), 20) == "[]"

@@ -25,7 +25,8 @@ function fileKeeper({ chat }) {
 /** Asks the page's host for the nodes' own names. Before a login, no stream tells them. @param {App} app */
 async function learnNodeNames({ chat }) {
   if (location.protocol !== "https:") return;
-  const urls = await fetch(`${home()}web/nodes.json`).then((answer) => answer.json()).catch(() => null);
+  // The cookie of a login that has ended would be refused.
+  const urls = await fetch(`${home()}team/nodes`, { credentials: "omit" }).then((answer) => answer.json()).catch(() => null);
   if (!Array.isArray(urls)) return;
   write("nodes", urls);
   chat.setNodeNames(urls);

@@ -54,7 +54,7 @@ class App:
     def __init__(self, services: Services, web: Traversable, health: Probes) -> None:
         self._services = services
         self._stream = Stream(services)
-        self._router = Router(services, WebClient(web, services.config, lambda: services.node_urls), health)
+        self._router = Router(services, WebClient(web, services.config), health)
         self._starlette = Starlette(
             routes=[resource.starlette_route for resource in self._router.others],
             exception_handlers={

@@ -1,8 +1,7 @@
 """Serves the web client from memory: the page at `/`, its assets at `/web/assets/…`, and each source file at `/web/…`.
 
-Adds `web/settings.json`, which tells the client the other nodes and the ways to log in, and `web/nodes.json` with the
-nodes' own names under `--domain`. `server/web_bundle/` makes the page and its assets at first use. The client's URLs
-are relative, so it also works behind a proxy with a path prefix.
+Adds `web/settings.json`, which tells the client the other nodes and the ways to log in. `server/web_bundle/` makes the
+page and its assets at first use. The client's URLs are relative, so it also works behind a proxy with a path prefix.
 """
 
 from __future__ import annotations
@@ -13,7 +12,7 @@ import mimetypes
 import os
 import re
 import zlib
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from hashlib import sha256
 from importlib.resources.abc import Traversable
 from pathlib import Path
@@ -92,8 +91,7 @@ def accepts_gzip(request: Request) -> bool:
 
 
 class WebClient:
-    def __init__(self, directory: Traversable, config: Config, node_urls: Callable[[], list[str]]) -> None:
-        self._node_urls = node_urls
+    def __init__(self, directory: Traversable, config: Config) -> None:
         # Read at start: an upgrade may replace the directory while this process runs.
         self._sources = dict(_read(str(directory)))
         settings: dict[str, object] = {"Nodes": list(config.public_urls), "Auth": config.auth}
@@ -130,9 +128,6 @@ class WebClient:
                 # Its scope is the page's folder, wherever a proxy has put that.
                 response.headers["Service-Worker-Allowed"] = "../"
             return response
-        if name == "nodes.json":
-            # It needs no login, so that the login can fail over. DNS and the certificates publish these names anyway.
-            return self._serve(request, _File(name, orjson.dumps(self._node_urls())))
         if name == _EMOJI_NAMES:
             self._emoji_names = self._emoji_names or asyncio.get_running_loop().run_in_executor(None, _emoji_names)
             return self._serve(request, await asyncio.shield(self._emoji_names))
