@@ -49,6 +49,12 @@ class Talk:
         self.short = list(islice((text for text in corpus.texts() if not phrases.find(words_of(text))), TEXTS))
         self.long = [" 0 ".join(random.sample(self.short, 12)) for _ in range(TEXTS)]
 
+    def with_keyword(self, text: str, name: str) -> str:
+        """Add a keyword that notifies only this person, as a mention does. Some contain another person's keyword."""
+        others = [words_of(keyword) for other, own in self.keywords.items() if other != name for keyword in own]
+        texts = (f"{text} {keyword}" for keyword in self.keywords[name])
+        return next(longer for longer in texts if not any(words in words_of(longer) for words in others))
+
 
 @pytest.fixture(scope="module")
 def talk() -> Talk:
@@ -113,7 +119,7 @@ def test_keywords(benchmark: Any, talk: Talk, service: PushService, teams: list[
     """A message that is pushed for its keyword has a mention instead in the reference."""
     ours, theirs = (list(talk.long if kind == LONG else talk.short) for _ in teams)
     for number in range(5, TEXTS, 1000) if kind == PUSHED else ():
-        ours[number] += f" {talk.keywords[name_of(number)][0]}"
+        ours[number] = talk.with_keyword(ours[number], name_of(number))
         theirs[number] += f" @{name_of(number)}"
     pairs: list[list[float]] = []
     pushes = len(service.got)
