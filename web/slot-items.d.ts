@@ -47,7 +47,7 @@ export type Placed = {
 };
 
 export type HandedPost = {
-  post: { room: string; text: string; replyTo?: number; threadOnly?: boolean };
+  post: { room: string; text: string; replyTo?: number; threadOnly?: boolean; linkPreview?: string };
   /** Null while one is not uploaded. */
   files(): object[] | null;
   /** Empties the draft. Call it when the cluster has the post. */

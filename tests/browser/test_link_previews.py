@@ -99,6 +99,18 @@ def test_writer_is_told_if_the_preview_went_stale_while_the_message_waited(new_c
     assert "LinkPreview" not in node.history("general")[-1]
 
 
+def test_writer_is_told_if_the_preview_went_stale_while_choosing_a_later_time(new_context, node, site):
+    set_up_with_previews(page := new_context().pages[0], node, site)
+    page.fill("#message", f"{site.url}/news")
+    expect(page.locator("#composer .link-draft")).to_contain_text(TITLE)
+    page.click("#later")
+    choice = page.locator("#when-dialog .choices button").first
+    expect(choice).to_be_visible()
+    assert page.request.put(f"{node.url}/team/link-previews", data={"On": False}, headers={"Origin": node.url}).ok
+    choice.click()
+    expect(page.get_by_text(DROPPED)).to_be_visible()
+
+
 def test_text_of_a_thread_gets_the_whole_width_on_a_desktop(new_context, node):
     register(node, "ada")
     node.must_post("general", "Which train do we take?")

@@ -19,11 +19,11 @@ let unsubscribe;
 
 /**
  * Runs an attempt with an idempotency key. The key stays while an outcome is unknown, so nothing is scheduled twice.
- * @param {{ key: string }} state @param {(key: string) => Promise<unknown>} attempt
+ * @template Answer @param {{ key: string }} state @param {(key: string) => Promise<Answer>} attempt
  */
 async function once(state, attempt) {
   try {
-    await attempt(state.key);
+    return await attempt(state.key);
   } catch (problem) {
     const { status, code } = /** @type {any} */ (problem);
     if (code === "key_reused") throw new Error("An earlier attempt got through. You can change it under Later › Scheduled.", { cause: problem });
@@ -40,15 +40,22 @@ function confirm(app, text) {
   snackbar(text, { label: "Show", run: () => app.store.changed("show-scheduled") });
 }
 
+/** Tells the writer if a node has scheduled the message without its stale preview. @param {App} app @param {number} id */
+async function tellOfDroppedPreview({ chat, notice }, id) {
+  const item = (await chat.scheduled().catch(() => [])).find(({ ID }) => ID === id);
+  if (item && !item.LinkPreview) notice("Your message is scheduled, but its link preview could not be added.");
+}
+
 /** @param {App} app @param {import("../slot-items.js").HandedPost} handed */
 export function sendLater(app, { post, ...draft }) {
   const state = { key: randomKey() };
   const save = async (/** @type {Date} */ at) => {
     const files = draft.files();
     if (!files) throw new Error("Its files are not uploaded yet. Try again when they are.");
-    await once(state, (key) => app.chat.schedule({ ...post, files, at, key }));
+    const { ID } = await once(state, (key) => app.chat.schedule({ ...post, files, at, key }));
     draft.done();
     confirm(app, `It will be sent ${whenText(at)}.`);
+    if (post.linkPreview) tellOfDroppedPreview(app, ID);
   };
   askWhen(app, { title: "Send later", yes: "Schedule", about: post.text && `“${excerpt({ Message: post.text }, 120)}”`, save });
 }
