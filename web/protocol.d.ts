@@ -69,6 +69,9 @@ export type Feeds = {
     MyRoom: MyRoomFrame;
     Account: AccountFrame;
   };
+  rights: {
+    MemberRights: MemberRightsFrame;
+  };
   nodes: {
     Nodes: NodesFrame;
   };
@@ -87,6 +90,9 @@ export type Feeds = {
   };
   sections: {
     Sections: SectionsFrame;
+  };
+  writing: {
+    Writing: WritingFrame;
   };
 };
 
@@ -143,6 +149,7 @@ export type Answers = {
     "me/people": Profile[];
     "me/presence": Person[];
     "me/profile": Profile;
+    "me/rights": OwnRights;
     "me/rooms": MyRoom[];
     "me/saved": Found[];
     "me/saved/{}": number[];
@@ -152,6 +159,7 @@ export type Answers = {
     "me/settings": OwnSettings;
     "me/sign-on": OwnSignOn;
     "me/threads/{}": MyThread[];
+    "me/writing": WritingChoices;
     "openapi.json": Record<string, unknown>;
     "raft": Status;
     "raft/{}": Member;
@@ -184,6 +192,7 @@ export type Answers = {
     "team/groups": Group[];
     "team/health": ClusterHealth;
     "team/link-previews": LinkPreviewSettings;
+    "team/member-rights": MemberRights;
     "team/nodes": string[];
     "team/people": {
       Version: string;
@@ -294,6 +303,7 @@ export type Answers = {
     "me/settings": OwnSettings;
     "me/threads/{}/{}": MyThread;
     "me/totp": ConfirmedTotp;
+    "me/writing": WritingChoices;
     "retention": Retention | DryRun;
     "rooms/{}": RoomPrivacy;
     "rooms/{}/members/{}": RoomMember;
@@ -311,6 +321,7 @@ export type Answers = {
     "team/logo": {
       Hash: string;
     };
+    "team/member-rights": MemberRights;
     "team/profile": Team;
     "team/push": TeamPush;
     "users/{}/password": null;
@@ -959,6 +970,16 @@ export type MemberDisk = {
   BytesPerDay: number;
 };
 
+export type MemberRights = {
+  Rooms: boolean;
+  Invites: boolean;
+  Emoji: boolean;
+};
+
+export type MemberRightsFrame = {
+  MemberRights: MemberRights;
+};
+
 export type Message = {
   ID: number;
   PostedAt: string;
@@ -1139,6 +1160,14 @@ export type NotificationsFrame = {
 export type OfferResult = {
   Mistakes: Record<string, string>;
   Closes: "" | "all" | "form";
+};
+
+export type OwnRights = {
+  Rooms: boolean;
+  Invites: boolean;
+  Emoji: boolean;
+  OwnRooms: string[];
+  OwnEmoji: string[];
 };
 
 export type OwnSettings = {
@@ -1712,4 +1741,12 @@ export type ViewFrame = {
 
 export type WithdrawnFrame = {
   Withdrawn: string;
+};
+
+export type WritingChoices = {
+  Marks: "markdown" | "slack";
+};
+
+export type WritingFrame = {
+  Writing: WritingChoices;
 };

@@ -176,6 +176,30 @@ export class Calls {
     return this.#call("PUT", "team/link-previews", { On: on, Allowed: allowed });
   }
 
+  memberRights() {
+    return this.#call("GET", "team/member-rights");
+  }
+
+  /** Sets what members may do. `invites: false` revokes their invites. @param {{ rooms?: boolean, invites?: boolean, emoji?: boolean }} change */
+  setMemberRights({ rooms, invites, emoji }) {
+    return this.#call("PUT", "team/member-rights", { Rooms: rooms, Invites: invites, Emoji: emoji });
+  }
+
+  /** What the team's switches for members let this account do. */
+  myRights() {
+    return this.#call("GET", "me/rights");
+  }
+
+  /** Which marks the account types in the page. Texts of this client are Markdown with either choice. */
+  writingMarks() {
+    return this.#call("GET", "me/writing");
+  }
+
+  /** @param {"markdown" | "slack"} marks */
+  setWritingMarks(marks) {
+    return this.#call("PUT", "me/writing", { Marks: marks });
+  }
+
   callService() {
     return this.#call("GET", "team/calls");
   }

@@ -21,6 +21,8 @@ export type PageEntry = {
   place?: "own" | "team";
   icon?: string;
   needsAccount?: boolean;
+  /** The navigation lists it only while this holds. */
+  isListed?(): boolean;
   /** Its address is #//NAME/CODE, and it needs no login. */
   isLink?: boolean;
   /** While this holds, it is shown in place of any other page that is no link. */
@@ -71,6 +73,14 @@ export type Draft = {
 
 /** `name` is in lower case, with its slash. `run` gets what follows it, and calls `done` to empty the draft. */
 export type SlashCommand = { name: string; icon: string; note: string; run(text: string, done: () => void): unknown };
+
+/** A command that posts a message. `rewrite` gets the Markdown that follows its name, and returns what is posted. */
+export type TextCommand = Omit<SlashCommand, "run"> & { rewrite(text: string): string };
+
+/** A set of marks to type. `fromMarkdown` returns null if they cannot express that text. */
+export type Dialect = { name: string; bold: string; struck: string; toMarkdown(typed: string): string; fromMarkdown(markdown: string): string | null };
+
+export type MemberRight = keyof import("./protocol.js").MemberRights;
 
 export type Notification = { title: string; body: string; id: number; fragment: string; silent: boolean };
 

@@ -89,8 +89,10 @@ export const slots = {
   composerParts: new Slot(),
   /** @type {Slot<(draft: import("./slot-items.js").Draft) => View>} Beside the field. */
   composerButtons: new Slot(),
-  /** @type {Slot<import("./slot-items.js").SlashCommand>} For accounts. A bot that has the same command keeps it. */
+  /** @type {Slot<import("./slot-items.js").SlashCommand | import("./slot-items.js").TextCommand>} For accounts. A bot that has the same command keeps it. */
   slashCommands: new Slot(),
+  /** @type {Slot<import("./slot-items.js").Dialect & { isChosen(): boolean }>} Marks that the user can type instead of Markdown's. */
+  dialects: new Slot(),
   /** @type {Slot<() => boolean>} Returns true to keep the draft from being sent, and then tells the user why. */
   sendChecks: new Slot(),
   /** @type {Slot<(user: string) => boolean>} Whether an account reads a public room only after it was added. */
@@ -117,6 +119,8 @@ export const slots = {
   userNotes: new Slot(),
   /** @type {Slot<(user: import("./protocol.js").Answers["GET"]["users"][number]) => import("./slot-items.js").UserAction | null>} In its menus. */
   userActions: new Slot(),
+  /** @type {Slot<(right: import("./slot-items.js").MemberRight) => boolean>} Whether the team gives members this right. */
+  memberRights: new Slot(),
 };
 
 /** @param {string} name */

@@ -66,5 +66,6 @@ def test_setup_can_leave_the_team_open(new_context: NewContext, node: Node) -> N
     ada.get_by_label("Team name").fill("Acme")
     looks_right(ada)
     sign_up(ada, "setup", "Ada")
-    expect(ada.get_by_role("img", name="QR code")).to_be_visible()
+    expect(ada.get_by_text("This link works only on this computer.")).to_be_visible()
+    expect(ada.get_by_role("img", name="QR code")).to_have_count(0)
     assert node.get("/team/profile").json() == {"Name": "Acme", "Logo": None, "Closed": False}

@@ -27,6 +27,8 @@ SIGNS = {
     "inbox": "#to-inbox",
     "later": "#to-later",
     "links": "#links-page",
+    "marks": "#writing-page",
+    "members": "#permissions-page",
     "push": "#pause",
     "reader": "#reader",
     "search": "#search-page",

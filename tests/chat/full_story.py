@@ -13,6 +13,7 @@ from raftchat.chat import commands, domain, health, join_tokens, values
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts import names, profiles, purges, renewals, reset_links, sign_on
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, LOOPBACK, By, Role, SessionKind
+from raftchat.chat.accounts.writing import SetWriting
 from raftchat.chat.addresses import target_of
 from raftchat.chat.attention import push, quiet, threads
 from raftchat.chat.attention.done_marks import MarkDone
@@ -41,6 +42,7 @@ from raftchat.chat.schedule.repeat import Repeat
 from raftchat.chat.schedule.rows import Item
 from raftchat.chat.state import COMMANDS
 from raftchat.chat.team import commands as team
+from raftchat.chat.team import member_rights
 from raftchat.chat.team.calls import SetCalls
 from raftchat.chat.team.emoji import SetEmoji
 from raftchat.chat.team.groups import set_group
@@ -96,7 +98,7 @@ class FullStory(Story):
         if level >= 3:
             groups += [self._people, self._attention, self._bots, self._push, self._reset_links]
             groups += [self._sign_on, self._bot_sockets] * 2
-        groups += [self._notifications] * (level >= 5)
+        groups += [self._notifications, self._member_rights] * (level >= 5)
         if level >= 4:
             groups += [self._health, self._trash, self._join_tokens, self._domain, self._habits, self._vacuum]
             groups += [self._schedule, self._externals, self._factors, self._answers] * 2
@@ -173,7 +175,7 @@ class FullStory(Story):
         ]
 
     def _link_preview(self):
-        picture = {"Hash": self.random.choice("15") * 64, "Size": 10, "Width": 20, "Height": 20}
+        picture = {"Hash": self.random.choice("16") * 64, "Size": 10, "Width": 20, "Height": 20}
         return {"URL": URL, "Host": "example.org", "Title": TEXT} | self.random.choice(({}, {"Picture": picture}))
 
     def _post_or_other(self):
@@ -408,6 +410,24 @@ class FullStory(Story):
             SetCalls(pick(("", URL))).command(),
             *[profiles.set_profile(self.account, status=pick((None, "", "a", "b")), status_until_ms=now_ms + 1)] * 2,
             quiet.SetQuiet(self.account, quiet_days=pick((0, 96))).command(),
+        ]
+
+    def _member_rights(self):
+        pick, rights = self.random.choice, self.state.member_rights
+        key, creator = pick([(self.key, self.account), *((key, each.account) for key, each in rights.creators.items())])
+        return [
+            *[
+                member_rights.SetSwitches(
+                    self.by.account, *(pick((None, False, *[True] * 6)) for _ in range(3))
+                ).command()
+            ]
+            * 2,
+            member_rights.ChangeOwnRoom(creator, "::1", pick((None, "T")), pick((None, True, False))).command(key),
+            member_rights.SetOwnEmoji(self.account, "::1", pick("abc"), pick((None, ("1" * 64, 10)))).command(),
+            member_rights.ImportCreator(self.account).command(self.key),
+            member_rights.ImportEmojiOwner(self.account, pick("abc")).command(),
+            team.invite(f"by a member {pick('abc')}", DAY_MS, 1, [key.decode()], By(self.account, "::1")),
+            SetWriting(self.account, pick(("slack", "slack", "markdown"))).command(),
         ]
 
     def _notifications(self):

@@ -59,6 +59,7 @@ ARGUMENTS: dict[str, list[Any]] = {
     "Sequence[str]": [["a", "b"]],
     "str": ["🙂"],
     "int": [7],
+    "Literal['markdown', 'slack']": ["slack"],
     "Iterable[int]": [[7]],
     "Iterable[str] | None": [["x"], None],
     "bool": [True],

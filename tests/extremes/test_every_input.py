@@ -41,6 +41,7 @@ SAMPLES |= {"Emoji": "👍", "Password": "not the password", "q": "hello", "time
 BODIES = {
     "put /users/{user}/role": {"Role": "external"},
     "post /invites": {"Role": "external", "Rooms": ["hall"], "Until": TOMORROW},
+    "put /me/writing": {"Marks": "slack"},
     "put /me/profile": {"Status": "away"},
     "post /me/reminders": {"At": TOMORROW},
     "post /rooms/{room}/reminders": {"Repeat": {"Every": "month", "Day": 1, "Time": "09:00", "TimeZone": "UTC"}},

@@ -64,7 +64,9 @@ def test_only_a_member_invite_lets_a_suspected_external_person_sign_up(company, 
         company.must("POST", "/invites", company.ada, {"Role": role, "Uses": 1})["URL"][-32:]
         for role in ("external", "member")
     )
-    for code in (external, "0" * 32):
+    company.must("PUT", "/team/member-rights", company.ada, {"Invites": True})
+    of_colleague = company.must("POST", "/invites", company.bob, {})["URL"][-32:]
+    for code in (external, of_colleague, "0" * 32):
         assert refusal(company, "1234", body={"Invite": code}, preferred_username="eve") == "sign_on_external"
     assert who(company.office.person("1234", {"Invite": member}, preferred_username="eve")) == "eve-2"
     assert "account eve-2" in company.alerts(company.ada)[-1]

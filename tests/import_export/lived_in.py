@@ -37,6 +37,7 @@ from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.rooms.trash import TrashRoom
 from raftchat.chat.schedule.commands import Add, Content, Fail
 from raftchat.chat.state import ChatState
+from raftchat.chat.team import member_rights
 from raftchat.chat.team.commands import set_closed
 from raftchat.config import Config
 from raftchat.datadir import hard_state, identity, snapshot
@@ -122,6 +123,8 @@ class RandomTeam(Team):
         self.ids["ci"] = self.sessions["ci"] = self.do(bots.create_bot("ci", [], tokens, ADMIN, options))
         self.do(SetPolicy(LOCAL_ADMIN, on=random.random() < 0.5, allowed=["https://push.example.org"]).command())
         self.do(set_retention(b"", Policy(max_age_ms=9000 * DAY_MS)))
+        if level >= member_rights.LEVEL:
+            self.do(member_rights.SetSwitches(LOCAL_ADMIN, rooms=True, invites=seed % 3 == 0).command())
         for name in ("dan", "fay"):
             self.register(name)
         self.do(accounts.register("idle", "hash"))
@@ -152,7 +155,13 @@ class RandomTeam(Team):
         room = random.choice([key for key in self.room_names if not self.state.is_listed(key)] or self.room_names)
         kind = random.choice(("created", "posted to", "private", "private", "direct"))
         if kind == "created":
-            self.attempt(create_room(room))
+            session = (id, self.sessions[name])
+            command = create_room(room)
+            self.attempt(
+                command
+                if self.state.accounts.session_ended(session, self.time_ms)
+                else accounts.bind_to_session(command, *session)
+            )
         elif kind == "posted to":
             self._talk(name, id, room)
         elif kind == "private":

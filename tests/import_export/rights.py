@@ -97,6 +97,8 @@ class _Visitor:
             yield right("has a failed message for" if "Error" in item else "will post to", item["RoomName"])
         if push := self._get("/team/push"):
             yield right("finds pushes", "pushes", (push["On"], *push.get("Allowed", ())))
+        yield right("may invite", "people", bool(self._get("/me/rights", "Invites")))
+        yield from (right("can archive", room) for room in self._get("/me/rights", "OwnRooms"))
         listed = self._get("/rooms")
         yield from (right("sees the room", room) for room in listed)
         for room in rooms:

@@ -4,12 +4,15 @@ Comparing two exports cannot show what both leave out.
 """
 
 from contextlib import closing
+from io import BytesIO
 from random import Random
 
 import pytest
 
 from raftchat.chat.accounts import account_commands
+from raftchat.chat.accounts.account_commands import bind_to_session
 from raftchat.chat.accounts.names import guards
+from raftchat.chat.accounts.writing import SetWriting
 from raftchat.chat.attention.preferences import SetPreferences
 from raftchat.chat.attention.quiet import SetQuiet
 from raftchat.chat.attention.threads import BeginThread, accounts_in, mark_thread
@@ -17,8 +20,13 @@ from raftchat.chat.bots import bots
 from raftchat.chat.commands import delete_message
 from raftchat.chat.health import CreateSender
 from raftchat.chat.rooms.direct import new_key, open_direct
+from raftchat.chat.rooms.my_rooms import create_room
 from raftchat.chat.rooms.record_rows import NOTIFY, ONLY_MENTIONS
+from raftchat.chat.rooms.settings import ChangeSettings
+from raftchat.chat.team.member_rights import ChangeOwnRoom, SetOwnEmoji, SetSwitches
+from raftchat.datadir.file_store import FileStore
 from tests.import_export.lived_in import ADMIN, NAMES, Team
+from tests.support.stand_ins.website import png
 from tests.support.storage.exports import Outcome, lines, said, slack
 
 
@@ -132,3 +140,20 @@ def test_a_group_with_a_deleted_person_stays_apart_from_the_smaller_group(team):
     team.mark("bob", b"dm-1", notify="nothing")
     team.do(account_commands.delete(team.ids["cyd"], ADMIN))
     assert choices(team.moved()[1]) == choices(team.state)
+
+
+def test_members_keep_their_rights_rooms_emoji_and_marks(team):
+    bob, picture = team.ids["bob"], FileStore(str(team.folder / "old")).add(BytesIO(png()))
+    team.do(SetSwitches(ADMIN.account, rooms=True, emoji=True).command())
+    for room in (rooms := (b"open", b"archived by bob", b"archived by an administrator")):
+        team.do(bind_to_session(create_room(room), bob, team.sessions["bob"]))
+        team.post("bob", room)
+    team.do(ChangeOwnRoom(bob, "", archived=True).command(rooms[1]))
+    team.do(ChangeSettings(archived=True).command(rooms[2]))
+    team.do(SetOwnEmoji(bob, "", "ship-it", picture).command())
+    team.do(SetWriting(bob, "slack").command())
+    state = team.moved()[1]
+    rights, bob = state.member_rights, state.accounts.named("bob").id
+    assert rights.switches == (True, False, True)
+    assert [rights.may_change_room(state, bob, room) for room in rooms] == [True, True, False]
+    assert (rights.emoji_of(bob), state.writing.marks_of(bob)) == (["ship-it"], "slack")

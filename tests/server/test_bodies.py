@@ -60,6 +60,8 @@ BODIES: dict[tuple[str, str], Any] = {
     ("put", "/team/link-previews"): {"On": False},
     ("post", "/me/link-previews"): {"URL": ""},
     ("post", "/rooms/{room}/polls"): {"Question": "grün", "Options": ["a", "b"]},
+    ("put", "/team/member-rights"): {"Rooms": False},
+    ("put", "/me/writing"): {"Marks": "slack"},
     ("put", "/team/calls"): {"URL": ""},
     ("put", "/me/activity"): {"Active": True},
     ("post", "/me/devices"): {"endpoint": "https://push.example.org/a", "keys": {"p256dh": POINT, "auth": "A" * 22}},

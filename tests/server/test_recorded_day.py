@@ -203,6 +203,9 @@ def live(day: Day) -> None:
     day.commit(raise_level(5))
     day.open("sections", "ada", "room=lab&sections=true")
     day.ask("ada", "PUT /me/rooms/lab", Section="Projects")
+    day.open("members", "bob", "rights=true&writing=true")
+    day.ask("ada", "PUT /team/member-rights", Emoji=True)
+    day.ask("bob", "PUT /me/writing", Marks="slack")
     day.open("notifications", "bob", "notifications=true")
     day.ask("bob", "PUT /me/settings", Keywords=["outage"], Sound="chime")
 

@@ -15,6 +15,7 @@ from raftchat.chat.accounts.purges import begin_purge
 from raftchat.chat.accounts.renewals import Token, Use
 from raftchat.chat.accounts.reset_links import NewLogin, create_link
 from raftchat.chat.accounts.sign_on import Arrival, Continue, Import
+from raftchat.chat.accounts.writing import SetWriting
 from raftchat.chat.apply import apply_command, apply_runs
 from raftchat.chat.attention.done_marks import MarkDone
 from raftchat.chat.attention.preferences import SetPreferences
@@ -54,6 +55,7 @@ from raftchat.chat.team import commands as team
 from raftchat.chat.team.calls import set_calls
 from raftchat.chat.team.emoji import SetEmoji
 from raftchat.chat.team.groups import set_group
+from raftchat.chat.team.member_rights import SetSwitches
 from raftchat.config import Config
 from raftchat.table.keyspace import Keyspace
 from tests.reference_log.log import Entry
@@ -130,6 +132,7 @@ COMMANDS += (
     AddPasskey(9, "::1", Credential("id", "key", "localhost", ""), Challenge("nonce", 50_000), []).command(),
 )
 COMMANDS += (AddSection(9, "Projects").command(),)
+COMMANDS += (SetSwitches(9, rooms=True).command(), SetWriting(9, "slack").command())
 ONLY_ROWS = ["saved", "threads"]
 STATELESS = ["clock"]
 NO_BOTS = dict.fromkeys(("Bots", "BotPasses", "BotPlaces"))
@@ -222,6 +225,7 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
         ({"Makers": None}, ["makers"]),
         ({"Topics": None}, ["topics"]),
         ({"LinkPreviews": None}, ["link_previews"]),
+        ({"MemberRights": None, "Writing": None}, ["member_rights", "writing"]),
         ({"Hooks": None}, ["hooks"]),
         ({"Schedule": None}, ["schedule"]),
         ({"Groups": None}, ["accounts", "groups"]),

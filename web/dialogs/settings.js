@@ -3,6 +3,7 @@
 
 import { isExternal } from "../ui/external.js";
 import { retentionCalls } from "../state/lookups.js";
+import { memberMay } from "../state/member-rights.js";
 import { aboutText, loadRoomAccess, rights } from "../state/rights.js";
 import { roomLabel } from "../state/room-settings.js";
 import { defaultAgeText, lossText, ROOM_LIMITS } from "../text/policy.js";
@@ -49,6 +50,7 @@ export class RoomSettings {
     for (const topic of ["room", "page", "account"]) store.on(topic, follow);
     store.on("rights", (room) => room === this.room && this.#load());
     store.on("account", () => this.#load());
+    store.on("member-rights", () => this.#load());
     store.on("rooms", () => this.dialog.open && this.#draw());
   }
 
@@ -79,7 +81,7 @@ export class RoomSettings {
     if (!this.dialog.open) return;
     clearTimeout(this.#timer);
     const turn = ++this.#turn;
-    const found = await loadRoomAccess(this.#app.chat, this.room).then(
+    const found = await loadRoomAccess(this.#app.chat, this.room, memberMay(this.#app.store, "Rooms")).then(
       (known) => ({ known, problem: null }),
       (problem) => ({ problem }),
     );
@@ -180,6 +182,7 @@ export class RoomSettings {
     const { account } = this.#app.store;
     const audience = may.isPrivate ? "Only its members." : listed?.external ? WITH_EXTERNALS : "Everyone who can use this chat.";
     const manages = !may.keep;
+    const curates = manages || this.known.isOwn;
     // A guest is told what stands in the way, since a login or another address may remove it.
     const explains = manages || !account;
     const section = (title, id, text, buttons) => html`<section class="section-head">
@@ -199,9 +202,9 @@ export class RoomSettings {
     const toggleArchive = () => (archived ? this.#set({ Archived: false }, "The room is open again.") : this.archive());
     return html`<div id="settings-facts">
       ${may.needsLogin && html`<p class="help" id="settings-login"><a href="#//account">Log in</a> to change more.</p>`}
-      ${listed && (manages || title) && section("Title", "name", html`
+      ${listed && (curates || title) && section("Title", "name", html`
         ${title ? html`<bdi>${title}</bdi>. Its name in links is` : "None. It is shown as"} <bdi>${this.room}</bdi>.`,
-        manages && button("name", title ? "Edit title" : "Add a title", "", () => this.#app.editTitle(this.room)))}
+        curates && button("name", title ? "Edit title" : "Add a title", "", () => this.#app.editTitle(this.room)))}
       ${listed && account && section("Topic", "topic", html`<bdi>${topic || "What this room is about."}</bdi>`,
         !archived && button("topic", topic ? "Edit topic" : "Add a topic", "", () => this.#app.editTopic(this.room)))}
       ${section("Who can see this room", "privacy", (explains && (may.makePrivate || may.open)) || audience, html`
@@ -224,9 +227,9 @@ export class RoomSettings {
       </section>`}
       ${section("Programs", "hooks", noHooks || "Connect alerts, builds and bots to this room.",
         !noHooks && button("hooks", "Webhooks", "", showHooks, "settings-hooks-why"))}
-      ${listed && (manages || archived) && section("Archive", "archive",
+      ${listed && (curates || archived) && section("Archive", "archive",
         archived ? "This room is archived. Nobody can write in it." : "Close the room, and keep its messages.",
-        manages && button("archive", archived ? "Unarchive room" : "Archive room", "", toggleArchive))}
+        curates && button("archive", archived ? "Unarchive room" : "Archive room", "", toggleArchive))}
       ${explains && section("Delete this room", "remove", may.keep || "An administrator can restore it for seven days.",
         manages && button("remove", "Delete room", "", () => this.delete(), "settings-remove-why"))}
       ${!explains && html`<section><p class="help" id="settings-more">

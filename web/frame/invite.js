@@ -2,6 +2,7 @@
 
 import { closeButton } from "../dialogs/closing.js";
 import { mayAdminister } from "./settings-navigation.js";
+import { mayCreateInvite } from "../state/member-rights.js";
 import { localAdvice, LOOPBACK, NewInvite } from "../team/new-invite.js";
 import { copy } from "../ui/copy.js";
 import { html, render } from "../ui/render.js";
@@ -13,14 +14,14 @@ const ACCOUNTS = {
   required: "Everyone needs an account here. Ask an administrator for an invite link.",
 };
 
-// Returns the function that opens it. Administrators create an invite link instead.
+// Returns the function that opens it. Those who may create an invite link get that dialog instead.
 export function mountInvite(app) {
   const { store } = app;
   const newInvite = new NewInvite(app);
   const dialog = addDialog(store, "invite-dialog", "Invite people");
   const close = () => dialog.close();
   return (options) => {
-    if (store.account?.Role === "admin") return newInvite.show(options);
+    if (mayCreateInvite(store)) return newInvite.show(options);
     const { href, hostname } = new URL("./", document.baseURI);
     const makesAccounts = store.auth !== "open" && mayAdminister(store);
     const view = html`

@@ -1,6 +1,7 @@
 // The menu of a room, and the main menu at the foot of the sidebar.
 
 import { slots } from "../slots.js";
+import { mayInvite } from "../state/member-rights.js";
 import { isExternal } from "../ui/external.js";
 import { logOut } from "./log-out.js";
 import { pagesIn, PLACES } from "./settings-navigation.js";
@@ -109,6 +110,6 @@ export function showMainMenu(app, opener) {
     // Not last: on a phone that row lies over the opener, where a double tap would hit it.
     store.account && { label: "Log out", icon: "leave", run: () => attempt(app, logOut(app)) },
     "-",
-    !store.barred && !isExternal(store.account) && { label: "Invite people", icon: "plus", id: "to-invite", run: app.invite },
+    !store.barred && mayInvite(store) && { label: "Invite people", icon: "plus", id: "to-invite", run: app.invite },
   ]);
 }

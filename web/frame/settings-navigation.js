@@ -15,7 +15,7 @@ export const mayAdminister = ({ account, guestAdmin }) => (account ? account.Rol
 /** The pages of a place that this user can use. @param {Store} store @param {string} [place] */
 export function pagesIn(store, place) {
   if (!place || store.barred || (place === "team" && !mayAdminister(store))) return [];
-  return slots.pages.items.filter((page) => page.place === place && (store.account || !page.needsAccount));
+  return slots.pages.items.filter((page) => page.place === place && (store.account || !page.needsAccount) && (page.isListed?.() ?? true));
 }
 
 /** The navigation beside the page that is shown. Null unless that page is listed in one. @param {Store} store */

@@ -30,5 +30,6 @@ function mountPage(app, name, entry) {
     if (viewer !== before && viewer) page.enter();
     if (entry.place && (viewer || before)) draw();
   });
+  store.on("member-rights", () => viewer && draw());
   draw();
 }

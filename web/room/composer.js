@@ -18,13 +18,14 @@ import { isComposed } from "../ui/keys.js";
 import { html, render } from "../ui/render.js";
 import { mayPost, needsCheck, withNarrowMentions } from "../writing/before-sending.js";
 import { withClosedFence } from "../writing/code.js";
+import { asTyped, chosenDialect, dialectNamed, forEditing } from "../writing/dialect.js";
 import { Outsiders } from "../writing/outsiders.js";
 import { Toolbar } from "./toolbar.js";
 import { TEXT_MAX_BYTES, Writing } from "../writing/writing.js";
 import { Completion } from "./completion.js";
 import { quoted } from "./conversation.js";
 import { pickEmoji, toned } from "./emoji.js";
-import { pageCommandIn } from "./page-commands.js";
+import { outgoing, pageCommandIn } from "./page-commands.js";
 import { namedEmoji } from "./suggestions.js";
 
 const COUNT_FROM_BYTES = TEXT_MAX_BYTES * 0.8;
@@ -63,7 +64,7 @@ export class Composer {
   #draft = "";
   #reply = null; // { replyTo, thread }: what the draft answers
   #isShared = false; // a thread's reply also goes to the room
-  #edit = null; // { id, text, original, hasFiles }; the field shows it instead of the draft
+  #edit = null; // { id, text, original, hasFiles, dialect }; the field shows it instead of the draft
   #saving = null; // the edit that is on its way to the server
   #isCalling = false; // the draft may be a slash command, and is on its way
   #sent = ""; // the last text that was sent from here
@@ -88,6 +89,7 @@ export class Composer {
     });
     this.#writing = new Writing({
       field: () => this.#field,
+      dialect: () => this.#dialect,
       replace: (start, end, text) => this.#replace(start, end, text),
       draw: () => this.#draw(),
       showError: (text) => this.showError(text),
@@ -125,7 +127,7 @@ export class Composer {
 
   // Adds a paragraph below what is written.
   append(text) {
-    this.#field.value = [this.#field.value.trimEnd(), text].filter(Boolean).join("\n\n");
+    this.#field.value = [this.#field.value.trimEnd(), asTyped(text, this.#dialect)].filter(Boolean).join("\n\n");
     this.#onInput();
     this.focus();
     this.#field.scrollTop = this.#field.scrollHeight;
@@ -151,7 +153,7 @@ export class Composer {
     // It may have been sent while the question was open.
     if (!this.#store.outbox.has(entry.key)) return false;
     this.#edit = null;
-    this.#draft = [text, this.#draft].filter(Boolean).join("\n");
+    this.#draft = [asTyped(text), this.#draft].filter(Boolean).join("\n");
     this.tray.takeBack(entry);
     this.#setReply(replyTo ? { replyTo, thread, threadOnly } : this.#reply);
     return true;
@@ -184,7 +186,8 @@ export class Composer {
   async edit({ ID, Message, Files }) {
     if (this.editedID !== ID) {
       if (!(await this.#mayLeaveEdit())) return;
-      this.#edit = { id: ID, text: Message, original: Message, hasFiles: Boolean(Files?.length) };
+      const { text, dialect } = forEditing(Message);
+      this.#edit = { id: ID, text, original: text, hasFiles: Boolean(Files?.length), dialect };
     }
     this.#showText();
     this.focus();
@@ -273,7 +276,7 @@ export class Composer {
   // Another tab has shown this draft too, and sent it.
   #dropIfSent({ room, message, own }) {
     const isHere = room === this.#room && (this.#timeline.thread ? message.Thread === this.#timeline.thread : !message.ThreadOnly);
-    if (!own || !isHere || this.#edit || this.#draft !== message.Message || this.#draft === this.#sent) return;
+    if (!own || !isHere || this.#edit || outgoing(this.#draft) !== message.Message || message.Message === this.#sent) return;
     this.#draft = "";
     this.#showText();
   }
@@ -282,6 +285,14 @@ export class Composer {
 
   get #text() {
     return this.#edit?.text ?? this.#draft;
+  }
+
+  get #dialect() {
+    return this.#edit ? dialectNamed(this.#edit.dialect) : chosenDialect();
+  }
+
+  get #markdown() {
+    return this.#edit ? this.#dialect.toMarkdown(withClosedFence(this.#text)) : outgoing(this.#draft);
   }
 
   // Call after replacing the draft or the edit.
@@ -333,12 +344,12 @@ export class Composer {
       <div class="compose-box" ?hidden=${this.#refusal}>
         ${this.#reply && !this.#edit && this.#replyBar()}
         <p class="editing" id="${prefix}editing" role="status" ?hidden=${!this.#edit}>
-          ${icon("edit")}<span>Editing message</span>
+          ${icon("edit")}<span>Editing message${this.#dialect !== chosenDialect() && ` (bold is ${this.#dialect.bold}text${this.#dialect.bold} here)`}</span>
           <button id="${prefix}editing-no" type="button" aria-keyshortcuts="Escape" title="Esc"
             @click=${() => this.endEdit()}>Cancel</button>
         </p>
         ${!this.#edit && this.tray.view()}
-        ${this.#toolbar.view(this.#text)}
+        ${this.#toolbar.view(this.#text, () => this.#markdown)}
         <input class="guest-name" id="${prefix}user" name="user" maxlength=${NAME_MAX_BYTES} dir="auto"
           aria-label="Your name" placeholder="Your name" .value=${store.user} ?hidden=${!isGuest}
           @change=${({ target }) => store.setUser(cleanName(target.value))} />
@@ -492,16 +503,24 @@ export class Composer {
 
   #submit() {
     if (slots.sendChecks.first() || this.#writing.defers(() => this.#submit())) return;
-    const text = withNarrowMentions(withClosedFence(this.#text));
-    if (!this.#room || this.#refusal || byteLength(text) > TEXT_MAX_BYTES) return;
+    const text = this.#markdown;
+    if (!this.#room || this.#refusal || byteLength(this.#text) > TEXT_MAX_BYTES || this.#refuses(text)) return;
     const { thread, window, quotes } = this.#timeline;
     // With nothing to answer, it would be posted to the room.
     const isThreadGone = thread && !window.messages.length && quotes.get(thread) === null;
     if (isThreadGone) return this.showError("Not sent: this thread no longer exists.");
     if (this.#edit) this.#save();
     else if ((!text.trim() && this.tray.isEmpty) || !(this.#store.account || this.#acceptGuestName())) return;
-    else if (needsCheck(this.#timeline, text)) this.#call(text);
+    else if (needsCheck(this.#timeline, text) || this.#commands.mayBeCall(this.#draft)) this.#call(text);
     else this.#send(text);
+  }
+
+  #refuses(markdown) {
+    const excess = byteLength(markdown) - TEXT_MAX_BYTES;
+    if (excess > 0) this.showError(`With its formatting, this message is ${excess.toLocaleString()} bytes too long.`);
+    else if (!markdown && this.#text) this.showError(`Write something after ${this.#text.trim()}.`);
+    else return false;
+    return true;
   }
 
   // A text that turns out to be no command is posted, if the user agrees. The draft stays until then, so a failure loses nothing.
@@ -511,7 +530,8 @@ export class Composer {
     const [owner, place, draft] = [this.#owner, this.#place, this.#draft];
     const isHere = () => owner === this.#owner && place === this.#place && !this.#lifetime.signal.aborted;
     try {
-      const isCommand = this.#commands.mayBeCall(text) && (await this.#commands.run(this.#timeline, text));
+      const typed = withNarrowMentions(withClosedFence(draft));
+      const isCommand = this.#commands.mayBeCall(typed) && (await this.#commands.run(this.#timeline, typed));
       // A bot that has this command keeps it.
       const run = !isCommand && this.#store.account && pageCommandIn(text);
       if (run) return run(this.#draftRemover(owner, place, draft));
@@ -535,7 +555,8 @@ export class Composer {
   // The draft stays until the cluster has it.
   async #handOver(take) {
     const [app, { unsent }, owner, place] = [this.#app, this.#app.files, this.#owner, this.#place];
-    const text = withNarrowMentions(withClosedFence(this.#draft));
+    const text = outgoing(this.#draft);
+    if (this.#refuses(text)) return;
     if (pageCommandIn(text)) return this.#submit();
     const threadOnly = this.#timeline.thread ? !this.#isShared : this.#reply?.threadOnly;
     const post = { room: this.#room, text: text.trim() && text, replyTo: this.#replyMembers()?.replyTo, threadOnly, ...this.#partMembers() };
@@ -614,7 +635,7 @@ export class Composer {
     if (!text.trim() && !this.#edit.hasFiles) return this.showError(EMPTY_EDIT);
     this.#saving = this.#edit;
     this.showError("");
-    const why = await this.#session.edit(this.#room, id, withNarrowMentions(text));
+    const why = await this.#session.edit(this.#room, id, withNarrowMentions(this.#dialect.toMarkdown(text)));
     this.#saving = null;
     // Meanwhile the user may have typed on, or gone to another room.
     const isSaved = (edit) => !why && edit?.id === id && edit.text === text;

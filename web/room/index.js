@@ -3,6 +3,7 @@
 import { isExternal, isForeign } from "../ui/external.js";
 import { acceptDrops } from "../files/drop.js";
 import { titleOf } from "../frame/rooms.js";
+import { mayInvite } from "../state/member-rights.js";
 import { people } from "../state/people.js";
 import { postRefusal } from "../state/room-settings.js";
 import { teamName } from "../team/brand.js";
@@ -59,7 +60,8 @@ function welcome(app) {
     <p>No messages yet.${!postRefusal(app.store, room, false) && " Write the first one below."}</p>
     ${setupHint(app.store)}
     <div class="offers" ?hidden=${isExternal(app.store.account)}>
-      <button class="yes" type="button" @click=${() => (role ? app.showMembers() : mayAdd ? app.showJoined() : app.invite())}>
+      <button class="yes" type="button" ?hidden=${!role && !mayAdd && !mayInvite(app.store)}
+        @click=${() => (role ? app.showMembers() : mayAdd ? app.showJoined() : app.invite())}>
         ${icon("users")}<span>${role === "member" ? "Show members" : role || mayAdd ? "Add people" : "Invite people"}</span>
       </button>
       <button type="button" @click=${() => app.createRoom()}>${icon("plus")}<span>Create a room</span></button>

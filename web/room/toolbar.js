@@ -4,17 +4,17 @@ import { read, write } from "../state/storage.js";
 import { icon } from "../ui/icons.js";
 import { html, memo } from "../ui/render.js";
 import { mentionedIn } from "../writing/before-sending.js";
-import { withClosedFence } from "../writing/code.js";
+import { toggling } from "../writing/dialect.js";
 import { asCode, asLink, prefixed, toggled } from "../writing/edits.js";
 import { richText } from "./rich.js";
 
 const PREVIEW_MAX = 32 * 1024; // characters; more cannot be sent
 
-/** @type {[string, string, (field: import("../writing/edits.js").Field) => import("../writing/edits.js").Edit][]} */
+/** @type {[string, string, ReturnType<typeof toggling>][]} */
 const MARKS = [
-  ["bold", "Bold", (field) => toggled(field, "**")],
+  ["bold", "Bold", toggling("bold")],
   ["italic", "Italic", (field) => toggled(field, "_")],
-  ["struck", "Strikethrough", (field) => toggled(field, "~~")],
+  ["struck", "Strikethrough", toggling("struck")],
   ["code", "Code", asCode],
   ["link", "Link", asLink],
   ["list", "List", (field) => prefixed(field, "- ")],
@@ -49,8 +49,8 @@ export class Toolbar {
       aria-expanded=${this.#isShown} @mousedown=${keepFocus} @click=${toggle}>${icon("format")}</button>`;
   }
 
-  /** @param {string} text */
-  view(text) {
+  /** @param {string} text @param {() => string} markdown Returns what would be sent. */
+  view(text, markdown) {
     if (!this.#isShown) return null;
     const button = (/** @type {string} */ sign, /** @type {string} */ label, /** @type {() => void} */ run, /** @type {boolean | null} */ isOn = null) => html`
       <button class="icon-button" type="button" aria-label=${label} title=${label} aria-pressed=${isOn}
@@ -60,7 +60,7 @@ export class Toolbar {
       this.#draw();
     };
     return html`
-      ${this.#isPreviewing && text.trim() && text.length <= PREVIEW_MAX && this.#preview(text)}
+      ${this.#isPreviewing && text.trim() && text.length <= PREVIEW_MAX && this.#preview(markdown())}
       <div class="toolbar" role="group" aria-label="Formatting">
         ${MARKS.map(([sign, label, edit]) => button(sign, label, () => this.#writing.format(edit)))}
         ${button("eye", "Preview", preview, this.#isPreviewing)}
@@ -71,7 +71,7 @@ export class Toolbar {
   /** @param {string} text */
   #preview(text) {
     const { name: me, rooms } = this.#store;
-    const shown = () => richText(withClosedFence(text), /** @type {any} */ ({ me, mentioned: mentionedIn(text), rooms }));
+    const shown = () => richText(text, /** @type {any} */ ({ me, mentioned: mentionedIn(text), rooms }));
     return html`<div class="preview" role="region" aria-label="Preview" tabindex="0">${memo([text], shown)}</div>`;
   }
 }

@@ -1,8 +1,10 @@
-// For administrators: the team's own emoji.
+// The team's own emoji, for administrators, and for members who may add some.
 
 import { chooseFiles } from "../files/choose.js";
 import { mayAdminister } from "../frame/settings-navigation.js";
 import { emojiView } from "../room/team-emoji.js";
+import { coalesced } from "../state/coalesce.js";
+import { memberMay } from "../state/member-rights.js";
 import { teamLists } from "../state/team-lists.js";
 import { errorText } from "../text/words.js";
 import { iconButton, refusalView, searchField } from "../ui/controls.js";
@@ -18,21 +20,41 @@ export class EmojiPage {
   #app;
   #draw;
   #form;
+  #name;
+  /** @type {string[]} The emoji that the user may remove as a member. */
+  #own = [];
+  #revision = -1;
+  #loadOwn = coalesced(() => this.#readOwn());
   #query = "";
   /** @type {string[]} */
   #refused = [];
 
-  /** @param {import("../app.js").App} app @param {() => void} draw */
-  constructor(app, draw) {
+  /** @param {import("../app.js").App} app @param {() => void} draw @param {string} name The page's name. */
+  constructor(app, draw, name) {
+    this.#name = name;
     this.#app = app;
     this.#draw = draw;
     this.#form = new Form("emoji-list", draw);
-    app.store.on("people", () => app.store.shown === "emoji" && draw());
+    app.store.on("people", () => this.#revision !== teamLists.revision && this.#loadOwn());
+    app.store.on("member-rights", this.#loadOwn);
+  }
+
+  async #readOwn() {
+    const { store, chat } = this.#app;
+    if (store.shown !== this.#name) return;
+    this.#revision = teamLists.revision;
+    try {
+      this.#own = memberMay(store, "Emoji") ? (await chat.myRights()).OwnEmoji : [];
+    } catch (problem) {
+      this.#form.fail(problem);
+    }
+    this.#draw();
   }
 
   enter() {
-    [this.#query, this.#refused] = ["", []];
+    [this.#query, this.#refused, this.#own] = ["", [], []];
     this.#form.reset();
+    this.#loadOwn();
   }
 
   leave() {
@@ -73,8 +95,8 @@ export class EmojiPage {
 
   view() {
     const { store } = this.#app;
-    if (store.shown !== "emoji") return null;
-    if (!mayAdminister(store)) return refusalView("emoji", { code: store.account ? "admin_only" : "login_required" });
+    if (store.shown !== this.#name) return null;
+    if (!mayAdminister(store) && !memberMay(store, "Emoji")) return refusalView(this.#name, { code: store.account ? "admin_only" : "login_required" });
     const found = [...teamLists.emoji.keys()].filter((name) => name.includes(this.#query.trim().toLowerCase()));
     const search = (/** @type {string} */ text) => {
       this.#query = text;
@@ -82,7 +104,8 @@ export class EmojiPage {
     };
     const row = (/** @type {string} */ name) => html`<li>
       <span aria-hidden="true">${emojiView(`:${name}:`)}</span><div>:${name}:</div>
-      ${iconButton({ id: null, sign: "trash", label: `Remove ${name}`, run: () => this.#remove(name) })}</li>`;
+      ${(mayAdminister(store) || this.#own.includes(name)) &&
+        iconButton({ id: null, sign: "trash", label: `Remove ${name}`, run: () => this.#remove(name) })}</li>`;
     return html`
       <div class="section-head">
         <div>

@@ -1,6 +1,7 @@
 // The feature "settings": the pages of one's own and the team's settings that belong to no other feature.
 
 import { slots } from "../slots.js";
+import { memberMay } from "../state/member-rights.js";
 import { followTheme } from "./theme.js";
 
 /** @param {import("../app.js").App} app */
@@ -27,10 +28,12 @@ export function mountSettings(app) {
     name: "groups", title: "Groups", icon: "at", place: "team", needsAccount: true,
     load: async (draw) => new (await import("./groups-page.js")).GroupsPage(app, draw),
   }, 40);
-  slots.pages.add({
-    name: "emoji", title: "Emoji", icon: "smile", place: "team",
-    load: async (draw) => new (await import("./emoji-page.js")).EmojiPage(app, draw),
-  }, 60);
+  const emojiPage = (/** @type {string} */ name) => ({
+    name, title: "Emoji", icon: "smile",
+    load: async (/** @type {() => void} */ draw) => new (await import("./emoji-page.js")).EmojiPage(app, draw, name),
+  });
+  slots.pages.add({ ...emojiPage("emoji"), place: "team" }, 60);
+  slots.pages.add({ ...emojiPage("my-emoji"), place: "own", isListed: () => memberMay(app.store, "Emoji") }, 60);
   slots.pages.add({
     name: "retention", title: "Retention", icon: "archive", place: "team",
     load: async (draw) => new (await import("./retention-page.js")).RetentionPage(app, draw),

@@ -17,13 +17,14 @@ async function unlessRefused(asked) {
 }
 
 // Loads { facts, keep, refusal }. `keep` is the room's retention policy, or null with a `refusal`.
-// Whoever may read that policy may also change it and delete the room.
-export async function loadRoomAccess(chat, room) {
+// Whoever may read that policy may also change it and delete the room. `isOwn`: they may retitle and archive it as its creator.
+export async function loadRoomAccess(chat, room, creatorsMay = false) {
   const { answer: keep, refusal } = await unlessRefused(chat.retention({ room }));
   let facts = await roomFacts(chat, room);
   // Administrators see other people's private rooms only on request.
   if (!facts && keep) facts = (await unlessRefused(roomFacts(chat, room, { all: true }))).answer;
-  return { facts, keep, refusal };
+  const isOwn = creatorsMay && (await chat.myRights()).OwnRooms.includes(room);
+  return { facts, keep, refusal, ...(isOwn && { isOwn }) };
 }
 
 // { isPrivate, role, makePrivate, open, members, keep, needsLogin }. Each action has the reason why it is refused,

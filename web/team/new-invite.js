@@ -1,7 +1,8 @@
-// Lets an administrator create an invite link, and shows it once, with its QR code.
+// Creates an invite link, and shows it once, with its QR code if a phone can open it.
 
 import { Dialog } from "../dialogs/dialog.js";
 import { FormDialog } from "../dialogs/form-dialog.js";
+import { mayCreateInvite, memberMay } from "../state/member-rights.js";
 import { sortedNames } from "../text/names.js";
 import { checkbox, copyField } from "../ui/controls.js";
 import { momentText } from "../ui/element.js";
@@ -10,8 +11,10 @@ import { html, keyed } from "../ui/render.js";
 export const localAdvice = (hostname) =>
   `For others, start the server with --host 0.0.0.0, and replace ${hostname} with its name on the network.`;
 export const LOOPBACK = /^((.*\.)?localhost|127(\.\d+){3}|\[::1\])$/;
-const LIFETIMES = { "1h": "1 hour", "1d": "1 day", "7d": "7 days", "30d": "30 days", "365d": "1 year" };
-const USES = { 0: "No limit", 1: "1 person", 5: "5 people", 25: "25 people", 100: "100 people" };
+const MEMBER_LIFETIMES = { "1h": "1 hour", "1d": "1 day", "7d": "7 days", "30d": "30 days" };
+const LIFETIMES = { ...MEMBER_LIFETIMES, "365d": "1 year" };
+const MEMBER_USES = { 1: "1 person", 5: "5 people", 25: "25 people" };
+const USES = { 0: "No limit", ...MEMBER_USES, 100: "100 people" };
 const ADDRESS = {
   name: "address",
   label: "Address of this chat",
@@ -46,7 +49,7 @@ export class NewInvite {
       this.#request.dialog.close();
       dialogs.inviteExternal(app, created);
     });
-    const view = () => this.#resultView();
+    const view = () => this.#resultView(memberMay(store, "Invites"));
     this.#result = new Dialog({ name: "invite-link", view, closed: () => (this.#invite = null) });
     this.#request = new FormDialog({
       name: "new-invite",
@@ -60,11 +63,16 @@ export class NewInvite {
       done: (_, invite) => created(invite),
       failed: (problem) => notice(problem.message),
     });
-    store.on("account", () => {
-      if (store.account?.Role === "admin") return;
+    let creator = store.account;
+    const follow = () => {
+      const isSame = creator?.ID === store.account?.ID && creator?.Role === store.account?.Role;
+      creator = store.account;
+      if (isSame && mayCreateInvite(store)) return;
+      if (isSame && (this.#request.dialog.open || this.#result.open)) notice("An administrator has turned off invites by members.");
       this.#request.discard();
       this.#result.close();
-    });
+    };
+    for (const topic of ["account", "member-rights"]) store.on(topic, follow);
   }
 
   // atOnce: create a link with the defaults, without asking.
@@ -73,7 +81,7 @@ export class NewInvite {
     if (withDefaults) this.#request.submit({});
   }
 
-  #resultView() {
+  #resultView(isMember) {
     const { URL: url, QR, ExpiresAt, Uses, Role } = this.#invite;
     const { hostname } = new URL(url);
     return html`
@@ -87,9 +95,10 @@ export class NewInvite {
         <p class="status-line" ?hidden=${!LOOPBACK.test(hostname)}>
           This link works only on this computer. ${localAdvice(hostname)}
         </p>
-        ${qrCode(QR)}
+        ${!LOOPBACK.test(hostname) && qrCode(QR)}
         <div class="buttons trailing">
-          <a class="button" href="#//team" @click=${() => this.#result.close()}>Logo and invites</a>
+          <a class="button" href=${isMember ? "#//my-invites" : "#//team"}
+            @click=${() => this.#result.close()}>${isMember ? "Your invite links" : "Logo and invites"}</a>
         </div>
       </div>`;
   }
@@ -101,12 +110,13 @@ function fieldsView(form, store, inviteExternal) {
       ${Object.entries(options).map(([value, text]) =>
         html`<option value=${value} ?selected=${value === chosen}>${text}</option>`)}
     </select>`);
-  const rooms = [...store.rooms].filter(([, { role, direct }]) => role && !direct).map(([name]) => name);
+  const isMember = memberMay(store, "Invites");
+  const rooms = [...store.rooms].filter(([, { role, direct }]) => (isMember ? role === "owner" : role) && !direct).map(([name]) => name);
   return html`
     <p class="help">People open the link, choose a name and a password, and see all public rooms.</p>
-    <button id="to-invite-external" type="button" @click=${inviteExternal}>Invite an external person instead</button>
-    ${select("expires", "Valid for", LIFETIMES, "7d")}
-    ${select("uses", "Number of people", USES, "0")}
+    <button id="to-invite-external" type="button" ?hidden=${isMember} @click=${inviteExternal}>Invite an external person instead</button>
+    ${select("expires", "Valid for", isMember ? MEMBER_LIFETIMES : LIFETIMES, "7d")}
+    ${select("uses", "Number of people", isMember ? MEMBER_USES : USES, isMember ? "1" : "0")}
     ${LOOPBACK.test(ownAddress().hostname) && form.labelled(ADDRESS, ({ id, invalid, noteID }) => html`
       <input id=${id} name="address" type="url" required value=${ownAddress().href} aria-invalid=${invalid}
         aria-describedby=${noteID} />`)}

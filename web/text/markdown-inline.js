@@ -29,7 +29,7 @@ const SLASHED_PATH = /(?:(?<![^\s("':=~.])\/|(?<!\w)www\.)[\w./-]{0,200}[A-Za-z\
 // a._b_, .*a.*, /*a*/ and a/_b_/c, but not ...*sigh*, *a*/*b* or and/_or_
 const IN_NAME = /(?:(?<=\.)(?<!\.\.)[*_]|(?<=\/)(?<!\*\/)\*)(?=[A-Za-z\d])|(?<=[A-Za-z\d]\/)_(?=\w{1,60}\/)/u;
 export const APOSTROPHE = /(?<=[A-Za-z])`(?=(?:[stmd]|re|ve|ll) )/u; // it`s
-const TOKEN = new RegExp(
+export const TOKEN = new RegExp(
   either(
     // These have no named group, so they stay as typed.
     FACE,
@@ -65,7 +65,7 @@ export function trimURL(url) {
 }
 
 // Whether a run of marks between these two characters can open a span, and whether it can close one.
-function roles(mark, before = " ", after = " ") {
+export function roles(mark, before = " ", after = " ") {
   if (mark[0] === "~" ? mark.length !== 2 : mark.length > 3) return {};
   const isStrict = mark === "*" || mark[0] === "_"; // never inside a word
   const fits = (inside, outside) => {
@@ -139,8 +139,8 @@ function partOf({ escaped, silent, code, label, href, enclosed, bracketed, url }
 }
 
 // Whole characters, also those that take two units of a string.
-const characterBefore = (text, at) => [...text.slice(Math.max(0, at - 2), at)].at(-1);
-const characterAt = (text, at) => [...text.slice(at, at + 2)][0];
+export const characterBefore = (text, at) => [...text.slice(Math.max(0, at - 2), at)].at(-1);
+export const characterAt = (text, at) => [...text.slice(at, at + 2)][0];
 
 export function inline(text, inLink = false) {
   const parts = [];

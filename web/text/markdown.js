@@ -174,7 +174,7 @@ function parse(lines, depth) {
   return found;
 }
 
-const childrenOf = (node) => node.inline ?? node.blocks ?? node.items ?? node.rows ?? node.cells ?? [];
+export const childrenOf = (node) => node.inline ?? node.blocks ?? node.items ?? node.rows ?? node.cells ?? [];
 const countCode = (blocks) => CODE_EXTRA * blocks.filter(({ kind }) => kind === "code").length;
 const count = (nodes) => nodes.reduce((sum, node) => sum + (typeof node === "string" ? 0 : countNode(node)), 0);
 const countNode = (node) => 1 + count(childrenOf(node)) + (node.inline ? 0 : countCode(childrenOf(node)));

@@ -3,14 +3,17 @@
 import { Dialog } from "../dialogs/dialog.js";
 import { isMac } from "../ui/keys.js";
 import { html } from "../ui/render.js";
+import { MARKDOWN } from "./dialect.js";
 
 const [CTRL, ALT] = isMac() ? ["⌘", "⌥"] : ["Ctrl", "Alt"];
 
-/** @type {[unknown, string, string?][]} How it looks, what to type, and its shortcut. */
-const MARKS = [
-  [html`<strong>Bold</strong>`, "**text**", `${CTRL}+B`],
+let dialect = MARKDOWN;
+
+/** @type {() => [unknown, string, string?][]} How it looks, what to type, and its shortcut. */
+const marks = () => [
+  [html`<strong>Bold</strong>`, `${dialect.bold}text${dialect.bold}`, `${CTRL}+B`],
   [html`<em>Italic</em>`, "_text_", `${CTRL}+I`],
-  [html`<s>Struck</s>`, "~~text~~"],
+  [html`<s>Struck</s>`, `${dialect.struck}text${dialect.struck}`],
   ["Code", "`text`", `${CTRL}+E`],
   ["Block of code", "```python"],
   ["Link", "[text](https://…)"],
@@ -43,7 +46,7 @@ const view = () => html`
   <div class="writing-help" tabindex="0" role="group" aria-label="Marks and keys">
     <section>
       <h3>Marks</h3>
-      <dl>${MARKS.map(([looks, typed, keys = ""]) => html`<dt>${looks}</dt><dd>${keysView(keys)}<code>${typed}</code></dd>`)}</dl>
+      <dl>${marks().map(([looks, typed, keys = ""]) => html`<dt>${looks}</dt><dd>${keysView(keys)}<code>${typed}</code></dd>`)}</dl>
       <p class="note">Pasted text keeps its links and lists. Paste an address over words to link them.</p>
     </section>
     <section class="keys">
@@ -55,6 +58,8 @@ const view = () => html`
 /** @type {Dialog} */
 const dialog = new Dialog({ name: "help", aboutID: "", view });
 
-export function showHelp() {
+/** @param {import("../slot-items.js").Dialect} typed The marks to list. */
+export function showHelp(typed) {
+  dialect = typed;
   if (!dialog.open) dialog.show();
 }

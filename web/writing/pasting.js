@@ -55,9 +55,10 @@ async function withEmoji(value, edit) {
  * stays, and `escape` is the edit for those who did not mean it so.
  * @param {string} value The draft after the paste.
  * @param {{ start: number, end: number, html: string, language?: string, isPlain?: boolean }} paste
+ * @param {(markdown: string) => string} typed Writes Markdown in the marks that the user types.
  * @returns {Promise<{ edit?: Edit, escape?: Edit }>}
  */
-export async function pasteEdits(value, { start, end, html, language, isPlain }) {
+export async function pasteEdits(value, { start, end, html, language, isPlain }, typed = (markdown) => markdown) {
   const [plain, isFirst] = [value.slice(start, end), beginsLine(value, start)];
   const ifUseful = (/** @type {Edit | null} */ edit) =>
     edit && edited(value, edit) !== value && byteLength(edited(value, edit)) <= MARKDOWN_MAX ? edit : undefined;
@@ -65,7 +66,7 @@ export async function pasteEdits(value, { start, end, html, language, isPlain })
   const code = codeAt(edited(value, { start, end, text: "x" }), start);
   if (code) return isPlain ? {} : { edit: ifUseful(refenced(value, start, end, code)) };
   const rich = isPlain ? null : pastedMarkdown({ html, plain, language }, isFirst);
-  const converted = { start, end, text: rich?.text ?? plain };
+  const converted = { start, end, text: rich ? typed(rich.text) : plain };
   const edit = isPlain ? undefined : ifUseful(await withEmoji(value, rich?.isBlock ? asBlock(value, converted) : converted));
-  return edit ? { edit } : { escape: ifUseful({ start, end, text: literal(plain, isFirst) }) };
+  return edit ? { edit } : { escape: ifUseful({ start, end, text: typed(literal(plain, isFirst)) }) };
 }

@@ -7,17 +7,20 @@ import { iconButton } from "../ui/controls.js";
 import { isMac, letterOf } from "../ui/keys.js";
 import { html } from "../ui/render.js";
 import { codeAt, codeIn } from "./code.js";
+import { asTyped, toggling } from "./dialect.js";
 import { asCode, continued, edited, isURL, linked, toggled } from "./edits.js";
 import { emojiEdit, emojiNames, mayHaveCodes } from "./emoji-codes.js";
 import { FieldHistory, stateOf } from "./history.js";
 import { missedMention } from "./mention-hint.js";
 
 /** @typedef {import("./edits.js").Edit} Edit */
+/** @typedef {import("../slot-items.js").Dialect} Dialect */
 /** @typedef {{ before: import("./history.js").State, html: string, language?: string, isPlain: boolean }} Paste */
 /**
  * @typedef {object} Host The composer.
  * @property {() => HTMLTextAreaElement} field
  * @property {(start: number, end: number, text: string) => void} replace
+ * @property {() => Dialect} dialect The marks in which the field's text is written.
  * @property {() => void} draw
  * @property {(text: string) => void} showError
  * @property {(file: File, rest: string) => void} sendFile
@@ -27,9 +30,9 @@ import { missedMention } from "./mention-hint.js";
 export const TEXT_MAX_BYTES = 32 * 1024;
 const CONVERT_WITHIN_MS = 10_000; // sending waits for a paste's conversion
 
-/** @type {Map<string, (field: HTMLTextAreaElement) => Edit>} */
+/** @type {Map<string, (field: HTMLTextAreaElement, dialect: Dialect) => Edit>} */
 const SHORTCUTS = new Map([
-  ["b", (field) => toggled(field, "**")],
+  ["b", toggling("bold")],
   ["i", (field) => toggled(field, "_")],
   ["e", asCode],
 ]);
@@ -77,13 +80,13 @@ export class Writing {
 
   async showHelp() {
     const help = await import("./help.js").catch(() => null);
-    if (help) help.showHelp();
+    if (help) help.showHelp(this.#host.dialect());
     else this.#host.showError("The help could not be loaded. Reload the page to try again.");
   }
 
-  /** @param {(field: HTMLTextAreaElement) => Edit} edit */
+  /** @param {(field: HTMLTextAreaElement, dialect: Dialect) => Edit} edit */
   format(edit) {
-    this.#apply(edit(this.#host.field()));
+    this.#apply(edit(this.#host.field(), this.#host.dialect()));
   }
 
   /** Returns whether the key was a shortcut. @param {KeyboardEvent} event */
@@ -152,7 +155,8 @@ export class Writing {
     const { value, selectionEnd: end } = field;
     this.#pasted = { value, start, end };
     if (isURL(value.slice(start, end).trim()) || byteLength(value) > TEXT_MAX_BYTES) return true;
-    const edits = converter().then((module) => module?.pasteEdits(value, { start, end, html, language, isPlain }));
+    const typed = (/** @type {string} */ markdown) => asTyped(markdown, this.#host.dialect());
+    const edits = converter().then((module) => module?.pasteEdits(value, { start, end, html, language, isPlain }, typed));
     /** @type {Awaited<typeof edits>} */
     const found = await Promise.race([edits, new Promise((resolve) => setTimeout(resolve, CONVERT_WITHIN_MS))]);
     // Meanwhile the user may have changed the text, or gone to another room. What is typed after it does no harm.

@@ -25,6 +25,7 @@ from raftchat.chat.accounts.renewals import Renewals
 from raftchat.chat.accounts.reset_links import ResetLinks
 from raftchat.chat.accounts.sign_on import SignOn
 from raftchat.chat.accounts.status_ends import StatusEnds
+from raftchat.chat.accounts.writing import Writing
 from raftchat.chat.attention.done_marks import DoneMarks
 from raftchat.chat.attention.preferences import Preferences
 from raftchat.chat.attention.push import Push
@@ -70,6 +71,7 @@ from raftchat.chat.schedule.schedule import Schedule
 from raftchat.chat.team.calls import Calls
 from raftchat.chat.team.emoji import TeamEmoji
 from raftchat.chat.team.groups import Groups
+from raftchat.chat.team.member_rights import MemberRights
 from raftchat.chat.team.team import Team
 from raftchat.chat.vacuum import Vacuum
 from raftchat.table.layers import Run
@@ -136,6 +138,8 @@ class ChatState:
     audit: Audit
     sections: Sections
     link_previews: LinkPreviews
+    member_rights: MemberRights
+    writing: Writing
 
     def __init__(self) -> None:
         self.applied_index = 0

@@ -32,6 +32,7 @@ COMMANDS = {
     "member": "raftchat.cli.member",
     "post": "raftchat.cli.post",
     "previews": "raftchat.cli.previews",
+    "rights": "raftchat.cli.rights",
     "restore": "raftchat.cli.restore",
     "room": "raftchat.cli.room",
     "search": "raftchat.cli.search",
@@ -48,7 +49,7 @@ COMMANDS = {
 }
 """Subcommand → its module, which defines the command under its own name."""
 COMMAND_GROUPS = {
-    "Chat": ("post", "tail", "search", "room", "emoji", "previews"),
+    "Chat": ("post", "tail", "search", "room", "emoji", "previews", "rights"),
     "People and programs": ("invite", "user", "factor", "token", "hook", "bot"),
     "Nodes": ("serve", "status", "member", "service", "certificate", "key", "version"),
     "Data": ("backup", "restore", "verify", "trust", "import", "export"),

@@ -24,6 +24,7 @@ Examples:
   raft-chat invite revoke 4711
 
 All commands need an administrator's token from `raft-chat token login`: RAFTCHAT_TOKEN_FILE names its file.
+If the team lets members invite, a member's token works for their own invites.
 
 Exit codes: 0 done, 1 refused, or no node answered, 2 wrong usage.
 """
@@ -71,12 +72,13 @@ def create(
             api.send(url, f"/invites/{int(made['ID'])}", "DELETE")
             raise api.RequestFailed("this node is too old for external people")
     output.echo(str(made["URL"]))
-    if qr:
+    is_local = is_loopback(urlsplit(str(made["URL"])).hostname or "")
+    if qr and not is_local:
         segno.make_qr(made["URL"]).terminal(sys.stderr, compact=True)
     output.echo(f"Invite {made['ID']} lasts until {made['ExpiresAt']}. Its link is shown only once.", err=True)
-    if is_loopback(urlsplit(str(made["URL"])).hostname or ""):
+    if is_local:
         advice = "For others, start the node with --host 0.0.0.0, and give its address on the network as --address."
-        output.echo(f"The link works only on this computer. {advice}", err=True)
+        output.echo(f"The link works only on this computer{', so it has no QR code' * qr}. {advice}", err=True)
 
 
 @invite.command("list", epilog=example("raft-chat invite list"))

@@ -26,6 +26,7 @@ from raftchat.client.factors import FactorRule, Factors, Passkey, TotpSecret
 from raftchat.client.hooks import Delivery, Hook, HookPolicy
 from raftchat.client.inbox import InboxItem, MyThread
 from raftchat.client.link_previews import FetchedPreview, LinkPreviewSettings
+from raftchat.client.member_rights import MemberRights, OwnRights
 from raftchat.client.people import Grant, SoleRoom, UserHook
 from raftchat.client.push import Device, PushAnswer, PushService, PushSettings
 from raftchat.client.schedule import Repeat, RoomReminder, Scheduled
@@ -104,10 +105,12 @@ __all__ = [
     "LinkPreviewSettings",
     "LoopClock",
     "MarkRefused",
+    "MemberRights",
     "Message",
     "MyRoom",
     "MyThread",
     "NewToken",
+    "OwnRights",
     "Page",
     "Passkey",
     "PeopleChanged",

@@ -16,6 +16,7 @@ from raftchat.client.hooks import HookCalls, Hooks
 from raftchat.client.inbox import InboxCalls
 from raftchat.client.interactions import InteractionCalls
 from raftchat.client.link_previews import LinkPreviewCalls
+from raftchat.client.member_rights import MemberRightsCalls
 from raftchat.client.messages import MessageCalls
 from raftchat.client.people import PeopleCalls
 from raftchat.client.push import PushCalls
@@ -35,6 +36,7 @@ class Client(
     ScheduleCalls,
     HabitCalls,
     LinkPreviewCalls,
+    MemberRightsCalls,
     FactorCalls,
     PushCalls,
     FileCalls,

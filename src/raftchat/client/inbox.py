@@ -132,3 +132,11 @@ class InboxCalls(Connection):
         if paused_until is not None:
             body["PausedUntil"] = time_text(paused_until) if paused_until else None
         return Settings.from_json((await self._request("PUT", "/me/settings", json=body)).json())
+
+    async def writing_marks(self) -> str:
+        """Return which marks you type in the web client: `markdown` or `slack`."""
+        return str((await self._get("/me/writing"))["Marks"])
+
+    async def set_writing_marks(self, marks: Literal["markdown", "slack"]) -> None:
+        """Choose which marks you type in the web client. This client's texts are Markdown with either choice."""
+        await self._request("PUT", "/me/writing", json={"Marks": marks})

@@ -36,6 +36,7 @@ from raftchat.import_export.formats import require_format
 from raftchat.import_export.history import WITHOUT_ROOM, History
 from raftchat.import_export.jsonl import JsonlReader
 from raftchat.import_export.mattermost import MattermostReader
+from raftchat.import_export.member_rights import add_member_rights
 from raftchat.import_export.model import BadExport, Counts, GoneMessage, Loss, Message, Person, Reader, Room, Team
 from raftchat.import_export.new_log import NewLog
 from raftchat.import_export.passwords import FirstPasswords, private_opener
@@ -252,6 +253,7 @@ def _write_log(
         with step("Merging messages by time") as on_progress:
             history.add_all(_messages(staging, on_progress), staging.items(GoneMessage), may_overlap=not is_single)
         Extras(new, staging, roster, history, lose).add_all()
+        add_member_rights(new, staging, roster, lose, is_single=is_single)
         roster.finish(retention=is_single, closed=plan.closed)
     identity.store(str(work), identity.bootstrap(1, plan.urls, new.digest.hexdigest()))
     return losses

@@ -89,6 +89,7 @@ class JsonlReader:
             person.until_ms = max(1, _ms(line["Until"])) if line.get("Until") else 0
             person.factors = dict(line["Factors"]) if line.get("Factors") else None
             person.sections = line.get("Sections")
+            person.types_slack_marks = line.get("Marks") == "slack"
             person.password_hash = text(line.get("PasswordHash"))
             person.avatar = _file(line["Avatar"]) if line.get("Avatar") else None
             person.profile = profile_of(**dict(zip(Profile._fields, map(line.get, MEMBERS), strict=True)))
@@ -127,9 +128,11 @@ def _head(line: dict[str, Any]) -> Iterator[Item]:
     team.barred_sign_ons = convert(line.get("BarredSignOns", []), list[Digest])
     team.push = line.get("Push")
     team.link_previews = line.get("LinkPreviews")
+    team.member_rights = line.get("MemberRights")
     yield team
     yield from (Group(name, [*map(text, users)]) for name, users in (line.get("Groups") or {}).items())
-    yield from (Emoji(name, _file(picture)) for name, picture in (line.get("Emoji") or {}).items())
+    for name, picture in (line.get("Emoji") or {}).items():
+        yield Emoji(name, _file(picture), text(picture.get("AddedBy")))
     yield from (replace(_described_room(each), is_reserved=True) for each in line.get("ReservedNames") or ())
     yield from losses_in(line.get("LeftOut") or {})
 
@@ -184,6 +187,7 @@ def _described_room(line: dict[str, Any]) -> Room:
     # A whole export gives each member `Joined`. A file that somebody wrote may just not care who owns a room.
     room.has_all_owners = any("Joined" in one or "Owner" in one for one in line.get("Members") or ())
     room.retention_by_owner = bool(line.get("RetentionByOwner"))
+    room.creator, room.archived_by_creator = text(line.get("Creator")), line.get("ArchivedByCreator") is True
     return _with_settings(room, line)
 
 

@@ -45,6 +45,8 @@ class Team:
     """As `SignOn.barred`."""
     link_previews: Any = None
     """As the field `LinkPreviews` of an export. It is not checked yet."""
+    member_rights: Any = None
+    """The switches for members, as the field `MemberRights` of an export has them. They are not checked yet."""
     push: Any = None
     """The settings of pushes, as the field `Push` of an export has them. They are not checked yet."""
 
@@ -77,6 +79,7 @@ class Person:
     status_until_ms: int = 0
     sections: Any = None
     """As raft-chat's export has them. They may be malformed."""
+    types_slack_marks: bool = False
     is_cluster: bool = False
     """The bot that sends notices and reminders."""
     external: bool = False
@@ -110,6 +113,9 @@ class Room:
     """As `Policy.by_owner`. None: the export does not say."""
     is_reserved: bool = False
     """There is no such room, but its name is still private or has settings."""
+    creator: str = ""
+    """The name of the person who created a public room, if the export has it."""
+    archived_by_creator: bool = False
 
 
 @dataclass(slots=True)
@@ -185,6 +191,8 @@ class Emoji:
     name: str
     picture: dict[str, Any] | None
     """Like one of `Message.files`."""
+    added_by: str = ""
+    """The name of the member who added it. Empty for an administrator's emoji."""
 
 
 @dataclass(slots=True)

@@ -22,6 +22,7 @@ from raftchat.chat.accounts import account_commands, externals, profiles, reset_
 from raftchat.chat.accounts.account_commands import DIGEST_SIZE_BYTES, LOCAL_ADMIN, By, Role
 from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.accounts.names import check_account_name, guards
+from raftchat.chat.accounts.writing import SetWriting
 from raftchat.chat.addresses import URL_SIZE_MAX
 from raftchat.chat.attention import quiet
 from raftchat.chat.attention.preferences import SetPreferences
@@ -126,6 +127,8 @@ class Roster:
                     self._lose(f"second factor: {why}", account.name)
                 if person.sign_on:
                     self._add_sign_on(account, *person.sign_on)
+                if person.types_slack_marks:
+                    self._log.append(SetWriting(account.id, "slack").command())
                 if person.preferences and account.id not in self._state.preferences.by_account:
                     self._add_preferences(account, person)
                 if person.quiet_hours:

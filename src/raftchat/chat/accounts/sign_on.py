@@ -93,7 +93,7 @@ class LogIn(Arriving, tag="login"):
     tells_admins: bool = False
     """Whether to tell the administrators of the new account, which may be an external person's second one."""
     invite: Omittable[Digest] = None
-    """The digest of a member invite's code. One use of the invite lets in a person who seems to be external."""
+    """The digest of an administrator's invite for members. One use of it lets in a person who seems to be external."""
 
 
 class Continue(Arriving, tag="continue"):
@@ -294,7 +294,7 @@ class SignOn(Part):
         invites, digest = state.team.invites, given.invite
         if digest is None:
             refusal = "sign_on_external" if self.is_barred(given.person) else None
-        elif digest not in invites or invites[digest].external:
+        elif digest not in invites or invites[digest].external or invites[digest].by_member:
             refusal = "sign_on_external"
         else:
             refusal = invites[digest].refusal(state.accounts, entry.time_ms)

@@ -17,6 +17,7 @@ import orjson
 
 from raftchat.chat import invisible
 from raftchat.chat.accounts.accounts import Account
+from raftchat.chat.audit.record import Values
 from raftchat.chat.entries import Entry
 from raftchat.chat.errors import Refused
 from raftchat.chat.events import (
@@ -96,6 +97,24 @@ class Settings(NamedTuple):
 
 
 DEFAULT = Settings()
+
+
+def audited_change(old: Settings, new: Settings, *, is_private: bool) -> tuple[str, Values]:
+    """Return a change's action and values for the audit log, which must not tell a private room's title."""
+    acts = {
+        "Title": "set title",
+        "Archived": "archive room" if new.archived else "unarchive room",
+        "Announcements": "announcements on" if new.announcements else "announcements off",
+    }
+    changed = {name: value for name, value in new.to_json().items() if value != old.to_json()[name]}
+    values = {name: value for name, value in changed.items() if not (is_private and name == "Title")}
+    return ", ".join(acts[name] for name in changed), values
+
+
+class ArchiveOverruled(NamedTuple):
+    """An event: an administrator or owner has unarchived a room, or has archived one that was archived already."""
+
+    key: bytes
 
 
 class SettingsChanged(NamedTuple):
@@ -178,10 +197,12 @@ class RoomSettings(Part):
             return "room_not_found"
         if key in state.directs.people:
             return "room_direct"
-        self._set(key, self.get(key).changed_by(given), entry.index)
+        if given.archived is not None and self.is_archived(key):
+            state.tell(ArchiveOverruled(key))
+        self.put(key, self.get(key).changed_by(given), entry.index)
         return None
 
-    def _set(self, key: bytes, settings: Settings, index: int) -> None:
+    def put(self, key: bytes, settings: Settings, index: int) -> None:
         """Settings that return to the default stay stored, because a resumed stream has to tell of that."""
         if settings != self.get(key):
             self._store(key, settings, index)

@@ -32,8 +32,8 @@ LEVEL = 4
 EMOJI_MAX = 10_000
 NAME_PATTERN = "[a-z0-9][a-z0-9_+-]{0,59}"
 
-_Name = Annotated[str, msgspec.Meta(pattern=rf"\A{NAME_PATTERN}\Z")]
-_Picture = tuple[Digest, Natural]
+EmojiName = Annotated[str, msgspec.Meta(pattern=rf"\A{NAME_PATTERN}\Z")]
+EmojiPicture = tuple[Digest, Natural]
 
 
 def is_name(text: str) -> bool:
@@ -49,13 +49,19 @@ class SetEmoji(Requested):
     """Without a picture, it removes the emoji."""
 
     kind = KIND_EMOJI
-    name: _Name
-    picture: Omittable[_Picture] = None
+    name: EmojiName
+    picture: Omittable[EmojiPicture] = None
     """Digest and size."""
 
 
 class EmojiChanged(NamedTuple):
     """An event."""
+
+
+class EmojiOverruled(NamedTuple):
+    """An event: an administrator has set or removed this emoji, so it is no member's any more."""
+
+    name: str
 
 
 class TeamEmoji(Part):
@@ -76,10 +82,11 @@ class TeamEmoji(Part):
             return "token_invalid"
         if given.picture and given.name not in self.by_name and len(self.by_name) >= EMOJI_MAX:
             return "too_many_emoji"
-        self._set(state, given.name, given.picture)
+        self.put(state, given.name, given.picture)
+        state.tell(EmojiOverruled(given.name))
         return None
 
-    def _set(self, state: ChatState, name: str, picture: tuple[str, int] | None) -> None:
+    def put(self, state: ChatState, name: str, picture: tuple[str, int] | None) -> None:
         if (old := self.by_name.pop(name, None)) is not None:
             state.files.release_picture(old[0])
         if picture is not None:
@@ -98,5 +105,5 @@ class TeamEmoji(Part):
         return sorted(self.by_name.items())
 
     def load(self, value: Any, state: ChatState) -> None:
-        for name, picture in msgspec.convert(value, list[tuple[_Name, _Picture]]):
-            self._set(state, name, picture)
+        for name, picture in msgspec.convert(value, list[tuple[EmojiName, EmojiPicture]]):
+            self.put(state, name, picture)

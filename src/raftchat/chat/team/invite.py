@@ -2,14 +2,32 @@
 
 from __future__ import annotations
 
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from raftchat.chat.accounts.accounts import Accounts
+from raftchat.chat.rooms.access_commands import RoomRole
+from raftchat.chat.team.member_rights import is_full_member
+
+if TYPE_CHECKING:
+    from raftchat.chat.state import ChatState
 
 INVITES_MAX, OLD_INVITES_MAX = 20_000, 1_000
 """Valid at a time."""
 INVITES_KEPT = 1_000
 """Among so many, expired and used-up invites stay, so that their links can say what happened."""
+MEMBER_INVITES_MAX = 10
+"""The most valid invites that one member can have."""
+MEMBER_USES_MAX = 25
+"""The most accounts that a member's invite can create."""
+MEMBER_DAYS_MAX = 30
+"""The most days for which a member's invite can be valid."""
+MEMBER_LIFETIME_MS = MEMBER_DAYS_MAX * 86_400_000
+
+
+def member_may_add_to(state: ChatState, account: int, room: str) -> bool:
+    """Whether a member may bring people into this room: it is public, or they own it."""
+    key = room.encode()
+    return key not in state.access.rooms or state.access.role(key, account) is RoomRole.OWNER
 
 
 class Invite(NamedTuple):
@@ -28,10 +46,24 @@ class Invite(NamedTuple):
     """It creates external accounts."""
     until_ms: int = 0
     """Their `Account.until_ms`. The invite expires by then."""
+    by_member: bool = False
+    """Whether its creator made it by the team's switch for members, and not as an administrator."""
+
+    def stored(self) -> tuple[object, ...]:
+        """Return its fields for a snapshot. Unused newer fields are left out, to keep the bytes of older nodes."""
+        return self if self.by_member else self[:-1] if self.external else self[:-3]
+
+    def is_void(self, accounts: Accounts) -> bool:
+        """Whether its creator has lost the role with which they made it."""
+        return not (is_full_member(accounts.by_id.get(self.by)) if self.by_member else accounts.may_administer(self.by))
+
+    def open_rooms(self, state: ChatState) -> list[str]:
+        """Return its rooms, without those that the member who made it may no longer add people to."""
+        return [room for room in self.rooms if not self.by_member or member_may_add_to(state, self.by, room)]
 
     def refusal(self, accounts: Accounts, time_ms: float) -> str | None:
         """Why it creates no account at that log time. A former administrator's links must not let them back in."""
-        if not accounts.may_administer(self.by):
+        if self.is_void(accounts):
             return "invite_invalid"
         if 0 < self.uses <= self.used:
             return "invite_used_up"

@@ -14,6 +14,7 @@ from msgspec import convert
 from raftchat.chat.accounts.account_commands import Register, Role
 from raftchat.chat.accounts.accounts import (
     Account,
+    AccountDisabled,
     AccountReset,
     AdminLost,
     Granted,
@@ -50,7 +51,16 @@ from raftchat.chat.team.commands import (
     SetUp,
     TeamAct,
 )
-from raftchat.chat.team.invite import INVITES_KEPT, INVITES_MAX, OLD_INVITES_MAX, Invite
+from raftchat.chat.team.invite import (
+    INVITES_KEPT,
+    INVITES_MAX,
+    MEMBER_INVITES_MAX,
+    MEMBER_LIFETIME_MS,
+    MEMBER_USES_MAX,
+    OLD_INVITES_MAX,
+    Invite,
+)
+from raftchat.chat.team.member_rights import SwitchesSet
 
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
@@ -65,7 +75,7 @@ class TeamChanged(NamedTuple):
 
 class Team(Part):
     member = "Team"
-    unaffected_by = (AccountDeleted, ReadersChanged, MessageDeleted, MessagesRemoved)
+    unaffected_by = (ReadersChanged, MessageDeleted, MessagesRemoved)
 
     def __init__(self, journal: Journal) -> None:
         super().__init__(journal)
@@ -86,7 +96,7 @@ class Team(Part):
         given = TeamAct.parse(entry)
         if state.accounts.session_ended(given.session, entry.time_ms):
             return "token_invalid"
-        if isinstance(given, ByAdmin) and not state.accounts.may_administer(given.by):
+        if isinstance(given, ByAdmin) and not (state.accounts.may_administer(given.by) or _member_may(state, given)):
             return "forbidden"
         if isinstance(given, SetClosed | SetProfile | SetUp) and not given.closed and self._has_externals(state, entry):
             return "externals_exist"
@@ -117,7 +127,30 @@ class Team(Part):
     @on(AdminLost)
     def _forget_former_admins(self, state: ChatState, lost: AdminLost) -> None:
         """Their invites must not come back with their role."""
-        self.invites = {digest: each for digest, each in self.invites.items() if state.accounts.may_administer(each.by)}
+        self.invites = {digest: each for digest, each in self.invites.items() if not each.is_void(state.accounts)}
+
+    @on(SwitchesSet)
+    def _follow_switch(self, state: ChatState, event: SwitchesSet) -> None:
+        self._revoke_unallowed(state)
+
+    @on(AccountDisabled)
+    def _forget_disabled(self, state: ChatState, event: AccountDisabled) -> None:
+        self._revoke_unallowed(state)
+
+    @on(AccountDeleted)
+    def _forget_deleted(self, state: ChatState, event: AccountDeleted) -> None:
+        self._revoke_unallowed(state)
+
+    @on(RoleSet)
+    def _forget_external(self, state: ChatState, event: RoleSet) -> None:
+        if state.accounts.by_id[event.account].is_external:
+            self._revoke_unallowed(state)
+
+    def _revoke_unallowed(self, state: ChatState) -> None:
+        """Remove the invites of members who may no longer invite, so that they do not come back with the right."""
+        for digest, each in list(self.invites.items()):
+            if each.by_member and not state.member_rights.allows(state, each.by, "invites"):
+                del self.invites[digest]
 
     @on(AccountReset)
     def _forget_reset(self, state: ChatState, reset: AccountReset) -> None:
@@ -135,8 +168,7 @@ class Team(Part):
         return {
             "Name": self.name,
             "Setup": self.setup_code,
-            # Other invites keep the bytes that older nodes write.
-            "Invites": [(digest, *(each if each.external else each[:-2])) for digest, each in self.invites.items()],
+            "Invites": [(digest, *each.stored()) for digest, each in self.invites.items()],
             # An open team must give the same bytes as on nodes of feature level 2.
             **({"Closed": True} if self.closed else {}),
         }
@@ -147,9 +179,31 @@ class Team(Part):
         self.invites = {convert(digest, str): convert(members, Invite) for digest, *members in value["Invites"]}
 
 
-def _audit(state: ChatState, entry: Entry, by: int, address: str, what: str, of: object, values: Values) -> None:
+def _member_may(state: ChatState, given: ByAdmin) -> bool:
+    """Whether the team's switch lets a member do this: create an invite within the bounds, or revoke their own."""
+    if not state.member_rights.allows(state, given.by, "invites"):
+        return False
+    if isinstance(given, CreateInvite):
+        return not given.external and 0 < given.uses <= MEMBER_USES_MAX and given.lifetime_ms <= MEMBER_LIFETIME_MS
+    invites = state.team.invites.values()
+    return isinstance(given, RevokeInvite) and all(each.by == given.by for each in invites if each.id == given.invite)
+
+
+def _audit(
+    state: ChatState,
+    entry: Entry,
+    by: int,
+    address: str,
+    what: str,
+    of: object,
+    values: Values,
+    *,
+    by_member: bool = False,
+) -> None:
+    """Add a record. With `by_member`, it counts against the member's daily allowance of records."""
     name = state.accounts.by_id[by].name if by in state.accounts.by_id else ""
-    state.audit.append(AuditRecord(entry.index, entry.time_ms, name, address, what, str(of), values))
+    record = AuditRecord(entry.index, entry.time_ms, name, address, what, str(of), values, actor=by if by_member else 0)
+    state.audit.append(record, is_of_admin=not by_member)
 
 
 # One handler per act. Each returns None, or a refusal code without having changed anything.
@@ -190,13 +244,20 @@ def _invite(state: ChatState, entry: Entry, given: CreateInvite) -> str | None:
     if given.external and not state.team.closed:
         return "team_not_closed"
     most = state.team.limit(INVITES_MAX, old=OLD_INVITES_MAX)
+    if by_member := not state.accounts.may_administer(given.by):
+        own = (each for each in invites.values() if each.by == given.by)
+        if sum(not each.refusal(state.accounts, now_ms) for each in own) >= MEMBER_INVITES_MAX:
+            return "too_many_own_invites"
+        most //= 2  # Members must leave space for the invites of administrators.
     if len(invites) >= min(most, INVITES_KEPT):
         ended = next((digest for digest, each in invites.items() if each.refusal(state.accounts, now_ms)), None)
         if ended is not None:
             del invites[ended]
         elif len(invites) >= most:
             return "too_many_invites"
-    invite = Invite(entry.index, given.by, now_ms, now_ms + given.lifetime_ms, given.uses, 0, given.rooms)
+    invite = Invite(
+        entry.index, given.by, now_ms, now_ms + given.lifetime_ms, given.uses, 0, given.rooms, by_member=by_member
+    )
     if given.external:
         expires_ms = min(invite.expires_ms, given.until_ms or invite.expires_ms)
         invite = invite._replace(expires_ms=expires_ms, external=True, until_ms=given.until_ms)
@@ -212,6 +273,7 @@ def _invite(state: ChatState, entry: Entry, given: CreateInvite) -> str | None:
         f"{entry.index} for {private}" if private else entry.index,
         {"Rooms": list_value(given.rooms), "Uses": given.uses or None, "ExpiresAt": time_value(invite.expires_ms)}
         | _role_values(invite),
+        by_member=by_member,
     )
     return None
 
@@ -229,7 +291,8 @@ def _revoke(state: ChatState, entry: Entry, given: RevokeInvite) -> str | None:
     if digest is None:
         return "invite_not_found"
     del invites[digest]
-    _audit(state, entry, given.by, given.address, "revoke invite", given.invite, {})
+    by_member = not state.accounts.may_administer(given.by)
+    _audit(state, entry, given.by, given.address, "revoke invite", given.invite, {}, by_member=by_member)
     return None
 
 
@@ -253,7 +316,7 @@ def _accept(state: ChatState, entry: Entry, given: AcceptInvite) -> str | None:
 
 
 def _join_rooms(state: ChatState, entry: Entry, invite: Invite, account: Account) -> None:
-    for room in invite.rooms:
+    for room in invite.open_rooms(state):
         key = room.encode()
         private = state.access.rooms.get(key)
         is_public = (private is None and state.is_listed(key)) or state.trash.is_changeable_public(state, key)

@@ -11,6 +11,7 @@ from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, LOOPBACK, By, r
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.audit.record import LEVEL, Values
 from raftchat.chat.rooms.access_commands import RoomRole, note
+from raftchat.chat.team import member_rights
 from raftchat.server.access.caller import Caller, Place
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.rights import login_required, refuse_api_token
@@ -82,6 +83,20 @@ async def settled_administrator(services: Services, caller: Caller, query: Query
     `administrator` and `wait_current` do."""
     await services.wait_readable(query.local(), query.min_index())
     return administrator(services, caller)
+
+
+def administrator_or_member(services: Services, caller: Caller, right: member_rights.Right) -> tuple[By, bool]:
+    """Require an administrator, or a member to whom the team gives this right. Raises Problem as `administrator` does.
+
+    Returns who acts, and whether they act as a member. Catch up first: the switch may just have been turned on.
+    """
+    try:
+        return administrator(services, caller), False
+    except Problem:
+        state, session = services.replica.state, caller.session
+        if session and session.rooms is None and state.member_rights.allows(state, session.account.id, right):
+            return caller.acting_as(session.account.id), True
+        raise
 
 
 def require_password_login(by: By, caller: Caller) -> None:

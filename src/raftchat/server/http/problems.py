@@ -243,7 +243,7 @@ KINDS = {
         "- an account: `password_…` with `missing`, `wrong_type`, `too_short` or `too_long`; `newpassword_…`;\n"
         "- a profile and settings: `profile_character`, `profile_too_long`, `email_invalid`, `time_zone_unknown`,"
         " `quiet_invalid`, `quiet_days_invalid`, `paused_until_invalid`, `too_many_keywords`, `keyword_invalid`,"
-        " `sound_invalid`;\n"
+        " `sound_invalid`, `marks_invalid`;\n"
         "- a role: `until_invalid`;\n"
         "- a token: `label_…` with `too_long`, `control_character` or `invisible_character`; `rooms_…`,"
         " `expires_in_invalid`;\n"

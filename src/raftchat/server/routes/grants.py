@@ -74,8 +74,8 @@ async def _get_grants(services: Services, request: Request) -> Response:
     answers=api.COMMITTED,
     errors=(400, 401, 403, 404, 409, 503, 507),
     description=(
-        "An API token may not do this. Members revoke their own tokens, hooks and sign-on. Administrators revoke any"
-        " grant, also after its maker was deleted. A bot loses its tokens, and an account is disabled."
+        "An API token may not do this. Members revoke their own tokens, hooks, invites and sign-on. Administrators"
+        " revoke any grant, also after its maker was deleted. A bot loses its tokens, and an account is disabled."
     ),
     parameters=[api.path("id", {"type": "string"}, "The grant's ID.")],
 )
@@ -109,8 +109,8 @@ async def _revocation(services: Services, caller: Caller, by: By | None, kind: s
                     raise Problem("passwords_off", "Sign-on is your only way in. Ask an administrator for a link.")
                 await services.require_level(MAKERS_LEVEL)
             return unlink(id, by or caller.acting_as(id))
-        case GrantKind.INVITE if by and any(invite.id == id for invite in state.team.invites.values()):
-            return team.revoke(id, by)
+        case GrantKind.INVITE if invite := next((each for each in state.team.invites.values() if each.id == id), None):
+            return team.revoke(id, by or caller.acting_as(invite.by))
         case GrantKind.RESET_LINK if by and any(link.account == id for link in state.reset_links.links.values()):
             await services.require_level(MAKERS_LEVEL)
             return RevokeLink(id, *by).command()

@@ -11,10 +11,10 @@ from starlette.responses import Response
 
 from raftchat.chat.accounts.accounts import Account, Session
 from raftchat.chat.accounts.externals import AddToRoom, RemoveFromRoom
-from raftchat.chat.audit.record import Values
 from raftchat.chat.rooms.my_rooms import ADDING_LEVEL
-from raftchat.chat.rooms.settings import LEVEL, TITLE_MAX_CHARACTERS, ChangeSettings, Settings, checked_title
+from raftchat.chat.rooms.settings import LEVEL, TITLE_MAX_CHARACTERS, ChangeSettings, audited_change, checked_title
 from raftchat.chat.rooms.trash import CHANGES_LEVEL
+from raftchat.chat.team.member_rights import ChangeOwnRoom
 from raftchat.server.access.administration import administrator, room_manager
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import caller_of, require_current
@@ -22,7 +22,7 @@ from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.access.rights import refuse_external, require_room, require_unarchived
 from raftchat.server.actions.reach import find_room, reach_room
 from raftchat.server.actions.rooms import add_colleague, remove_bot
-from raftchat.server.actions.writing import admit
+from raftchat.server.actions.writing import Writer, admit
 from raftchat.server.http import api
 from raftchat.server.http.body import read_shape
 from raftchat.server.http.problems import Problem
@@ -88,6 +88,7 @@ async def _get_settings(services: Services, request: Request) -> Response:
         "For administrators, and for the owners of a private room. Fields that are left out keep their values. From"
         " the answer on, no node takes a post that the settings forbid. A direct room has no settings (403"
         " `room_direct`). They end with their room, or when a private room becomes public."
+        " A member may set `Title` and `Archived` of the `OwnRooms` in `GET /me/rights`."
     ),
     body=api.json_body(RoomSettingsChange),
 )
@@ -101,6 +102,8 @@ async def _put_settings(services: Services, request: Request) -> Response:
     state = services.replica.state
     if key in state.directs.people and services.visibility.sees(writer.session, key):
         raise Problem("room_direct")
+    if await _change_as_creator(services, writer, key, change):
+        return json_response(services, RoomSettings(*state.room_settings.get(key)))
     manager = await room_manager(services, writer, key)
     require_current(services, writer.session)  # If nothing changes, no entry checks the token again.
     if not state.is_listed(key) or state.access.is_vacant(key):
@@ -108,9 +111,11 @@ async def _put_settings(services: Services, request: Request) -> Response:
     if key in state.directs.people:
         raise Problem("room_direct")
     old = state.room_settings.get(key)
-    if acts := _acts(old, new := old.changed_by(change)):
-        values = _values(old, new, is_private=key in state.access.rooms)
-        await manager.audit(services, ", ".join(acts), key.decode(), values)
+    if change.archived and (creator := state.member_rights.creators.get(key)) and creator.has_archived:
+        old = old._replace(archived=False)  # Archiving it again is a change: its creator can no longer undo it.
+    what, values = audited_change(old, old.changed_by(change), is_private=key in state.access.rooms)
+    if what:
+        await manager.audit(services, what, key.decode(), values)
         await commit_account_change(services, writer.session, change.command(key))
     title, *flags = state.room_settings.get(key)
     # Administrators also manage rooms that they may not read.
@@ -119,21 +124,16 @@ async def _put_settings(services: Services, request: Request) -> Response:
     return json_response(services, RoomSettings(title, *flags))
 
 
-def _acts(old: Settings, new: Settings) -> list[str]:
-    """For the audit log."""
-    names = (
-        "set title",
-        "archive room" if new.archived else "unarchive room",
-        "announcements on" if new.announcements else "announcements off",
-    )
-    return [name for name, before, after in zip(names, old, new, strict=True) if before != after]
-
-
-def _values(old: Settings, new: Settings, *, is_private: bool) -> Values:
-    """The settings that change, for the audit log. Administrators must not learn a private room's title from it."""
-    values: Values = {"Title": new.title, "Archived": new.archived, "Announcements": new.announcements}
-    changed = [name for name, before, after in zip(values, old, new, strict=True) if before != after]
-    return {name: values[name] for name in changed if not (is_private and name == "Title")}
+async def _change_as_creator(services: Services, writer: Writer, key: bytes, change: ChangeSettings) -> bool:
+    """Commit the change if a member may make it as the room's creator, and return whether they may."""
+    state, session = services.replica.state, writer.session
+    if session is None or session.account.is_admin or session.rooms is not None or change.announcements:
+        return False
+    if not state.member_rights.may_change_room(state, session.account.id, key):
+        return False
+    own_change = ChangeOwnRoom(*writer.acting_as(session.account.id), change.title, change.archived)
+    await commit_account_change(services, session, own_change.command(key))
+    return True
 
 
 @api.Route(

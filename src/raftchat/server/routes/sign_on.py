@@ -74,7 +74,8 @@ class NewSignOn(Shape):
     ] = Purpose.LOGIN
     code: Annotated[str, Rule("For `link`: the end of a reset link.")] = ""
     invite: Annotated[
-        str, Rule("For `login`: the end of an invite link for members. One of its uses overrules `sign_on_external`.")
+        str,
+        Rule("For `login`: the end of an administrator's invite for members. One use overrules `sign_on_external`."),
     ] = ""
     factor_code: FactorCode = None
     passkey: OptionalPasskey = None

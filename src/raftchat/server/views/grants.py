@@ -52,6 +52,7 @@ class Grant(Shape):
 def grants_of(state: ChatState, account: Account, now_ms: float, *, only_own: bool = False) -> list[Grant]:
     """Newest first, and accounts last. `only_own`: without what only an administrator may revoke."""
     grants = [*_sign_on(state, account, now_ms, only_own), *_own(state, account, now_ms)]
+    grants += _invites(state, account, now_ms, only_own)
     if not only_own:
         grants += (*_links(state, account, now_ms), *_for_others(state, account, now_ms), *_passkeys(state, account))
     return sorted(grants, key=lambda grant: (grant.kind is not GrantKind.ACCOUNT, grant.created_at or ""), reverse=True)
@@ -110,17 +111,29 @@ def _own(state: ChatState, account: Account, now_ms: float) -> Iterator[Grant]:
         yield _grant(GrantKind.HOOK, hook.id, text + " (suspended)" * account.disabled, hook.created_ms, _LEAVING)
 
 
+def _ends_of_admin_links(state: ChatState) -> Sequence[AccountChange]:
+    """Return the changes of an administrator's account that end their invites and reset links."""
+    return tuple(AccountChange) if state.level >= MAKERS_LEVEL else (AccountChange.DEMOTE, *_LEAVING)
+
+
+def _invites(state: ChatState, account: Account, now_ms: float, only_own: bool) -> Iterator[Grant]:
+    for invite in state.team.invites.values():
+        if (
+            invite.by == account.id
+            and (invite.by_member or not only_own)
+            and not invite.refusal(state.accounts, now_ms)
+        ):
+            text = f"Invite to {', '.join(invite.open_rooms(state)) or 'the team'}"
+            stopped_by = (AccountChange.RESET, *_LEAVING) if invite.by_member else _ends_of_admin_links(state)
+            yield _grant(GrantKind.INVITE, invite.id, text, invite.created_ms, stopped_by)
+
+
 def _links(state: ChatState, account: Account, now_ms: float) -> Iterator[Grant]:
     accounts = state.accounts
-    stopped_by = tuple(AccountChange) if state.level >= MAKERS_LEVEL else (AccountChange.DEMOTE, *_LEAVING)
-    for invite in state.team.invites.values():
-        if invite.by == account.id and not invite.refusal(accounts, now_ms):
-            text = f"Invite to {', '.join(invite.rooms) or 'the team'}"
-            yield _grant(GrantKind.INVITE, invite.id, text, invite.created_ms, stopped_by)
     for digest, link in state.reset_links.links.items():
         if link.by == account.id and not state.reset_links.refusal(accounts, digest, now_ms):
             text = f"Reset link for {accounts.by_id[link.account].name}"
-            yield _grant(GrantKind.RESET_LINK, link.account, text, None, stopped_by)
+            yield _grant(GrantKind.RESET_LINK, link.account, text, None, _ends_of_admin_links(state))
 
 
 def _for_others(state: ChatState, account: Account, now_ms: float) -> Iterator[Grant]:

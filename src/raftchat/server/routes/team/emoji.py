@@ -8,10 +8,13 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.team.emoji import EMOJI_MAX, LEVEL, NAME_PATTERN, SetEmoji, is_name
-from raftchat.server.access.administration import cluster_manager
+from raftchat.chat.team.member_rights import OWN_EMOJI_MAX, SetOwnEmoji
+from raftchat.server.access.administration import administrator_or_member, cluster_manager
+from raftchat.server.access.caller import Caller
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import caller_of
 from raftchat.server.access.respond import json_response, no_content
+from raftchat.server.actions.writing import admit
 from raftchat.server.feeds.team_lists import EmojiFeed
 from raftchat.server.files.shapes import HASH, RAW_BODY
 from raftchat.server.http import api
@@ -28,7 +31,10 @@ declare(
     "emoji_name_invalid",
     Kind(422, False, "An emoji's name has 1 to 60 of a-z, 0-9, _, + and -, and begins with a letter or digit."),
 )
+declare("emoji_not_yours", Kind(403, False, "Somebody else added this emoji. Only administrators can change it."))
+declare("too_many_own_emoji", Kind(409, False, f"You have added {OWN_EMOJI_MAX} emoji: remove one first."))
 
+_WHO = f"{api.ADMINISTRATORS} With `Emoji` of `/team/member-rights`, also for members and their own emoji."
 _NAME = api.path("name", {"type": "string", "pattern": f"^{NAME_PATTERN}$"}, "Without colons.")
 
 
@@ -57,18 +63,22 @@ async def _get_emoji(services: Services, request: Request) -> Response:
     "Add an emoji, or replace its picture",
     answers=api.answer(Emoji, "Committed"),
     errors=(400, 401, 403, 408, 409, 413, 415, 422, 429, 503, 507),
-    description=lambda config: f"{api.ADMINISTRATORS} {formats(config)} A standard name gets 409 `name_taken`.",
+    description=lambda config: f"{_WHO} {formats(config)} A standard name gets 409 `name_taken`.",
     parameters=[_NAME],
     body=RAW_BODY,
 )
 async def _put_emoji(services: Services, request: Request) -> Response:
     await settle_read(services, request)
-    manager, name = cluster_manager(services, caller_of(request.scope)), _name_of(request)
+    by, is_member = administrator_or_member(services, caller := caller_of(request.scope), "emoji")
+    manager, name = None if is_member else cluster_manager(services, caller), _name_of(request)
     if (standard := emoji_of(name)) is not None:
         raise Problem("name_taken", f":{name}: is the standard emoji {standard}. Choose another name.")
     await services.require_level(LEVEL)
+    if is_member:
+        _admit_member(services, caller, by.account, name)
     async with stored_picture(services, request, manager, ("set emoji", name)) as picture:
-        await commit_account_change(services, manager.session, SetEmoji(name, picture).command())
+        change = SetOwnEmoji(*by, name, picture) if is_member else SetEmoji(name, picture)
+        await commit_account_change(services, caller.session, change.command())
     return json_response(services, Emoji(name, picture[0]))
 
 
@@ -77,17 +87,30 @@ async def _put_emoji(services: Services, request: Request) -> Response:
     "deleteEmoji",
     "Remove an emoji",
     answers=api.COMMITTED,
-    errors=(400, 401, 403, 409, 422, 503, 507),
-    description=f"{api.ADMINISTRATORS} Texts and reactions then show its name. 204 also if there is no such emoji.",
+    errors=(400, 401, 403, 409, 422, 429, 503, 507),
+    description=f"{_WHO} Texts and reactions then show its name. 204 also if there is no such emoji.",
     parameters=[_NAME],
 )
 async def _delete_emoji(services: Services, request: Request) -> Response:
     await settle_read(services, request)
-    manager, name = cluster_manager(services, caller_of(request.scope)), _name_of(request)
+    by, is_member = administrator_or_member(services, caller := caller_of(request.scope), "emoji")
+    manager, name = None if is_member else cluster_manager(services, caller), _name_of(request)
     if name in services.replica.state.emoji.by_name:
-        await manager.audit(services, "remove emoji", name)
-        await commit_account_change(services, manager.session, SetEmoji(name).command())
+        if manager is None:
+            _admit_member(services, caller, by.account, name)
+        else:
+            await manager.audit(services, "remove emoji", name)
+        change = SetOwnEmoji(*by, name) if is_member else SetEmoji(name)
+        await commit_account_change(services, caller.session, change.command())
     return no_content(services)
+
+
+def _admit_member(services: Services, caller: Caller, account: int, name: str) -> None:
+    """Apply the rate of posts to a member, and refuse early what the log would refuse, before a picture is stored."""
+    admit(services, caller)
+    state = services.replica.state
+    if refusal := state.member_rights.emoji_refusal(state, account, name):
+        raise Problem(refusal)
 
 
 def _name_of(request: Request) -> str:

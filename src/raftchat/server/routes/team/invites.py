@@ -1,4 +1,4 @@
-"""`/invites`: administrators create, list and revoke invite links. A link is shown once. `links.py` accepts it."""
+"""`/invites`: create, list and revoke invite links. A link is shown once. `links.py` accepts it."""
 
 from __future__ import annotations
 
@@ -10,20 +10,28 @@ from msgspec import UNSET, Meta, UnsetType, field
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.accounts.account_commands import Role
+from raftchat.chat.accounts.account_commands import By, Role
 from raftchat.chat.accounts.accounts import ACCOUNTS_MAX
 from raftchat.chat.errors import Refused
 from raftchat.chat.team import commands
-from raftchat.chat.team.invite import INVITES_MAX, Invite
+from raftchat.chat.team.invite import (
+    INVITES_MAX,
+    MEMBER_INVITES_MAX,
+    MEMBER_LIFETIME_MS,
+    MEMBER_USES_MAX,
+    Invite,
+    member_may_add_to,
+)
 from raftchat.config import Config
-from raftchat.server.access.administration import administrator, require_password_login
+from raftchat.server.access.administration import administrator_or_member, require_password_login
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import caller_of, session_of
 from raftchat.server.access.respond import json_response, no_content
+from raftchat.server.actions.writing import admit
 from raftchat.server.http import api
 from raftchat.server.http.body import read_object
 from raftchat.server.http.host_and_tls import request_origin
-from raftchat.server.http.problems import Problem
+from raftchat.server.http.problems import Kind, Problem, declare
 from raftchat.server.http.qr import QrRows, qr_rows
 from raftchat.server.http.query import whole_number
 from raftchat.server.http.shape import Rule, Shape, parse
@@ -35,12 +43,20 @@ from raftchat.server.routes.team.links import inviter
 from raftchat.server.services.link.pending import rfc3339
 from raftchat.server.services.services import Services
 from raftchat.server.views.accounts import EndOfAccess, end_of_access
+from raftchat.units import format_duration
 
 _LIFETIME_DAYS = 7
 _ADDRESS_MAX = 300
 _ADDRESS = rf"^https?://[!$-.0-;=@-~][!$-;=@-~]{{0,{_ADDRESS_MAX}}}$"
 """Visible ASCII, without a query or a fragment."""
 _STATES = {None: "valid", "invite_expired": "expired", "invite_used_up": "used up", "invite_invalid": "void"}
+_WHO = f"{api.ADMINISTRATORS} With `Invites` of `/team/member-rights`, also for members and their own invites."
+_MEMBER_BOUNDS = (
+    f"A member's invite is for at most {MEMBER_USES_MAX} people, lasts at most"
+    f" {format_duration(MEMBER_LIFETIME_MS)}, and is not for external people."
+)
+
+declare("too_many_own_invites", Kind(409, False, f"You have {MEMBER_INVITES_MAX} valid invites: revoke one first."))
 
 
 def _checked_address(address: str, config: Config) -> str:
@@ -99,7 +115,7 @@ class InviteShape(Shape, kw_only=True):
             expires_at=rfc3339(invite.expires_ms).decode(),
             uses=invite.uses or None,
             used=invite.used,
-            rooms=invite.rooms,
+            rooms=invite.open_rooms(services.replica.state),
             state=_STATES[invite.refusal(services.replica.state.accounts, services.replica.log_time_ms)],
             role="external" if invite.external else UNSET,
             until=end_of_access(invite.until_ms),
@@ -118,7 +134,7 @@ class NewInvite(InviteShape, kw_only=True):
     "The invites, newest first, without their links",
     answers=api.answer(api.array(InviteShape)) | {"307": {"description": "To the room `invites`"}},
     errors=(400, 401, 403, 503),
-    description=api.ADMINISTRATORS,
+    description=_WHO,
     parameters=[api.flag("list", "`true`: the list, even if a room is called `invites`."), *api.CONSISTENCY],
 )
 async def _get_invites(services: Services, request: Request) -> Response:
@@ -127,8 +143,7 @@ async def _get_invites(services: Services, request: Request) -> Response:
     await services.wait_readable(query.local(), query.min_index())
     if not wants_list and services.visibility.sees(session_of(request.scope), b"invites"):
         return redirect_to_room(services, request, b"invites")
-    administrator(services, caller_of(request.scope))
-    invites = services.replica.state.team.invites.values()
+    invites = _invites_for(services, *administrator_or_member(services, caller_of(request.scope), "invites"))
     return json_response(services, [InviteShape.of(services, invite) for invite in reversed(invites)])
 
 
@@ -137,30 +152,33 @@ async def _get_invites(services: Services, request: Request) -> Response:
     "createInvite",
     "Create an invite link",
     answers=api.answer(NewInvite, status=201),
-    errors=(400, 401, 403, 404, 409, 413, 415, 422, 503, 507),
+    errors=(400, 401, 403, 404, 409, 413, 415, 422, 429, 503, 507),
     description=(
-        f"{api.ADMINISTRATORS} An API token may not do this. The link is shown only once. It begins with `Address`."
+        f"{_WHO} An API token may not do this. The link is shown only once. It begins with `Address`."
         " Without that field, it begins with the request's `Host`, or with the first of `--public-urls` if that"
         f" option lists only other hosts. A restore revokes it. At most {INVITES_MAX:,} are valid at a time (409"
-        " `too_many_invites`)."
+        f" `too_many_invites`). {_MEMBER_BOUNDS} Without `Uses`, it gets that many. Its private rooms must be ones that"
+        " the member owns."
     ),
     parameters=[api.flag("qr", "`true`: also the link's QR code.")],
     body=api.json_body(InviteWish),
 )
 async def _create_invite(services: Services, request: Request) -> Response:
     config = services.config
-    by = administrator(services, caller_of(request.scope))
+    by, is_member = await _inviter(services, request)
     require_password_login(by, caller_of(request.scope))
     wants_qr = query_of(services, request).flag("qr", strict=True)
     wish = parse(InviteWish, {"Address": own_address(request, config)} | await read_object(request, config), config)
+    if is_member:
+        admit(services, caller_of(request.scope))
+        _require_member_bounds(services, by, wish)
     await _require_joinable(services, wish.rooms or [], must_exist=wish.role == "external")
     until_ms = await checked_end_ms(services, session_of(request.scope), Role(wish.role), wish.until)
     code = commands.new_code(services.random_bytes)
     url = f"{wish.address}/#//invite/{code}"
     lifetime_ms, is_external = wish.lifetime_ms or _LIFETIME_DAYS * 86_400_000, wish.role == "external"
-    command = commands.invite(
-        code, lifetime_ms, wish.uses or 0, wish.rooms or [], by, external=is_external, until_ms=until_ms
-    )
+    uses = wish.uses or (MEMBER_USES_MAX if is_member else 0)
+    command = commands.invite(code, lifetime_ms, uses, wish.rooms or [], by, external=is_external, until_ms=until_ms)
     await commit_account_change(services, session_of(request.scope), command)
     invite = services.replica.state.team.invites.get(commands.code_digest(code))
     if invite is None:
@@ -175,16 +193,40 @@ async def _create_invite(services: Services, request: Request) -> Response:
     "Revoke an invite",
     answers=api.COMMITTED,
     errors=(400, 401, 403, 404, 503, 507),
-    description=api.ADMINISTRATORS,
+    description=_WHO,
     parameters=[api.path("id", api.INDEX | api.ID, "The invite's ID.")],
 )
 async def _revoke_invite(services: Services, request: Request) -> Response:
-    by, wanted = administrator(services, caller_of(request.scope)), whole_number(request.path_params["id"])
+    by, is_member = await _inviter(services, request)
+    wanted = whole_number(request.path_params["id"])
     await services.wait_current()
-    if wanted is None or all(invite.id != wanted for invite in services.replica.state.team.invites.values()):
+    if wanted is None or all(invite.id != wanted for invite in _invites_for(services, by, is_member)):
         raise Problem("invite_not_found")
     await commit_account_change(services, session_of(request.scope), commands.revoke(wanted, by))
     return no_content(services)
+
+
+async def _inviter(services: Services, request: Request) -> tuple[By, bool]:
+    """Return who sent the request, and whether they act as a member. Raises Problem unless they may invite."""
+    caller = caller_of(request.scope)
+    if caller.session is not None and not caller.session.account.is_admin:
+        await services.wait_current()
+    return administrator_or_member(services, caller, "invites")
+
+
+def _invites_for(services: Services, by: By, is_member: bool) -> list[Invite]:
+    """Return the invites that somebody may see and revoke, oldest first."""
+    return [each for each in services.replica.state.team.invites.values() if not is_member or each.by == by.account]
+
+
+def _require_member_bounds(services: Services, by: By, wish: InviteWish) -> None:
+    """Refuse what only an administrator's invite may do. A hidden room gets the same answer as a missing one."""
+    if wish.role != "member" or (wish.uses or 0) > MEMBER_USES_MAX or (wish.lifetime_ms or 0) > MEMBER_LIFETIME_MS:
+        raise Problem("admin_only", _MEMBER_BOUNDS)
+    state = services.replica.state
+    for room in wish.rooms or ():
+        if not (state.is_listed(room.encode()) and member_may_add_to(state, by.account, room)):
+            raise Problem("room_not_found", f"There is no room {room!r} that you can add people to.")
 
 
 async def _require_joinable(services: Services, rooms: list[str], *, must_exist: bool) -> None:

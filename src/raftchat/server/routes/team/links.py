@@ -117,7 +117,8 @@ async def _check_link(services: Services, request: Request) -> Response:
         may_close = services.replica.state.level >= CLOSED_LEVEL
         return json_response(services, LinkFacts("", [], may_close))
     by, until = inviter(services, invite), end_of_access(invite.until_ms)
-    return json_response(services, LinkFacts(by, invite.rooms, external=invite.external or UNSET, until=until))
+    rooms = invite.open_rooms(services.replica.state)
+    return json_response(services, LinkFacts(by, rooms, external=invite.external or UNSET, until=until))
 
 
 async def register_by_link(services: Services, scope: Scope, body: dict[str, Any], name: str, password: str) -> int:

@@ -1,0 +1,25 @@
+// The feature "members": the team's switches for what members may do, and a member's own invite links.
+
+import { slots } from "../slots.js";
+import { memberMay } from "../state/member-rights.js";
+
+/** @param {import("../app.js").App} app */
+export function mountMembers(app) {
+  const { store, chat } = app;
+  let switches = { Rooms: false, Invites: false, Emoji: false };
+  chat.onFrame("rights", "MemberRights", ({ MemberRights }) => {
+    if (JSON.stringify(switches) === JSON.stringify(MemberRights)) return;
+    switches = MemberRights;
+    store.changed("member-rights");
+    store.changed("rows"); // An empty room offers to invite people.
+  });
+  slots.memberRights.add((right) => switches[right]);
+  slots.pages.add({
+    name: "permissions", title: "Permissions", icon: "check", place: "team",
+    load: async (draw) => new (await import("./page.js")).PermissionsPage(app, draw),
+  }, 25);
+  slots.pages.add({
+    name: "my-invites", title: "Invite links", icon: "link", place: "own", isListed: () => memberMay(store, "Invites"),
+    load: async (draw) => new (await import("./invites-page.js")).OwnInvitesPage(app, draw),
+  }, 70);
+}
