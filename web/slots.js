@@ -72,8 +72,10 @@ export const slots = {
   messageActions: new Slot(),
   /** @type {Slot<(message: Message) => Message | null>} A newer version to show. The same object means no change. */
   liveMessages: new Slot(),
-  /** @type {Slot<(message: Partial<Message>, tabIndex: number) => View>} In place of a message's text. */
+  /** @type {Slot<(message: Partial<Message>, tabIndex: number, actions?: import("./room/actions.js").MessageActions) => View>} In place of a message's text. */
   messageBodies: new Slot(),
+  /** @type {Slot<(message: Message, emoji: string) => unknown>} Whether the message's body shows this reaction, which then gets no chip. */
+  shownReactions: new Slot(),
   /** @type {Slot<(placed: import("./slot-items.js").Placed) => Node | null>} Controls that keep their state between draws. */
   messageControls: new Slot(),
   /** @type {Slot<(message: Partial<Message>, tabIndex: number) => View>} Below a message's text. Drawn again only when the message changes. */

@@ -29,6 +29,7 @@ SIGNS = {
     "links": "#links-page",
     "marks": "#writing-page",
     "members": "#permissions-page",
+    "polls": "#to-poll",
     "push": "#pause",
     "reader": "#reader",
     "search": "#search-page",

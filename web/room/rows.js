@@ -36,7 +36,7 @@ const spokenText = ({ Message, Files = [] }) =>
 const hookIcon = ({ Icon }) => html`<span class="avatar hook" data-initials=${Icon} aria-hidden="true"></span>`;
 
 // A grouped row shows only its time, in the margin. Screen readers still get the name.
-export function messageContent(message, time, grouped, { me, rooms }, quote = null, tabIndex = 0, linked = [], layout = null) {
+export function messageContent(message, time, grouped, { me, rooms, actions }, quote = null, tabIndex = 0, linked = [], layout = null) {
   const { Message, Mentions, Hook, EditedAt } = message;
   const quoted = linked.map(({ href }) => href);
   const [byProgram, parts] = [isByProgram(message), slots.messageParts.all(message, tabIndex)];
@@ -54,7 +54,7 @@ export function messageContent(message, time, grouped, { me, rooms }, quote = nu
       ${guestTag(message, grouped ? "hidden" : undefined)}${time}
     </p>
     ${quote}
-    <div class="body">${slots.messageBodies.first(message, tabIndex) ?? (!(layout && message.Fallback) && memo(inputs, text))}${layout}${parts.some(Boolean) && parts}</div>
+    <div class="body">${slots.messageBodies.first(message, tabIndex, actions) ?? (!(layout && message.Fallback) && memo(inputs, text))}${layout}${parts.some(Boolean) && parts}</div>
     ${linked.map((each) => linkedView(each, tabIndex))}
     ${filesView(message.Files, tabIndex)}`;
 }
@@ -81,6 +81,7 @@ function messageRow({ key, message: stored, grouped, quotes }, context) {
   const layout = slots.messageControls.first({ timeline, key, message, tabIndex });
   return memo([message, layout, room, me, people.revision, teamLists.revision, parent, actions.mayReact, ...quoteInputs(linked), ...looks], () => {
     const posted = new Date(PostedAt);
+    const chips = Reactions?.filter(({ Emoji }) => !slots.shownReactions.first(message, Emoji));
     const quote = quotes > 0 && quoteView(quotes, parent, actions, tabIndex);
     // A short cut for pointers. Keyboards and screen readers have the message's menu.
     const onClick = ({ target }) => {
@@ -110,7 +111,7 @@ function messageRow({ key, message: stored, grouped, quotes }, context) {
         ${Pinned && pinView()}
         ${saved && grouped && savedView()}
         ${messageContent(message, time, grouped, context, quote, tabIndex, linked, layout)}
-        ${Reactions?.length > 0 && reactionsView(message, me, actions, tabIndex)}
+        ${chips?.length > 0 && reactionsView({ ...message, Reactions: chips }, me, actions, tabIndex)}
         ${Replies > 0 && !thread && repliesView(message, summary, actions, tabIndex)}
         <div class=${inUse ? "acts" : "acts-idle"}>${shortcuts}${button("more", "More actions")}</div>
       </li>`;

@@ -55,6 +55,7 @@ const PATHS = {
   plus: "M12 5v14M5 12h14",
   previous: "M15 5l-7 7 7 7",
   quote: "M10 12H4V6h6v7q0 4-4 5M20 12h-6V6h6v7q0 4-4 5",
+  poll: "M6 20v-9M12 20V4M18 20v-6M3 20h18",
   react: "M19.4 12A8.5 8.5 0 1 1 12 4.6M8 10.5v1M14 10.5v1M7.5 15.5q3.5 3 7 0M19 2v6M16 5h6",
   reply: "M9 5l-5 5 5 5M4 10h9a7 7 0 0 1 7 7v2",
   retry: "M19.5 13a7.5 7.5 0 1 1-1.5-5.5M19 3.5V8h-4.5",

@@ -1,0 +1,67 @@
+"""Creating polls and voting in the web client."""
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.browser.looks import PHONE, looks_right
+from tests.browser.messages import Colleague, as_ada, choose, row
+from tests.support.browser.page import visit
+
+pytestmark = [pytest.mark.browser, pytest.mark.process]
+
+
+def test_poll_needs_options_and_shows_each_vote_as_it_changes(page, node):
+    bob = Colleague(node, "Bob")
+    bob.say("hello")
+    as_ada(page, node).click("#to-poll")
+    page.get_by_label("Question").fill("Lunch <b>today</b>?")
+    page.keyboard.press("Enter")
+    expect(page.locator("#poll .form-error")).to_have_text("A poll needs 2 to 10 options.")
+    looks_right(page)
+    page.keyboard.type("Pizza\n\nSoup")
+    page.get_by_role("button", name="Post the poll").press("Enter")
+    poll = page.get_by_role("group", name="Poll: Lunch <b>today</b>?")
+    options = poll.get_by_role("button")
+    options.first.press("Space")
+    id = node.history("general")[-1]["ID"]
+    for emoji in ("1️⃣", "👍"):
+        bob.do("PUT", f"/messages/{id}/reactions/{emoji}")
+    expect(options).to_have_text(["Pizza 2", "Soup 0"])
+    expect(row(page, id).locator(".reaction")).to_have_text(["👍 1"])
+    for key in ("Tab", "Space", "Tab", "Enter"):
+        page.keyboard.press(key)
+    expect(poll.get_by_role("button", pressed=True)).to_have_text(["Soup 1"])
+    expect(poll.locator("[open] p")).to_have_text(["Pizza: Bob", "Soup: Ada"])
+    expect(row(page, id).get_by_role("button", name="Edit this message")).to_have_count(0)
+    looks_right(page)
+    options.last.click()
+    expect(poll.locator("summary")).to_have_text("1 person voted")
+
+
+def test_slash_command_posts_its_poll_in_the_thread(page, node):
+    root = Colleague(node, "Bob").say("hello")
+    choose(row(as_ada(page, node), root), "Reply in thread")
+    page.fill("#thread-message", '/poll "Which days?" "Monday" “Friday”')
+    page.keyboard.press("Enter")
+    page.get_by_label("People may choose several options").check()
+    page.get_by_role("button", name="Post the poll").click()
+    options = page.locator("#thread-scroll .poll button")
+    options.first.click()
+    options.last.click()
+    expect(options).to_have_text(["Monday 1", "Friday 1"])
+    expect(page.locator("#log .poll")).to_have_count(0)
+    expect(page.locator("#thread-message")).to_have_value("")
+
+
+def test_phone_offers_polls_in_the_rooms_menu_and_a_guest_is_asked_to_log_in(new_context, page, node):
+    node.must_post("general", "hello")
+    phone = as_ada(new_context(**PHONE).pages[0], node)
+    expect(phone.locator("#to-poll")).to_be_hidden()
+    phone.click("#to-settings")
+    phone.get_by_role("menuitem", name="Create a poll").click()
+    phone.get_by_label("Question").fill("Lunch?")
+    phone.fill("#poll-options", f"Pizza\n{'o' * 100}")
+    phone.get_by_role("button", name="Post the poll").click()
+    expect(phone.locator(".poll button b").last).to_be_in_viewport()
+    looks_right(phone)
+    expect(visit(page, node).locator(".poll")).to_contain_text("Log in to vote")

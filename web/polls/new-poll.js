@@ -1,0 +1,77 @@
+// The dialog that posts a poll. It is loaded on demand.
+
+import { FormDialog } from "../dialogs/form-dialog.js";
+import { titleOf } from "../frame/rooms.js";
+import { randomKey } from "../raftchat-request.js";
+import { errorText } from "../text/words.js";
+import { checkbox } from "../ui/controls.js";
+import { html } from "../ui/render.js";
+
+/** @typedef {{ room: string, replyTo?: number, threadOnly?: boolean }} Place Where a poll is posted. */
+/** @typedef {{ id: string, invalid: boolean, noteID: string }} Field What a form gives to the control of a field. */
+
+const QUOTED = /["“„]([^"“”]*)["“”]/g;
+const QUESTION = { name: "question", label: "Question", hint: "", codes: /^question_/ };
+const OPTIONS = { name: "options", label: "Options, one on each line", hint: "", codes: /^options_/ };
+
+const linesOf = (/** @type {string} */ text) => text.split("\n").map((line) => line.trim()).filter(Boolean);
+
+/** Splits what follows /poll into the question and the options: each is a line, or all are in quotation marks. @param {string} typed */
+const partsOf = (typed) => (typed.replace(QUOTED, "").trim() ? linesOf(typed) : [...typed.matchAll(QUOTED)].map(([, part]) => part));
+
+export class NewPoll {
+  #app;
+  #dialog;
+  /** What the dialog was opened with. All its attempts share the idempotency `key`, so that it posts at most one poll. */
+  #asked = { place: /** @type {Place} */ ({ room: "" }), typed: "", key: "", done() {} };
+
+  /** @param {import("../app.js").App} app */
+  constructor(app) {
+    this.#app = app;
+    this.#dialog = new FormDialog({
+      name: "poll", title: "Create a poll", yes: "Post the poll",
+      fields: (/** @type {import("../ui/form.js").Form} */ form) => this.#fields(form),
+      send: (/** @type {Record<string, string>} */ values) => this.#send(values),
+      done: () => app.store.room === this.#asked.place.room && !this.#asked.place.threadOnly && app.store.timeline.toEnd(),
+      failed: (/** @type {Error} */ problem) => app.notice(`Your poll may not have been posted. ${errorText(problem)}`),
+    });
+    // The next person at this browser must not see it.
+    app.store.on("owner", () => this.#dialog.discard());
+  }
+
+  /** @param {Place} place @param {string} typed What follows /poll. @param {() => void} done Called once the poll is posted. */
+  show(place, typed = "", done = () => {}) {
+    if (this.#dialog.form.busy) return this.#app.notice("Your last poll is still being posted.");
+    this.#asked = { place, typed, done, key: randomKey() };
+    this.#dialog.show();
+  }
+
+  /** @param {import("../ui/form.js").Form} form */
+  #fields(form) {
+    const { place, typed } = this.#asked;
+    const [question = "", ...options] = partsOf(typed);
+    return html`
+      ${form.labelled(QUESTION, (/** @type {Field} */ { id, invalid, noteID }) => html`
+        <input id=${id} name="question" required autocomplete="off" dir="auto" .defaultValue=${question}
+          aria-invalid=${invalid} aria-describedby=${noteID} />`)}
+      ${form.labelled(OPTIONS, (/** @type {Field} */ { id, invalid, noteID }) => html`
+        <textarea id=${id} name="options" rows="5" dir="auto" .defaultValue=${options.join("\n")}
+          aria-invalid=${invalid} aria-describedby=${noteID}></textarea>`)}
+      ${checkbox("multiple", "People may choose several options")}
+      <p class="help">
+        It is posted to ${place.threadOnly && "this thread in "}“<bdi>${titleOf(this.#app.store, place.room)}</bdi>”, and cannot be edited.
+        Everybody there sees who voted for what.
+      </p>`;
+  }
+
+  /** @param {Record<string, string>} values */
+  async #send({ question, options, multiple }) {
+    const { place, key, done } = this.#asked;
+    await this.#app.chat.postPoll({ ...place, question, options: linesOf(options), multiple: Boolean(multiple), key }).catch((problem) => {
+      if (problem.code === "key_reused") throw new Error("An earlier attempt got through. Delete that poll if you want another.");
+      // Older nodes do not have the route.
+      throw problem.code === "not_found" ? new Error(errorText({ code: "upgrade_pending" })) : problem;
+    });
+    done();
+  }
+}
