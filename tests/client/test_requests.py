@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import AsyncIterator
+from datetime import datetime
 from random import Random
 from typing import Any
 
@@ -29,6 +30,21 @@ def test_a_post_is_tried_under_one_key_on_one_node_after_the_other() -> None:
     assert {request.headers["idempotency-key"] for request in rest.requests} == {"key-1"}
     assert {request.url.raw_path for request in rest.requests} == {b"/rooms/a%2F%20b"}
     assert clock.slept == [0.1, 0.2, 0.4, 0.8]
+
+
+@pytest.mark.parametrize(
+    ("name", "arguments"),
+    [
+        ("schedule", ("hall", "hello", datetime.fromisoformat(AT))),
+        ("remind", ("water", datetime.fromisoformat(AT))),
+        ("start_call", ("hall",)),
+        ("post_poll", ("hall", "Lunch?", ["yes", "no"])),
+    ],
+)
+def test_call_that_creates_something_is_retried_with_the_same_idempotency_key(name, arguments):
+    rest = Rest(httpx2.ReadTimeout("late"), httpx2.Response(201, json={"ID": 7, "URL": ""}))
+    run(getattr(client(rest, Clock()), name)(*arguments))
+    assert [request.headers.get("idempotency-key") for request in rest.requests] == ["key-1"] * 2
 
 
 def test_a_repeated_post_equals_the_first() -> None:

@@ -176,6 +176,8 @@ class Connection:
         such an attempt is the last.
         """
         arguments["headers"] = {**self._headers, **arguments.get("headers", {})}
+        if key is not None:
+            arguments["headers"]["Idempotency-Key"] = key
         if extra_s:
             # The node answers only when a majority has copied the body, which is much faster than sending it.
             usual = self._http.timeout

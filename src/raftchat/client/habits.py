@@ -6,7 +6,6 @@ The module and its class keep their names because a release has them, and progra
 from __future__ import annotations
 
 from collections.abc import Iterable
-from uuid import uuid4
 
 from raftchat.client.connection import Connection
 from raftchat.client.paths import room_path, segment
@@ -40,4 +39,4 @@ class HabitCalls(Connection):
 
     async def start_call(self, room: str) -> str:
         """Invite a room to a new meeting. Returns its URL."""
-        return str((await self._request("POST", f"{room_path(room)}/calls", key=uuid4().hex)).json()["URL"])
+        return str((await self._request("POST", f"{room_path(room)}/calls", key=self._new_key())).json()["URL"])

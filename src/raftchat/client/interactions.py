@@ -100,5 +100,4 @@ class InteractionCalls(Connection):
         return made["RoomName"], made["ID"]
 
     async def _post_once(self, path: str, body: dict[str, Any], key: str | None) -> httpx2.Response:
-        key = self._key(key)
-        return await self._request("POST", path, json=body, headers={"Idempotency-Key": key}, key=key)
+        return await self._request("POST", path, json=body, key=self._key(key))

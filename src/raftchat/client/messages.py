@@ -102,7 +102,7 @@ class MessageCalls(Connection):
             "LinkPreview": link_preview,
         }
         body = json.dumps(only_given(given)).encode()
-        headers = {"Idempotency-Key": key, "Content-Type": "application/json"}
+        headers = {"Content-Type": "application/json"}
         response = await self._request("POST", room_path(room), content=body, headers=headers, key=key)
         answer = response.json()
         before = "idempotent-replayed" in response.headers
@@ -125,19 +125,15 @@ class MessageCalls(Connection):
         """
         poll = {"Question": question, "Options": options, "Multiple": multiple}
         body = {**poll, "ReplyTo": reply_to, "ThreadOnly": thread_only}
-        key = self._key(key)
-        path, headers = f"{room_path(room)}/polls", {"Idempotency-Key": key}
-        response = await self._request("POST", path, json=body, headers=headers, key=key)
+        response = await self._request("POST", f"{room_path(room)}/polls", json=body, key=self._key(key))
         return int(response.json()["ID"])
 
     async def edit(
         self, room: str, message_id: int, text: str, *, key: str | None = None, layout: Layout = ()
     ) -> datetime:
         """Replace the text and layout of your message, and return the time of the edit. `key` is as in `post`."""
-        key = self._key(key)
-        path, headers = message_path(room, message_id), {"Idempotency-Key": key}
         body = only_given({"Message": text, "Layout": list(layout) or None})
-        response = await self._request("PATCH", path, json=body, headers=headers, key=key)
+        response = await self._request("PATCH", message_path(room, message_id), json=body, key=self._key(key))
         return datetime.fromisoformat(response.json()["EditedAt"])
 
     async def delete(self, room: str, message_id: int) -> None:

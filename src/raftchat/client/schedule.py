@@ -6,7 +6,6 @@ from collections.abc import AsyncIterator, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from typing import Any, Literal
-from uuid import uuid4
 
 from raftchat.client.connection import Connection, only_given
 from raftchat.client.paths import room_path
@@ -121,7 +120,7 @@ class ScheduleCalls(Connection):
         return {"Repeat": at.to_json()}
 
     async def _add(self, path: str, body: dict[str, Any], at: datetime | Repeat) -> int:
-        response = await self._request("POST", path, key=uuid4().hex, json=body | await self._when(at))
+        response = await self._request("POST", path, key=self._new_key(), json=body | await self._when(at))
         return int(response.json()["ID"])
 
     async def scheduled(self) -> AsyncIterator[Scheduled]:
