@@ -48,8 +48,11 @@ export type Placed = {
   tabIndex: number;
 };
 
+/** Where a draft would be posted. */
+export type Destination = { room: string; replyTo?: number; threadOnly?: boolean };
+
 export type HandedPost = {
-  post: { room: string; text: string; replyTo?: number; threadOnly?: boolean; linkPreview?: string };
+  post: Destination & { text: string; linkPreview?: string };
   /** Null while one is not uploaded. */
   files(): object[] | null;
   /** Empties the draft. Call it when the cluster has the post. */
@@ -71,8 +74,8 @@ export type Draft = {
   handOver(take: (handed: HandedPost) => unknown): unknown;
 };
 
-/** `name` is in lower case, with its slash. `run` gets what follows it, and calls `done` to empty the draft. */
-export type SlashCommand = { name: string; icon: string; note: string; run(text: string, done: () => void): unknown };
+/** `name` is in lower case, with its slash. `run` gets what follows it as it was typed, and calls `done` to empty the draft. */
+export type SlashCommand = { name: string; icon: string; note: string; run(text: string, done: () => void, destination: Destination): unknown };
 
 /** A command that posts a message. `rewrite` gets the Markdown that follows its name, and returns what is posted. */
 export type TextCommand = Omit<SlashCommand, "run"> & { rewrite(text: string): string };

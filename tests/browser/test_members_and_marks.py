@@ -122,3 +122,15 @@ def test_slacks_marks_follow_the_account_and_are_stored_as_markdown(new_context,
     page.locator(".beside textarea").fill("*reply*")
     page.keyboard.press("Enter")
     expect(page.locator(".beside strong", has_text="reply")).to_be_visible()
+
+    enter(page, "/remind me to *pay* tomorrow")
+    page.get_by_role("button", name="Set reminder").click()
+    expect(field).to_have_value("")
+    page.locator("#snackbar").get_by_role("button", name="Show").click()
+    page.locator(".scheduled li", has_text="late").get_by_role("button").click()
+    page.get_by_role("menuitem", name="Change").click()
+    expect(page.locator("#when-text")).to_have_value("_is *late*_")
+    page.fill("#when-text", "is *early*")
+    page.locator("#when-dialog").get_by_role("button", name="Save").click()
+    expect(page.locator(".scheduled")).to_contain_text("early")
+    assert [item["Message"] for item in ask("GET", "/me/scheduled").json()] == ["is **early**", "**pay**"]

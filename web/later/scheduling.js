@@ -9,6 +9,7 @@ import { byName } from "../text/names.js";
 import { parseReminder, splitRoom } from "../text/reminder.js";
 import { whenText } from "../text/when-text.js";
 import { hideSnackbar, snackbar } from "../ui/snackbar.js";
+import { chosenDialect, dialectNamed, forEditing } from "../writing/dialect.js";
 import { RepeatFields, repeatText } from "./repeat.js";
 
 /** @typedef {import("../app.js").App} App */
@@ -80,7 +81,7 @@ export function remindRoom(app, chosen, typed = "", done = undefined) {
   const repeat = new RepeatFields(understood, at);
   const save = async (/** @type {Date} */ time, /** @type {string} */ text, /** @type {string} */ room) => {
     const { rule } = repeat;
-    await once(state, (key) => app.chat.remind({ text, room, key, ...(rule ? { repeat: rule } : { at: time }) }));
+    await once(state, (key) => app.chat.remind({ text: chosenDialect().toMarkdown(text), room, key, ...(rule ? { repeat: rule } : { at: time }) }));
     done?.();
     confirm(app, `${room ? titleOf(app.store, room) : "You"} will be reminded ${rule ? repeatText(rule) : whenText(time)}.`);
   };
@@ -111,13 +112,15 @@ export const hasLostPlace = ({ Error: code = "" }) => /^(room_not_found|room_bec
 export function changeItem(app, item) {
   const { ID: id, At, Kind, Message, Files, SavedID, ForRoom, Repeat, RoomName = "" } = item;
   const [before, chosen] = [new Date(At), hasLostPlace(item) ? "" : RoomName];
+  const typed = forEditing(Message);
   const repeat = Kind === "reminder" && !SavedID ? new RepeatFields(Repeat, before) : undefined;
   const save = async (/** @type {Date} */ at, /** @type {string} */ text, /** @type {string} */ room) => {
     const moved = room && room !== chosen ? room : undefined;
     const when = repeat?.rule
       ? { repeat: repeat.isChanged ? repeat.rule : undefined }
       : { repeat: Repeat && null, at: at === NOW ? null : at === before ? undefined : at };
-    const change = { id, ...when, text: SavedID ? undefined : text, room: moved };
+    const isEdited = !SavedID && text !== typed.text;
+    const change = { id, ...when, text: isEdited ? dialectNamed(typed.dialect).toMarkdown(text) : undefined, room: moved };
     await app.chat.changeScheduled(change).catch((problem) => {
       if (!/^scheduled_(due|not_found)$/.test(problem.code)) throw problem;
       throw new Error("Your change came too late: it was sent or deleted meanwhile.", { cause: problem });
@@ -125,7 +128,7 @@ export function changeItem(app, item) {
     app.store.changed("scheduled");
   };
   const rooms = Kind === "message" || ForRoom ? { chosen, titles: roomChoices(app, chosen) } : undefined;
-  const text = SavedID ? undefined : { label: Kind === "message" ? "Message" : "Note", value: Message, isOptional: Boolean(Files) };
+  const text = SavedID ? undefined : { label: Kind === "message" ? "Message" : "Note", value: typed.text, isOptional: Boolean(Files) };
   const offersNow = Boolean(item.Error);
   const at = offersNow && before <= new Date() ? undefined : before;
   askWhen(app, { title: `Change the ${Kind}`, yes: Repeat && item.Error ? "Save and resume" : "Save", at, offersNow, text, rooms, repeat, save });

@@ -14,23 +14,11 @@ export function mountPolls(app) {
   const create = (...given) => use((dialog) => dialog.show(...given));
   const label = "Create a poll";
 
-  /** @type {import("../slot-items.js").Draft[] | null} Collects the composers that are drawn while /poll runs. */
-  let drawn = null;
-  slots.slashCommands.add({
-    name: "/poll", icon: "poll", note: label,
-    run(text, done) {
-      // A command is not told its room and thread. Emptying the draft draws its composer, which knows them.
-      drawn = [];
-      done();
-      drawn[0]?.handOver(({ post }) => create(post, text));
-      drawn = null;
-    },
-  });
+  slots.slashCommands.add({ name: "/poll", icon: "poll", note: label, run: (text, done, place) => create(place, text, done) });
   slots.roomActions.add((room) => [
     store.account && !postRefusal(store, room, false) && { label, icon: "poll", run: () => create({ room }) },
   ], 15);
   slots.composerButtons.add((draft) => {
-    drawn?.push(draft);
     const run = () => draft.handOver(({ post, done }) => create(post, "", done));
     return !draft.prefix && iconButton({ id: "to-poll", sign: "poll", label, hidden: !store.account || draft.isSendable, run });
   }, 40);

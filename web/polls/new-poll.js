@@ -7,7 +7,7 @@ import { errorText } from "../text/words.js";
 import { checkbox } from "../ui/controls.js";
 import { html } from "../ui/render.js";
 
-/** @typedef {{ room: string, replyTo?: number, threadOnly?: boolean }} Place Where a poll is posted. */
+/** @typedef {import("../slot-items.js").Destination} Place */
 /** @typedef {{ id: string, invalid: boolean, noteID: string }} Field What a form gives to the control of a field. */
 
 const QUOTED = /["“„]([^"“”]*)["“”]/g;

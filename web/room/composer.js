@@ -291,6 +291,11 @@ export class Composer {
     return this.#edit ? dialectNamed(this.#edit.dialect) : chosenDialect();
   }
 
+  get #destination() {
+    const threadOnly = this.#timeline.thread ? !this.#isShared : this.#reply?.threadOnly;
+    return { room: this.#room, replyTo: this.#replyMembers()?.replyTo, threadOnly };
+  }
+
   get #markdown() {
     return this.#edit ? this.#dialect.toMarkdown(withClosedFence(this.#text)) : outgoing(this.#draft);
   }
@@ -527,14 +532,14 @@ export class Composer {
   async #call(text) {
     if (this.#isCalling) return;
     this.#isCalling = true;
-    const [owner, place, draft] = [this.#owner, this.#place, this.#draft];
+    const [owner, place, draft, destination] = [this.#owner, this.#place, this.#draft, this.#destination];
     const isHere = () => owner === this.#owner && place === this.#place && !this.#lifetime.signal.aborted;
     try {
       const typed = withNarrowMentions(withClosedFence(draft));
       const isCommand = this.#commands.mayBeCall(typed) && (await this.#commands.run(this.#timeline, typed));
       // A bot that has this command keeps it.
-      const run = !isCommand && this.#store.account && pageCommandIn(text);
-      if (run) return run(this.#draftRemover(owner, place, draft));
+      const run = !isCommand && this.#store.account && pageCommandIn(typed);
+      if (run) return run(this.#draftRemover(owner, place, draft), destination);
       const isInRoom = !this.#timeline.thread || this.#isShared;
       if (!isCommand && isHere() && !(await mayPost(this.#app, this.#timeline, text, isInRoom))) return;
       if (!isHere()) return isCommand && this.#draftRemover(owner, place, draft)();
@@ -558,10 +563,9 @@ export class Composer {
     const text = outgoing(this.#draft);
     if (this.#refuses(text)) return;
     if (pageCommandIn(text)) return this.#submit();
-    const threadOnly = this.#timeline.thread ? !this.#isShared : this.#reply?.threadOnly;
-    const post = { room: this.#room, text: text.trim() && text, replyTo: this.#replyMembers()?.replyTo, threadOnly, ...this.#partMembers() };
+    const post = { ...this.#destination, text: text.trim() && text, ...this.#partMembers() };
     const [local, removeText] = [unsent.draft(place), this.#draftRemover(owner, place, this.#draft)];
-    if (needsCheck(this.#timeline, text) && !(await mayPost(app, this.#timeline, text, !threadOnly))) return;
+    if (needsCheck(this.#timeline, text) && !(await mayPost(app, this.#timeline, text, !post.threadOnly))) return;
     const done = () => {
       unsent.setDraft(place, unsent.draft(place).filter((file) => !local.some(({ Local }) => Local === file.Local)));
       removeText();

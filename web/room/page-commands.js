@@ -15,7 +15,7 @@ function callIn(text) {
 /** Returns the function that carries out the command in this text, if it has one that posts nothing. @param {string} text */
 export function pageCommandIn(text) {
   const { command, rest } = callIn(text);
-  return command && "run" in command && ((/** @type {() => void} */ done) => command.run(rest, done));
+  return command && "run" in command && command.run.bind(command, rest);
 }
 
 /** Returns the Markdown that a draft is posted as, after a command such as /me. @param {string} draft */
