@@ -9,7 +9,7 @@ from random import Random
 from typing import TYPE_CHECKING
 
 from raftchat.chat import domain, health, join_tokens
-from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, SessionKind, begin_session, bind_to_session
+from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, SessionKind, begin_session, bind_to_session
 from raftchat.chat.accounts.profiles import set_profile
 from raftchat.chat.accounts.writing import SetWriting
 from raftchat.chat.attention import preferences
@@ -23,6 +23,7 @@ from raftchat.chat.rooms.my_rooms import LEVEL, Mark, create_room, set_marks
 from raftchat.chat.rooms.record_rows import NOTIFY
 from raftchat.chat.rooms.topics import set_topic
 from raftchat.chat.rooms.trash import ExpireRoom, RestoreRoom, TrashRoom
+from raftchat.chat.team import commands as team
 from raftchat.chat.team import member_rights
 from tests.reference_log.log import pack
 
@@ -32,6 +33,9 @@ from .worker import Post
 
 if TYPE_CHECKING:
     from .simulation import Simulation
+
+_PICTURE = ("e" * 64, 1)
+"""The digest and size of every emoji."""
 
 
 class RoomClient(Client):
@@ -88,10 +92,10 @@ class RoomClient(Client):
             batch.append(Post(len(self.tries) + 1, record=pack(*self._section(random.choice(sessions)[0]))))
             self.tries.append(batch[-1])
         if all(node.maintenance.state.level >= preferences.LEVEL for node in simulation.up()):
-            batch.append(
-                Post(len(self.tries) + 1, record=pack(*random.choice((self._notifications, self._member_rights))()))
-            )
-            self.tries.append(batch[-1])
+            uses_rights = sessions and random.random() < 0.5
+            for each in self._member_rights(random.choice(sessions)) if uses_rights else [self._notifications()]:
+                batch.append(Post(len(self.tries) + 1, record=pack(*each)))
+                self.tries.append(batch[-1])
         self._send(self._somebody(), batch)
         self._wait(batch, self._act)
 
@@ -121,18 +125,24 @@ class RoomClient(Client):
             return MarkDone(account, self._simulation.committed.last_index).command(self._room().encode())
         return preferences.SetPreferences(account, random.sample("abc", 2), random.choice(NOTIFY)).command()
 
-    def _member_rights(self) -> Command:
-        random = self._random
-        creators = random.choice(self._simulation.up()).maintenance.state.member_rights.creators
-        anybody = self._room().encode(), random.choice(self._simulation.account_client.accounts)
-        key, account = random.choice([anybody, *((key, each.account) for key, each in sorted(creators.items()))])
-        return random.choice(
-            (
-                member_rights.SetSwitches(LOCAL_ADMIN, *(random.random() < 0.8 for _ in range(3))).command(),
-                member_rights.ChangeOwnRoom(account, "::1", random.choice("ab")).command(key),
-                SetWriting(account, random.choice(("markdown", "slack"))).command(),
-            )
+    def _member_rights(self, session: tuple[int, int]) -> list[Command]:
+        """Return commands that set the team's switches and then use one right, whether it is on or not."""
+        random, account = self._random, session[0]
+        name, newcomer = f"own-{random.randrange(3)}", f"invited-{len(self.tries)}"
+        uses = (
+            [
+                bind_to_session(create_room(name.encode()), *session),
+                member_rights.ChangeOwnRoom(account, "::1", "a", random.random() < 0.3).command(name.encode()),
+            ],
+            [
+                team.invite(newcomer, 20_000, 2, [self._room()], By(account, "::1")),
+                team.accept(newcomer, newcomer, "hash", "::1"),
+            ],
+            [member_rights.SetOwnEmoji(account, "::1", name, random.choice((None, _PICTURE, _PICTURE))).command()],
+            [SetWriting(account, random.choice(("markdown", "slack"))).command()],
         )
+        switches = member_rights.SetSwitches(LOCAL_ADMIN, *(random.random() < 0.8 for _ in range(3)))
+        return [switches.command(), *random.choice(uses)]
 
     def _device(self, session: tuple[int, int]) -> Command:
         """Accounts take endpoints from each other, so a warning may name a device that is gone."""

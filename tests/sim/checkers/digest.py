@@ -16,7 +16,7 @@ from raftchat.chat.conversation.commands import KIND_PIN, KIND_REACTION
 from raftchat.chat.events import Joined, MessageDeleted, MessagesRemoved, ReactionChanged, RoomRemoved, VacuumMessages
 from raftchat.chat.long_json import dumps
 from raftchat.chat.retention.policies import PolicyChanged
-from raftchat.chat.rooms.my_rooms import KIND_CREATE_ROOM, KIND_MARKS, MarkedBack
+from raftchat.chat.rooms.my_rooms import KIND_CREATE_ROOM, KIND_MARKS, MarkedBack, RoomCreated
 from raftchat.chat.rooms.rooms import Discarding, RichPost, RoomAppeared
 from raftchat.chat.state import OWNERS, PARTS, ChatState
 from raftchat.table.keyspace import Keyspace
@@ -33,6 +33,7 @@ or says again, with what has gone, what the sessions, or the changes, say."""
 
 _PLAIN = (int, str, bytes, type(None))
 _LISTS = (deque, array, list)
+_MUTABLE = frozenset({dict, list})
 _IN_TABLE = (Keyspace, Rows, Table)
 """`Digest.rows` covers what these hold."""
 
@@ -65,7 +66,8 @@ _CHANGED_BY = {
     KIND_DELETE: {"changes", *_handling(MessageDeleted)},
     KIND_POST: {"vacuum", *_handling(RoomAppeared, RichPost)},
     KIND_EDIT: {"changes", "files"},
-    **{kind: {OWNERS[kind]} for kind in (KIND_PIN, KIND_CREATE_ROOM)},
+    KIND_PIN: {OWNERS[KIND_PIN]},
+    KIND_CREATE_ROOM: {OWNERS[KIND_CREATE_ROOM], *_handling(RoomCreated, Joined)},
     KIND_REACTION: {OWNERS[KIND_REACTION], *_handling(ReactionChanged)},
     KIND_MARKS: {OWNERS[KIND_MARKS], *_handling(MarkedBack, Joined)},
 }
@@ -127,8 +129,8 @@ def plain(value: Any) -> Any:
     if isinstance(value, _PLAIN):
         return value
     if isinstance(value, tuple):
-        # A dictionary in it, such as the members of a room in the trash, may be changed in place later.
-        return tuple([plain(each) for each in value]) if dict in map(type, value) else value
+        # A dictionary or list in it, such as an invite's rooms, may be changed in place later.
+        return value if _MUTABLE.isdisjoint(map(type, value)) else tuple([plain(each) for each in value])
     if isinstance(value, dict):
         # How many messages of a room are deleted: none is the same as nothing.
         return {key: plain(each) for key, each in value.items() if each != 0}
