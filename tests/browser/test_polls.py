@@ -36,6 +36,8 @@ def test_poll_needs_options_and_shows_each_vote_as_it_changes(page, node):
     looks_right(page)
     options.last.click()
     expect(poll.locator("summary")).to_have_text("1 person voted")
+    poll.locator("[open] p").first.evaluate("names => names.append(', somebody'.repeat(2000))")
+    assert poll.bounding_box()["height"] < page.viewport_size["height"]
 
 
 def test_slash_command_posts_its_poll_in_the_thread(page, node):

@@ -101,6 +101,10 @@ def test_texts_of_a_poll_mention_nobody_and_add_no_option(team):
     assert (served.text, served.mentions) == (f"Poll: Is `@all` in?\n{ONE} a {THREE} c\n{TWO} `*b*`", ())
 
 
+def test_link_in_a_poll_stays_plain_text(team):
+    assert team.served(team.poll(Question="See https://example.org")).text.startswith("Poll: See `https://example.org`")
+
+
 def test_poll_cannot_be_edited_and_is_deleted_with_its_votes(team):
     team.vote(team.yan, poll := team.poll(), ONE)
     path = f"/rooms/hall/messages/{poll}"
@@ -112,6 +116,30 @@ def test_poll_cannot_be_edited_and_is_deleted_with_its_votes(team):
 def test_poll_that_an_old_program_posts_back_is_only_text(team):
     copy = team.ask("POST", "/rooms/hall", team.zoe, team.served(team.poll()).to_json()).json()["ID"]
     assert (team.texts(room="hall"), team.served(copy).poll) == ([TEXT, TEXT], None)
+
+
+def test_edits_hooks_and_slacks_api_cannot_write_a_poll(team):
+    forged = {"Poll": team.served(team.poll()).to_json()["Poll"]}
+    plain = team.post(team.zoe, room="hall").json()["ID"]
+    hook = team.ask("POST", "/rooms/hall/hooks", team.zoe, {"Label": "ci"}).json()["URL"]
+    for method, path, body in (
+        ("PATCH", f"/rooms/hall/messages/{plain}", {"Message": "edited"}),
+        ("POST", hook[hook.index("/hooks/") :], {"text": "by a hook"}),
+        ("POST", "/slack/api/chat.postMessage", {"channel": "#hall", "text": "by a bot"}),
+    ):
+        team.ask(method, path, team.zoe, body | forged).raise_for_status()
+    without_poll = [each["Message"] for each in team.ask("GET", "/rooms/hall").json() if "Poll" not in each]
+    assert without_poll == ["edited", "by a hook", "by a bot"]
+
+
+def test_placeholder_of_a_deleted_poll_has_no_question_and_takes_no_vote(team):
+    team.vote(team.yan, poll := team.poll(), ONE)
+    team.ask("POST", "/rooms/hall", team.yan, {"Message": "When?", "ReplyTo": poll}).raise_for_status()
+    team.ask("DELETE", f"/rooms/hall/messages/{poll}", team.zoe).raise_for_status()
+    page = team.ask("GET", "/rooms/hall?placeholders=true")
+    assert page.json()[0]["Gone"] == "deleted"
+    assert not any(trace in page.text for trace in ("Lunch", "Pizza", "Reactions"))
+    assert team.vote(team.yan, poll, TWO) == "message_not_found"
 
 
 def test_guests_outsiders_and_archived_rooms_get_no_poll_and_no_vote(team):

@@ -24,7 +24,9 @@ export function pollView(message, tabIndex, actions) {
         </button>`)}
       <details>
         <summary tabindex=${tabIndex}>${voters} ${voters === 1 ? "person" : "people"} voted</summary>
-        ${options.map(({ Text, users }) => html`<p><b dir="auto">${Text}</b>: ${users.map(shownName).join(", ") || "–"}</p>`)}
+        <div class="voters" role="group" aria-label="Who voted" tabindex="0">
+          ${options.map(({ Text, users }) => html`<p><b dir="auto">${Text}</b>: ${users.map(shownName).join(", ") || "–"}</p>`)}
+        </div>
       </details>
     </div>`;
 }
