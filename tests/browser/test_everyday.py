@@ -1,5 +1,7 @@
 """The settings in their two places, and the small things of each day."""
 
+import re
+
 import httpx2
 import pytest
 from playwright.sync_api import expect
@@ -204,6 +206,15 @@ def test_dialogs_close_in_one_way(new_context, node):
         expect(page.locator(kept)).to_be_visible()
         page.mouse.click(3, 3)
         expect(page.locator(kept)).to_be_visible()
+
+
+def test_a_rooms_header_has_one_menu_which_leads_to_its_settings(new_context, node):
+    node.must_post("general", "hello")
+    page = as_ada(new_context().pages[0], node)
+    menus = page.locator(".head").get_by_role("button", name=re.compile("options|settings", re.IGNORECASE))
+    expect(menus).to_have_count(1)
+    menus.click()
+    expect(page.get_by_role("menuitem", name="Room settings")).to_be_visible()
 
 
 def test_a_phone_gives_the_text_its_width_and_has_the_room_s_menu(new_context, node):
