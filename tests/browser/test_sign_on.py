@@ -19,7 +19,7 @@ from raftchat.cli.import_ import import_
 from tests.browser.looks import PHONE, looks_right
 from tests.browser.signing_up import ELSEWHERE
 from tests.support.browser.fixtures import NewContext
-from tests.support.browser.page import enter, log_in, open_page
+from tests.support.browser.page import enter, log_in, open_main_menu, open_page, room_link
 from tests.support.nodejs import NODEJS
 from tests.support.nodes.cluster import Cluster, free_port
 from tests.support.nodes.people import PASSWORD, register, token_of
@@ -336,3 +336,10 @@ def test_without_passwords_the_login_page_has_one_button_and_a_way_for_administr
     page.keyboard.press("Tab")
     page.keyboard.type(f"{PASSWORD}\n")
     assert me(page)["User"] == "root"
+
+    assert page.request.put(f"{node.url}/rooms/vault", data={"Private": True}, headers={"Origin": node.url}).ok
+    expect(room_link(page, "vault")).to_be_visible()
+    open_main_menu(page)
+    page.click("#to-invite")
+    expect(page.get_by_role("dialog")).to_contain_text("The link leads to single sign-on")
+    expect(page.get_by_role("checkbox", name="vault")).to_have_count(0)

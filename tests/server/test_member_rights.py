@@ -1,11 +1,15 @@
 """The team's switches for members, and the choice of marks, on one worker."""
 
+import logging
+from dataclasses import replace
 from unittest.mock import AsyncMock
 
 import pytest
 from click.testing import CliRunner
 
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By
+from raftchat.chat.accounts.factor_commands import Required, RequireFactor
+from raftchat.chat.events import Restored
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.chat.team import commands, member_rights
@@ -214,6 +218,48 @@ def test_demotion_ends_an_administrators_invite_although_members_may_invite(club
     of_member, of_admin = club.code(club.bob), club.code(club.cat, Uses=1)
     club.administer("PUT", "/users/cat/role", {"Role": "member"})
     assert [club.register("dan", Invite=code) for code in (of_admin, of_member)] == ["invite_invalid", "member"]
+
+
+def test_members_invite_outlasts_their_promotion_and_demotion_but_not_a_restore(club):
+    code = club.code(club.bob)
+    for role, newcomer in ("admin", "dan"), ("member", "eve"):
+        club.administer("PUT", "/users/bob/role", {"Role": role})
+        assert club.register(newcomer, Invite=code) == "member"
+    club.worker.call(lambda: club.state.tell(Restored(keeps_retention=True)))
+    assert club.register("fay", Invite=code) == "invite_invalid"
+
+
+@pytest.mark.parametrize(("is_closed", "second"), [(True, "member"), (False, "too_many_registrations")])
+def test_members_invite_counts_against_the_registration_limit_of_an_open_team(tmp_path, is_closed, second):
+    with running(tmp_path, config=replace(FAST, registrations_per_hour=1, trusted_proxies=["127.0.0.1"])) as worker:
+        club = Club(worker)
+        club.switch(Invites=True)
+        club.administer("PUT", "/team/profile", {"Closed": is_closed})
+        code = club.code(club.bob)
+        assert [club.register(name, Invite=code) for name in ("dan", "eve")] == ["member", second]
+        assert club.register("fay", Invite=club.code()) == "member"
+
+
+def test_members_invite_spares_nobody_a_required_second_factor(club):
+    code = club.code(club.bob)
+    club.commit(RequireFactor(Required.EVERYBODY, LOCAL_ADMIN, "").command())
+    assert outcome(club.wish(club.join("dan", code))) == "factor_required"
+
+
+def test_administrator_sees_and_disables_the_accounts_that_a_leaver_invited(club):
+    dan = club.join("dan", club.code(club.bob))
+    club.administer("POST", "/users/bob/disable")
+    (grant,) = club.administer("GET", "/users/bob/grants").json()
+    assert grant["Description"] == "Account dan: invited"
+    club.administer("DELETE", f"/team/grants/{grant['ID']}")
+    assert outcome(club.post(dan, room="chess")) == "token_invalid"
+
+
+def test_nodes_log_calls_the_maker_of_a_members_invite_no_administrator(club, caplog):
+    with caplog.at_level(logging.INFO):
+        club.join("dan", club.code(club.bob))
+    lines = [record.message for record in caplog.records if getattr(record, "by", "") == "bob"]
+    assert [line.partition(":")[0] for line in lines] == ["An owner acts"] * 2
 
 
 def test_member_changes_only_their_own_emoji(club, monkeypatch):

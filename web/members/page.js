@@ -7,7 +7,7 @@ import { html } from "../ui/render.js";
 
 /** @type {[import("../slot-items.js").MemberRight, string, string][]} Each switch with its label and its hint. */
 const SWITCHES = [
-  ["Rooms", "Retitle and archive public rooms that they created", "Not rooms that an administrator has archived or limited to announcements, nor those from before version 0.5.0."],
+  ["Rooms", "Retitle and archive public rooms that they created", "Not rooms that an administrator has archived or limited to announcements, nor those that began with a message or before version 0.5.0."],
   ["Invites", "Invite people", "A link lets up to 25 people join as members. You see all links under Team. Turning this off revokes those of members."],
   ["Emoji", "Add emoji", "They can remove only their own."],
 ];

@@ -2,6 +2,7 @@
 
 import { Dialog } from "../dialogs/dialog.js";
 import { FormDialog } from "../dialogs/form-dialog.js";
+import { slots } from "../slots.js";
 import { mayCreateInvite, memberMay } from "../state/member-rights.js";
 import { sortedNames } from "../text/names.js";
 import { checkbox, copyField } from "../ui/controls.js";
@@ -112,16 +113,19 @@ function fieldsView(form, store, inviteExternal) {
     </select>`);
   const isMember = memberMay(store, "Invites");
   const rooms = [...store.rooms].filter(([, { role, direct }]) => (isMember ? role === "owner" : role) && !direct).map(([name]) => name);
+  const [provider] = slots.loginProviders.items;
   return html`
-    <p class="help">People open the link, choose a name and a password, and see all public rooms.</p>
+    <p class="help">${provider?.isOnly
+      ? "The link leads to single sign-on, which alone decides who gets in. Add people to private rooms once they have joined."
+      : "People open the link, choose a name and a password, and see all public rooms."}</p>
     <button id="to-invite-external" type="button" ?hidden=${isMember} @click=${inviteExternal}>Invite an external person instead</button>
     ${select("expires", "Valid for", isMember ? MEMBER_LIFETIMES : LIFETIMES, "7d")}
     ${select("uses", "Number of people", isMember ? MEMBER_USES : USES, isMember ? "1" : "0")}
     ${LOOPBACK.test(ownAddress().hostname) && form.labelled(ADDRESS, ({ id, invalid, noteID }) => html`
       <input id=${id} name="address" type="url" required value=${ownAddress().href} aria-invalid=${invalid}
         aria-describedby=${noteID} />`)}
-    ${rooms.length > 0 && html`<fieldset class="invite-rooms">
-      <legend>Also add them to private rooms</legend>
+    ${rooms.length > 0 && !provider?.isOnly && html`<fieldset class="invite-rooms">
+      <legend>Also add them to private rooms${provider && ", unless they join by single sign-on"}</legend>
       ${keyed(sortedNames(rooms), String, (name) => checkbox(ROOM + name, name))}
     </fieldset>`}`;
 }

@@ -199,10 +199,12 @@ def _audit(
     values: Values,
     *,
     by_member: bool = False,
+    is_kept: bool = False,
 ) -> None:
-    """Add a record. With `by_member`, it counts against the member's daily allowance of records."""
+    """Add a record. With `by_member`, it counts against the member's daily allowance, unless it `is_kept`."""
     name = state.accounts.by_id[by].name if by in state.accounts.by_id else ""
-    record = AuditRecord(entry.index, entry.time_ms, name, address, what, str(of), values, actor=by if by_member else 0)
+    actor = by if by_member and not is_kept else 0
+    record = AuditRecord(entry.index, entry.time_ms, name, address, what, str(of), values, actor=actor)
     state.audit.append(record, is_of_admin=not by_member)
 
 
@@ -308,9 +310,9 @@ def _accept(state: ChatState, entry: Entry, given: AcceptInvite) -> str | None:
         account.role = Role.EXTERNAL
         state.tell(RoleSet(account.id, invite.until_ms))
     _join_rooms(state, entry, invite, account)
-    _audit(
-        state, entry, invite.by, given.address, f"register by invite {invite.id}", account.name, _role_values(invite)
-    )
+    what, values = f"register by invite {invite.id}", _role_values(invite)
+    # No allowance may drop the record of who let somebody in.
+    _audit(state, entry, invite.by, given.address, what, account.name, values, by_member=invite.by_member, is_kept=True)
     state.tell(Granted(account.id, Means.INVITED, invite.by, entry))
     return None
 

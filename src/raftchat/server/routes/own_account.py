@@ -47,7 +47,7 @@ from raftchat.server.routes.end_of_access import checked_end_ms
 from raftchat.server.routes.request import own_session, settle_read
 from raftchat.server.routes.second_factor import FactorCode, second_factor
 from raftchat.server.routes.team.closing import Closing
-from raftchat.server.routes.team.links import LinkCode, has_code, register_by_link
+from raftchat.server.routes.team.links import LinkCode, has_code, register_by_link, require_valid
 from raftchat.server.services.feature import Feature
 from raftchat.server.services.link.pending import rfc3339
 from raftchat.server.services.services import Services
@@ -121,7 +121,12 @@ async def _register(services: Services, request: Request) -> Response:
     if services.config.oidc_only and role is Role.MEMBER and not has_code(body):
         raise Problem("passwords_off")
     if has_code(body):
-        return _created(services, await register_by_link(services, request.scope, body, name, password))
+        invite = await require_valid(services, body)
+        # Links are exempt from `--registrations`, since a whole office may come from one address. But in an open team
+        # a stranger can become a member, and could then invite themselves without end.
+        is_limited = invite is not None and invite.by_member and services.auth != "required"
+        with _Registrations.of(services).limit.one(request.scope.get("client") if is_limited else None):
+            return _created(services, await register_by_link(services, request.scope, body, invite, name, password))
     by = _registrar(services, request, role)
     await checked_end_ms(services, session_of(request.scope), role)
     if by is None:

@@ -121,12 +121,10 @@ async def _check_link(services: Services, request: Request) -> Response:
     return json_response(services, LinkFacts(by, rooms, external=invite.external or UNSET, until=until))
 
 
-async def register_by_link(services: Services, scope: Scope, body: dict[str, Any], name: str, password: str) -> int:
-    """Create an account and return its ID. Raises Problem.
-
-    `--registrations` does not apply: a whole office may come from one address, and an invite has its own limit.
-    """
-    invite = await require_valid(services, body)
+async def register_by_link(
+    services: Services, scope: Scope, body: dict[str, Any], invite: Invite | None, name: str, password: str
+) -> int:
+    """Create an account and return its ID. `invite` is what `require_valid` returned for `body`. Raises Problem."""
     if invite is not None and services.config.oidc_only and not invite.external:
         raise Problem("passwords_off")
     if invite is not None and body.get("Role") == Role.ADMIN:
