@@ -3,6 +3,7 @@
 import { mountBots } from "./bots/index.js";
 import { mountCalls } from "./calls/index.js";
 import { mountCluster } from "./cluster/index.js";
+import { closeDialogsWithLogin } from "./dialogs/closing.js";
 import { mountDialogs } from "./dialogs/index.js";
 import { mountFactors } from "./factors/index.js";
 import { mountFiles } from "./files/index.js";
@@ -52,6 +53,7 @@ const app = {
 };
 
 closeOverlaysOnBack();
+closeDialogsWithLogin(store);
 Object.assign(app, mountDialogs());
 app.notice = mountNotice(app);
 app.notifier = mountNotify(app);

@@ -5,7 +5,8 @@ from playwright.sync_api import expect
 
 from tests.browser.looks import PHONE, looks_right
 from tests.browser.messages import Colleague, as_ada, choose, row
-from tests.support.browser.page import visit
+from tests.support.browser.page import enter, visit
+from tests.support.nodes.people import device, register
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 
@@ -66,7 +67,21 @@ def test_phone_offers_polls_in_the_rooms_menu_and_a_guest_is_asked_to_log_in(new
     phone.get_by_role("menuitem", name="Create a poll").click()
     phone.get_by_label("Question").fill("Lunch?")
     phone.fill("#poll-options", f"Pizza\n{'o' * 100}")
+    phone.go_back()
+    phone.click("#to-settings")
+    phone.get_by_role("menuitem", name="Create a poll").click()
+    expect(phone.get_by_label("Question"), "Back loses nothing").to_have_value("Lunch?")
     phone.get_by_role("button", name="Post the poll").click()
     expect(phone.locator(".poll button b").last).to_be_in_viewport()
     looks_right(phone)
     expect(visit(page, node).locator(".poll")).to_contain_text("Log in to vote")
+
+
+@pytest.mark.parametrize("command", ["/poll Lunch?", "/remind me to pay tomorrow"])
+def test_dialog_closes_when_the_login_ends(new_context, node, command):
+    page = as_ada(new_context().pages[0], node)
+    register(node, "root", Role="admin")
+    enter(page, command)
+    expect(page.locator("dialog[open]")).to_be_visible()
+    device(node, "root")("DELETE", "/users/Ada/sessions")
+    expect(page.locator("dialog[open]")).to_have_count(0)

@@ -24,3 +24,17 @@ export function closeOnClickBeside(dialog, close) {
     if (isPressedBeside && target === dialog && !isEdited && !dialog.querySelector("[data-secret]")) close();
   });
 }
+
+/**
+ * Closes the open dialogs when a login ends: they would cover the login form, and show the account's rooms.
+ * One with a secret that is shown only once stays.
+ * @param {import("../state/store.js").Store} store
+ */
+export function closeDialogsWithLogin(store) {
+  let wasLoggedIn = false;
+  store.on("account", () => {
+    const hasEnded = wasLoggedIn && !store.account;
+    wasLoggedIn = Boolean(store.account);
+    if (hasEnded) for (const dialog of document.querySelectorAll("dialog")) if (!dialog.querySelector("[data-secret]")) dialog.close();
+  });
+}

@@ -28,7 +28,6 @@ export class RoomReminders {
   constructor(app) {
     this.#app = app;
     app.store.on("owner", () => this.#dialog.close());
-    app.store.on("account", () => app.store.account || this.#dialog.close());
     app.store.on("lost", (/** @type {string} */ room) => room === this.#room && this.#dialog.close());
   }
 

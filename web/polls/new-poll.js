@@ -4,7 +4,6 @@ import { FormDialog } from "../dialogs/form-dialog.js";
 import { titleOf } from "../frame/rooms.js";
 import { randomKey } from "../raftchat-request.js";
 import { errorText } from "../text/words.js";
-import { checkbox } from "../ui/controls.js";
 import { html } from "../ui/render.js";
 
 /** @typedef {import("../slot-items.js").Destination} Place */
@@ -24,6 +23,8 @@ export class NewPoll {
   #dialog;
   /** What the dialog was opened with. All its attempts share the idempotency `key`, so that it posts at most one poll. */
   #asked = { place: /** @type {Place} */ ({ room: "" }), typed: "", key: "", done() {} };
+  /** @type {Record<string, any> | null} What was entered and not posted. It returns when the dialog opens again. */
+  #entered = null;
 
   /** @param {import("../app.js").App} app */
   constructor(app) {
@@ -36,12 +37,17 @@ export class NewPoll {
       failed: (/** @type {Error} */ problem) => app.notice(`Your poll may not have been posted. ${errorText(problem)}`),
     });
     // The next person at this browser must not see it.
-    app.store.on("owner", () => this.#dialog.discard());
+    app.store.on("owner", () => {
+      this.#entered = null;
+      this.#dialog.discard();
+    });
+    app.find("poll-dialog").addEventListener("input", (/** @type {any} */ { target }) => (this.#entered = Object.fromEntries(new FormData(target.form))));
   }
 
   /** @param {Place} place @param {string} typed What follows /poll. @param {() => void} done Called once the poll is posted. */
   show(place, typed = "", done = () => {}) {
     if (this.#dialog.form.busy) return this.#app.notice("Your last poll is still being posted.");
+    if (place.room !== this.#asked.place.room || (typed && typed !== this.#asked.typed)) this.#entered = null;
     this.#asked = { place, typed, done, key: randomKey() };
     this.#dialog.show();
   }
@@ -49,15 +55,16 @@ export class NewPoll {
   /** @param {import("../ui/form.js").Form} form */
   #fields(form) {
     const { place, typed } = this.#asked;
-    const [question = "", ...options] = partsOf(typed);
+    const [first = "", ...others] = partsOf(typed);
+    const { question = first, options = others.join("\n"), multiple } = this.#entered ?? {};
     return html`
       ${form.labelled(QUESTION, (/** @type {Field} */ { id, invalid, noteID }) => html`
         <input id=${id} name="question" required autocomplete="off" dir="auto" .defaultValue=${question}
           aria-invalid=${invalid} aria-describedby=${noteID} />`)}
       ${form.labelled(OPTIONS, (/** @type {Field} */ { id, invalid, noteID }) => html`
-        <textarea id=${id} name="options" rows="5" dir="auto" .defaultValue=${options.join("\n")}
+        <textarea id=${id} name="options" rows="5" dir="auto" .defaultValue=${options}
           aria-invalid=${invalid} aria-describedby=${noteID}></textarea>`)}
-      ${checkbox("multiple", "People may choose several options")}
+      <label class="form-check"><input name="multiple" type="checkbox" .defaultChecked=${Boolean(multiple)} />People may choose several options</label>
       <p class="help">
         It is posted to ${place.threadOnly && "this thread in "}“<bdi>${titleOf(this.#app.store, place.room)}</bdi>”, and cannot be edited.
         Everybody there sees who voted for what.
@@ -72,6 +79,7 @@ export class NewPoll {
       // Older nodes do not have the route.
       throw problem.code === "not_found" ? new Error(errorText({ code: "upgrade_pending" })) : problem;
     });
+    this.#entered = null;
     done();
   }
 }
