@@ -121,6 +121,11 @@ def test_remind_takes_slacks_words_also_by_the_clock(new_context, node):
     expect(page.locator("#when-at")).to_have_value("")
     expect(page.locator("#when-at")).to_be_focused()
 
+    page.keyboard.press("Escape")
+    page.fill("#message", "/remind list")
+    page.keyboard.press("Enter")
+    expect(page.locator(".scheduled li")).to_contain_text("call Bob")
+
 
 def test_a_reply_is_scheduled_once_although_its_answer_is_lost(new_context, node):
     root = Colleague(node, "Bob").say("Who is on call?")

@@ -59,7 +59,7 @@ def test_votes_that_race_through_a_failover_are_each_counted_once(three_nodes):
 def test_no_node_posts_a_poll_while_one_runs_0_4_0(new_cluster):
     cluster = new_cluster(3)
     new, old = cluster[1], cluster[3]
-    old.command = [*released.RELEASES[3].command(), *old.command[1:]]
+    old.command = [*released.FOURTH.command(), *old.command[1:]]
     cluster.start()
     token, poll = account(new, "ada"), {"Question": "Lunch?", "Options": OPTIONS}
     answers = [

@@ -71,6 +71,10 @@ function roomChoices({ store }, also) {
 
 /** @param {App} app @param {string} typed What follows /remind. @param {() => void} [done] */
 export function remindOfNote(app, typed, done) {
+  if (/^list$/i.test(typed.trim())) {
+    done?.();
+    return app.store.changed("show-scheduled");
+  }
   const { room, rest } = splitRoom(typed, roomChoices(app, app.store.room), app.store.room);
   remindRoom(app, room, rest, done);
 }
@@ -87,7 +91,9 @@ export function remindRoom(app, chosen, typed = "", done = undefined) {
   };
   const namesOther = !chosen && /^\s*[#@]/.test(typed);
   const about = [
-    namesOther && "Your words name none of your rooms, so please choose who gets it.",
+    namesOther && (typed.trim()[0] === "@"
+      ? "To remind somebody else, choose a room or a direct message that you share."
+      : "Your words name none of your rooms, so please choose who gets it."),
     isUnclear && "Your words do not give one clear time ahead, so please choose it.",
   ].filter(Boolean).join(" ");
   // After words that were not understood, a second Enter must not choose something else.

@@ -59,7 +59,7 @@ function welcome(app) {
     <h2>Welcome to ${isFirst ? teamName(app.store) : html`#<bdi>${titleOf(app.store, room)}</bdi>`}</h2>
     <p>No messages yet.${!postRefusal(app.store, room, false) && " Write the first one below."}</p>
     ${setupHint(app.store)}
-    <div class="offers" ?hidden=${isExternal(app.store.account)}>
+    <div class="offers" ?hidden=${isExternal(app.store.account) || rooms.get(room)?.archived}>
       <button class="yes" type="button" ?hidden=${!role && !mayAdd && !mayInvite(app.store)}
         @click=${() => (role ? app.showMembers() : mayAdd ? app.showJoined() : app.invite())}>
         ${icon("users")}<span>${role === "member" ? "Show members" : role || mayAdd ? "Add people" : "Invite people"}</span>

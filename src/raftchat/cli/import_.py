@@ -120,6 +120,8 @@ def _tell_ways_in(plan: Plan, made: Imported, *, is_address_given: bool) -> None
     if plan.has_links:
         output.echo("  send each person the link in their line, then delete that file")
         output.echo(f"  a link sets a password, once, within {IMPORT_LIFETIME_DAYS} days")
+        if any(kind == "jsonl" for kind, _ in plan.sources):
+            output.echo("  whoever has a password in the export keeps it, and needs no link")
         if not is_address_given:
             output.echo(f"  the links begin with {plan.address}; --address sets that")
     elif made.without_password:

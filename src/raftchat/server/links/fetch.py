@@ -41,7 +41,7 @@ _WEB_PORTS = (80, 443)
 _HTML_TYPES = ("text/html", "application/xhtml+xml")
 _ACCEPT_PAGE = "text/html,application/xhtml+xml,*/*;q=0.5"
 _ACCEPT_PICTURE = "image/webp,image/jpeg,image/png,image/gif"
-_NOT_PUBLIC = "The link leads to no public website. An administrator can allow sites of the intranet."
+_NOT_PUBLIC = "The link leads or redirects to no public website. An administrator can allow sites of the intranet."
 """The refusal of an internal address. An unknown name gets it too, so nobody learns the intranet's names."""
 
 
