@@ -14,6 +14,7 @@ from urllib.parse import quote, urlencode
 import pytest
 from websockets.sync.client import connect
 
+from raftchat.config import FEATURE_LEVEL
 from raftchat.datadir.file_store import FileStore
 from raftchat.server.feeds.feed import declared_feeds
 from raftchat.server.mcp.methods import TOOLS
@@ -35,8 +36,9 @@ MARKED = re.compile("|".join((*ROOMS, *PEOPLE, r"\bsecret[a-z]+\d?")), re.IGNORE
 
 
 @pytest.fixture
-def company(company, monkeypatch):
+def company(new_company, monkeypatch):
     """eve is external. She shares a public and a private room with ada and bob."""
+    company = new_company(level=FEATURE_LEVEL)
     archive = Archive.__new__(Archive)
     archive.store, archive.not_kept = FileStore(company.worker.directory), {}
     monkeypatch.setattr(RaftLink, "files", archive.answer)
@@ -52,6 +54,8 @@ def company(company, monkeypatch):
     for token in (ada, company.bob, company.login("xqgone")):
         must("PUT", "/me/rooms/shared", token, {"Joined": True})
     must("PUT", "/team/calls", ada, {"URL": "https://meet.example.org/{id}"})
+    must("PUT", "/team/member-rights", ada, {"Rooms": True, "Invites": True, "Emoji": True})
+    must("PUT", "/me/settings", company.eve, {"Keywords": ["hello"], "Notify": "all", "NameInMuted": True})
     must("POST", "/users/xqgone/disable", ada)
     must("PUT", "/team/groups/xqgroup", ada, {"Users": ["xqzoe", "bob"]})
     must("PUT", "/rooms/xqprivate", ada, {"Private": True})
@@ -80,6 +84,11 @@ def bustle(company, round):
             must("PUT", f"/rooms/{room}/{path}", zoe)
         must("PUT", f"/rooms/{room}/topic", zoe, {"Topic": f"secrettopic{round}"})
         must("POST", f"/rooms/{room}/typing", zoe)
+        poll = must("POST", f"/rooms/{room}/polls", zoe, {"Question": "secretpoll", "Options": ["yes", "no"]})["ID"]
+        must("PUT", f"/rooms/{room}/messages/{poll}/reactions/1️⃣", zoe)
+        must("POST", f"/rooms/{room}/reminders", zoe, {"Message": "secretreminder", "At": "2035-01-01T00:00Z"})
+        must("PUT", f"/me/rooms/{room}", zoe, {"Section": f"secretsection{round}"})
+    must("POST", "/invites", zoe, {"Rooms": ["xqpublic"]})
     must("PUT", "/rooms/xqpublic/settings", ada, {"Title": f"secrettitle{round}"})
     must("PUT", "/rooms/xqpublic/retention", ada, {"MaxAge": "300d"})
     must("POST", "/rooms/xqpublic/hooks", zoe, {"Label": "secrethook"})
@@ -116,7 +125,7 @@ def walk_routes(company, token, room, user, text="hi"):
     body = {"Message": text, "Users": [user], "RoomName": room, "ID": id, "At": "2035-01-01T00:00Z"}
     body |= {"Topic": "t", "Title": "t", "Following": True, "Starred": True, "Create": True, "Command": "/secret"}
     body |= {"Password": PASSWORD, "Offer": "x", "Context": room, "URL": "", "DoneID": id, "Marks": "slack"}
-    body |= {"Question": text, "Options": ["yes", "no"]}
+    body |= {"Question": text, "Options": ["yes", "no"], "Section": "own"}
     texts = {"q": "hello", "at": "2001-01-01T00:00:00Z", "time": "2001-01-01T00:00:00Z", "ids": id}
     for route, _ in sorted(declared_routes(), key=lambda each: each[0].method != "GET"):
         path = re.sub(r"{(\w+)[^}]*}", lambda found: quote(str(values.get(found[1], "x"))), route.path)
@@ -129,6 +138,7 @@ def walk_routes(company, token, room, user, text="hi"):
             sent = None if route.method == "GET" else body | ({"Name": "x"} if "shortcuts" in path else {})
             answer = company.ask(route.method, f"{path}?{urlencode(query)}", token, sent)
             assert answer.status_code < 500 or route.path in ("/readyz", "/metrics"), (route.request, answer.text)
+            assert '"code":"upgrade_pending"' not in answer.text, f"{route.request} was not tried"
             yield f"{route.request} {query}", answer
 
 
@@ -153,6 +163,7 @@ def test_the_walk_gets_past_the_checks_of_the_requests(company):
 def test_the_walk_finds_the_words_for_a_member(company):
     found = set().union(*(met(company, answer) for _, answer in walk_routes(company, company.bob, "xqpublic", "xqzoe")))
     assert found >= {"secretedit", "secretname1", "secrettopic1", "secrettitle1", "secrethook", "xqgroup", "xqbot"}
+    assert found >= {"secretpoll", "secretreminder"}
 
 
 @pytest.mark.parametrize(

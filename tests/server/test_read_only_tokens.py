@@ -15,7 +15,7 @@ import pytest
 from click.testing import CliRunner
 
 from raftchat.chat.accounts import account_commands
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.feature_level import KNOWN, raise_level
 from raftchat.chat.state import ChatState
 from raftchat.cli.token import token as token_command
 from raftchat.client import Client, Refused
@@ -52,7 +52,7 @@ def team(tmp_path: Path) -> Iterator[Team]:
         root = member(worker, "root", Role="admin")
         team = Team(worker)
         team.root = root
-        team.commit(raise_level(3))
+        team.commit(raise_level(KNOWN))
         yield team
 
 
