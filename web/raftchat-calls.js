@@ -227,7 +227,7 @@ export class Calls {
     return this.#call("GET", "me/sections");
   }
 
-  /** What is missing stays. @param {{ id: number, name?: string, collapsed?: boolean }} change */
+  /** Renames, collapses or expands a section. @param {{ id: number, name?: string, collapsed?: boolean }} change */
   changeSection({ id, name, collapsed }) {
     return this.#call("PATCH", `me/sections/${numeric(id)}`, { Name: name, Collapsed: collapsed });
   }

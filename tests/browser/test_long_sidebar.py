@@ -45,11 +45,8 @@ def test_new_direct_message_or_mention_is_in_view_among_500_rooms(new_context, n
     ben("POST", f"/rooms/{direct}", Message="psst")
     expect(phone.locator("#menu")).to_have_accessible_name("Show rooms, 1 unread")
     show_sidebar(phone)
-    for room in (
-        "room-499",
-        "room-001",
-        "room-300",
-    ):  # Not drawn yet, above the view, and muted in a collapsed section.
+    # Not drawn yet, above the view, and muted in a collapsed section.
+    for room in ("room-499", "room-001", "room-300"):
         ben("POST", f"/rooms/{room}", Message="@Ada look")
         for page in pages:
             expect(page.get_by_role("button", name=f"{room}, 1 new for you")).to_be_in_viewport(ratio=1)

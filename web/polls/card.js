@@ -4,7 +4,7 @@ import { shownName } from "../state/people.js";
 import { html } from "../ui/render.js";
 
 /**
- * Without `actions`, as in the list of pins, the message shows its text instead.
+ * Draws a poll. Without `actions`, as in the list of pins, the message shows its text instead.
  * @param {Partial<import("../protocol.js").Message>} message @param {number} tabIndex
  * @param {import("../room/actions.js").MessageActions} [actions]
  */

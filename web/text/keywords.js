@@ -13,7 +13,7 @@ const UNDECOMPOSED = {
   "\u02bb": " ", "\u02bc": " ", "\u06a9": "\u0643", "\u06cc": "\u064a", "\u0649": "\u064a",
 };
 
-/** Unicode keeps each script's digits in a row. @param {number} code @returns {number} */
+/** Returns the value of a digit of any script. Unicode keeps each script's digits in a row. @param {number} code @returns {number} */
 const digitOf = (code) => (/\p{Nd}/u.test(String.fromCodePoint(code - 1)) ? (digitOf(code - 1) + 1) % 10 : 0);
 
 /** @param {string} character */

@@ -2,7 +2,7 @@
 
 export const MORNING_HOUR = 9;
 const MONDAY = 1;
-/** As the API names them. */
+/** The days of the week, as the API names them. */
 export const DAYS = /** @type {const} */ (["monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday"]);
 export const WORKDAYS = DAYS.slice(0, 5);
 

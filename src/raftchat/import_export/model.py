@@ -44,7 +44,7 @@ class Team:
     barred_sign_ons: list[str] = field(default_factory=list)
     """As `SignOn.barred`."""
     link_previews: Any = None
-    """As the field `LinkPreviews` of an export. It is not checked yet."""
+    """The settings of link previews, as the field `LinkPreviews` of an export has them. They are not checked yet."""
     member_rights: Any = None
     """The switches for members, as the field `MemberRights` of an export has them. They are not checked yet."""
     push: Any = None
@@ -78,7 +78,7 @@ class Person:
     """The choices of notifications, as raft-chat's export has them. They may be malformed."""
     status_until_ms: int = 0
     sections: Any = None
-    """As raft-chat's export has them. They may be malformed."""
+    """The person's sidebar sections, as raft-chat's export has them. They may be malformed."""
     types_slack_marks: bool = False
     is_cluster: bool = False
     """The bot that sends notices and reminders."""
@@ -156,7 +156,7 @@ class Message:
     poll: Any = None
     """The member `Poll` as it is served. It is not checked yet."""
     link_preview: Any = None
-    """As it is served, with a `Path` in its picture. Staging checks it."""
+    """The link preview as the API serves it, with a `Path` in its picture. Staging checks it."""
     of_bot: dict[str, Any] = field(default_factory=dict)
     """For `bot_members.py`."""
     reminds_of: tuple[str, str] | None = None
@@ -213,7 +213,7 @@ class Scheduled:
     files: list[dict[str, Any]] = field(default_factory=list)
     failure: str = ""
     link_preview: Any = None
-    """As that of a `Message`."""
+    """The link preview, in the form of `Message.link_preview`."""
     is_told: bool = False
     """Its writer has had the notice of that failure."""
     for_room: bool = False

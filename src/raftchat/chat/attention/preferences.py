@@ -91,7 +91,7 @@ class Preferences(Part):
         self.hear_all: set[int] = set()
         """The accounts whose default for rooms is `all`."""
         self.revision = 0
-        """Counts the changes in this process, for caches."""
+        """How often anybody's choices have changed in this process. Caches compare it to see that they are stale."""
 
     def __len__(self) -> int:
         return len(self.by_account)

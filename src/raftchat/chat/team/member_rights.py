@@ -61,7 +61,7 @@ class Creator(NamedTuple):
 class RightsAct(Requested, tag_field="Act"):
     kind = KIND_MEMBER_RIGHTS
     by: int
-    """Who acts, as in `By.account`."""
+    """The ID of the account that acts, or LOCAL_ADMIN for a request from the server itself."""
 
 
 class SetSwitches(RightsAct, tag="switch"):
