@@ -9,6 +9,7 @@ import pytest
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.links.state import SetLinkPreviews
+from raftchat.client import SyncClient
 from raftchat.ipc.file_requests import Holding
 from raftchat.server.routes.link_previews import OWN_AT_ONCE_MAX, PER_MINUTE_MAX
 from raftchat.server.services.sealing import seal
@@ -116,6 +117,18 @@ def test_made_up_foreign_or_expired_preview_is_left_out_and_the_message_posted(t
     for given in (PREVIEW, json.dumps(PREVIEW), token[:-4], "", "é", 7, expired) * 2:
         assert "LinkPreview" not in post(team, given)
     assert "LinkPreview" not in post(team, token, login=team.zoe)
+
+
+def test_answer_tells_a_program_that_its_preview_was_dropped(team):
+    later = {"RoomName": NAME, "Message": NEWS, "At": "2030-01-01T00:00Z"}
+    with SyncClient(str(team.worker.client.base_url), token=team.yan) as chat:
+        for token, is_dropped in (fetch(team)["Token"], False), (None, False), ("stale", True):
+            assert chat.post(NAME, f'{NEWS} "LinkPreview":', link_preview=token).dropped_preview == is_dropped
+            scheduled = team.ask("POST", "/me/scheduled", team.yan, later | {"LinkPreview": token}).raise_for_status()
+            # The fast path leaves a body of this size to the route.
+            large = {"Message": NEWS, "LinkPreview": token, "Padding": "x" * 70_000}
+            posted = team.ask("POST", f"/rooms/{NAME}", team.yan, large).raise_for_status()
+            assert ["x-link-preview" in each.headers for each in (scheduled, posted)] == [is_dropped] * 2
 
 
 def test_edits_hooks_and_slacks_api_cannot_write_a_preview(team):

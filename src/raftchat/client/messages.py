@@ -105,8 +105,8 @@ class MessageCalls(Connection):
         headers = {"Content-Type": "application/json"}
         response = await self._request("POST", room_path(room), content=body, headers=headers, key=key)
         answer = response.json()
-        before = "idempotent-replayed" in response.headers
-        return Posted(answer["ID"], datetime.fromisoformat(answer["PostedAt"]), key, before)
+        before, dropped_preview = "idempotent-replayed" in response.headers, "x-link-preview" in response.headers
+        return Posted(answer["ID"], datetime.fromisoformat(answer["PostedAt"]), key, before, dropped_preview)
 
     async def post_poll(
         self,

@@ -198,6 +198,8 @@ class Posted:
     """The Idempotency-Key that it was posted under."""
     before: bool = field(default=False, compare=False)
     """An earlier request with this key had already posted the message. A repeated post still equals the first."""
+    dropped_preview: bool = field(default=False, compare=False)
+    """Whether this request posted the message without its `link_preview`, as it does with a stale token."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -19,6 +19,8 @@ from raftchat.server.services.sealing import seal, unseal
 from raftchat.server.services.services import Services
 
 _PICTURE_WAIT_S = 1
+DROPPED = [(b"x-link-preview", b"dropped")]
+"""The header that tells a program that its message was accepted without the preview that it named."""
 
 
 def token_of(services: Services, session: Session, preview: Preview, key: str) -> str:
@@ -30,6 +32,11 @@ def token_of(services: Services, session: Session, preview: Preview, key: str) -
 def names_preview(body: dict[str, Any]) -> bool:
     """Whether a post's `LinkPreview` is a token. A served preview that a program posts back is none."""
     return type(body.get("LinkPreview")) is str
+
+
+def has_lost_preview(body: dict[str, Any], value: bytes) -> bool:
+    """Whether a post names a preview that its record's `value` lacks."""
+    return names_preview(body) and b'"LinkPreview":' not in value
 
 
 async def named_preview(

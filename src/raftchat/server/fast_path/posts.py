@@ -22,6 +22,7 @@ from raftchat.server.access.caller import Caller
 from raftchat.server.access.identity import Credential, live_session
 from raftchat.server.access.origins import Cors, login_is_on
 from raftchat.server.actions.joining import Joining
+from raftchat.server.actions.link_previews import DROPPED, has_lost_preview
 from raftchat.server.actions.message_fields import mentions_of
 from raftchat.server.actions.posting import (
     check,
@@ -71,6 +72,7 @@ class PostCycle(FastCycle):
     """A post that C does not take, or whose outcome is unusual. It needs a task only if it waits for long."""
 
     changes = True
+    _warning_lines = b""
 
     def __init__(
         self, services: Services, sender: _Sender, segment: bytes, key: bytes | None, protocol: Connection
@@ -125,7 +127,10 @@ class PostCycle(FastCycle):
             self._propose(writer.session, room, value)
 
     async def _prepare(self, writer: Writer, room: bytes, body: Any) -> None:
-        self._propose(writer.session, room, await prepare_caught_up(self._services, writer, room, body))
+        value = await prepare_caught_up(self._services, writer, room, body)
+        if has_lost_preview(body, value):
+            self._warning_lines = lines(DROPPED)
+        self._propose(writer.session, room, value)
 
     def _propose(self, session: Session | None, room: bytes, value: bytes) -> None:
         decided = partial(self.end, session, room, value, self._began_s)
@@ -171,7 +176,7 @@ class PostCycle(FastCycle):
             _ANSWER
             % (
                 self._protocol.default_lines,
-                header_lines + _REPLAYED if outcome.before else header_lines,
+                header_lines + (_REPLAYED if outcome.before else self._warning_lines),
                 location,
                 services.replica.state.applied_index,
                 len(answer),

@@ -16,6 +16,7 @@ from raftchat.config import Config
 from raftchat.server.access.caller import Caller
 from raftchat.server.access.identity import session_of
 from raftchat.server.actions import posting
+from raftchat.server.actions.link_previews import DROPPED, has_lost_preview
 from raftchat.server.actions.writing import admit
 from raftchat.server.files.forms import form_boundary, read_form
 from raftchat.server.files.receiving import IncomingFile, receiving
@@ -74,6 +75,10 @@ async def _form(
         headers={
             **api.INDEX_HEADER,
             "Location": {"schema": {"type": "string"}, "description": "Leads to the message."},
+            "X-Link-Preview": {
+                "schema": {"const": "dropped"},
+                "description": "Only if this request posted the message without its `LinkPreview`.",
+            },
             "Idempotent-Replayed": {
                 "schema": {"const": "true"},
                 "description": "Only if it was posted before, under its Idempotency-Key.",
@@ -97,14 +102,17 @@ async def _post_message(services: Services, scope: Scope, receive: Receive, send
     # Not `caller_of`: a post has no use for the caller's place, which takes time to find.
     writer = admit(services, Caller(session_of(scope), scope.get("client")))
     key = idempotency_key(scope["headers"], services.config.key_size_max_bytes)
+    lost_preview = False
     if (boundary := form_boundary(scope)) is not None:
         room = services.room_of_segment(segment)
         value = await posting.prepare_upload(services, writer, room, _form(services, scope, receive, boundary))
         began_s = services.clock_s()  # The time of an upload says nothing about the node.
-        outcome = await posting.commit(services, writer.session, room, value, key)
     else:
         body = await read_body(scope, receive, services.config.body_size_max_bytes)
-        outcome = await posting.post(services, writer, services.room_of_segment(segment), json_of(body), key)
+        room, given = services.room_of_segment(segment), json_of(body)
+        value = await posting.prepare(services, writer, room, given)
+        lost_preview = has_lost_preview(given, value)
+    outcome = await posting.commit(services, writer.session, room, value, key)
     services.counters.observe_post(services.clock_s() - began_s)
     answer, location = created(segment, outcome)
     headers = [
@@ -112,7 +120,7 @@ async def _post_message(services: Services, scope: Scope, receive: Receive, send
         (b"content-length", b"%d" % len(answer)),
         (b"location", location),
         (b"x-raft-index", b"%d" % services.replica.applied_index),
-        *(REPLAYED if outcome.before else ()),
+        *(REPLAYED if outcome.before else DROPPED if lost_preview else ()),
     ]
     await send({"type": "http.response.start", "status": 201, "headers": headers})
     await send({"type": "http.response.body", "body": answer})

@@ -20,6 +20,7 @@ from raftchat.config import Config
 from raftchat.server.access.identity import caller_of, require_current
 from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.actions import scheduling
+from raftchat.server.actions.link_previews import DROPPED, names_preview
 from raftchat.server.actions.writing import admit
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
@@ -97,7 +98,9 @@ async def _schedule(services: Services, request: Request) -> Response:
     where = parse(Destination, body, services.config)
     room, at_ms = _room(services, where.room_name), await own_time_ms(services, session, "At", where.at)
     id = await scheduling.schedule_message(services, writer, room, body, at_ms, key)
-    return json_response(services, {"ID": id}, status=201)
+    rows = services.replica.state.schedule.rows
+    lost_preview = names_preview(body) and rows.get(id) and not rows.content(id).link_preview
+    return json_response(services, {"ID": id}, status=201, headers=DROPPED if lost_preview else [])
 
 
 @api.Route(
