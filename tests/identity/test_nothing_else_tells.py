@@ -182,6 +182,14 @@ def test_routes_answer_alike_whether_a_room_or_a_person_exists(company, room, us
     assert outcomes(room, user) == outcomes(*missing)
 
 
+def test_external_person_can_neither_list_nor_stop_the_reminders_of_her_room(company):
+    path = "/rooms/shared/reminders"
+    id = company.must("POST", path, company.bob, {"Message": "secretreminder", "At": "2035-01-01T00:00Z"})["ID"]
+    assert company.ask("GET", path, company.eve).status_code == 403
+    assert company.ask("DELETE", f"{path}/{id}", company.eve).status_code == 403
+    assert [each["ID"] for each in company.must("GET", path, company.ada)] == [id]
+
+
 def walk_slack(company, token, room, user):
     state = company.state
     person, channel = ids.user_id(state.accounts.named(user).id), ids.channel_id(state, room.encode())
