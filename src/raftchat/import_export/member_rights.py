@@ -21,7 +21,7 @@ class _Switches(msgspec.Struct, rename="pascal"):
 
 
 def add_member_rights(log: NewLog, staging: Staging, roster: Roster, lose: Lose, *, is_single: bool) -> None:
-    """Write the switches and owners. Merged exports keep none: one team's members would get rights in the other's.
+    """Import members' rights and what they own. Merged exports keep none: one team would get rights in another.
 
     Call it when all rooms and emoji exist, and before rooms are archived.
     """

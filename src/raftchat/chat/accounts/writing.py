@@ -28,7 +28,7 @@ class SetWriting(Requested):
 
 
 class WritingChanged(NamedTuple):
-    """An event: the account has chosen its marks."""
+    """An event: an account has chosen between Markdown's and Slack's formatting marks."""
 
     account: int
 

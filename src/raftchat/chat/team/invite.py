@@ -16,7 +16,7 @@ INVITES_MAX, OLD_INVITES_MAX = 20_000, 1_000
 INVITES_KEPT = 1_000
 """Among so many, expired and used-up invites stay, so that their links can say what happened."""
 MEMBER_INVITES_MAX = 10
-"""The most valid invites that one member can have."""
+"""How many valid invites one member can have at a time."""
 MEMBER_USES_MAX = 25
 """The most accounts that a member's invite can create."""
 MEMBER_DAYS_MAX = 30
@@ -47,18 +47,18 @@ class Invite(NamedTuple):
     until_ms: int = 0
     """Their `Account.until_ms`. The invite expires by then."""
     by_member: bool = False
-    """Whether its creator made it by the team's switch for members, and not as an administrator."""
+    """Whether a member created the invite, and not an administrator."""
 
     def stored(self) -> tuple[object, ...]:
-        """Return its fields for a snapshot. Unused newer fields are left out, to keep the bytes of older nodes."""
+        """Return the invite's row for a snapshot. Unused newer fields are left out, as older nodes do."""
         return self if self.by_member else self[:-1] if self.external else self[:-3]
 
     def is_void(self, accounts: Accounts) -> bool:
-        """Whether its creator has lost the role with which they made it."""
+        """Whether the invite no longer works because its creator has lost the role that let them invite."""
         return not (is_full_member(accounts.by_id.get(self.by)) if self.by_member else accounts.may_administer(self.by))
 
     def open_rooms(self, state: ChatState) -> list[str]:
-        """Return its rooms, without those that the member who made it may no longer add people to."""
+        """Return the invite's rooms, without those that the inviting member may no longer add people to."""
         return [room for room in self.rooms if not self.by_member or member_may_add_to(state, self.by, room)]
 
     def refusal(self, accounts: Accounts, time_ms: float) -> str | None:

@@ -65,7 +65,7 @@ class RightsAct(Requested, tag_field="Act"):
 
 
 class SetSwitches(RightsAct, tag="switch"):
-    """An administrator sets the switches. Those that are left out keep their values."""
+    """An administrator sets what members may do. Rights that are left out keep their values."""
 
     rooms: Omittable[bool] = None
     invites: Omittable[bool] = None
@@ -104,11 +104,11 @@ class ImportEmojiOwner(RightsAct, tag="owner"):
 
 
 class SwitchesSet(NamedTuple):
-    """An event: an administrator has set the switches."""
+    """An event: an administrator has changed what members may do."""
 
 
 def is_full_member(account: Account | None) -> bool:
-    """Whether the switches apply to this account: it is enabled, and is neither a bot nor an external person."""
+    """Whether members' rights apply to this account: it is enabled, and neither a bot nor an external person."""
     return account is not None and not (account.disabled or account.is_bot or account.is_external)
 
 
@@ -128,7 +128,7 @@ class MemberRights(Part):
         return any((*self.switches, self.creators, self.emoji_owners))
 
     def switches_for(self, account: Account | None) -> Switches:
-        """Return the switches as they apply to this account."""
+        """Return which of the members' rights this account has."""
         return self.switches if is_full_member(account) else Switches()
 
     def allows(self, state: ChatState, account: int, right: Right) -> bool:
@@ -217,7 +217,7 @@ class MemberRights(Part):
 
     @on(RoomCreated)
     def _note_creator(self, state: ChatState, created: RoomCreated) -> None:
-        """A name that still has settings belongs to a room that retention emptied, so nobody may claim it."""
+        """Record a new room's creator, unless the name still has the settings of a room that retention emptied."""
         key, account = created.entry.key, state.accounts.by_id.get(created.account)
         if state.level >= LEVEL and is_full_member(account) and key not in state.room_settings.of:
             self.creators[key] = Creator(created.account)

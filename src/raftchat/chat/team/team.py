@@ -201,7 +201,7 @@ def _audit(
     by_member: bool = False,
     is_kept: bool = False,
 ) -> None:
-    """Add a record. With `by_member`, it counts against the member's daily allowance, unless it `is_kept`."""
+    """Add an audit record. A member's counts against their daily allowance of records, unless `is_kept`."""
     name = state.accounts.by_id[by].name if by in state.accounts.by_id else ""
     actor = by if by_member and not is_kept else 0
     record = AuditRecord(entry.index, entry.time_ms, name, address, what, str(of), values, actor=actor)

@@ -47,7 +47,7 @@ class MemberRightsFeed(AccountFeed):
                 self._send_change(subscription, session)
 
     def _send_change(self, subscription: Subscription, session: Session) -> None:
-        """Send the switches unless the socket has them, so an external person does not learn when they are set."""
+        """Send the account's rights only if they changed, so an external person does not notice the team's changes."""
         switches = self._services.replica.state.member_rights.switches_for(session.account)
         if session.rooms is None and self._sent.get(subscription) != switches:
             self._sent[subscription] = switches

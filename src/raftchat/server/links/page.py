@@ -23,7 +23,7 @@ _DEPTH_MAX = 256
 _TAG_MAX_BYTES = 256 * 1024
 """The longest tag that is parsed. Its attributes are parsed in one step, which blocks the worker."""
 _TAGS_AFTER_LAST = 300
-"""How many more tags of the body are read after the last useful one. OpenGraph's are not always in the head."""
+"""How many HTML tags of `<body>` are parsed after the last preview tag. Some sites put OpenGraph tags there."""
 _VALUE_MAX_CHARACTERS = URL_SIZE_MAX + 1
 
 _TITLES = ("og:title", "twitter:title", "<title>")
