@@ -20,7 +20,7 @@ from raftchat.server.feeds import own_settings as settings_feed
 from raftchat.server.feeds.feed import Feed, declared_feeds
 from raftchat.server.feeds.frame import Frame
 from raftchat.server.feeds.pictures import PictureFeed
-from raftchat.server.health import checks
+from raftchat.server.health.checks import availability
 from raftchat.server.health.watch import HealthWatch
 from raftchat.server.routes import own_settings
 from raftchat.server.services import faults
@@ -401,7 +401,7 @@ def test_check_of_health_that_raises_hides_no_other_problem(team, monkeypatch):
         yield from ()
         raise Planted
 
-    monkeypatch.setattr(checks, "_OF_CLUSTER", (broken, *checks._OF_CLUSTER))
+    monkeypatch.setattr(availability, "OF_CLUSTER", (broken, *availability.OF_CLUSTER))
     team.worker.raft.member["DiskFull"] = True
     assert team.problems()[0][0] == "disk_full"
     assert [code for code, _ in team.problems()] == ["disk_full", "internal_error"]

@@ -8,7 +8,7 @@ from raftchat.chat.domain import Attempt, Certificate, Domain, Failed, Issued, N
 from raftchat.chat.journal import Journal
 from raftchat.server.domain import schedule
 from raftchat.server.domain.survey import SILENT, STRANGER, Survey, dns_faults
-from raftchat.server.health.checks import _certificate_fault
+from raftchat.server.health.checks.certificates import _certificate_fault
 
 MINUTE_MS, HOUR_MS, DAY_MS = 60_000, 3_600_000, 86_400_000
 AUTHORITY, SHARED = "https://ca.example", "chat.example"

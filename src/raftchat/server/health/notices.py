@@ -9,7 +9,7 @@ from raftchat.chat.conversation.escaping import as_sentence
 from raftchat.chat.health import OpenProblem
 from raftchat.chat.messages.message import encode_post
 from raftchat.server.actions.telling import SENDER, post_once, sender_account
-from raftchat.server.health.checks import Finding, format_time
+from raftchat.server.health.facts import Finding, format_time
 from raftchat.server.health.report import Assessment
 from raftchat.server.services.services import Services
 

@@ -9,7 +9,8 @@ import msgspec
 from raftchat._log import LogError
 from raftchat.chat.health import ProblemID
 from raftchat.server.domain.ordering import DnsFaults
-from raftchat.server.health.checks import CODES, Facts, Finding, findings
+from raftchat.server.health.checks import CODES, findings
+from raftchat.server.health.facts import Facts, Finding
 from raftchat.server.health.members import ClusterStatus, Member
 from raftchat.server.health.onsets import Onsets
 from raftchat.server.hooks.status import hook_status

@@ -13,7 +13,7 @@ from raftchat.chat.health import LEVEL, Announce, Delivered, NoteBackup, OpenPro
 from raftchat.chat.rooms.direct import NOTES_LEVEL
 from raftchat.server.access.commits import commit_change
 from raftchat.server.health import notices
-from raftchat.server.health.checks import Finding
+from raftchat.server.health.facts import Finding
 from raftchat.server.health.onsets import MISSED_CHECKS_MAX, Onsets
 from raftchat.server.health.report import Assessment, assess
 from raftchat.server.http.problems import Problem

@@ -1,0 +1,64 @@
+"""Finds the cluster's problems. Each check is a function of what one node knows now.
+
+Each module has one subject, and lists its checks in `OF_MEMBER` and `OF_CLUSTER`.
+"""
+
+from __future__ import annotations
+
+from raftchat.server.health.checks import (
+    agreement,
+    availability,
+    background,
+    backups,
+    certificates,
+    damage,
+    deliveries,
+    space,
+)
+from raftchat.server.health.facts import Facts, Finding
+from raftchat.server.services.faults import Faults
+
+CODES = {
+    "no_leader": "This node knows no leader.",
+    "member_down": "A member cannot be reached.",
+    "member_recovering": "A member has lost its data, and fetches it from the others.",
+    "member_behind": "A member lacks entries that are no longer new.",
+    "two_voters": "The cluster has two voters, so neither may fail.",
+    "damage": "A member has damaged files, or data that contradicts the others'.",
+    "maintenance_stuck": "A member cannot write its snapshots or indexes, or cannot remove what is obsolete.",
+    "internal_error": "A member has had an unexpected error within the last hour.",
+    "files_gone": "No member has an intact copy of some uploaded files.",
+    "disk_low": "A disk is nearly full, or will be full soon.",
+    "disk_full": "A member has no space for posts.",
+    "certificate_ending": "A certificate or the peers' authority expires soon, or has expired.",
+    "certificate_failing": "A name of `--domain` gets no certificate.",
+    "certificates_paused": "No certificates are ordered since a restore.",
+    "dns_wrong": "A DNS record of `--domain` is missing, or leads elsewhere.",
+    "backup_failed": "A member's last backup failed.",
+    "backup_stale": "A member's last backup may lack messages.",
+    "backup_overdue": "The cluster's newest backup is older than `--backup-overdue`.",
+    "pushes_failing": "Most pushes to a push service fail.",
+    "hooks_failing": "Outgoing hooks cannot deliver.",
+    "schedule_stuck": "Scheduled messages or reminders are overdue.",
+    "clocks_apart": "A member's clock differs from the others'.",
+    "log_time_ahead": "A wrong clock has dated the log ahead, so new messages carry a time in the future.",
+    "versions_differ": "The members run different versions.",
+    "auth_differs": "A member's `--auth` is weaker than another's.",
+    "sign_on_differs": "The members' options for single sign-on differ.",
+    "domain_differs": "The members' `--domain` or `--acme-directory` differ.",
+}
+"""With their meanings, for the reference."""
+
+_SUBJECTS = (availability, damage, space, background, certificates, backups, deliveries, agreement)
+
+
+def findings(facts: Facts, faults: Faults) -> list[Finding]:
+    """Run all checks. The critical findings come first. A check that raises does not hide the others."""
+    checks = [check(facts) for subject in _SUBJECTS for check in subject.OF_CLUSTER]
+    for member in facts.status.members:
+        checks += [check(facts, member) for subject in _SUBJECTS for check in subject.OF_MEMBER]
+    found: list[Finding] = []
+    for check in checks:
+        with faults.contained("running a check of the cluster's health"):
+            found += check
+    return sorted(found, key=lambda finding: (not finding.is_critical, list(CODES).index(finding.code), finding.node))

@@ -1,0 +1,59 @@
+"""Checks that pushes and outgoing hooks arrive."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterator
+from heapq import nlargest
+
+from raftchat.chat.addresses import target_of
+from raftchat.chat.attention.push import Device
+from raftchat.server.health.facts import DAY_MS, Facts, Finding, listed
+
+_RECENT_DEVICES = 10
+_PUSH_AGE_MAX_MS = 2 * DAY_MS
+"""An older attempt no longer counts. The next message for that device may never come."""
+_DELIVERY_AGE_MAX_MS = 600_000
+"""A hook repeats a delivery at least twice as often. So the message of an older one was deleted."""
+
+
+def _pushes(facts: Facts) -> Iterator[Finding]:
+    """A few phones always fail, so only the majority of a service's latest attempts counts."""
+    push = facts.state.push
+    by_origin: dict[str, list[Device]] = defaultdict(list)
+    for device in push.devices.values() if push.is_on else ():
+        if device.tried_ms > facts.now_ms - _PUSH_AGE_MAX_MS and push.is_live(facts.state, device, facts.now_ms):
+            by_origin[target_of(device.url).origin].append(device)
+    failing = []
+    for origin, devices in sorted(by_origin.items()):
+        recent = nlargest(_RECENT_DEVICES, devices, key=lambda device: device.tried_ms)
+        if recent[0].error and 2 * sum(bool(device.error) for device in recent) > len(recent):
+            failing.append(f"{origin}: “{recent[0].error.rstrip('.')}”")
+    if failing:
+        yield Finding(
+            "pushes_failing",
+            0,
+            f"Pushes fail: {listed(failing)}",
+            "Check that all nodes can reach that address, through `--outgoing-proxy` if need be. "
+            "Team settings › Push services shows each service. This ends with the next push that arrives.",
+        )
+
+
+def _hooks(facts: Facts) -> Iterator[Finding]:
+    failing = [
+        f"hook {hook.id} of room {hook.room}: {last.error}"
+        for hook in facts.hooks
+        for last in hook.deliveries[-1:]
+        if last.error and (hook.stopped or last.time_ms > facts.now_ms - _DELIVERY_AGE_MAX_MS)
+    ]
+    if failing:
+        yield Finding(
+            "hooks_failing",
+            0,
+            f"Outgoing hooks fail: {listed(failing)}",
+            "Repair the receiver, then run `raft-chat hook retry ROOM ID`. Or run `raft-chat hook remove ROOM ID`.",
+        )
+
+
+OF_MEMBER = ()
+OF_CLUSTER = (_pushes, _hooks)

@@ -1,0 +1,34 @@
+"""Checks the free space on the members' disks."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from raftchat.server.health.facts import DAY_MS, Facts, Finding, counted
+from raftchat.server.health.members import Member
+from raftchat.units import format_size
+
+_HYSTERESIS = 1.2
+"""A disk that administrators know of must recover by this factor, so that it does not keep crossing the limit."""
+
+
+def _disk(facts: Facts, member: Member) -> Iterator[Finding]:
+    config, disk = facts.config, member.disk
+    remedy = "Enlarge the disk, delete old backups on it, or keep less history (Team settings › Retention)."
+    if member.disk_full:
+        yield Finding("disk_full", member.id, f"The disk of node {member.id} has no space for posts.", remedy, True)
+    if disk is None or not disk.size_bytes:
+        return
+    factor = _HYSTERESIS if ("disk_low", member.id) in facts.state.health.open else 1
+    is_low = 100 * disk.free_bytes < factor * config.disk_free_min_percent * disk.size_bytes
+    is_filling = disk.free_bytes * DAY_MS < factor * config.warning_period_ms * disk.bytes_per_day
+    if is_low or is_filling:
+        used_percent = 100 - round(100 * disk.free_bytes / disk.size_bytes)
+        detail = f"The disk of node {member.id} is {used_percent} % full, with {format_size(disk.free_bytes)} free."
+        if is_filling:
+            detail += f" At this rate it is full within {counted(disk.free_bytes // disk.bytes_per_day + 1, 'day')}."
+        yield Finding("disk_low", member.id, detail, remedy)
+
+
+OF_MEMBER = (_disk,)
+OF_CLUSTER = ()

@@ -1,0 +1,92 @@
+"""What the checks of health read (`Facts`), and what they return (`Finding`).
+
+A detail is plain text, and may quote other programs. A remedy is only our own text, with commands between backticks.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import NamedTuple
+
+from msgspec import Struct
+
+from raftchat.chat.health import GoodBackup, ProblemID
+from raftchat.chat.hooks.registry import Hook
+from raftchat.chat.state import ChatState
+from raftchat.config import Config
+from raftchat.server.domain.survey import DnsFault
+from raftchat.server.health.members import ClusterStatus, Member
+from raftchat.units import rfc3339
+
+DAY_MS = 86_400_000
+READ_LOG = "read its log (`journalctl -u raft-chat`)"
+_SILENT_ELECTIONS = 3
+"""A member that is connected, but has not answered for this many election timeouts, hangs."""
+_LISTED_MAX = 3
+
+
+class Finding(NamedTuple):
+    code: str
+    node: int
+    """0: it concerns the whole cluster."""
+    detail: str
+    remedy: str
+    is_critical: bool = False
+    """People cannot post, or soon cannot."""
+
+    @property
+    def id(self) -> ProblemID:
+        return self.code, self.node
+
+
+class Facts(Struct, frozen=True):
+    config: Config
+    status: ClusterStatus
+    state: ChatState
+    now_ms: int
+    lag_ms: Mapping[int, int]
+    """By member: the age of the oldest committed entry that it lacks."""
+    hooks: Sequence[Hook]
+    """The outgoing hooks that nobody has turned off."""
+    dns: Sequence[DnsFault]
+
+    def is_down(self, member: Member) -> bool:
+        silent_ms = member.last_contact_ms
+        is_silent = silent_ms is None or silent_ms > _SILENT_ELECTIONS * self.config.election_timeout_ms
+        return not member.connected or (is_silent and not member.version)
+
+    def is_behind(self, member: Member) -> bool:
+        return self.lag_ms.get(member.id, 0) > self.config.member_lag_max_ms
+
+    @property
+    def majority(self) -> int:
+        return len(self.status.voters) // 2 + 1
+
+    @property
+    def survives(self) -> int:
+        """How many more voters may fail."""
+        able = [
+            member
+            for member in self.status.voters
+            if not (self.is_down(member) or member.recovering or member.disk_full or self.is_behind(member))
+        ]
+        return max(0, len(able) - self.majority) if self.status.leader else 0
+
+    @property
+    def backups(self) -> dict[int, GoodBackup]:
+        """By member. The log remembers those of members that are down, or have lost their directory."""
+        reported = {member.id: member.backup for member in self.status.members if member.backup.time_ms}
+        return self.state.health.backups | {node: GoodBackup(b.time_ms, b.index) for node, b in reported.items()}
+
+
+def format_time(time_ms: int) -> str:
+    return f"{rfc3339(time_ms)[:16].decode().replace('T', ' ')} UTC"
+
+
+def counted(number: int, noun: str) -> str:
+    return f"{number} {noun}{'s' * (number != 1)}"
+
+
+def listed(items: Sequence[str]) -> str:
+    more = f"; and {len(items) - _LISTED_MAX} more" if len(items) > _LISTED_MAX else ""
+    return f"{'; '.join(item.rstrip('.') for item in items[:_LISTED_MAX])}{more}."
