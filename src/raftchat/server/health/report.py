@@ -8,7 +8,7 @@ import msgspec
 
 from raftchat._log import LogError
 from raftchat.chat.health import ProblemID
-from raftchat.server.domain.ordering import DnsFaults
+from raftchat.server.domain.names import DnsFaults
 from raftchat.server.health.checks import CODES, findings
 from raftchat.server.health.facts import Facts, Finding
 from raftchat.server.health.members import ClusterStatus, Member

@@ -13,6 +13,7 @@ from raftchat.server.health.checks import (
     certificates,
     damage,
     deliveries,
+    dns,
     space,
 )
 from raftchat.server.health.facts import Facts, Finding
@@ -49,7 +50,7 @@ CODES = {
 }
 """With their meanings, for the reference."""
 
-_SUBJECTS = (availability, damage, space, background, certificates, backups, deliveries, agreement)
+_SUBJECTS = (availability, damage, space, background, certificates, dns, backups, deliveries, agreement)
 
 
 def findings(facts: Facts, faults: Faults) -> list[Finding]:

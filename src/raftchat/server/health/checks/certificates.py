@@ -1,11 +1,12 @@
-"""Checks the certificates, and the DNS records of `--domain`."""
+"""Checks the certificates: those in files, and those of `--domain`."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 
-from raftchat.chat.domain import Name, node_name
+from raftchat.chat.domain import Name
 from raftchat.server.domain.schedule import is_valid, renewal_ms
+from raftchat.server.health.checks.dns import unexplained_names
 from raftchat.server.health.facts import Facts, Finding, format_time
 from raftchat.server.health.members import Member
 
@@ -36,13 +37,7 @@ def _domain(facts: Facts) -> Iterator[Finding]:
         remedy = "If this is the real chat and no drill, run `raft-chat certificate order`."
         yield Finding("certificates_paused", 0, detail, remedy, not is_served)
         return
-    for node, detail in facts.dns:
-        yield Finding("dns_wrong", node, detail, "Correct that at your DNS provider.")
-    members = facts.status.members if len(facts.status.members) > 1 else []
-    # A wrong record or a dead node is the cause, and is told already.
-    explained = {fault.node for fault in facts.dns} | {member.id for member in members if facts.is_down(member)}
-    for node in (0, *(member.id for member in members if member.id not in explained)):
-        each = node_name(name, node) if node else name
+    for node, each in unexplained_names(facts):
         if detail := _certificate_fault(each, domain.names.get(each, Name()), facts.now_ms):
             remedy = (
                 "The nodes must reach the authority, and it must reach port 80 at each address of that name. Remove "
