@@ -1,6 +1,7 @@
 # docker build --file Containerfile --tag raft-chat .
 # docker run --publish 12380:12380 --volume raft-chat:/var/lib/raft-chat raft-chat --auth required
-# Podman takes the same arguments. deploy/ has compose files for one node and for three.
+# Podman takes the same arguments, but build with `--format docker`, or it leaves the HEALTHCHECK out.
+# deploy/ has compose files for one node and for three.
 
 FROM docker.io/library/debian:12-slim AS base
 RUN apt-get update \

@@ -1,4 +1,4 @@
-# One node, on port 12380. Its log shows the setup link.
+# One node, on port 12380. Its log shows the setup link. Behind a proxy, use compose-proxy.yaml instead.
 #
 #   docker compose --file deploy/compose.yaml up --build
 name: raft-chat
@@ -13,8 +13,6 @@ services:
       RAFTCHAT_BACKUP_DIR: /var/backups/raft-chat
       # The address that people use, for setup and invite links:
       # RAFTCHAT_PUBLIC_URLS: https://chat.example.org
-      # Behind a proxy, the address from which it reaches the container:
-      # RAFTCHAT_TRUSTED_PROXIES: 172.18.0.1
     ports: ["12380:12380"]
     volumes: ["data:/var/lib/raft-chat", "backups:/var/backups/raft-chat"]
     read_only: true

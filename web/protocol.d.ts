@@ -922,6 +922,7 @@ export type Member = {
     Unused?: number;
     CheckedIndex?: number;
     FetchedBytes?: number;
+    FetchError?: string;
   };
   Options?: {
     Auth?: string;
@@ -936,6 +937,11 @@ export type Member = {
   Stuck?: string;
   Backup?: MemberBackup;
   Certificates?: Record<string, number>;
+  StalledThread?: string;
+  Crashes?: {
+    Count?: number;
+    Last?: string;
+  };
   InternalError?: {
     Summary?: string;
     AgoMs?: number;
@@ -968,6 +974,8 @@ export type MemberDisk = {
   FreeBytes: number;
   SizeBytes: number;
   BytesPerDay: number;
+  ReserveBytes?: number;
+  UploadMaxBytes?: number;
 };
 
 export type MemberRights = {
@@ -1610,6 +1618,7 @@ export type Status = {
     Unused?: number;
     CheckedIndex?: number;
     FetchedBytes?: number;
+    FetchError?: string;
   };
   CatchUp?: {
     From?: number;

@@ -26,6 +26,8 @@ REQUEST_ELECTIONS_MIN = 4
 time is for finding a leader."""
 
 FEATURE_LEVEL_FIRST = 1
+CRASH_LOOP_MIN = 3
+"""So many crashes within `crash_window_ms` are a crash loop."""
 FEATURE_LEVEL = 5
 """The highest feature level that this program understands.
 
@@ -271,6 +273,14 @@ class Config:
     """Shortest time before a failed worker is started again."""
     worker_restart_max_ms: int = 5_000
     """Longest time before a failed worker is started again."""
+    leader_wait_ms: int = 0
+    """A node that finds no leader for this long tells systemd that it has started anyway. 0: never."""
+    worker_stall_ms: int = 60_000
+    """A worker whose event loop stands still for this long is killed, and started again."""
+    thread_stall_ms: int = 120_000
+    """A background thread that gives no sign of life for this long is a health problem."""
+    crash_window_ms: int = 3_600_000
+    """Three crashes of a node's processes within this time are a health problem."""
     worker_failures_max: int = 5
     """The node stops if its workers fail this often without ever having served."""
 

@@ -8,7 +8,6 @@ import subprocess
 from datetime import UTC, datetime, timedelta
 from functools import partial
 
-import httpx2
 import pytest
 from websockets.sync.client import connect
 
@@ -16,6 +15,7 @@ from raftchat.backup import rotation
 from tests import released
 from tests.support.certificates import Authority
 from tests.support.nodes import aged
+from tests.support.nodes.administrator import QUICK, Admin, restart
 from tests.support.nodes.clocks import needs_faketime, set_clock, with_settable_clock
 from tests.support.nodes.cluster import command, raft_chat, with_limits
 from tests.support.nodes.people import asked, register, token_of
@@ -28,68 +28,6 @@ from tests.support.stand_ins.push_service import Phone, PushService
 from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.process, pytest.mark.timeout(200)]
-
-QUICK = {"health_interval_ms": 100, "health_delay_ms": 300, "disk_free_min_percent": 0}
-"""The disk of the machine that runs the tests may be nearly full."""
-
-
-class Admin:
-    """Starts the cluster, unless it runs. `node` is the one that it asks."""
-
-    def __init__(self, cluster, **limits):
-        self.node = cluster[1]
-        if not self.node.running():
-            for node in cluster:
-                with_limits(node, **QUICK | limits)
-            cluster.start()
-        register(self.node, "ada", Role="admin")
-        self.token = token_of(self.node, "ada")
-
-    def ask(self, method, path, body=None):
-        answer = asked(self.node, method, path, self.token, body)
-        assert answer.is_success, answer.text
-        return answer.json() if answer.content else None
-
-    def run(self, *arguments):
-        arguments = [*raft_chat(), *map(str, arguments), "--url", self.node.url]
-        return subprocess.run(
-            arguments, env=os.environ | {"RAFTCHAT_TOKEN": self.token}, capture_output=True, text=True
-        )
-
-    def post_file(self):
-        upload = httpx2.post(f"{self.node.url}/files?name=a.txt", content=b"<upload>", headers=bearer(self.token))
-        file = upload.json()["File"]
-        self.ask("POST", "/rooms/general", {"Message": "", "Files": [file]})
-        return file["Hash"]
-
-    def health(self):
-        return self.ask("GET", "/team/health")
-
-    def problem(self, code):
-        return wait_for(code, lambda: next((each for each in self.health()["Problems"] if each["Code"] == code), None))
-
-    def told(self, words):
-        """The labels of the inbox's paragraphs that have these words, oldest first."""
-        posts = [item["Post"] for item in reversed(self.ask("GET", "/me/inbox?limit=100"))]
-        paragraphs = [part for post in posts for part in post["Message"].split("\n\n") if words in part]
-        return [part.split("**")[1] for part in paragraphs]
-
-    def is_told(self, code, words):
-        wait_for(f"a notice of {code}", lambda: self.told(words))
-        problem = self.problem(code)
-        assert words in problem["Detail"]
-        return problem
-
-    def is_told_of_the_end(self, words):
-        wait_for("a notice of the end", lambda: "Resolved." in self.told(words), 60)
-        assert self.told(words) in (["Warning:", "Resolved."], ["Critical:", "Resolved."])
-
-
-def restart(node, *flags):
-    assert node.stop() == 0
-    node.command = [*node.command, *flags]
-    node.start()
-    node.wait_ready()
 
 
 def test_a_member_that_is_down_reaches_inbox_and_phone_and_a_new_leader_repeats_nothing(new_cluster):
@@ -230,7 +168,7 @@ def test_a_stale_and_an_overdue_backup(new_cluster, tmp_path):
 
 @pytest.mark.deep
 def test_a_disk_that_fills_and_is_full(new_cluster, tmp_path):
-    cluster = new_cluster(3, "--segment-size", "260KiB")
+    cluster = new_cluster(3, "--segment-size", "260KiB", "--max-upload", "1MiB")
     with mounted(tmp_path / "disk", 40 << 20) as disk:
         cluster[3].command += ["--data-dir", str(disk / "node")]
         admin = Admin(cluster, disk_free_min_percent=10, disk_sample_interval_ms=1)
@@ -248,7 +186,7 @@ def test_a_disk_that_fills_and_is_full(new_cluster, tmp_path):
 @pytest.mark.deep
 def test_a_disk_at_96_percent(new_cluster, tmp_path):
     with mounted(tmp_path / "disk", 50 << 20) as disk:
-        cluster = new_cluster(1, "--segment-size", "260KiB", "--data-dir", str(disk / "node"))
+        cluster = new_cluster(1, "--segment-size", "260KiB", "--max-upload", "1MiB", "--data-dir", str(disk / "node"))
         admin = Admin(cluster, disk_free_min_percent=10)
         (disk / "backup").write_bytes(bytes(shutil.disk_usage(disk).free - (2 << 20)))
         wait_for("the new figure", lambda: "96 % full" in admin.problem("disk_low")["Detail"])

@@ -23,6 +23,7 @@ from raftchat.server.health.checks import CODES
 from raftchat.server.health.onsets import Onsets
 from raftchat.server.health.watch import HealthWatch
 from raftchat.server.http.problems import Problem
+from raftchat.server.services.setbacks import Setbacks, Work
 from raftchat.server.timer.timer import Timer
 from tests.support.repository import ROOT
 from tests.support.server.clock import time_passes
@@ -110,6 +111,10 @@ def test_the_verdict_follows_the_reports(team):
         ({"Contradicts": "entry 5"}, "damage", "warning", 1),
         ({"Stuck": "the snapshot keeps failing"}, "maintenance_stuck", "warning", 1),
         ({"Stuck": "the vacuum waits", "DiskFull": True}, "disk_full", "critical", 0),
+        ({"StalledThread": "repair"}, "maintenance_stuck", "warning", 1),
+        ({"Crashes": {"Count": 2}}, None, "ok", 1),
+        ({"Crashes": {"Count": 3}}, "crash_loop", "warning", 1),
+        ({"Files": {"FetchError": "no route"}}, "uploads_failing", "warning", 1),
         ({"Files": {"Gone": 1}}, "files_gone", "warning", 1),
         (disk(4), "disk_low", "warning", 1),
         (disk(50, percent_per_day=4), "disk_low", "warning", 1),
@@ -169,6 +174,58 @@ def test_a_problem_is_told_once_then_daily_then_at_its_end(team):
     assert last.startswith("**Resolved.**")
     assert last.endswith("The cluster is healthy again.")
     assert team.check(2 * DAY_MS / 1000) == team.notices(team.zoe) == []
+
+
+def test_a_full_disk_gives_one_notice_and_its_failed_backup_is_told_once_it_remains_alone(team):
+    backup = {"Backup": {"FailedMs": now_ms(), "Error": "no space"}}
+    team.reports[3] = disk(0) | backup | {"DiskFull": True}
+    assert team.announce().count(":**") == 1
+    assert team.problems() == [("disk_full", 3), ("disk_low", 3), ("backup_failed", 3)]
+    team.reports[3] = backup
+    assert "The backup of node 3" in team.check()[0]
+
+
+def test_a_full_disk_does_not_hide_the_problem_of_another_member(team):
+    team.reports |= {2: disk(1), 3: {"DiskFull": True}}
+    assert team.announce().count(":**") == 2
+
+
+def test_a_crash_loop_is_told_at_once_and_ends_only_without_recent_crashes(team):
+    team.reports[3] = {"Crashes": {"Count": 3, "Last": "worker 1 hung"}}
+    assert "worker 1 hung" in team.check()[0]
+    team.reports[3] = {"Crashes": {"Count": 1}}
+    assert team.check(times=5) == []
+    team.reports[3] = {}
+    assert team.check(times=5)[0].endswith("healthy again.")
+
+
+@pytest.mark.parametrize(
+    ("work", "problem"),
+    [
+        (Work.SIGN_ON, ("sign_on_failing", None)),
+        (Work.HTTPS_PORT, ("port_closed", 1)),
+        (Work.UPLOADS, ("uploads_failing", 1)),
+    ],
+)
+def test_a_setback_is_a_problem_until_the_work_succeeds(team, work, problem):
+    setbacks = Setbacks.of(team.worker.server._services)
+    team.worker.call(lambda: setbacks.failed(work, "refused"))
+    assert team.problems() == [problem]
+    team.worker.call(lambda: setbacks.succeeded(work))
+    assert team.problems() == []
+
+
+def test_a_notice_that_is_refused_is_a_problem_until_it_is_posted(team, monkeypatch):
+    async def refuse(*_):
+        raise Problem("too_many_rooms")
+
+    team.reports[3] = None
+    with monkeypatch.context() as patch:
+        patch.setattr(notices, "post_once", refuse)
+        with pytest.raises(Problem):
+            team.announce()
+    assert ("notices_failing", None) in team.problems()
+    assert (len(team.check()), team.problems()) == (1, [("member_down", 3)])
 
 
 def test_log_time_ahead_of_the_clocks_is_a_problem(team):

@@ -14,6 +14,7 @@ from raftchat.chat.accounts import account_commands, renewals
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role
 from raftchat.chat.events import Restored
 from raftchat.server.oidc import refreshing
+from raftchat.server.services.setbacks import Setbacks
 from tests.support.server.sign_on import Office, code_of, who
 from tests.support.stand_ins.oidc_provider import DISCOVERY, SECRET, answer
 
@@ -136,9 +137,18 @@ def test_outage_is_no_refusal(office: Office, path: str, status: int, body: byte
     ann = staff(office, "ann")
     office.provider.faults[path] = lambda handler: answer(handler, status, body)
     go_by(office, 10)
+    setbacks = Setbacks.of(office.worker.server._services)
+    assert [each.work for each in setbacks.current()] == ["sign-on"]
     office.provider.faults.clear()
     go_by(office, 10, times=2)
-    assert who(ann) == "ann"
+    assert (who(ann), setbacks.current()) == ("ann", [])
+
+
+def test_revoked_token_is_no_health_problem(office: Office) -> None:
+    staff(office, "ann")
+    office.provider.refresh_tokens.clear()
+    go_by(office, 13)
+    assert Setbacks.of(office.worker.server._services).current() == []
 
 
 @pytest.mark.parametrize("refreshed", [{}, {"id_token": None}])

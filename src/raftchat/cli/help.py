@@ -33,7 +33,7 @@ NODE_OPTION_GROUPS = {
     "Logging": ("--log-format", "--log-level"),
     "Tuning": (
         *("--workers", "--election-timeout", "--heartbeat-interval", "--request-timeout"),
-        *("--segment-size", "--delete-grace"),
+        *("--segment-size", "--delete-grace", "--leader-wait"),
     ),
 }
 _NAME_COLUMN_MAX = 18

@@ -14,6 +14,7 @@
 | `restoring` | a restore is unfinished, and no node starts here: identity.py | give the restore command again |
 | `cluster.key` | made by a first node, or received with a token: cli/join_options.py | copy it from another node |
 | `joined.json` | the options that came with a token, beside their files: joined.py | join with a new token |
+| `crashes` | the node's recent crashes: crashes.py | they are forgotten |
 | `last-backup` | how the last backup went: last_backup.py | the next backup writes it |
 | `found-damage` | what a backup or `verify` found damaged: found_damage.py | the scrub finds it |
 | `scrub`, `damaged`, `disk-trend` | notes on the scrub, on files to repair, and on free space | begun again |

@@ -7,8 +7,10 @@ Each message is one JSON object. A worker's socket is passed along with its mess
 | worker      | supervisor | `Number`, and the Raft process's end of that worker's socket |
 | reload      | supervisor | read the peer certificates again |
 | hand-over   | supervisor | transfer leadership |
+| crash-loop  | supervisor | the primary worker keeps crashing: let another node lead |
 | stop        | supervisor | flush everything and exit 0 |
 | opened      | raft | the directory is open, and control messages are being read; sent once |
+| leader      | raft | until `ready`: whether a leader `IsKnown` has changed |
 | ready       | raft | a leader is known and this node has caught up; sent once |
 | serving     | raft | worker `Number` accepts connections |
 | handed-over | raft | answers `hand-over`, whether or not the transfer succeeded |

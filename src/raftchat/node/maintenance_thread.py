@@ -39,6 +39,7 @@ from raftchat.node.membership import rules
 from raftchat.node.workers import Workers
 from raftchat.raft import Raft, Role
 from raftchat.search.indexer import Extent, IndexerThread
+from raftchat.watched_threads import WatchedEvent, WatchedThread
 
 T = TypeVar("T")
 
@@ -64,7 +65,7 @@ class LogOwnerProxy:
         """`taken`: the newest snapshot at opening. `lacking()`: on a leader, whether a member lacks disk space.
         `level()`: the highest feature level that all members understand."""
         self._level = level
-        self.stopping = threading.Event()
+        self.stopping = WatchedEvent()
         """Set to stop the maintenance thread."""
         self._segment_size_bytes = config.segment_size_bytes
         self._unlink_pause_s = STEP_BYTES / config.unlink_rate_max_bytes_per_s
@@ -286,7 +287,7 @@ class MaintenanceThread:
         self._owner = owner
         self._on_failed = on_failed
         self._stopping = owner.stopping
-        self._wake = threading.Event()
+        self._wake = WatchedEvent()
         self._loop = asyncio.get_running_loop()
         reader = _log.LogReader(log_directory)
         files = StoreFiles(config, log_directory, snapshots_directory, reader, self._stopping, flushes)
@@ -304,7 +305,7 @@ class MaintenanceThread:
         )
         self.keep_files: Callable[[ChatState], float] = lambda state: math.inf
         """Runs after each round, and returns when it is due again."""
-        self._thread = threading.Thread(target=self._run, name="maintenance", daemon=True)
+        self._thread = WatchedThread(target=self._run, name="maintenance", daemon=True)
         self._indexer = IndexerThread(config, owner.extent, self._set_search_lag)
         self._deleted_files = DeletedFileWatch(os.path.dirname(log_directory), owner.segments, on_failed)
         self._watching: asyncio.Task[None] | None = None
@@ -318,6 +319,10 @@ class MaintenanceThread:
         """Rebuild a segment index that a worker reported as corrupt. Thread-safe."""
         self._maintenance.distrust(sequence)
         self._wake.set()
+
+    @property
+    def threads(self) -> list[WatchedThread]:
+        return [self._thread, self._indexer]
 
     @property
     def repairs(self) -> Repairs:

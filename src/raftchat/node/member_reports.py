@@ -26,6 +26,7 @@ PROGRESS = frozenset(
 """The fields of a member that the leader knows."""
 OWN = frozenset(
     (
+        *("Crashes", "StalledThread"),
         *("Files", "Options", "Recovering", "Waiting", "Version", "TimeMs", "Disk", "Damage", "Stuck"),
         *("Certificates", "Backup", "InternalError"),
     )

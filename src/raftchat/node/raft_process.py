@@ -13,7 +13,6 @@ import logging
 import signal
 import socket
 import sys
-import threading
 import time
 from collections.abc import Coroutine, Mapping
 from functools import partial
@@ -75,6 +74,7 @@ from raftchat.peers.snapshot_files import SnapshotFiles
 from raftchat.peers.transport import LocalNode, PeerEvents, Peers
 from raftchat.raft import FollowerStatus, Persisted, Raft
 from raftchat.raft.quorum import majority
+from raftchat.watched_threads import WatchedThread
 
 log = logging.getLogger("raftchat.node.raft_process")  # __name__ is "__main__"
 
@@ -92,7 +92,7 @@ class RaftProcess:
         self._channel = channel
         self._loop = asyncio.get_running_loop()
         self._turns = TurnScheduler(self._loop, now_ms, self._turn, self._deadline_ms)
-        self._ready_sent = False
+        self._ready_sent = self._has_leader = False
         self._recovery_log_ms = 0.0
         self._stopped = asyncio.Event()
         self._tasks: set[asyncio.Task[None]] = set()
@@ -336,7 +336,7 @@ class RaftProcess:
         repairer = Repairer(
             config, child.data_dir, child.node_id, node, Donors(members), maintenance.counters, stopping
         )
-        self._repair_thread = threading.Thread(target=repairer.run, name="repair", daemon=True)
+        self._repair_thread = WatchedThread(target=repairer.run, name="repair", daemon=True)
         server.answer_repair = Donor(snapshots_directory(child.data_dir), committed, want_snapshots).answer
 
     async def run(self) -> None:
@@ -354,7 +354,7 @@ class RaftProcess:
         self._turns.wake()
         self._maintenance.start()
         self._repair_thread.start()
-        threading.Thread(target=self._vitals.run, args=[self._log_owner.stopping], name="vitals", daemon=True).start()
+        self._vitals.start(self._log_owner.stopping, [*self._maintenance.threads, self._repair_thread])
         existing = ExistingCluster(self._opened.identity, lambda url: fetch(url, self._child.node_id, self._security))
         self._spawn(existing.find(lambda: self._raft.is_new and self._recovery.may_be_new, self._restart))
         self._spawn(answer_backups(self._child.data_dir, self._raft, self._driver, self._turns.wake))
@@ -376,6 +376,9 @@ class RaftProcess:
         if raft.commit_index != self._notified_index or self._driver.disk_state != self._notified_disk:
             self._notified_index, self._notified_disk = raft.commit_index, self._driver.disk_state
             self._maintenance.committed()
+        if not self._ready_sent and self._has_leader != bool(raft.leader):
+            self._has_leader = bool(raft.leader)
+            self._send_control({"Type": "leader", "IsKnown": self._has_leader})
         if not self._ready_sent and self._driver.caught_up:
             self._ready_sent = True
             self._send_control({"Type": "ready"})
@@ -469,6 +472,9 @@ class RaftProcess:
                 self._peer_files.reload(self._security)
             case "hand-over":
                 if self._shutdown_transfer.begin(now_ms()):
+                    self._turns.wake()
+            case "crash-loop":
+                if self._driver.step_down(StepDownReason.WORKER):
                     self._turns.wake()
             case "stop":
                 self._spawn(self._stop())

@@ -29,6 +29,7 @@ class StepDownReason(Enum):
     DISK_FULL = "its disk is full"
     CLOCK = "its wall clock leapt"
     FILES = "its files are damaged"
+    WORKER = "the worker that does the leader's tasks keeps crashing"
 
 
 class StepDownPolicy:
@@ -38,6 +39,7 @@ class StepDownPolicy:
             StepDownReason.DISK_FULL: config.store_retry_ms,
             StepDownReason.CLOCK: config.store_retry_ms,
             StepDownReason.FILES: FILES_INTERVAL_MS,
+            StepDownReason.WORKER: config.store_retry_ms,
         }
         self._raft = raft
         self._leader_contact = contact

@@ -19,9 +19,10 @@ import xxhash
 from raftchat import __version__
 from raftchat.certificates import expiries
 from raftchat.config import Config
-from raftchat.datadir import last_backup
+from raftchat.datadir import crashes, last_backup
 from raftchat.maintenance.interfaces import Counters
 from raftchat.node.disk_trend import DiskTrend
+from raftchat.watched_threads import WatchedThread
 
 INTERVAL_S = 1.0
 _LOCAL_SIGN_ON_OPTIONS = ("oidc_client_secret_file", "oidc_timeout_ms", "oidc_label")
@@ -37,23 +38,32 @@ class Vitals:
         self._data_dir = data_dir
         self._certificates = certificates
         self._store = store
+        self._threads: list[WatchedThread] = []
         self._options = {"Auth": config.auth, "Cluster": ",".join(cluster), "SignOn": _sign_on_digest(config)}
         self._options["Domain"] = config.domain and f"{config.domain} {config.acme_directory}"
         self._trend = DiskTrend(data_dir, config.disk_sample_interval_ms)
         self._from_files = self._read()
 
-    def run(self, stopping: threading.Event) -> None:
+    def start(self, stopping: threading.Event, watched: Sequence[WatchedThread]) -> None:
+        """Read the files each second until `stopping` is set, and report on the `watched` threads from now on."""
+        own = WatchedThread(target=self._run, args=[stopping], name="disk monitor", daemon=True)
+        self._threads = [*watched, own]
+        own.start()
+
+    def _run(self, stopping: threading.Event) -> None:
         while not stopping.wait(INTERVAL_S):
             self._from_files = self._read()
 
     def fields(self) -> dict[str, Any]:
         """Of this node's member in `GET /raft`."""
+        stall_s = self._config.thread_stall_ms / 1000
         return {
             "Version": __version__,
             "TimeMs": _wall_ms(),
             "Options": self._options,
             "Damage": {"Files": self._store.damaged_files, "Reason": self._store.unrepaired},
-            "Stuck": self._store.stuck,
+            "Stuck": self._store.stuck or next((each.failure for each in self._threads if each.failure), ""),
+            "StalledThread": next((each.name for each in self._threads if each.has_stalled(stall_s)), ""),
             **self._from_files,
         }
 
@@ -62,6 +72,8 @@ class Vitals:
             "Backup": msgspec.to_builtins(last_backup.read(self._data_dir)),
             "Certificates": {option: int(end.timestamp() * 1000) for option, end in expiries(self._certificates)},
         }
+        if recent := crashes.recent(self._data_dir, self._config.crash_window_ms):
+            fields["Crashes"] = {"Count": len(recent), "Last": recent[-1].summary}
         with contextlib.suppress(OSError):
             disk = shutil.disk_usage(self._data_dir)
             self._trend.add(_wall_ms(), disk.free)
@@ -69,6 +81,8 @@ class Vitals:
                 "FreeBytes": disk.free,
                 "SizeBytes": disk.used + disk.free,
                 "BytesPerDay": self._trend.bytes_per_day,
+                "ReserveBytes": self._config.file_reserve_bytes,
+                "UploadMaxBytes": self._config.upload_max_bytes,
             }
         return fields
 

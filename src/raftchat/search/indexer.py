@@ -11,7 +11,6 @@ import errno
 import logging
 import mmap
 import os
-import threading
 import time
 from collections.abc import Callable, Sequence
 from typing import NamedTuple, Protocol
@@ -23,6 +22,7 @@ from raftchat.datadir.segment_files import read_header
 from raftchat.search._match import Records
 from raftchat.search._runs import Damaged
 from raftchat.search.index_file import IndexFile, after, build_run, open_index, path_of
+from raftchat.watched_threads import WatchedEvent, WatchedThread
 
 log = logging.getLogger(__name__)
 
@@ -176,17 +176,17 @@ def _mapped(segment: Segment, last_index: int) -> Mapped:
     return Mapped(segment.path, header.segment_id, header.base_index, last_index, header.start.offset, data)
 
 
-class IndexerThread(threading.Thread):
+class IndexerThread(WatchedThread):
     def __init__(self, config: Config, extent: Callable[[], Extent], on_lag: Callable[[int], None]) -> None:
         """Both are called in this thread. `on_lag` gets the number of committed entries that have no index."""
-        super().__init__(name="indexer", daemon=True)
+        super().__init__(name="search index", daemon=True)
         self._indexer = Indexer(config)
         self._interval_s = config.store_interval_ms / 1000
         self._retry_s = config.store_retry_ms / 1000
         self._extent = extent
         self._on_lag = on_lag
-        self._wake = threading.Event()
-        self._stopping = threading.Event()
+        self._wake = WatchedEvent()
+        self._stopping = WatchedEvent()
 
     def wake(self) -> None:
         """The log has changed. From any thread; very cheap."""
@@ -212,10 +212,12 @@ class IndexerThread(threading.Thread):
                 self._indexer.check_files(self._extent())
             try:
                 self._catch_up()
-                failing = False
+                failing, self.failure = False, ""
             except (OSError, MemoryError) as error:
                 if not failing:
                     log.warning("Indexing for search is postponed, so searches get slower: %s", error)
+                elif getattr(error, "errno", 0) != errno.ENOSPC:
+                    self.failure = f"indexing for search keeps failing: {str(error) or 'out of memory'}"
                 failing = True
                 self._on_lag(self._indexer.lag_entries(self._extent()))
             if not (failing or self._stopping.is_set()):

@@ -7,6 +7,7 @@ an entry that this version does not know. 4, the log is corrupt.
 from __future__ import annotations
 
 import asyncio
+import faulthandler
 import gc
 import logging
 import signal
@@ -22,6 +23,7 @@ from raftchat.chat.state import ChatState
 from raftchat.console import logs
 from raftchat.datadir import snapshot
 from raftchat.ipc.child import ChildConfig, read_child_config
+from raftchat.ipc.pulse import TRACEBACK_SIGNAL, Pulse
 from raftchat.server.monitoring.counters import Sums
 from raftchat.server.monitoring.resource_gauges import read_vitals
 from raftchat.server.routes.static import web_directory
@@ -57,7 +59,10 @@ async def _run(child: ChildConfig) -> int:
         sock.setblocking(False)
     # All objects so far are permanent, so the garbage collector need not scan them again.
     gc.freeze()
+    faulthandler.register(TRACEBACK_SIGNAL)
+    beating = asyncio.create_task(Pulse(child.fds["counted"], child.number).beat())
     await server.serve(http, ipc, child.settings.get("url", "") if child.number == 1 else "")
+    beating.cancel()
     error = server.error
     if error is None:
         return 0

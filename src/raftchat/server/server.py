@@ -212,6 +212,8 @@ class WorkerServer:
             if self._counts_downtime:
                 for doing in (_SENDING, *(_OF_ONE_WORKER[job] for job in _WRITING_UNASKED)):
                     jobs[doing] = partial(self._once_stamps_are_safe, doing, jobs[doing])
+        else:
+            jobs[_OF_ONE_WORKER[HealthWatch]] = partial(HealthWatch(self._services).run, is_deputy=True)
         if url:
             jobs["logging the setup link"] = partial(announce_setup, self._services, url)
         tasks = [self._loop.create_task(self._keep_running(doing, job)) for doing, job in jobs.items()]

@@ -24,12 +24,14 @@ from functools import partial
 from typing import Any
 
 from raftchat.certificates import latest_expiry, renewed_server_context
-from raftchat.config import Config
+from raftchat.config import CRASH_LOOP_MIN, Config
 from raftchat.console.exits import CANNOT_START, CORRUPT, DONE, RUNTIME, Damaged, NodeFailed
+from raftchat.datadir import crashes
 from raftchat.datadir.files import memory_file
 from raftchat.datadir.lock import still_locks
 from raftchat.ipc import control
 from raftchat.ipc.child import COUNTED_BYTES, REMOVED_SIGNAL, ChildConfig, start_child
+from raftchat.ipc.pulse import Pulse
 from raftchat.ipc.transfer_progress import OnProgress
 from raftchat.peers.security import PeerFiles
 from raftchat.supervisor.certificate_watch import CertificateWatch, WatchedCertificate
@@ -37,7 +39,8 @@ from raftchat.supervisor.credential_copies import CredentialCopies
 from raftchat.supervisor.daily_backups import BACKUP_MODULE, run_daily_backups
 from raftchat.supervisor.forks import Forks
 from raftchat.supervisor.repair_attempt import RepairAttempt
-from raftchat.supervisor.worker_runner import Process, RaftGone, WorkerRunner
+from raftchat.supervisor.service_manager import end_start_without_leader, notify
+from raftchat.supervisor.worker_runner import Process, RaftGone, WorkerRunner, describe_exit
 
 log = logging.getLogger(__name__)
 
@@ -107,7 +110,8 @@ class Supervisor:
         os.ftruncate(self._counted, settings.workers * COUNTED_BYTES)
         self._raft: Process | None = None
         self._raft_opened = self._raft_ready = False
-        self._ready_sent = False
+        self._ready_sent = self._has_leader = False
+        self._leader_wait: asyncio.Task[None] | None = None
         self._stopping = asyncio.Event()
         self._workers = [self._runner(number) for number in range(1, settings.workers + 1)]
         self._tasks: list[asyncio.Task[None]] = []
@@ -144,7 +148,11 @@ class Supervisor:
             self._raft_channel.close()
             raft_ended = asyncio.create_task(self._raft.wait())
             self._tasks = [asyncio.create_task(worker.run()) for worker in self._workers]
+            self._leader_wait = asyncio.create_task(
+                end_start_without_leader(settings.config, settings.environ, lambda: self._is_starting_up)
+            )
             self._watches = [
+                self._leader_wait,
                 asyncio.create_task(self._certificates.run()),
                 asyncio.create_task(warn_of_local_admin(settings.config)),
                 asyncio.create_task(self._watch_directory()),
@@ -157,6 +165,10 @@ class Supervisor:
                 await self._stop_gracefully(raft_ended)
             self._read_exit_messages()
             return self._exit_code()
+        except NodeFailed as failure:
+            if failure.code == RUNTIME and not isinstance(failure, Damaged):
+                self._note_crash(0, str(failure))
+            raise
         finally:
             await self._kill_all()
             if self._stop_requested_s is not None:
@@ -166,6 +178,11 @@ class Supervisor:
     def restarts(self) -> bool:
         """After `run`: whether the Raft process asked to restart all processes, for example to install a snapshot."""
         return self._restart_requested and self._stop_requested_s is None
+
+    @property
+    def _is_starting_up(self) -> bool:
+        """Whether the start needs only time: the node opens its directory, or catches up with a leader."""
+        return self._has_leader or not (self._raft_opened or self._repair)
 
     def may_repair(self, failure: NodeFailed | None) -> bool:
         """Whether this failure should lead to a restart with a repair."""
@@ -184,8 +201,15 @@ class Supervisor:
             return DONE
         if self._forced.is_set():
             return RUNTIME  # Nothing acknowledged is lost, but the shutdown was not graceful.
-        how = f"was killed by {signal.Signals(-code).name}" if code is not None and code < 0 else f"ended with {code}"
-        raise NodeFailed(code if code is not None and code > 0 else RUNTIME, f"the Raft process {how}")
+        assert code is not None
+        raise NodeFailed(code if code > 0 else RUNTIME, f"the Raft process {describe_exit(code)}")
+
+    def _note_crash(self, worker: int, summary: str) -> None:
+        """Record a crash for the cluster's health. `worker` is 0 if the whole node ends."""
+        count = crashes.note(self._settings.data_dir, self._settings.config.crash_window_ms, summary)
+        if worker == 1 and count >= CRASH_LOOP_MIN:
+            with contextlib.suppress(OSError):
+                control.send(self._channel, {"Type": "crash-loop"})
 
     # Children
 
@@ -245,6 +269,8 @@ class Supervisor:
             self._connect_worker,
             self._fail,
             lambda: self._ready_sent,
+            partial(self._note_crash, number),
+            Pulse(self._counted, number),
         )
 
     async def _start_worker(self, number: int, ipc: int) -> Process:
@@ -273,6 +299,8 @@ class Supervisor:
         match message["Type"]:
             case "opened":
                 self._raft_opened = True
+            case "leader":
+                self._has_leader = message["IsKnown"]
             case "ready":
                 self._raft_ready = True
             case "serving":
@@ -291,6 +319,8 @@ class Supervisor:
                 self._on_exit_message(message)
         if not self._ready_sent and self._raft_ready and all(worker.serving for worker in self._workers):
             self._ready_sent = True
+            if self._leader_wait is not None:
+                self._leader_wait.cancel()
             # One write: print() may write the newline separately, after another process's output.
             sys.stdout.write(f"raft-chat: node {self._settings.node_id} is ready on {self._settings.url}\n")
             sys.stdout.flush()
@@ -444,20 +474,6 @@ async def warn_of_local_admin(config: Config, sleep: Callable[[float], Awaitable
             "--local-admin as soon as an administrator can log in"
         )
         await sleep(LOCAL_ADMIN_WARNING_INTERVAL_S)
-
-
-def notify(state: str, environ: Mapping[str, str]) -> None:
-    """Send `state`, such as `READY=1`, by sd_notify(3) if NOTIFY_SOCKET is set. Errors are ignored."""
-    path = environ.get("NOTIFY_SOCKET", "")
-    if not path:
-        return
-    # A leading @ stands for the abstract name space, where names begin with a zero byte.
-    address = "\0" + path[1:] if path.startswith("@") else path
-    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as sock:
-        try:
-            sock.sendto(state.encode(), address)
-        except OSError:
-            return
 
 
 def run_node(settings: NodeSettings) -> int:

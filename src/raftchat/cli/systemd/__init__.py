@@ -14,6 +14,8 @@ from pathlib import Path
 
 import click
 
+from raftchat.supervisor.service_manager import WAITING
+
 USER = "raft-chat"
 NODE, BACKUP, TIMER = UNITS = ("raft-chat.service", "raft-chat-backup.service", "raft-chat-backup.timer")
 UNIT_DIRECTORY = Path("/etc/systemd/system")
@@ -50,8 +52,10 @@ def run(*command: str) -> str:
 
 
 def node_state() -> str:
-    """Such as `start`, `running`, `failed`, `auto-restart` or `dead`."""
-    return run("systemctl", "show", "--value", "--property=SubState", NODE)
+    """The unit's state, such as `running` or `failed`. A node that still waits for a majority is at `start`."""
+    state = run("systemctl", "show", "--value", "--property=SubState", NODE)
+    is_waiting = state == "running" and run("systemctl", "show", "--value", "--property=StatusText", NODE) == WAITING
+    return "start" if is_waiting else state
 
 
 def account() -> pwd.struct_passwd:

@@ -16,11 +16,13 @@ from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.datadir import table_files
 from raftchat.datadir.deallocation import STEP_BYTES, freed_in_steps
+from raftchat.datadir.errors import DISK_FULL
 from raftchat.datadir.file_store import FileStore
 from raftchat.ipc.file_requests import Holding
 from raftchat.node.files.inventory import Inventory
 from raftchat.node.files.puller import Puller, Sources
 from raftchat.node.maintenance_thread import boot_ms
+from raftchat.watched_threads import note_failure
 
 log = logging.getLogger(__name__)
 
@@ -80,6 +82,7 @@ class LocalFiles:
             "CheckedIndex": index or 0,
             "CompleteIndex": inventory.complete_index,
             "FetchedBytes": self.puller.fetched_bytes,
+            **({"FetchError": self.puller.failure} if missing.wanted and self.puller.failure else {}),
         }
 
     def place(self, temporary: str, digest: str) -> None:
@@ -138,15 +141,19 @@ class LocalFiles:
         now_ms = boot_ms()
         if now_ms >= self._retry_ms:
             try:
-                return self._round(state, now_ms)
+                due_ms = self._round(state, now_ms)
             except OSError as error:
                 log.warning("Cannot clean up files: %s", error)
+                note_failure("" if error.errno in DISK_FULL else f"the upkeep of uploaded files fails: {error}")
                 self._retry_ms = now_ms + self._config.store_retry_ms
             except CorruptLog as error:
                 if error.path not in self._damaged_tables:
                     self._damaged_tables.add(error.path)
                     log.error("Not all files are checked, as the table is damaged: %s", table_files.explained(error))
                 return now_ms  # The step that met the damage is not repeated.
+            else:
+                note_failure("")
+                return due_ms
         return self._retry_ms
 
     def _round(self, state: ChatState, now_ms: float) -> float:

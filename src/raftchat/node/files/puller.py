@@ -49,6 +49,8 @@ class Puller:
         """`place(temporary path, digest)` stores a fetched file."""
         self.fetching: dict[str, Future[Holding]] = {}
         self.fetched_bytes = 0
+        self.failure = ""
+        """Why the last fetch failed; empty if it succeeded."""
         self._store = store
         self._inventory = inventory
         self._sources = sources
@@ -133,6 +135,7 @@ class Puller:
         for peer in sorted(self._sources.others(), key=lambda peer: peer != source):
             try:
                 if self._fetch_from(peer, digest):
+                    self.failure = ""
                     return Holding.STORED
             except FAILURES as error:
                 holding, reason = Holding.FAILED, f"node {peer}: {error}"
@@ -140,6 +143,7 @@ class Puller:
                     holding, reason = Holding.DISK_FULL, "the disk is full"
                     break
         if holding is not Holding.NOWHERE:
+            self.failure = reason
             if self._throttle.seen(holding, time.monotonic()) is not None:
                 log.warning("Cannot fetch a file: %s", reason, extra={"file": digest})
         elif asks_all and self._inventory.missing.give_up(digest):

@@ -31,6 +31,7 @@ from raftchat.maintenance.repairs import Repairs, Rewrite
 from raftchat.node.repair.donor import CommittedLog
 from raftchat.node.repair.donors import Donors, Unrepaired
 from raftchat.node.repair.scrub import ScrubSchedule
+from raftchat.watched_threads import note_failure
 
 log = logging.getLogger(__name__)
 
@@ -102,11 +103,13 @@ class Repairer:
         while not self._stopping.is_set():
             try:
                 self._step(schedule)
+                note_failure("")
             except Stopping:
                 return
-            except Exception:
+            except Exception as error:
                 # The node can serve without this thread, so a failure here must not end it.
                 log.exception("Checking or repairing files has failed, and is postponed")
+                note_failure(f"checking the files for damage fails: {type(error).__name__}: {error}")
                 self._counters.failures += 1
                 self._stopping.wait(RETRY_MAX_S)
 

@@ -24,6 +24,7 @@ from raftchat.server.http.problems import Problem, refused_body
 from raftchat.server.http.query import whole_number
 from raftchat.server.http.rate_limits import address_key
 from raftchat.server.services.services import Services
+from raftchat.server.services.setbacks import Setbacks, Work
 from raftchat.units import format_size
 
 log = logging.getLogger(__name__)
@@ -165,6 +166,8 @@ async def receiving(services: Services, scope: Scope, receive: Receive, max_byte
     with WorkerFiles.of(services).uploading(client):
         try:
             yield upload
+            if upload.files:
+                Setbacks.of(services).succeeded(Work.UPLOADS)
         except Refused as refused:
             raise refused_body(refused) from None
         except OSError as error:
@@ -172,6 +175,7 @@ async def receiving(services: Services, scope: Scope, receive: Receive, max_byte
                 detail = "The disk of this node has no space for this file. Try another node."
                 raise Problem("disk_full", detail, headers=closing_headers(scope)) from None
             log.error("An upload cannot be written: %s", error)
+            Setbacks.of(services).failed(Work.UPLOADS, str(error))
             raise Problem("file_not_stored", "This node cannot write the file. Try another node.") from None
         finally:
             for file in upload.files:

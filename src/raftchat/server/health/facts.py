@@ -16,6 +16,7 @@ from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.server.domain.survey import DnsFault
 from raftchat.server.health.members import ClusterStatus, Member
+from raftchat.server.services.setbacks import Setback, Work
 from raftchat.units import rfc3339
 
 DAY_MS = 86_400_000
@@ -49,6 +50,11 @@ class Facts(Struct, frozen=True):
     hooks: Sequence[Hook]
     """The outgoing hooks that nobody has turned off."""
     dns: Sequence[DnsFault]
+    setbacks: Sequence[Setback] = ()
+
+    def setback(self, work: Work, node: int = 0) -> str:
+        """Why that work keeps failing on that node, or an empty string. Node 0 stands for the leader's work."""
+        return next((each.reason for each in self.setbacks if (each.work, each.node) == (work, node)), "")
 
     def is_down(self, member: Member) -> bool:
         silent_ms = member.last_contact_ms

@@ -13,6 +13,8 @@ class MemberDisk(Shape):
     free_bytes: int
     size_bytes: Annotated[int, Rule("Without what is reserved for root.")]
     bytes_per_day: Annotated[int, Rule("How fast the free space shrinks; 0: not at all, or it is too early to tell.")]
+    reserve_bytes: Annotated[int, Rule("Free space that uploads must leave for messages; 0: not reported.")] = 0
+    upload_max_bytes: Annotated[int, Rule("The member's `--max-upload`; 0: not reported.")] = 0
 
 
 class MemberDamage(Shape):
@@ -34,6 +36,11 @@ class LastError(Shape):
     ago_ms: int
 
 
+class Crashes(Shape):
+    count: int = 0
+    last: str = ""
+
+
 class Options(Shape):
     auth: str
     sign_on: str = ""
@@ -42,6 +49,7 @@ class Options(Shape):
 
 class Files(Shape):
     gone: int = 0
+    fetch_error: str = ""
 
 
 class Member(Shape):
@@ -68,6 +76,8 @@ class Member(Shape):
     disk: MemberDisk | None = None
     damage: MemberDamage = field(default_factory=MemberDamage)
     stuck: str = ""
+    stalled_thread: str = ""
+    crashes: Crashes = field(default_factory=Crashes)
     internal_error: LastError | None = None
     files: Files = field(default_factory=Files)
     backup: MemberBackup = field(default_factory=MemberBackup)

@@ -16,6 +16,7 @@ from raftchat.server.health.onsets import Onsets
 from raftchat.server.hooks.status import hook_status
 from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.services.services import Services
+from raftchat.server.services.setbacks import Setbacks
 from raftchat.units import rfc3339
 
 Verdict = Literal["ok", "warning", "critical"]
@@ -68,7 +69,16 @@ def assess(services: Services, report: dict[str, Any]) -> Assessment:
     status, state = msgspec.convert(report, ClusterStatus), services.replica.state
     hooks = [hook for hook in state.hooks.outgoing.values() if hook_status(services, hook) in ("active", "stopped")]
     lag_ms = {each.id: _lag_ms(services, each) for each in status.members}
-    facts = Facts(services.config, status, state, services.time_ms(), lag_ms, hooks, DnsFaults.of(services).found)
+    facts = Facts(
+        services.config,
+        status,
+        state,
+        services.time_ms(),
+        lag_ms,
+        hooks,
+        DnsFaults.of(services).found,
+        setbacks=Setbacks.of(services).current(),
+    )
     found = findings(facts, services.faults)
     return Assessment(facts, found, Onsets.of(services).note(finding.id for finding in found))
 

@@ -8,22 +8,30 @@ from __future__ import annotations
 import asyncio
 import logging
 from collections import Counter
+from http import HTTPStatus
+from itertools import chain, repeat
 
 from raftchat.chat.health import LEVEL, Announce, Delivered, NoteBackup, OpenProblem, ProblemID
 from raftchat.chat.rooms.direct import NOTES_LEVEL
+from raftchat.config import CRASH_LOOP_MIN
 from raftchat.server.access.commits import commit_change
 from raftchat.server.health import notices
+from raftchat.server.health.causes import is_consequence
 from raftchat.server.health.facts import Finding
 from raftchat.server.health.onsets import MISSED_CHECKS_MAX, Onsets
 from raftchat.server.health.report import Assessment, assess
 from raftchat.server.http.problems import Problem
 from raftchat.server.services.services import Services
+from raftchat.server.services.setbacks import Setbacks, Work
 
 log = logging.getLogger(__name__)
 
-_DELAY_FACTORS = {"two_voters": 6, "versions_differ": 6, "internal_error": 0}
+_DELAY_FACTORS = {"two_voters": 6, "versions_differ": 6, "internal_error": 0, "crash_loop": 0}
 """How many times `health_delay_ms` a problem must last before it is announced; once, if it is not listed.
-Adding a server and upgrading take a while. An internal error is announced at once, because a restart clears it."""
+Adding a server and upgrading take a while. An internal error is announced at once, because a restart clears it.
+So is a crash loop, because the worker that counts the minutes may be the one that crashes."""
+_FIRST_CHECK_S = 2.0
+"""The first check comes this soon after a worker's start, in case that worker does not live long."""
 _COMPARISONS = ("clocks_apart", "versions_differ", "auth_differs", "sign_on_differs", "domain_differs")
 """These depend on the reports of all members."""
 
@@ -36,13 +44,14 @@ class HealthWatch:
         self._reminded_ms = 0.0
         """The estimated log time of this worker's last reminder. Timestamps stand still while the log is ahead."""
 
-    async def run(self) -> None:
-        """For one worker of each node."""
-        failure = ""
-        while True:
-            await asyncio.sleep(self._services.config.health_interval_ms / 1000)
+    async def run(self, *, is_deputy: bool = False) -> None:
+        """Check periodically. All workers but the primary one are deputies, which only tell of their node's crashes."""
+        failure, interval_s = "", self._services.config.health_interval_ms / 1000
+        for pause_s in chain([min(_FIRST_CHECK_S, interval_s)], repeat(interval_s)):
+            await asyncio.sleep(pause_s)
             try:
-                await self.check()
+                if not is_deputy or await self._has_untold_crash_loop():
+                    await self.check()
                 failure = ""
             except (TimeoutError, ConnectionError):
                 continue  # The Raft process hangs or has ended, so another node will lead.
@@ -53,6 +62,14 @@ class HealthWatch:
             except Exception as error:
                 # Also damage to the table, which must not end the worker that would tell of it.
                 self._services.faults.note("checking the cluster's health", error)
+
+    async def _has_untold_crash_loop(self) -> bool:
+        services, health = self._services, self._services.replica.state.health
+        is_told = ("crash_loop", services.link.leader.node_id) in health.open and not health.notice.text
+        if is_told or not services.link.leads:
+            return False
+        members = (await services.link.status(services.config.status_timeout_ms))["Members"]
+        return any(member.get("Crashes", {}).get("Count", 0) >= CRASH_LOOP_MIN for member in members)
 
     async def check(self) -> None:
         """Raises Problem, TimeoutError, ConnectionError."""
@@ -80,7 +97,8 @@ class HealthWatch:
             factor = _DELAY_FACTORS.get(finding.code, 1)
             return lasted_ms >= factor * self._services.config.health_delay_ms
 
-        return list(filter(has_lasted, assessment.findings))
+        found = assessment.findings
+        return [each for each in found if has_lasted(each) and not is_consequence(each, found)]
 
     def _ended(self, assessment: Assessment) -> list[OpenProblem]:
         """A problem does not end because the member that would report it is silent."""
@@ -124,8 +142,14 @@ class HealthWatch:
     async def _deliver(self) -> None:
         notice = self._services.replica.state.health.notice
         if notice.text:
-            await notices.deliver(self._services, notice.text, str(notice.id))
+            try:
+                await notices.deliver(self._services, notice.text, str(notice.id))
+            except Problem as problem:
+                if problem.status < HTTPStatus.INTERNAL_SERVER_ERROR:  # A lost leader or a full disk has its own code.
+                    Setbacks.of(self._services).failed(Work.NOTICES, problem.detail)
+                raise
             await commit_change(self._services, Delivered(notice.id).command())
+        Setbacks.of(self._services).succeeded(Work.NOTICES)
 
     async def _tell_during_upgrade(self, assessment: Assessment) -> None:
         """The log cannot hold what was told. Idempotency keys last a day, so they limit each problem to one notice a

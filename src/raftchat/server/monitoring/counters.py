@@ -102,7 +102,7 @@ class Sums:
 
     def __init__(self, fd: int = -1, number: int = 1) -> None:
         """`fd`: memory with a row of COUNTED_BYTES per worker, or -1 for a single worker. `number` starts at 1."""
-        assert len(_NAMES) * _ITEM_BYTES <= COUNTED_BYTES
+        assert len(_NAMES) * _ITEM_BYTES < COUNTED_BYTES  # The last word is the pulse (`ipc/pulse.py`).
         memory = memoryview(mmap.mmap(fd, 0 if fd >= 0 else COUNTED_BYTES)).cast("d")
         size = COUNTED_BYTES // _ITEM_BYTES
         self._rows = [memory[start : start + len(_NAMES)] for start in range(0, len(memory), size)]

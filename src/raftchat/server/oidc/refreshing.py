@@ -7,6 +7,8 @@ from __future__ import annotations
 
 import asyncio
 import logging
+from collections.abc import Iterator
+from contextlib import contextmanager
 
 from raftchat.chat.accounts.renewals import Confirm, Drop, OfRenewal, Rotate, Token
 from raftchat.chat.rate_limit import RateLimit
@@ -18,6 +20,7 @@ from raftchat.server.oidc.provider import Claims, Provider, refresh_token_in
 from raftchat.server.oidc.vault import Secret, Vault
 from raftchat.server.services.faults import Postponed
 from raftchat.server.services.services import Services
+from raftchat.server.services.setbacks import Setbacks, Work
 
 log = logging.getLogger(__name__)
 
@@ -88,14 +91,19 @@ class Refreshing:
         services, provider = self._services, self._provider
         if provider is None:
             raise unavailable("this node leads, and has no --oidc-issuer")
-        vault = await Vault.open(services, provider)
+        with self._reporting_outage():
+            vault = await Vault.open(services, provider)
         secret, until_ms = vault.unseal(token), int(services.replica.log_time_ms) + services.config.oidc_login_age_ms
         try:
-            tokens = await provider.refresh(secret.refresh_token)
+            with self._reporting_outage():
+                tokens = await provider.refresh(secret.refresh_token)
             # The old token may be spent, so the new one is stored before anything else can fail.
             secret = secret._replace(refresh_token=refresh_token_in(tokens) or secret.refresh_token)
             revision = await self._commit(Rotate(account, revision, vault.seal(secret, tokens)))
-            person = self._admitted(await provider.refreshed_claims(tokens, secret.subject), secret)
+            with self._reporting_outage():
+                claims = await provider.refreshed_claims(tokens, secret.subject)
+            Setbacks.of(services).succeeded(Work.SIGN_ON)
+            person = self._admitted(claims, secret)
         except Failed as failed:
             if failed.code in _FINAL:
                 await self._commit(Drop(account, revision))
@@ -104,6 +112,16 @@ class Refreshing:
         if known and known.is_admin and person.role and not (tokens.get("id_token") or person.has_groups_claim):
             raise invalid("the role cannot be checked: there is no ID token, and UserInfo has no groups")
         await self._commit(Confirm(account, revision, until_ms, person.name, person.email, person.role))
+
+    @contextmanager
+    def _reporting_outage(self) -> Iterator[None]:
+        """Tell the cluster's health if the provider is down or misconfigured. One person's refusal is no outage."""
+        try:
+            yield
+        except Failed as failed:
+            if failed.code not in _FINAL:
+                Setbacks.of(self._services).failed(Work.SIGN_ON, failed.reason)
+            raise
 
     def _admitted(self, claims: Claims, secret: Secret) -> Person:
         # Authelia refreshes the token of a person whom it cannot find any more, and only leaves the profile out.

@@ -58,6 +58,7 @@ _FILES: Json = {
         "Unused": {"type": "integer", "description": "Files here that wait for their post, or for deletion."},
         "CheckedIndex": {"type": "integer", "description": "The numbers hold as of this entry."},
         "FetchedBytes": {"type": "integer", "description": "Fetched from other members since the start."},
+        "FetchError": {"type": "string", "description": "Why a missing file cannot be fetched. Missing: none fails."},
     },
 }
 _DISK, _DAMAGE, _BACKUP = api.ref(MemberDisk), api.ref(MemberDamage), api.ref(MemberBackup)
@@ -342,6 +343,12 @@ def _member_shape() -> Json:
                 "type": "object",
                 "description": "When `tls-cert`, `peer-cert` and `peer-ca` expire, in milliseconds since 1970.",
                 "additionalProperties": number,
+            },
+            "StalledThread": text | {"description": "A background thread of the member that hangs. Empty: none."},
+            "Crashes": {
+                "type": "object",
+                "description": "How often the member's processes have crashed within an hour. Missing: never.",
+                "properties": {"Count": number, "Last": text},
             },
             "InternalError": {
                 "type": "object",

@@ -45,6 +45,7 @@ from raftchat.server.routes.request import own_session, query_of, settle_read
 from raftchat.server.routes.second_factor import FactorCode, OptionalPasskey, second_factor
 from raftchat.server.routes.user_admin import admin_and_account
 from raftchat.server.services.services import Services
+from raftchat.server.services.setbacks import Setbacks, Work
 from raftchat.server.services.web_sessions import login_of
 
 log = logging.getLogger(__name__)
@@ -229,6 +230,7 @@ class SignOnRoutes:
             raise Failed("sign_on_refused", f"the provider answered {said}")
         tokens = await self._provider.redeem(attempt, code, query.text("iss"))
         claims = await self._provider.claims(tokens, attempt.nonce)
+        Setbacks.of(self._services).succeeded(Work.SIGN_ON)
         refresh = await self._sealed(tokens, claims) if _keeps_token(services, attempt.purpose) else None
         person, label = Person(claims, services.config), request.headers.get("user-agent", "")
         return await enter(services, caller_of(request.scope), attempt, person, label, refresh)

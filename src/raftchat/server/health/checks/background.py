@@ -5,21 +5,82 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from raftchat._log import CorruptLog
+from raftchat.config import CRASH_LOOP_MIN
 from raftchat.server.health.facts import READ_LOG, Facts, Finding, format_time
 from raftchat.server.health.members import Member
+from raftchat.server.services.setbacks import Work
 
 _OVERDUE_MS = 60_000
 _ERROR_AGE_MAX_MS = 3_600_000
 
 
 def _maintenance(facts: Facts, member: Member) -> Iterator[Finding]:
-    if member.stuck and not member.disk_full:
+    if member.stalled_thread:
+        yield Finding(
+            "maintenance_stuck",
+            member.id,
+            f"On node {member.id}, the {member.stalled_thread} thread has stopped working.",
+            "Run `systemctl restart raft-chat` there. If this comes back, look for errors of its disk with `dmesg`, "
+            f"and {READ_LOG}.",
+        )
+    elif member.stuck and not member.disk_full:
         yield Finding(
             "maintenance_stuck",
             member.id,
             f"On node {member.id}, {member.stuck}.",
             f"Check its disk and the owner of its data directory, and {READ_LOG}. The node tries again by itself.",
         )
+
+
+def _crashes(facts: Facts, member: Member) -> Iterator[Finding]:
+    """Report a crash loop. Once administrators know of it, it lasts until there is no recent crash at all."""
+    if member.crashes.count >= (1 if ("crash_loop", member.id) in facts.state.health.open else CRASH_LOOP_MIN):
+        yield Finding(
+            "crash_loop",
+            member.id,
+            f"The processes of node {member.id} keep crashing. The last time, {member.crashes.last}.",
+            "If `journalctl -k` there says “Out of memory”, add memory or lower `--workers`. Otherwise "
+            f"{READ_LOG}, and report the error as a bug. This ends after an hour without a crash.",
+        )
+
+
+def _ports(facts: Facts, member: Member) -> Iterator[Finding]:
+    closed = {work: why for work in (Work.HTTP_PORT, Work.HTTPS_PORT) if (why := facts.setback(work, member.id))}
+    if closed:
+        yield Finding(
+            "port_closed",
+            member.id,
+            f"Node {member.id} cannot listen on {' and '.join(closed)}: {next(iter(closed.values()))}.",
+            "Stop the program that has taken it, which `ss -tlnp` names there. The node tries again by itself.",
+            Work.HTTPS_PORT in closed,
+        )
+
+
+def _uploads(facts: Facts, member: Member) -> Iterator[Finding]:
+    remedy = f"Check its disk and the owner of the folder `files` in its data directory, and {READ_LOG}."
+    if why := facts.setback(Work.UPLOADS, member.id):
+        detail = f"Node {member.id} cannot store uploads: {why}."
+        yield Finding("uploads_failing", member.id, detail, f"{remedy} This ends with the next upload there.")
+    elif (why := member.files.fetch_error) and not any(map(facts.is_down, facts.status.members)):
+        detail = f"Node {member.id} lacks uploaded files, and cannot copy them: {why}."
+        yield Finding("uploads_failing", member.id, detail, f"{remedy} The node tries again by itself.")
+
+
+def _sign_on(facts: Facts) -> Iterator[Finding]:
+    if why := facts.setback(Work.SIGN_ON):
+        yield Finding(
+            "sign_on_failing",
+            0,
+            f"Logins by single sign-on are not renewed, so people will be logged out: {why}.",
+            "Check that all nodes reach the provider, and that the secret in `--oidc-client-secret-file` has not "
+            "expired there. This ends with the next sign-on or renewal.",
+        )
+
+
+def _notices(facts: Facts) -> Iterator[Finding]:
+    if why := facts.setback(Work.NOTICES):
+        detail = f"Administrators get no notices of problems, because posting them fails: {why}."
+        yield Finding("notices_failing", 0, detail, "Remove that cause. The leader tries again by itself.")
 
 
 def _internal_error(facts: Facts, member: Member) -> Iterator[Finding]:
@@ -48,5 +109,5 @@ def _schedule(facts: Facts) -> Iterator[Finding]:
         )
 
 
-OF_MEMBER = (_maintenance, _internal_error)
-OF_CLUSTER = (_schedule,)
+OF_MEMBER = (_maintenance, _crashes, _ports, _uploads, _internal_error)
+OF_CLUSTER = (_schedule, _sign_on, _notices)
