@@ -922,7 +922,7 @@ export type Member = {
     Unused?: number;
     CheckedIndex?: number;
     FetchedBytes?: number;
-    FetchError?: string;
+    Error?: string;
   };
   Options?: {
     Auth?: string;
@@ -1618,7 +1618,7 @@ export type Status = {
     Unused?: number;
     CheckedIndex?: number;
     FetchedBytes?: number;
-    FetchError?: string;
+    Error?: string;
   };
   CatchUp?: {
     From?: number;

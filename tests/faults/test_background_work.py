@@ -134,17 +134,17 @@ def test_a_disk_without_space_for_uploads_is_told_until_it_has_the_space_that_th
 
 @pytest.mark.deep
 def test_a_follower_that_can_neither_copy_nor_store_uploads_is_told(new_cluster):
-    admin = Admin(cluster := new_cluster(3))
+    admin = Admin(cluster := new_cluster(3), store_retry_ms=500, health_delay_ms=2000)
     assert admin.run("member", "transfer", 1).returncode == 0
     shutil.rmtree(cluster[3].data_dir / "files", ignore_errors=True)
     with mounted(cluster[3].data_dir / "files") as files:
         subprocess.run(["mount", "-o", "remount,ro", files], check=True)
         admin.post_file()
-        only_problem(admin, "uploads_failing", "Node 3 lacks uploaded files")
+        only_problem(admin, "uploads_failing", "Node 3 cannot keep its copies")
         assert upload(admin, cluster[3]) == 503
         wait_for("the leader knows", lambda: "cannot store uploads" in admin.problem("uploads_failing")["Detail"])
     assert upload(admin, cluster[3]) == 201
-    ends(admin, "Node 3 lacks uploaded files")
+    ends(admin, "Node 3 cannot keep its copies")
 
 
 def test_systemd_is_not_kept_waiting_by_a_node_without_a_majority(new_cluster, tmp_path):

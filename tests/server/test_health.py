@@ -114,7 +114,7 @@ def test_the_verdict_follows_the_reports(team):
         ({"StalledThread": "repair"}, "maintenance_stuck", "warning", 1),
         ({"Crashes": {"Count": 2}}, None, "ok", 1),
         ({"Crashes": {"Count": 3}}, "crash_loop", "warning", 1),
-        ({"Files": {"FetchError": "no route"}}, "uploads_failing", "warning", 1),
+        ({"Files": {"Error": "no route"}}, "uploads_failing", "warning", 1),
         ({"Files": {"Gone": 1}}, "files_gone", "warning", 1),
         (disk(4), "disk_low", "warning", 1),
         (disk(50, percent_per_day=4), "disk_low", "warning", 1),
@@ -182,7 +182,7 @@ def test_a_full_disk_gives_one_notice_and_its_failed_backup_is_told_once_it_rema
     assert team.announce().count(":**") == 1
     assert team.problems() == [("disk_full", 3), ("disk_low", 3), ("backup_failed", 3)]
     team.reports[3] = backup
-    assert "The backup of node 3" in team.check()[0]
+    assert "The backup of node 3" in team.announce()
 
 
 def test_a_full_disk_does_not_hide_the_problem_of_another_member(team):

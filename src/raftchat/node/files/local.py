@@ -16,13 +16,11 @@ from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.datadir import table_files
 from raftchat.datadir.deallocation import STEP_BYTES, freed_in_steps
-from raftchat.datadir.errors import DISK_FULL
 from raftchat.datadir.file_store import FileStore
 from raftchat.ipc.file_requests import Holding
 from raftchat.node.files.inventory import Inventory
 from raftchat.node.files.puller import Puller, Sources
 from raftchat.node.maintenance_thread import boot_ms
-from raftchat.watched_threads import note_failure
 
 log = logging.getLogger(__name__)
 
@@ -61,6 +59,7 @@ class LocalFiles:
         self._flushing = threading.Lock()
         self._count = self._size_bytes = 0
         self._shown = 0, 0
+        self._failure = ""
         self._damaged_tables: set[str] = set()
         self._scan_ms = self._check_ms = self._confirm_ms = self._retry_ms = -inf
         self._is_scarce = self._has_temporary = False
@@ -73,6 +72,7 @@ class LocalFiles:
         arriving = sum(digest not in missing for digest in self.puller.fetching.copy())
         is_whole = missing.is_whole
         count = len(missing.wanted) + missing.unlisted + len(missing.gone) + arriving
+        failure = self._failure or (self.puller.failure if missing.wanted else "")
         return {
             "Count": self._count,
             "Bytes": self._size_bytes,
@@ -82,7 +82,7 @@ class LocalFiles:
             "CheckedIndex": index or 0,
             "CompleteIndex": inventory.complete_index,
             "FetchedBytes": self.puller.fetched_bytes,
-            **({"FetchError": self.puller.failure} if missing.wanted and self.puller.failure else {}),
+            **({"Error": failure} if failure else {}),
         }
 
     def place(self, temporary: str, digest: str) -> None:
@@ -144,7 +144,7 @@ class LocalFiles:
                 due_ms = self._round(state, now_ms)
             except OSError as error:
                 log.warning("Cannot clean up files: %s", error)
-                note_failure("" if error.errno in DISK_FULL else f"the upkeep of uploaded files fails: {error}")
+                self._failure = str(error)
                 self._retry_ms = now_ms + self._config.store_retry_ms
             except CorruptLog as error:
                 if error.path not in self._damaged_tables:
@@ -152,7 +152,7 @@ class LocalFiles:
                     log.error("Not all files are checked, as the table is damaged: %s", table_files.explained(error))
                 return now_ms  # The step that met the damage is not repeated.
             else:
-                note_failure("")
+                self._failure = ""
                 return due_ms
         return self._retry_ms
 

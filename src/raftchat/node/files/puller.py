@@ -143,7 +143,7 @@ class Puller:
                     holding, reason = Holding.DISK_FULL, "the disk is full"
                     break
         if holding is not Holding.NOWHERE:
-            self.failure = reason
+            self.failure = reason if holding is Holding.DISK_FULL else f"fetching from {reason}"
             if self._throttle.seen(holding, time.monotonic()) is not None:
                 log.warning("Cannot fetch a file: %s", reason, extra={"file": digest})
         elif asks_all and self._inventory.missing.give_up(digest):

@@ -49,7 +49,7 @@ class Options(Shape):
 
 class Files(Shape):
     gone: int = 0
-    fetch_error: str = ""
+    error: str = ""
 
 
 class Member(Shape):

@@ -41,6 +41,8 @@ class HealthWatch:
         self._services = services
         self._missed: Counter[ProblemID] = Counter()
         """For each announced problem, the checks in a row that did not find it."""
+        self._explained_ms: dict[ProblemID, float] = {}
+        """The log time at which each problem was last a consequence of another. It gets time to end after its cause."""
         self._reminded_ms = 0.0
         """The estimated log time of this worker's last reminder. Timestamps stand still while the log is ahead."""
 
@@ -92,12 +94,17 @@ class HealthWatch:
                 await commit_change(services, NoteBackup(node, backup).command())
 
     def _lasting(self, assessment: Assessment) -> list[Finding]:
+        """The findings that have lasted long enough to be told, without another problem that explains them."""
+        found, now_ms = assessment.findings, self._services.replica.log_time_ms
+        self._explained_ms = {
+            each.id: now_ms if is_consequence(each, found) else self._explained_ms.get(each.id, 0) for each in found
+        }
+
         def has_lasted(finding: Finding) -> bool:
-            lasted_ms = self._services.replica.log_time_ms - assessment.onsets[finding.id]
+            lasted_ms = now_ms - max(assessment.onsets[finding.id], self._explained_ms[finding.id])
             factor = _DELAY_FACTORS.get(finding.code, 1)
             return lasted_ms >= factor * self._services.config.health_delay_ms
 
-        found = assessment.findings
         return [each for each in found if has_lasted(each) and not is_consequence(each, found)]
 
     def _ended(self, assessment: Assessment) -> list[OpenProblem]:

@@ -58,7 +58,7 @@ _FILES: Json = {
         "Unused": {"type": "integer", "description": "Files here that wait for their post, or for deletion."},
         "CheckedIndex": {"type": "integer", "description": "The numbers hold as of this entry."},
         "FetchedBytes": {"type": "integer", "description": "Fetched from other members since the start."},
-        "FetchError": {"type": "string", "description": "Why a missing file cannot be fetched. Missing: none fails."},
+        "Error": {"type": "string", "description": "Only while files cannot be fetched or cleaned up: the reason."},
     },
 }
 _DISK, _DAMAGE, _BACKUP = api.ref(MemberDisk), api.ref(MemberDamage), api.ref(MemberBackup)

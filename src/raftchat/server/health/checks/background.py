@@ -61,8 +61,8 @@ def _uploads(facts: Facts, member: Member) -> Iterator[Finding]:
     if why := facts.setback(Work.UPLOADS, member.id):
         detail = f"Node {member.id} cannot store uploads: {why}."
         yield Finding("uploads_failing", member.id, detail, f"{remedy} This ends with the next upload there.")
-    elif (why := member.files.fetch_error) and not any(map(facts.is_down, facts.status.members)):
-        detail = f"Node {member.id} lacks uploaded files, and cannot copy them: {why}."
+    elif (why := member.files.error) and not any(map(facts.is_down, facts.status.members)):
+        detail = f"Node {member.id} cannot keep its copies of uploaded files up to date: {why}."
         yield Finding("uploads_failing", member.id, detail, f"{remedy} The node tries again by itself.")
 
 
