@@ -31,6 +31,13 @@ groups:
         annotations:
           summary: "{{ $labels.job }} has the problem {{ $labels.code }}. `raft-chat status` has the remedy."
 
+      - alert: RaftChatSecondChat
+        expr: max by (job) (raftchat_health_problems{code="second_chat"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A node of {{ $labels.job }} may be running a second chat. `raft-chat status` has the remedy."
+
       - alert: RaftChatDiskFilling
         expr: |
           raftchat_disk_free_bytes / raftchat_disk_size_bytes < 0.1

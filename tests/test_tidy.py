@@ -41,6 +41,7 @@ MAY_IMPORT = {
     "units": set(),
     "spreadsheet": set(),
     "join_token": set(),
+    "way_back": set(),
     "public_ports": set(),
     "retry_after": set(),
     "watched_threads": set(),
@@ -147,7 +148,17 @@ MAY_IMPORT = {
     "__main__": {"cli"},
     "__init__": set(),
 }
-FOR_ALL = {"config", "spreadsheet", "units", "retry_after", "dialling", "url_handler", "join_token", "public_ports"}
+FOR_ALL = {
+    "config",
+    "spreadsheet",
+    "units",
+    "retry_after",
+    "dialling",
+    "url_handler",
+    "join_token",
+    "way_back",
+    "public_ports",
+}
 NEVER_ASYNCIO = {"raft", "chat", "slack_text", "table", "log", "_log", "config", "units"}
 ENTRY_POINTS = {"raftchat", "raftchat.__main__", "raftchat.cli", "raftchat.client"}
 

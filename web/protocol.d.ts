@@ -949,6 +949,8 @@ export type Member = {
   DiskFull?: boolean;
   Waiting?: string;
   Contradicts?: string;
+  DiffersIn?: "cluster" | "key";
+  CalledBy?: string;
   RemovalHeldBack?: RemovalHeldBack;
   Snapshot?: {
     SentBytes?: number;
@@ -1132,6 +1134,8 @@ export type NewJoinToken = {
   Token: string;
   ExpiresAt: string;
   LocalOnly: boolean;
+  Replaces: number;
+  Down: number[];
 };
 
 export type NewToken = {

@@ -748,9 +748,14 @@ export class Calls {
     return this.#call("POST", `raft/${part(id)}`, url, { role: learner ? "learner" : "voter" });
   }
 
-  /** Its `Token` lets one server join, within an hour. */
-  createJoinToken() {
-    return this.#call("POST", "raft/join-tokens");
+  /**
+   * Its `Token` lets one server join, within an hour.
+   * @param {{ replace?: number }} [options] `replace`: a member that is down, whose place the server takes.
+   */
+  async createJoinToken({ replace } = {}) {
+    const made = await this.#call("POST", "raft/join-tokens", undefined, { replace });
+    if (!replace || made.Replaces) return made;
+    throw new Problem("This node is too old for that.", { status: 409, code: "upgrade_pending" });
   }
 
   /** Those of --domain, with their expiry and the last error. */

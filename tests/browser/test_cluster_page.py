@@ -112,6 +112,10 @@ def test_the_page_opens_with_the_verdict_and_shows_disks_and_backups(new_context
     expect(health).to_contain_text("Server 3 ")
     expect(health).not_to_contain_text(re.compile("[Nn]ode"))
     expect(page.locator("#cluster-page")).not_to_contain_text(re.compile("docs/|by hand"))
+    expect(page.locator("#adding")).to_contain_text("Server 3 is down")
+    page.get_by_role("button", name="Replace server 3").click()
+    expect(page.locator("#adding")).to_contain_text("takes the place of server 3", timeout=15_000)
+    assert JoinToken.parse(page.inner_text("#adding pre").split()[-1]).urls == tuple(cluster.peers[:2])
     cluster[2].kill()
     expect(health).to_contain_text("Critical", timeout=15_000)
 

@@ -457,8 +457,9 @@ class FullStory(Story):
     def _join_tokens(self):
         pick = self.random.choice
         token = pick([self._digest(), *self.state.join_tokens.tokens])
+        replaced = pick(((), (3, URL))) if self.state.level >= join_tokens.REPLACE_LEVEL else ()
         return [
-            join_tokens.CreateToken(self._digest(), self.by.account).command(),
+            join_tokens.CreateToken(self._digest(), self.by.account, *replaced).command(),
             join_tokens.ClaimToken(token, pick("ab") * 64).command(),
             join_tokens.Admit(token, pick((2, 3)), URL, "::1").command(),
         ]

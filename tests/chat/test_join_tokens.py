@@ -38,3 +38,12 @@ def test_old_tokens_are_dropped_and_a_restore_ends_all():
     assert list(state.join_tokens.tokens) == [TOKEN]
     state.tell(Restored(True))
     assert refusal(state, ClaimToken(TOKEN, MINE).command(), KEPT_MS) == "join_token_unknown"
+
+
+def test_snapshot_has_the_replaced_member_only_for_a_token_that_names_one():
+    state = with_tokens(TOKEN)
+    for command in (raise_level(5), CreateToken(OTHER, 0, 3, "url").command()):
+        refusal(state, command)
+    assert state.join_tokens.to_json() == [[TOKEN, [0, 0, "", 0, ""]], [OTHER, [0, 0, "", 0, "url", 3]]]
+    (loaded := ChatState()).join_tokens.load(state.join_tokens.to_json(), loaded)
+    assert loaded.join_tokens.tokens == state.join_tokens.tokens

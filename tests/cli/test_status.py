@@ -60,7 +60,7 @@ def test_waiting_ends_when_all_have_what_was_committed_although_posts_go_on() ->
     assert members.waits_for(with_files(90, Files=behind | {"CompleteIndex": 20})) == []
 
 
-def test_it_names_a_member_with_a_weaker_auth_and_one_that_lists_only_itself() -> None:
+def test_it_names_a_member_with_a_weaker_auth() -> None:
     told = with_files(5)
     for member in told["Members"]:
         member |= {"URL": f"u{member['ID']}", "Options": {"Auth": "required", "Cluster": "u1,u2,u3"}}
@@ -69,6 +69,4 @@ def test_it_names_a_member_with_a_weaker_auth_and_one_that_lists_only_itself() -
     told["Members"][0]["Options"] = {"Auth": "optional", "Cluster": "u1"}
     assert "node 1 has --auth optional, node 2 has required: strangers" in table(told)
     assert "node 1 has --auth optional, node 2 has required; the closed team" in table(told | {"Closed": True})
-    assert table(told).endswith(
-        "node 1 would begin a new chat if it lost its directory. Start it with\n  --cluster u1,u2,u3"
-    )
+    assert "--cluster" not in table(told)

@@ -113,3 +113,12 @@ def test_a_member_that_its_cluster_has_at_another_url_is_there(tmp_path: Path) -
     assert moved is not None
     assert (moved.own_url, moved.joined_at) == (elsewhere, 57)
     assert examine(path, 1, urls) == moved
+
+
+def test_next_start_completes_the_discarding_of_a_log(tmp_path: Path) -> None:
+    bootstrap(str(tmp_path), 1, THREE[:1])
+    (segment := tmp_path / "log" / "00000001-00000000000000000001.log").touch()
+    (tmp_path / "identity").rename(tmp_path / "discarding")
+    assert examine(str(tmp_path), 1, THREE[:1]) is None
+    assert not segment.exists()
+    assert not (tmp_path / "discarding").exists()

@@ -56,23 +56,9 @@ def test_the_current_list_does_for_all_whatever_became_of_them(new_cluster: Call
         given(node, current).start()
         node.wait_ready()
         wait_for("it counts", lambda node=node: node.get("/raft").json()["Recovery"] is None, 60)
-        assert "--cluster does not name" not in node.output.read_text().rpartition("--- start ")[2]
     fourth.must_post("general", "after")
     tell_the_same([cluster[1], cluster[3], fourth])
     assert cluster[1].texts("general") == ["before", "after"]
-
-
-def test_an_old_list_is_told_with_the_current_one(new_cluster: Callable[..., Cluster]) -> None:
-    cluster = new_cluster(1).start()
-    alone = cluster.peers[0]
-    second = cluster.new_node()
-    ask(cluster[1], "POST", "/raft/2", cluster.peers[1])
-    second.start()
-    second.wait_ready()
-    cluster[1].stop()
-    given(cluster[1], [alone]).start()
-    cluster[1].wait_ready()
-    wait_for("it says so", lambda: f"--cluster {alone},{cluster.peers[1]} next time" in cluster[1].tail(), 60)
 
 
 def test_one_wrong_list_of_three_is_named_and_corrected(new_cluster: Callable[..., Cluster]) -> None:
@@ -90,32 +76,6 @@ def test_one_wrong_list_of_three_is_named_and_corrected(new_cluster: Callable[..
     for node in cluster:
         node.wait_ready()
     cluster[1].must_post("general", "begun")
-
-
-def test_a_member_that_began_anew_alone_is_a_stranger_to_the_others(new_cluster: Callable[..., Cluster]) -> None:
-    """Node 1 was alone, got two others, lost its disk, and is started as in the beginning. The others go on, and with
-    the current list it belongs to them again."""
-    cluster = new_cluster(1).start()
-    cluster[1].must_post("general", "of all")
-    alone = [cluster.peers[0]]
-    for node in (cluster.new_node(), cluster.new_node()):
-        ask(cluster[1], "POST", f"/raft/{node.id}", cluster.peers[node.id - 1])
-        node.start()
-        node.wait_ready()
-    wait_for("three voters", lambda: voters(cluster[1]) == [1, 2, 3], 60)
-    cluster[1].kill()
-    shutil.rmtree(cluster[1].data_dir)
-    given(cluster[1], alone).start()
-    cluster[1].wait_ready()
-    cluster[1].must_post("general", "by mistake")
-    wait_for("they say so", lambda: "or one of the clusters was restored" in cluster[1].output.read_text(), 60)
-    assert [node.texts("general") for node in cluster] == [["by mistake"], ["of all"], ["of all"]]
-
-    assert cluster[1].stop() == 0
-    shutil.rmtree(cluster[1].data_dir)
-    given(cluster[1], cluster.peers).start()
-    cluster[1].wait_ready()
-    assert cluster[1].texts("general") == ["of all"]
 
 
 @pytest.mark.parametrize("restarted", [0, 1, 2], ids=["no snapshot", "follower from snapshot", "both from snapshots"])

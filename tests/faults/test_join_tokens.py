@@ -74,7 +74,6 @@ def test_a_newcomer_gets_id_key_and_options_and_keeps_them(new_cluster, tmp_path
         second.command = arguments
         assert joined(second).texts("general") == ["before"]
     assert not [node for node in cluster if token[20:40] in node.output.read_text()]
-    assert "--cluster does not name" not in second.output.read_text()
 
 
 def test_a_token_that_is_used_mistyped_or_foreign_joins_nobody_and_says_why(new_cluster):

@@ -98,15 +98,3 @@ def test_any_other_has_to_be_moved_by_its_cluster(tmp_path: Path, members: Membe
     assert f"belongs to node 3 at {C}, and --cluster has it at {ELSEWHERE}. If that is wrong, fix --cluster" in said
     assert f"\n  raft-chat member remove 3\n  raft-chat member add 3 {ELSEWHERE}\n" in said
     assert way in said
-
-
-@pytest.mark.parametrize(
-    ("given", "current"), [([A], f"{A},,{C}"), (THREE, f"{A},,{C}"), ([A, "", C], None), ([A, "", C, ""], None)]
-)
-def test_an_outdated_list_is_told_with_the_current_one(
-    given: list[str], current: str | None, caplog: pytest.LogCaptureFixture
-) -> None:
-    ClusterList(given, 1, "d").compare(Membership({1: A}, {3: C}))
-    assert [f"--cluster {current} next time" in record.getMessage() for record in caplog.records] == [True] * bool(
-        current
-    )

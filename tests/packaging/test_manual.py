@@ -133,10 +133,12 @@ def test_three_servers_with_a_domain_and_tokens(tmp_path: Path, rented: Path) ->
 
         net.put_first(net.machines[0])
         login = f"export RAFTCHAT_TOKEN={net.token}\n"
-        invite, whole_list = (block.partition("\n")[2] for block in blocks("Three servers"))
+        (invite,) = (block.partition("\n")[2] for block in blocks("Three servers"))
         for server in servers[1:]:
             assert "setup link" not in server.type(re.findall("^raft-chat .*", first.type(login + invite), re.M)[0])
-        first.type(f"{login}raft-chat status --wait\n{whole_list}")
+        first.type(f"{login}raft-chat status --wait")
+        first.type(blocks("A lost or damaged directory")[0].partition("\n")[2].partition("# on")[0])
+        assert first.type(f"{login}raft-chat status --wait").count("voter") == 2
         for server, machine in zip(servers, net.machines, strict=True):
             server.shut_down()
             server.boot()

@@ -101,7 +101,8 @@ def test_an_http_api_at_the_same_port_keeps_its_address(names: Names) -> None:
 
 
 def test_the_url_of_another_machine_may_come_from_a_wrong_id(names: Names) -> None:
-    with pytest.raises(NodeFailed, match=f"gamma is {NOBODYS}.*--id selects this node's URL in --cluster"):
+    names["beta"] = ["127.0.0.1"]
+    with pytest.raises(NodeFailed, match=f"gamma is {NOBODYS}.*--id selects this node's URL in --cluster, and .*beta"):
         peer_port.listen("http://gamma:0", OTHERS[:1], authenticates=True)
 
 

@@ -1,4 +1,4 @@
-// Adds a server by a join token: the command to run on it.
+// Adds or replaces a server by a join token: the command to run on it.
 
 import { momentText } from "../ui/element.js";
 import { Form } from "../ui/form.js";
@@ -25,20 +25,30 @@ export class AddingSection {
     this.#form.reset();
   }
 
-  async #invite() {
+  /** @param {number} [replace] The server whose place the new one takes. */
+  async #invite(replace) {
     const resets = this.#resets;
     await this.#form.run(async () => {
-      const made = await this.#app.chat.createJoinToken();
+      const made = await this.#app.chat.createJoinToken({ replace });
       if (resets === this.#resets) this.#made = made;
     }, "");
     this.#draw();
   }
 
-  view() {
+  /** @param {number} id A server that is down. */
+  #offer(id) {
+    return html`<p class="help">Server ${id} is down, and adding another does not make up for it. If it is lost, replace it instead.</p>
+      <p><button type="button" @click=${() => this.#invite(id)}>Replace server ${id}</button></p>`;
+  }
+
+  /** @param {import("./health.js").Health} health */
+  view(health) {
+    const down = health.Problems.filter(({ Code }) => Code === "member_down").map(({ Node }) => Number(Node));
     const made = this.#made;
     return html`<section id="adding">
       <h2>Add a server</h2>
       <p class="help">Install raft-chat on it, and run one command there. It copies all messages, and then votes.</p>
+      ${down.map((id) => this.#offer(id))}
       ${this.#form.status()}
       ${made && html`
         ${made.LocalOnly && html`<p class="help">This cluster listens only on its own machine. Before another one can join, run
@@ -46,6 +56,8 @@ export class AddingSection {
           server, with its name and its private address, such as http://10.0.0.1:12379. That needs the ports 80 and 443.
           Then restart it, and create a new command.</p>`}
         <pre>raft-chat service install --join-token ${made.Token}</pre>
+        ${made.Replaces > 0 && html`<p class="help">The new server takes the place of server ${made.Replaces}, unless that is up
+          again by then. If it has another address, correct your DNS records or your proxy afterwards.</p>`}
         <p class="help">It works once, until ${momentText(new Date(made.ExpiresAt))}. Keep it secret: whoever uses it
           first gets all messages.</p>`}
       <button type="button" id="invite-server" @click=${() => this.#invite()}>

@@ -192,7 +192,7 @@ export class ClusterPage {
           ${keyed(status.Members, (/** @type {Member} */ { ID }) => ID, (/** @type {Member} */ node) => this.#row(node, status))}
         </ul>
       </section>
-      ${this.#found.health && this.#adding.view()}
+      ${this.#found.health && this.#adding.view(this.#found.health)}
     </div>`;
   }
 }

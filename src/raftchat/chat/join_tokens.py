@@ -31,6 +31,8 @@ if TYPE_CHECKING:
 
 KIND_JOIN_TOKEN = 59
 LEVEL = 4
+REPLACE_LEVEL = 5
+"""The feature level from which a token can name a member that its newcomer replaces."""
 VALID_MS = 3_600_000
 """A token can be claimed for this long, by log time."""
 KEPT_MS = 86_400_000
@@ -46,6 +48,10 @@ class TokenAct(Value, tag_field="Act"):
 
 class CreateToken(TokenAct, tag="create"):
     by: Requester
+    replaces: Natural = 0
+    """The member whose place the newcomer takes; 0: none."""
+    url: str = ""
+    """That member's URL, which tells it from a later member with the same id."""
 
 
 class ClaimToken(TokenAct, tag="claim"):
@@ -66,6 +72,8 @@ class Token(NamedTuple):
     node: Natural = 0
     """The member that it has admitted."""
     url: str = ""
+    """That member's URL. Before the admission, the URL of the member that it replaces."""
+    replaces: Natural = 0
 
 
 class JoinTokens(Part):
@@ -99,7 +107,8 @@ class JoinTokens(Part):
         match given:
             case CreateToken() if token is None:
                 kept = [each for each in self.tokens.items() if entry.time_ms < each[1].created_ms + KEPT_MS]
-                self.tokens = dict([*kept, (given.token, Token(entry.time_ms, given.by))][-TOKENS_MAX:])
+                token = Token(entry.time_ms, given.by, url=given.url, replaces=given.replaces)
+                self.tokens = dict([*kept, (given.token, token)][-TOKENS_MAX:])
             case ClaimToken():
                 if refusal := self.refusal(state, given.token, given.claim, entry.time_ms):
                     return refusal
@@ -118,7 +127,8 @@ class JoinTokens(Part):
         self.tokens = {}
 
     def to_json(self) -> Any:
-        return [[digest, list(token)] for digest, token in self.tokens.items()]
+        # Snapshots below `REPLACE_LEVEL` lack the last field.
+        return [[digest, list(token if token.replaces else token[:-1])] for digest, token in self.tokens.items()]
 
     def load(self, value: Any, state: ChatState) -> None:
         self.tokens = dict(msgspec.convert(value, list[tuple[Digest, Token]]))

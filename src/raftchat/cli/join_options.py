@@ -54,8 +54,8 @@ def join_options(function: F) -> F:
             option(
                 "--peer-url",
                 metavar="URL",
-                help="With a token: the URL at which the other nodes reach this one.  [default: the address by which "
-                "it reaches them, with their port]",
+                help="With a token: the URL at which the other nodes reach this one.  [default: the address from "
+                "which they see it connect, with their port]",
             ),
         ]
     ):
@@ -132,6 +132,8 @@ def options_of_newcomer(
         join = Join(data_dir, token, peer_url)
         log.info("Asking the cluster at %s", token.urls[0])
         options = join.run()
+        for note in join.notes:
+            log.warning("%s", note)
         for path, content in join.files.items():
             write_durably(str(path), content)
         join.finish()

@@ -14,15 +14,16 @@ from contextlib import closing
 from pathlib import Path
 from urllib.parse import urlsplit
 
+from raftchat import way_back
 from raftchat.console.exits import CANNOT_START, NodeFailed
 from raftchat.datadir import joined
 from raftchat.datadir.joined import COPIES, JoinState
 from raftchat.dialling import create_connection
 from raftchat.ipc.join_requests import JoinAnswer, JoinRequest, OptionValue
 from raftchat.join_token import JoinToken
-from raftchat.peers import join_port
+from raftchat.peers import join_port, nat, peer_port
 from raftchat.peers.handshake_messages import HandshakeFailed
-from raftchat.peers.listen import address_text, bind, is_loopback
+from raftchat.peers.listen import address_text, is_loopback
 from raftchat.units import format_cluster, parse_peer_url
 
 log = logging.getLogger(__name__)
@@ -44,6 +45,9 @@ class Join:
         is_repeated = earlier is not None and earlier.token == token.digest and earlier.claim
         self._state = earlier if earlier and is_repeated else JoinState(token.digest, secrets.token_bytes(16))
         self.files: dict[Path, bytes] = {}
+        self.notes: list[str] = []
+        """What the caller should show to the user after `run`."""
+        self._is_behind_nat = False
 
     def run(self) -> dict[str, OptionValue]:
         """Become a member. Returns this node's options."""
@@ -55,6 +59,13 @@ class Join:
             remedy = f"leave out --peer-url, or run `raft-chat member remove {answer.node}`; then {_NEW_TOKEN}"
             raise NodeFailed(CANNOT_START, f"an earlier attempt has made this server a member at {url}: {remedy}")
         self._state = JoinState(self._token.digest, options={**answer.options, **names, **own})
+        self.notes = answer.notes or []
+        if answer.notes is None and self._is_behind_nat and self._peer_url is None:
+            self.notes.append(
+                f"The cluster runs an older version, and has not checked that it reaches {url}. If it does not, run "
+                f"`raft-chat member remove {answer.node}` there, stop this node, empty its data directory, and join "
+                "with a new token and this server's public address in --peer-url."
+            )
         log.info("This server is node %d of the cluster, at %s", answer.node, url)
         return self._state.options_in(self._directory)
 
@@ -76,6 +87,7 @@ class Join:
                     if not answer.refusal:
                         return answer
                     if not answer.is_temporary:
+                        self._store_url("")  # The next attempt must not inherit a wrong --peer-url.
                         raise NodeFailed(CANNOT_START, f"The cluster refuses this server. {answer.refusal}")
                     reasons.append(f"{url}: {answer.refusal.rstrip('.')}")
             if foreign == len(reasons):
@@ -92,23 +104,25 @@ class Join:
         first = urlsplit(self._token.urls[0])
         if is_loopback(str(first.hostname)):
             return "Only a node on the same machine reaches that address: see what `raft-chat member invite` says"
-        return f"Check `raft-chat status` there, and that port {first.port} is open to this server. Then repeat this"
+        return (
+            f"Check `raft-chat status` there, that {first.hostname} is that node's address, and that port {first.port} "
+            "is open to this server. Then repeat this"
+        )
 
     def _ask(self, url: str) -> JoinAnswer:
         member = urlsplit(url)
         assert member.hostname is not None
         assert member.port is not None
         with closing(create_connection(member.hostname, member.port, _CONNECT_TIMEOUT_S)) as sock:
-            self._settle_url(self._peer_url or self._state.url or _own_url(sock))
-            request = JoinRequest(self._token.secret, self._state.claim, self._state.url)
-            return join_port.ask(sock, member.netloc, self._token.fingerprint, request)
+            self._is_behind_nat = nat.needs_nat(sock.getsockname()[0], sock.getpeername()[0])
+            own, claim = self._peer_url or self._state.url or _own_url(sock), self._state.claim
+            remedy = "stop that, or choose another port with --peer-url"
+            with way_back.answering(peer_port.listen(own, (), authenticates=True, joins=True, remedy=remedy), claim):
+                self._store_url(own)
+                request = JoinRequest(self._token.secret, claim, own, answers=True, is_url_guessed=not self._peer_url)
+                return join_port.ask(sock, member.netloc, self._token.fingerprint, request)
 
-    def _settle_url(self, url: str) -> None:
-        """Before the token is used: a member that cannot listen at its URL would have to be removed again."""
-        own = urlsplit(url)
-        remedy = "stop that, or choose another port with --peer-url"
-        for sock in bind(str(own.hostname), own.port or 0, what="peer port", remedy=remedy):
-            sock.close()
+    def _store_url(self, url: str) -> None:
         if url != self._state.url:
             self._state.url = url
             try:

@@ -18,6 +18,7 @@ EPILOG = """
 Examples:
   raft-chat member list
   raft-chat member invite
+  raft-chat member invite --replace 3
   raft-chat member add 4 http://127.0.0.1:42379
   raft-chat member add 5 http://127.0.0.1:52379 --learner
   raft-chat member promote 5
@@ -31,8 +32,15 @@ Exit codes: 0 done, 1 refused, or no node answered, 2 wrong usage.
 """
 INVITED = """
 Run this on the new server, within an hour. Without systemd, write `serve` for
-`service install`. Keep it secret: whoever uses it first gets all messages.
-Do not stay at two servers: the chat stops if either fails."""
+`service install`. Keep it secret: whoever uses it first gets all messages."""
+NOT_TWO = "Do not stay at two servers: the chat stops if either fails."
+REPLACES = """
+The new server takes the place of node {node}, unless that is up again by then.
+If it has another address, correct your DNS records or your proxy afterwards."""
+DOWN = """
+Node {node} is down. It still counts as a voter, so adding a server does not make
+up for it. If it is lost, replace it instead:
+  raft-chat member invite --replace {node}"""
 LOCAL_ONLY = """
 This cluster listens only on loopback, so the token works only on this machine:
   raft-chat serve --join-token TOKEN --port 22380
@@ -76,17 +84,39 @@ def list_members(url: str, as_json: bool) -> None:
 
 
 @member.command(
-    epilog=example("raft-chat member invite", "raft-chat member invite --json | jq -r .Token >join.token"),
+    epilog=example(
+        "raft-chat member invite",
+        "raft-chat member invite --replace 3",
+        "raft-chat member invite --json | jq -r .Token >join.token",
+    ),
     short_help="Print the command with which one more server joins.",
 )
 @api.url_option
 @click.option("--json", "as_json", is_flag=True, help="Print the token as a JSON object.")
-def invite(url: str, as_json: bool) -> None:
+@click.option(
+    "--replace",
+    metavar="ID",
+    type=NODE,
+    help="The server takes the place of this member, which is down. That is removed only when the server joins.",
+)
+def invite(url: str, as_json: bool, replace: int | None) -> None:
     """Print the command with which one more server joins. Its token works once, within an hour."""
     with api.exit_on_error():
-        made = api.require_object(url, api.send(url, "/raft/join-tokens", "POST"), "Token", "LocalOnly")
+        path = "/raft/join-tokens" + (f"?replace={replace}" if replace else "")
+        made = api.require_object(url, api.send(url, path, "POST"), "Token", "LocalOnly")
+        if replace and made.get("Replaces") != replace:
+            raise api.RequestFailed(
+                f"--replace needs a node of version 0.5.0 or later, and {url} is older. Run `raft-chat member remove "
+                f"{replace}`, and then invite without it"
+            )
     click.echo(json.dumps(made) if as_json else f"raft-chat service install --join-token {made['Token']}")
     click.echo(LOCAL_ONLY if made["LocalOnly"] else INVITED, err=True)
+    if replace:
+        click.echo(REPLACES.format(node=replace), err=True)
+    elif not (made["LocalOnly"] or made.get("Down")):
+        click.echo(NOT_TWO, err=True)
+    for node in () if replace else made.get("Down", ()):
+        click.echo(DOWN.format(node=int(node)), err=True)
 
 
 @member.command(

@@ -55,7 +55,7 @@ from raftchat.datadir import identity, joined, ownership
 from raftchat.datadir.files import make_directory_durably
 from raftchat.datadir.lock import DirectoryLock
 from raftchat.ipc.transfer_progress import OnProgress
-from raftchat.peers import peer_port
+from raftchat.peers import calls, peer_port
 from raftchat.peers.listen import bind, is_loopback, is_name, shown
 from raftchat.peers.security import PeerFiles, PeerSecurity
 from raftchat.supervisor.forks import Forks
@@ -107,8 +107,9 @@ taken, another node's directory, a newer format, a permission), 4 corrupt data, 
     "--cluster",
     type=PeerUrls(),
     default=DEFAULT_CLUSTER,
-    help="Peer URLs of all members, in order of id. This node listens for peers on its own URL. Leave the positions"
-    " of removed ids empty: URL1,URL2,,URL4. Once a node has a data directory, only its own position matters.",
+    help="Peer URLs of all members, in order of id. This node listens for peers on its own URL, or behind NAT on"
+    " all addresses. Leave the positions of removed ids empty: URL1,URL2,,URL4."
+    " Once a node has a data directory, only its own position matters.",
 )
 @option(
     "--join",
@@ -283,7 +284,9 @@ def _run(
                 with ownership.as_node_failure(data_dir):
                     peer_files = PeerFiles(cluster_key=own_key(data_dir, cluster))
                 security = peer_files.load()
-            peer, http = _bind_and_initialize(data_dir, node_id, cluster, hosts, port, security, forks, join=join)
+            peer, http = _bind_and_initialize(
+                data_dir, node_id, cluster, hosts, port, security, peer_files.cluster_key, forks, join=join
+            )
             scheme = "http" if tls is None else "https"
             settings = NodeSettings(
                 node_id=node_id,
@@ -315,6 +318,7 @@ def _bind_and_initialize(
     hosts: list[str],
     port: int,
     security: PeerSecurity,
+    key_path: str,
     forks: Forks,
     *,
     join: bool,
@@ -327,12 +331,15 @@ def _bind_and_initialize(
         join = _has_begun(cluster, node_id, ask)
         if not join:
             require_no_gaps(cluster)
-    peer = _bind_peer(cluster, node_id, hosts, port, security)
+    peer = _bind_peer(cluster, node_id, hosts, port, security, joins=join)
     http = _bind_http(hosts, port)
     log.info("Listening", extra={"peers": shown(peer), "clients": shown(http)})
+    heard = calls.Calls(peer, node_id, security)
+    if is_new and not join and len(cluster) == 1 and calls.may_be_called(peer):
+        join = _is_called(heard, key_path)
     if is_new and join:
         forks.discard()  # The package may be upgraded during the wait.
-        _join(data_dir, node_id, cluster, ask)
+        _join(data_dir, node_id, cluster, ask, heard)
     elif is_new:
         ownership.bootstrap(data_dir, node_id, cluster)
     return peer, http
@@ -445,14 +452,25 @@ def _has_begun(cluster: list[str], node_id: int, ask: ownership.Ask) -> bool:
     return False
 
 
-def _join(data_dir: str, node_id: int, cluster: list[str], ask: ownership.Ask) -> None:
+def _is_called(heard: calls.Calls, key_path: str) -> bool:
+    """Whether a running cluster calls this node, which has then lost its directory. Raises NodeFailed."""
+    log.info("The directory is empty: waiting %d s for a cluster that has this node as its member", calls.WAIT_S)
+    heard.listen(calls.WAIT_S)
+    if heard.urls:
+        log.warning("This node has lost its directory, and recovers from its cluster", extra={"url": heard.urls[0]})
+    elif heard.unproved is not None:
+        raise calls.lacks_key(heard.unproved, key_path)
+    return bool(heard.urls)
+
+
+def _join(data_dir: str, node_id: int, cluster: list[str], ask: ownership.Ask, heard: calls.Calls) -> None:
     """Wait until this node is a member, then initialise its directory. SIGTERM ends the wait with exit code 0."""
     # Imported late: it is rarely needed, and would delay every start.
     from raftchat.peers.cluster_info import wait_until_member
 
     before = signal.signal(signal.SIGTERM, lambda *_: sys.exit(DONE))
     try:
-        view = wait_until_member(node_id, cluster, ask, time.sleep, time.monotonic)
+        view = wait_until_member(node_id, cluster, ask, heard.listen, time.monotonic, heard.urls)
         ownership.join(data_dir, identity.joined_by(view, node_id))
     except KeyboardInterrupt:
         sys.exit(DONE)
@@ -488,7 +506,7 @@ def _bind_http(hosts: list[str], port: int) -> list[socket.socket]:
 
 
 def _bind_peer(
-    cluster: list[str], node_id: int, hosts: list[str], port: int, security: PeerSecurity
+    cluster: list[str], node_id: int, hosts: list[str], port: int, security: PeerSecurity, *, joins: bool
 ) -> list[socket.socket]:
     """Listen for peers. Refuses the HTTP API's address, and a port that would be open without authentication."""
     url = cluster[node_id - 1]
@@ -496,7 +514,9 @@ def _bind_peer(
     parts = urlsplit(url)
     if parts.port == port and parts.hostname in hosts:
         raise click.UsageError(f"--port {port} is also the port of this node's peer URL {url}: choose another one")
-    return peer_port.listen(url, others, authenticates=security.authenticates, shares_port=parts.port == port)
+    return peer_port.listen(
+        url, others, authenticates=security.authenticates, shares_port=parts.port == port, joins=joins
+    )
 
 
 def _url(scheme: str, host: str, port: int) -> str:

@@ -7,11 +7,13 @@ import json
 import os
 import re
 import shutil
+import textwrap
 import time
 import tomllib
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
+from urllib.parse import urlsplit
 
 import click
 
@@ -33,10 +35,11 @@ from raftchat.cli.settings import normalized_name
 from raftchat.console.exits import NodeFailed
 from raftchat.datadir import identity, joined
 from raftchat.datadir.ownership import as_node_failure
+from raftchat.dialling import resolve_blocking
 from raftchat.join_token import JoinToken
-from raftchat.peers import key_file
+from raftchat.peers import key_file, nat, peer_port
 
-START_WAIT_S = 8.0
+START_WAIT_S = 12.0
 """A node that cannot start ends sooner. One that waits for the other members may take any time."""
 NODE_OPTIONS = {
     option.opts[0].removeprefix("--"): option
@@ -112,6 +115,9 @@ def install(dry_run: bool, **given: str | bool | None) -> None:
         else:
             new = _install(texts, secrets, Path(options["data-dir"]), join)
             _start(new, has_joined=token is not None)
+            for note in _nat_notes(options) if join is None else join.notes:
+                for line in ["", *textwrap.wrap(note, 79, break_on_hyphens=False)]:
+                    output.echo(line, err=True)
 
 
 @service.command(epilog="\b\nExamples:\n  raft-chat service uninstall", short_help="Remove the service; keep the data.")
@@ -175,6 +181,19 @@ def _check(options: dict[str, Any]) -> None:
     defaults = {name: NODE_OPTIONS[name].default for name in ("id", "cluster")}
     values = {name: NODE_OPTIONS[name].type_cast_value(context, value) for name, value in (defaults | options).items()}
     check_id(values["id"], values["cluster"])
+
+
+def _nat_notes(options: dict[str, Any]) -> list[str]:
+    """Repeat the node's warning that it assumes NAT, because a mistyped public address looks the same."""
+    if "cluster" not in options or options.get("join"):
+        return []
+    cluster = NODE_OPTIONS["cluster"].type_cast_value(click.get_current_context(), options["cluster"])
+    url = cluster[int(options.get("id", 1)) - 1]
+    with contextlib.suppress(OSError):
+        addresses = resolve_blocking(str(urlsplit(url).hostname), 0)
+        if not any(map(nat.is_own, addresses)) and any(nat.may_be_forwarded(each, joins=False) for each in addresses):
+            return [f"{peer_port.nat_note(url)}."]
+    return []
 
 
 def _join(token: JoinToken, peer_url: str | None, data_dir: str, *, dry_run: bool) -> Join | None:

@@ -17,7 +17,7 @@ from raftchat.cli.complete_members import CompleteMembers, files_to_fetch
 from raftchat.config import AUTH_MODES
 from raftchat.console import terminal
 from raftchat.console.exits import RUNTIME
-from raftchat.units import format_cluster, format_size
+from raftchat.units import format_size
 
 WATCH_INTERVAL_S = 1.0
 PROGRESS_INTERVAL_S = 10.0
@@ -138,7 +138,7 @@ def table(info: dict[str, Any]) -> str:
         if held := member.get("RemovalHeldBack"):
             until = f" until {held['Until']}" if held["Until"] else ""
             lines.append(f"removal by age is held back{until}: {held['Reason']}")
-    lines += _file_notes(info) + _auth_notes(info) + _cluster_notes(info)
+    lines += _file_notes(info) + _auth_notes(info)
     if note := _feature_level_note(info):
         lines.append(note)
     if info["Leader"] and info.get("ProgressFrom", info["Leader"]) is None:
@@ -177,17 +177,6 @@ def _auth_notes(info: dict[str, Any]) -> list[str]:
     if info.get("Closed"):
         return [f"{note}; the closed team overrides it" for note in notes]
     return [output.red(f"{note}: strangers can do more there") for note in notes]
-
-
-def _cluster_notes(info: dict[str, Any]) -> list[str]:
-    """The first node of a grown cluster often keeps the list with which it began."""
-    members = info["Members"]
-    whole = format_cluster({member["ID"]: member.get("URL", "") for member in members})
-    return [
-        f"node {member['ID']} would begin a new chat if it lost its directory. Start it with\n  --cluster {whole}"
-        for member in members
-        if len(members) > 1 and "Options" in member and "," not in member["Options"]["Cluster"]
-    ]
 
 
 def _feature_level_note(info: dict[str, Any]) -> str:

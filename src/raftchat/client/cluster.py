@@ -11,6 +11,7 @@ from typing import Any
 import httpx2
 
 from raftchat.client.connection import Connection, only_given
+from raftchat.client.errors import Problem, Refused
 from raftchat.client.paths import room_path
 
 
@@ -32,9 +33,12 @@ class ClusterCalls(Connection):
         role = {"role": "learner" if learner else "voter"}
         await self._change_nodes("POST", f"/raft/{int(node_id)}", content=peer_url, params=role)
 
-    async def create_join_token(self) -> Mapping[str, Any]:
-        """`Token` lets one server join, within an hour."""
-        return dict((await self._request("POST", "/raft/join-tokens")).json())
+    async def create_join_token(self, *, replace: int | None = None) -> Mapping[str, Any]:
+        """`Token` lets one server join, within an hour. It takes the place of the member `replace`, which is down."""
+        made = dict((await self._request("POST", "/raft/join-tokens", params=only_given({"replace": replace}))).json())
+        if replace is not None and made.get("Replaces") != replace:
+            raise Refused(Problem(409, "upgrade_pending", "This node is too old to replace a member by a token."))
+        return made
 
     async def certificates(self) -> Mapping[str, Any]:
         """Those of `--domain`, with their expiry and the last error."""

@@ -17,11 +17,14 @@ from raftchat.console.exits import CANNOT_START, CORRUPT, NodeFailed
 from raftchat.datadir import hard_state, identity, incarnation, mapping_limit, removed
 from raftchat.datadir.cluster_view import ClusterView
 from raftchat.datadir.errors import CorruptFile, StorageError, explain_os_error
-from raftchat.datadir.files import make_directory_durably
+from raftchat.datadir.files import make_directory_durably, sync_directory
 from raftchat.datadir.identity import Identity
 
 Ask = Callable[[str], ClusterView]
 log = logging.getLogger(__name__)
+
+_DISCARDING = "discarding"
+"""The name of the identity file while `discard_log` removes the log."""
 
 
 def log_directory(data_dir: str) -> str:
@@ -49,6 +52,7 @@ def examine(data_dir: str, node_id: int, urls: Sequence[str], ask: Ask = _ask_no
     with as_node_failure(data_dir):
         stored = identity.load(data_dir)
         if stored is None:
+            _finish_discarding(data_dir)
             _refuse_log_without_identity(data_dir)
             return None
         if (stored.member_id, list(stored.members.values())) != (node_id, list(urls)) and _is_unused(data_dir):
@@ -111,6 +115,22 @@ def join_instead(data_dir: str, own: Identity) -> None:
     incarnation.begin(data_dir, incarnation.JOINED)
     identity.store(data_dir, own)
     log.info("New member", extra={"data_dir": data_dir, "id": own.member_id, "cluster": own.cluster_id})
+
+
+def discard_log(data_dir: str) -> None:
+    """Empty a directory that has no snapshot. After a crash, the next start completes that. Raises OSError."""
+    os.rename(os.path.join(data_dir, identity.FILE_NAME), os.path.join(data_dir, _DISCARDING))
+    sync_directory(data_dir)
+    _finish_discarding(data_dir)
+
+
+def _finish_discarding(data_dir: str) -> None:
+    if os.path.exists(marker := os.path.join(data_dir, _DISCARDING)):
+        for name in os.listdir(directory := log_directory(data_dir)):
+            os.unlink(os.path.join(directory, name))
+        sync_directory(directory)
+        os.unlink(marker)
+        sync_directory(data_dir)
 
 
 def _refuse_removed(data_dir: str, node_id: int, urls: Sequence[str]) -> None:

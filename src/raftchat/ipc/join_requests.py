@@ -24,6 +24,10 @@ class JoinRequest(Struct, rename="pascal"):
     """Its peer URL."""
     address: str = ""
     """From which it has connected. The peer port sets it."""
+    answers: bool = False
+    """It answers the check of `way_back.py` at its peer port. Version 0.4.0 does not."""
+    is_url_guessed: bool = False
+    """Nobody has chosen `url`, so the cluster may put `address` into it."""
 
 
 class JoinAnswer(Struct, rename="pascal", omit_defaults=True):
@@ -36,3 +40,5 @@ class JoinAnswer(Struct, rename="pascal", omit_defaults=True):
     """By their names in a configuration file, as they were typed."""
     files: dict[str, bytes] = {}
     """The content for each option that names a file."""
+    notes: list[str] | None = None
+    """What the user should know about the members. None: from version 0.4.0, which does not try the way back."""

@@ -27,7 +27,7 @@ from raftchat.chat.feature_level import KNOWN
 from raftchat.console import logs
 from raftchat.console.exits import CORRUPT, RUNTIME, NodeFailed
 from raftchat.datadir.identity import Identity
-from raftchat.datadir.ownership import join_instead, log_directory, snapshots_directory
+from raftchat.datadir.ownership import discard_log, join, join_instead, log_directory, snapshots_directory
 from raftchat.ipc import control, heap
 from raftchat.ipc.child import ChildConfig, read_child_config
 from raftchat.ipc.event_loop import call_on_loop
@@ -51,6 +51,7 @@ from raftchat.node.membership import rules
 from raftchat.node.membership.cluster_list import ClusterList
 from raftchat.node.membership.existing_cluster import ExistingCluster
 from raftchat.node.membership.removal import RemovalDetector
+from raftchat.node.membership.second_chat import SecondChat, is_unused
 from raftchat.node.newcomers import Newcomers
 from raftchat.node.open_directory import OpenDirectory, open_directory
 from raftchat.node.process_exit import exit_cleanly, exit_with_error
@@ -67,6 +68,7 @@ from raftchat.node.workers import Workers
 from raftchat.peers.cluster_info import fetch
 from raftchat.peers.codec import AnyMessage, Attempt, AttemptAnswer, Signal
 from raftchat.peers.file_transfer import FileServer
+from raftchat.peers.handshake_messages import Call
 from raftchat.peers.key_tls import ENCRYPTED_LEVEL
 from raftchat.peers.security import PeerFiles
 from raftchat.peers.signal_relay import SignalRelay
@@ -100,8 +102,8 @@ class RaftProcess:
         self._security = self._peer_files.load()
         self._repair_damage()
         opened = open_directory(self._config, child.data_dir)
-        self._cluster_list = ClusterList(child.settings.get("cluster", ()), child.node_id, child.data_dir)
-        opened.identity = self._cluster_list.settle(
+        cluster_list = ClusterList(child.settings.get("cluster", ()), child.node_id, child.data_dir)
+        opened.identity = cluster_list.settle(
             opened.identity, opened.history[-1][1], opened.log.last_index, recovering=bool(opened.life.recovering)
         )
         self._opened: OpenDirectory = opened
@@ -205,7 +207,12 @@ class RaftProcess:
             is_new=lambda: self._raft.is_new,
             joined_at=opened.identity.joined_at,
         )
-        events = PeerEvents(self._received, self._broken, self._snapshot_asked, self._heard, removal.on_not_member)
+        ask = partial(fetch, node_id=child.node_id, security=self._security)
+        self._existing = ExistingCluster(opened.identity, ask)
+        self._second_chat = SecondChat(opened.identity, ask, child.settings.get("key_path", ""), self._is_unused)
+        events = PeerEvents(
+            self._received, self._broken, self._snapshot_asked, self._heard, removal.on_not_member, self._called
+        )
         new_throttle = partial(transfer_throttle, self._config, self._flushes)
         self._peers = Peers(
             self._config, node, events, random, _log.parse_batch, snapshot_files, new_throttle, self._security
@@ -355,8 +362,8 @@ class RaftProcess:
         self._maintenance.start()
         self._repair_thread.start()
         self._vitals.start(self._log_owner.stopping, [*self._maintenance.threads, self._repair_thread])
-        existing = ExistingCluster(self._opened.identity, lambda url: fetch(url, self._child.node_id, self._security))
-        self._spawn(existing.find(lambda: self._raft.is_new and self._recovery.may_be_new, self._restart))
+        self._spawn(self._second_chat.watch(self._rejoin))
+        self._spawn(self._existing.find(lambda: self._raft.is_new and self._recovery.may_be_new, self._restart))
         self._spawn(answer_backups(self._child.data_dir, self._raft, self._driver, self._turns.wake))
         await self._stopped.wait()
 
@@ -382,7 +389,6 @@ class RaftProcess:
         if not self._ready_sent and self._driver.caught_up:
             self._ready_sent = True
             self._send_control({"Type": "ready"})
-            self._cluster_list.compare(raft.membership)
         self._shutdown_transfer.check()
 
     def _followers(self) -> Mapping[int, FollowerStatus]:
@@ -407,6 +413,26 @@ class RaftProcess:
         """Called after a handshake with a peer."""
         self._recovery.heard(peer, is_new)
         self._maintenance.committed()  # The peer may have been upgraded to a higher feature level.
+
+    def _called(self, call: Call) -> None:
+        if self._raft.membership.members.keys() == {self._child.node_id} and not self._raft.recovering:
+            self._second_chat.called(call)
+        elif call.is_proved and self._raft.is_new:
+            self._existing.also_ask(call.url)
+
+    def _is_unused(self) -> bool:
+        return self._log_owner.taken is None and is_unused(self._opened.log)
+
+    async def _rejoin(self, former: Identity) -> None:
+        """Drop the unused log, and restart as the member `former`."""
+        self._driver.stopping = True
+        await self._maintenance.close()
+        self._disk.close()
+        if self._is_unused():  # A post may have been waiting for its turn.
+            discard_log(self._child.data_dir)
+            join(self._child.data_dir, former)
+        self._send_control({"Type": "restart"})
+        exit_cleanly()
 
     def _level(self) -> int:
         """The highest feature level that all members understand, learners included; 0 if one is unreachable."""
@@ -441,7 +467,7 @@ class RaftProcess:
             self._catch_up.status,
             self._recovery,
             self._files.status(),
-            self._vitals.fields(),
+            self._vitals.fields() | self._second_chat.as_member(),
             now_ms(),
             self._config.election_timeout_ms,
         )

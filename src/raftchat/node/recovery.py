@@ -22,6 +22,8 @@ log = logging.getLogger(__name__)
 
 ELECTION_S = 1.5
 """Advice is logged only after this long without a leader."""
+NO_MAJORITY_S = 10.0
+"""A member with an empty directory that hears from no leader for this long says that it may need a restore."""
 LACKS_FILES = "files are missing"
 """The reason of a member that votes again."""
 
@@ -159,7 +161,12 @@ class Recovery:
             return f"a new cluster begins once all its members have met; not heard yet: {_nodes(missing)}"
         voters = status.membership.voters
         if not voters:
-            return "it has to hear from a member who belongs to the cluster"
+            advice = (
+                ". If the others are no majority without it, as in a cluster of two, it cannot recover: restore the "
+                "cluster from another node's directory with `raft-chat restore`"
+            )
+            has_waited = self._clock_s() - self._leader_s > NO_MAJORITY_S
+            return f"it has to hear from a member who belongs to the cluster{advice * has_waited}"
         others = [voter for voter in voters if voter != status.node_id]
         silent = [voter for voter in others if not connected(voter)]
         need = f"{majority(len(voters))} of the {len(others)} other voters must be up and not recovering"

@@ -126,6 +126,8 @@ def _member(status: Status, node: int, url: str, peers: Peers, now_ms: float, ti
         "Connected": node == status.node_id or peers.connected(node),
         "FeatureLevel": KNOWN if node == status.node_id else peers.level(node) or None,
     }
+    if differs_in := peers.differs_in(node):
+        member["DiffersIn"] = differs_in
     if status.role == Role.LEADER:
         follower = status.followers.get(node)
         if follower is None:

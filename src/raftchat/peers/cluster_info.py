@@ -74,14 +74,16 @@ def wait_until_member(
     ask: Callable[[str], ClusterView],
     sleep: Callable[[float], None],
     clock_s: Callable[[], float],
+    callers: Sequence[str] = (),
 ) -> ClusterView:
     """Return the cluster's view once it lists this node. Raises NodeFailed if waiting will not help.
 
-    `urls`: peer URLs in order of id, this node's own among them; "" for an id that is gone.
+    `urls`: peer URLs in order of id, this node's own among them; "" for an id that is gone. `callers`: the URLs
+    of further members, to which `sleep` may add.
     """
     own_url = urls[node_id - 1]
     others = [url for number, url in enumerate(urls, start=1) if url and number != node_id]
-    if not others:
+    if not others and not callers:
         raise NodeFailed(
             CANNOT_START,
             f"--join needs at least one other node in --cluster, which names {own_url} alone; "
@@ -90,7 +92,7 @@ def wait_until_member(
     began_s = clock_s()
     logged, logged_s = "", began_s
     while True:
-        views, silent = ask_all(others, ask)
+        views, silent = ask_all(list(dict.fromkeys([*others, *callers])), ask)
         # A new node only repeats its own --cluster list, so prefer the others.
         views = [view for view in views if view.has_begun] or views
         if views:

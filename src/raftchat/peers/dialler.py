@@ -14,6 +14,7 @@ from urllib.parse import urlsplit
 from raftchat.console.logs import LogThrottle
 from raftchat.ipc.frames import Buffer
 from raftchat.peers import handshake
+from raftchat.peers.calls import showing_dial
 from raftchat.peers.connection import Outgoing
 from raftchat.peers.listen import address_text, is_loopback
 
@@ -45,6 +46,8 @@ class Dialler:
         self.connection: Outgoing | None = None
         self.queue: list[Buffer] = []
         self.queued_bytes = 0
+        self.differs_in = ""
+        """`HandshakeFailed.differs_in` of the last attempt."""
         self._peers = peers
         self._peer = peer
         self._addresses: Sequence[str] = ()
@@ -59,6 +62,10 @@ class Dialler:
         self.task.cancel()
 
     async def _run(self) -> None:
+        with showing_dial(self.url):
+            await self._keep_connected()
+
+    async def _keep_connected(self) -> None:
         loop = asyncio.get_running_loop()
         attempt, began_s = 0, loop.time()
         throttle = LogThrottle(LOG_INTERVAL_S, 8)
@@ -70,8 +77,10 @@ class Dialler:
                 # Catch everything: if this task ended, the member would silently never be dialled again.
                 if isinstance(error, handshake.HandshakeFailed) and error.not_member_at is not None:
                     self._peers.not_member(self._peer, error.not_member_at)
+                self.differs_in = error.differs_in if isinstance(error, handshake.HandshakeFailed) else ""
                 self._log_failure(error, throttle, loop.time() - began_s >= ADVICE_AFTER_S)
             else:
+                self.differs_in = ""
                 fields = {"peer": self._peer, "url": self.url, "encrypted": connection.is_encrypted}
                 log.info("Connected to a peer", extra=fields)
                 throttle = LogThrottle(LOG_INTERVAL_S, 8)

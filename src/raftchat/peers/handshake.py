@@ -41,6 +41,7 @@ Both sides are fed bytes and say what to write; sockets, timers and randomness a
 
 from __future__ import annotations
 
+import re
 import ssl
 from collections.abc import Callable, Container
 
@@ -55,6 +56,8 @@ from raftchat.peers.handshake_messages import (
     LOOKS_FOR_ITS_CLUSTER,
     NONCE,
     NOT_MEMBER_AT,
+    OTHER_CLUSTER,
+    OTHER_KEY,
     PROOF,
     PROTOCOL,
     RAFT,
@@ -63,6 +66,7 @@ from raftchat.peers.handshake_messages import (
     TLS,
     UNPROVED_MAX_BYTES,
     Answered,
+    Call,
     ClusterInfo,
     Continue,
     HandshakeFailed,
@@ -85,6 +89,8 @@ __all__ = ["CLUSTER", "RAFT", "SNAPSHOT", "Accepted", "Answered", "Continue", "D
 __all__ += ["FILES", "JOIN", "ClusterInfo", "Welcome"]
 
 ANSWER_SIZE_MAX_BYTES = 1 << 20
+_PLAIN_URL = re.compile(r"https?://[\w.:%\[\]-]{1,270}", re.ASCII)
+"""A caller's URL must match this, because it is shown to the operator."""
 
 
 class Dialled:
@@ -245,10 +251,15 @@ class Accepted:
         process: int = 0,
         process_at: Callable[[int, Announcement | None], int] = lambda node, announcement: 0,
         for_newcomers: Callable[[], ssl.SSLContext] | None = None,
+        on_call: Callable[[Call], None] = lambda call: None,
+        url_of: Callable[[int], str | None] = lambda node: None,
     ) -> None:
         """`members()`: the nodes of every configuration that may be in force. `describe()`: the answer to `GET
         /raft/cluster`. `process_at(node, announcement)`: the process that answers at that member's URL, 0 if unknown.
-        `for_newcomers()`: the context for servers with a join token. The other arguments are as in `Dialled`."""
+        `for_newcomers()`: the context for servers with a join token. `on_call` is told of a call from another cluster.
+        `url_of(node)`: that member's URL in the log. The other arguments are as in `Dialled`."""
+        self._on_call = on_call
+        self._url_of = url_of
         self._for_newcomers = for_newcomers
         self._process = process
         self._process_at = process_at
@@ -305,6 +316,8 @@ class Accepted:
         if event.method != b"GET":
             return self._refuse(405, "Use GET with an upgrade to raft-chat/1.", "method", [("Allow", "GET")])
         if target != JOIN and (unproved := self._authenticate(event, target)) is not None:
+            if isinstance(unproved, Refused) and unproved.kind in ("another key", "no key here"):
+                self._report_call(headers, is_proved=False)
             return unproved
         if target == CLUSTER:
             return Answered(self._answer(200, self._describe(), "application/json"))
@@ -333,7 +346,7 @@ class Accepted:
         key = self._keys.proved(headers.get(PROOF, b""), DIALLED, transcript)
         if key is None or headers.get(CHALLENGE) != self._nonce:
             # A valid proof for another challenge is a replay.
-            refusal = ("This proves another key than this cluster's.", "another key")
+            refusal = (OTHER_KEY, "another key")
             if key is not None:
                 refusal = ("This proof was made for another connection.", "replayed")
             return self._refuse(401, *refusal, [("WWW-Authenticate", "Raft-Chat-Key")])
@@ -369,12 +382,26 @@ class Accepted:
         theirs = number(headers.get(b"raft-chat-members-at")) or 0
         return Announcement(url, theirs) if theirs > self._members_at() and is_peer_url(url) else None
 
+    def _report_call(self, headers: dict[bytes, bytes], *, is_proved: bool) -> None:
+        sender, to = number(headers.get(b"raft-chat-node")), number(headers.get(b"raft-chat-to"))
+        url = headers.get(b"raft-chat-url", b"").decode("ascii", "replace")
+        is_foreign = headers.get(b"raft-chat-cluster") != self._cluster_id.encode() and b"raft-chat-new" not in headers
+        if sender and to == self._node_id and is_foreign and _PLAIN_URL.fullmatch(url) and is_peer_url(url):
+            self._on_call(Call(sender, url, is_proved))
+
+    def _was_replaced(self, sender: int, headers: dict[bytes, bytes]) -> bool:
+        """Whether the sender's id has gone to a node at another URL, by an entry that the sender has missed."""
+        url = headers.get(b"raft-chat-url", b"").decode("ascii", "replace")
+        is_behind = (number(headers.get(b"raft-chat-members-at")) or 0) < self._members_at()
+        return bool(url) and is_behind and self._url_of(sender) not in (None, url)
+
     def _refusal_of(self, headers: dict[bytes, bytes], target: str) -> Refused | None:
         sender, to = number(headers.get(b"raft-chat-node")), number(headers.get(b"raft-chat-to"))
         cluster = headers.get(b"raft-chat-cluster", b"").decode("ascii", "replace")
         if sender is None or to is None or not cluster:
             return self._refuse(400, "Raft-Chat-Cluster, Raft-Chat-Node and Raft-Chat-To are needed.", "headers")
         if cluster != self._cluster_id:
+            self._report_call(headers, is_proved=True)
             return self._refuse(*self._other_cluster(cluster[:64], headers.get(b"raft-chat-new") == b"1"))
         if (problem := other_epoch(self._epoch, headers)) is not None:
             return self._refuse(403, problem, "epoch")
@@ -385,6 +412,9 @@ class Accepted:
             text = f"This is node {self._node_id} too: two nodes were started with the same --id."
             return self._refuse(409, text, "same id")
         members_at, announcement = self._members_at(), self._announcement(headers)
+        if target == RAFT and self._was_replaced(sender, headers):
+            text = f"Node {sender} was replaced: as of entry {members_at}, it is at {self._url_of(sender)}."
+            return self._refuse(403, text, "replaced", [(NOT_MEMBER_AT.decode(), str(members_at))])
         process, known_process = number(headers.get(b"raft-chat-process")) or 0, self._process_at(sender, announcement)
         if target == RAFT and process and known_process and process != known_process:
             text = f"Node {sender} runs already, at its URL. Two were started with --id {sender}: stop the one refused."
@@ -447,7 +477,7 @@ class Accepted:
             return 403, "This node was started with another --cluster list than yours: give both the same.", "cluster"
         return (
             403,
-            f"This node is of cluster {self._cluster_id}, not {theirs}: "
+            f"{OTHER_CLUSTER} {self._cluster_id}, not {theirs}: "
             "the nodes were first started with different --cluster lists, or one of the clusters was restored. "
             "Correct the URLs of the one that is at a wrong address. One that is to belong here starts with an "
             "empty --data-dir; nodes that are restored together need the same copy, flags and --epoch.",

@@ -25,6 +25,8 @@ JOIN = "/raft/join"
 """The request target of a server that has a join token, and no key yet (`join_port.py`)."""
 LOOKS_FOR_ITS_CLUSTER = "looks for its cluster"
 """A harmless `Refused.kind`: one of the two nodes is new and has not found its cluster yet."""
+OTHER_KEY, OTHER_CLUSTER = "This proves another key than this cluster's.", "This node is of cluster"
+"""How two refusals begin in all versions. The side that dials recognises them by that."""
 REFUSAL_TEXT_MAX_BYTES = 1000
 UNPROVED_MAX_BYTES = 16 * 1024
 """The most that is read from a client before it proves the key."""
@@ -46,6 +48,13 @@ class HandshakeFailed(Exception):
         super().__init__(reason)
         self.closed = closed
         self.not_member_at = not_member_at
+
+    @property
+    def differs_in(self) -> str:
+        """`key` or `cluster`, if a node has refused because it has another one. Otherwise empty."""
+        if str(self).startswith(f"401 {OTHER_KEY}"):
+            return "key"
+        return "cluster" if str(self).startswith(f"403 {OTHER_CLUSTER}") else ""
 
 
 def hung_up() -> HandshakeFailed:
@@ -80,6 +89,17 @@ class Refused(Struct, frozen=True):
     reason: str
     kind: str = ""
     """The category of `reason`, free of text that the peer sent."""
+
+
+class Call(Struct, frozen=True):
+    """A refused handshake from a running cluster that expects one of its members here, with this node's id."""
+
+    node: int
+    """The caller's id."""
+    url: str
+    """The caller's peer URL."""
+    is_proved: bool
+    """The caller has this node's credentials. Otherwise anybody may have sent this."""
 
 
 class Answered(Struct, frozen=True):

@@ -1,7 +1,8 @@
 """Chooses the addresses of the peer port, and warns if other machines cannot reach them.
 
 A node listens on the addresses that its own URL resolves to. Some systems resolve the machine's name to loopback only
-(Debian: 127.0.1.1). Then it listens on all addresses, if peers must authenticate and may be on other machines.
+(Debian: 127.0.1.1). Then it listens on all addresses, if peers must authenticate and may be on other machines. It
+does the same behind NAT, where its URL has the router's address.
 """
 
 from __future__ import annotations
@@ -13,6 +14,7 @@ from urllib.parse import urlsplit
 
 from raftchat.console.exits import CANNOT_START, NodeFailed
 from raftchat.console.logs import LogThrottle
+from raftchat.peers import nat
 from raftchat.peers.listen import Address, AddressNotLocal, addresses_of, bind_all, is_loopback, is_name
 
 log = logging.getLogger(__name__)
@@ -23,11 +25,20 @@ _REMEDY = "stop that, or change this node's URL in --cluster"
 _EVERYWHERE: list[Address] = [(socket.AF_INET, ("0.0.0.0", 0)), (socket.AF_INET6, ("::", 0, 0, 0))]
 
 
-def listen(url: str, others: Iterable[str], *, authenticates: bool, shares_port: bool = False) -> list[socket.socket]:
+def listen(
+    url: str,
+    others: Collection[str],
+    *,
+    authenticates: bool,
+    shares_port: bool = False,
+    joins: bool = False,
+    remedy: str = _REMEDY,
+) -> list[socket.socket]:
     """Bind the peer port. `url` is this node's, `others` are the known members' URLs. `authenticates`: peers need a key
-    or a certificate. `shares_port`: the HTTP API uses the same port on other addresses.
+    or a certificate. `shares_port`: the HTTP API uses the same port on other addresses. `joins`: a cluster
+    checks `url`.
 
-    Raises NodeFailed with the remedy.
+    Raises NodeFailed, with `remedy` if the port is taken.
     """
     host, port = _host_and_port(url)
     addresses = addresses_of(host, port, what=_WHAT)
@@ -37,9 +48,18 @@ def listen(url: str, others: Iterable[str], *, authenticates: bool, shares_port:
         if sockets:
             return sockets
     try:
-        sockets = bind_all(addresses, host, port, what=_WHAT, remedy=_REMEDY)
+        sockets = bind_all(addresses, host, port, what=_WHAT, remedy=remedy)
     except AddressNotLocal as error:
-        raise NodeFailed(error.code, f"{error}. --id selects this node's URL in --cluster") from None
+        own = next((other for other in others if nat.is_own(_host_and_port(other)[0])), "")
+        if own or not any(nat.may_be_forwarded(str(address[0]), joins=joins) for _, address in addresses):
+            hint = f", and {own} is of this machine" if own else ""
+            by_id = "" if joins and not others else f". --id selects this node's URL in --cluster{hint}"
+            raise NodeFailed(error.code, f"{error}{by_id}") from None
+        if not authenticates:
+            advice = "Correct --cluster or --id. Behind NAT, all nodes need the same --cluster-key-file"
+            raise NodeFailed(error.code, f"{error}. {advice}") from None
+        sockets = bind_all(_EVERYWHERE, host, port, what=_WHAT, remedy=remedy)
+        log.log(logging.INFO if joins else logging.WARNING, "%s", nat_note(url))
     if not authenticates and not all(is_loopback(str(sock.getsockname()[0])) for sock in sockets):
         for sock in sockets:
             sock.close()
@@ -51,6 +71,15 @@ def listen(url: str, others: Iterable[str], *, authenticates: bool, shares_port:
             "already, copy their cluster.key instead, or join with a token from `raft-chat member invite`",
         )
     return sockets
+
+
+def nat_note(url: str) -> str:
+    """What the operator is told if the host of the node's URL is not an address of its machine."""
+    host, port = _host_and_port(url)
+    return (
+        f"This machine has no address {host}, so the node assumes NAT, and listens for peers on all addresses. Unless "
+        f"{host}:{port} is forwarded to this machine, correct --cluster or --id"
+    )
 
 
 def _listen_everywhere(host: str, port: int, own: str) -> list[socket.socket]:

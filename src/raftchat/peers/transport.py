@@ -27,7 +27,7 @@ from raftchat.peers.codec import AnyMessage, Forward, ParseBatch, Signal, encode
 from raftchat.peers.connection import BAD_FRAME, Incoming, Outgoing, connect, tune
 from raftchat.peers.dialler import Dialler
 from raftchat.peers.file_transfer import FileServer
-from raftchat.peers.handshake_messages import LOOKS_FOR_ITS_CLUSTER
+from raftchat.peers.handshake_messages import LOOKS_FOR_ITS_CLUSTER, Call
 from raftchat.peers.join_port import JoinPort
 from raftchat.peers.key_tls import ENCRYPTED_LEVEL
 from raftchat.peers.peer_port import LoopbackWarning
@@ -72,6 +72,8 @@ class PeerEvents(Struct):
     on_handshake: Callable[[int, bool], None] = lambda peer, is_new: None
     on_not_member: Callable[[int, int], None] = lambda peer, index: None
     """The peer says that this node is not a member as of that entry."""
+    on_call: Callable[[Call], None] = lambda call: None
+    """A node of another cluster expects its member here."""
 
 
 class Peers:
@@ -215,6 +217,10 @@ class Peers:
         dialler = self._diallers.get(peer)
         return dialler is not None and dialler.connection is not None
 
+    def differs_in(self, peer: int) -> str:
+        """`key` or `cluster`, if the node at the peer's URL has another one. Otherwise empty."""
+        return self._diallers[peer].differs_in if peer in self._diallers else ""
+
     def level(self, peer: int) -> int:
         """The peer's highest feature level. 0 if it is not connected, since it may return as an older version."""
         return self._levels.get(peer, 0) if self.connected(peer) else 0
@@ -254,6 +260,8 @@ class Peers:
             self._process,
             self._process_at,
             None if self.join_port is None else self.join_port.context,
+            self._events.on_call,
+            lambda peer: self._node.members().get(peer),
         )
         connection = Incoming(
             self._config,

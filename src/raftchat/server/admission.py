@@ -5,22 +5,28 @@ from __future__ import annotations
 import asyncio
 import logging
 from itertools import count
+from urllib.parse import urlsplit
 
 import msgspec
 
-from raftchat.chat.join_tokens import Admit, ClaimToken
+from raftchat import way_back
+from raftchat.chat.join_tokens import Admit, ClaimToken, Token
 from raftchat.ipc.join_requests import JoinAnswer, JoinRequest
 from raftchat.ipc.membership_requests import IN_PROGRESS, Action, Change
 from raftchat.join_token import digest_of
 from raftchat.server.access.commits import commit_account_change
+from raftchat.server.files.storing import require_copied
+from raftchat.server.health.members import Member
 from raftchat.server.http.problems import Problem
-from raftchat.server.routes.cluster import change_members, raft_status
+from raftchat.server.routes.cluster import change_members
+from raftchat.server.routes.join_tokens import current_members, require_down, voters_down
 from raftchat.server.services.feature import Feature
 from raftchat.server.services.services import Services
+from raftchat.units import parse_peer_url
 
 log = logging.getLogger(__name__)
 
-_RACES = ("member_exists", "url_in_use", IN_PROGRESS)
+_RACES = ("member_exists", "member_not_found", "url_in_use", IN_PROGRESS)
 """Another change came first."""
 
 
@@ -54,21 +60,76 @@ async def _admit(services: Services, request: JoinRequest) -> JoinAnswer:
     state, digest, claim = services.replica.state, digest_of(request.secret), digest_of(request.claim)
     if refusal := state.join_tokens.refusal(state, digest, claim, services.replica.log_time_ms):
         raise Problem(refusal)
-    await commit_account_change(services, None, ClaimToken(digest, claim).command())
-    if not state.join_tokens.tokens[digest].node:
-        members = await _members(services)
-        # A member at this URL has lost its directory, or is this newcomer after an interrupted attempt.
-        node = next((node for node, url in members.items() if url == request.url), 0)
-        if not node:
-            node = next(node for node in count(1) if node not in members)
-            await change_members(services, Change(Action.ADD, node, request.url))
-        await commit_account_change(services, None, Admit(digest, node, request.url, request.address).command())
-    token, members = state.join_tokens.tokens[digest], await _members(services)
-    if members.get(token.node) != token.url:
+    if not (token := state.join_tokens.tokens[digest]).node:
+        # Whatever can refuse this server comes before the claim, so that the token still works for another.
+        url = await _reachable_url(request, await current_members(services))
+        members = await current_members(services)
+        node = _id_for(url, token, members)
+        former = members[node] if node in members and members[node].url != url else None
+        if former is not None:
+            await _require_lost(services, former)
+        await commit_account_change(services, None, ClaimToken(digest, claim).command())
+        if former is not None:
+            await change_members(services, Change(Action.REMOVE, node))
+        if former is not None or node not in members:
+            never_votes = former is not None and former.role == "learner" and not former.promoting
+            await change_members(services, Change(Action.ADD, node, url, never_votes))
+        await commit_account_change(services, None, Admit(digest, node, url, request.address).command())
+    token, members = state.join_tokens.tokens[digest], await current_members(services)
+    urls = {node: member.url for node, member in members.items()}
+    if urls.get(token.node) != token.url:
         raise Problem("join_token_used", "The member that this token admitted was removed. Make a new token.")
-    return JoinAnswer(node=token.node, members=members)
+    notes = [
+        f"Node {node} is down, and still counts as a voter, so fewer of the others may fail. If it is lost, let this "
+        f"server replace it: run `raft-chat member remove {node}`."
+        for node in voters_down(services, members)
+        if node != token.node
+    ]
+    return JoinAnswer(node=token.node, members=urls, notes=notes)
 
 
-async def _members(services: Services) -> dict[int, str]:
-    status = await raft_status(services, services.config.status_timeout_ms, "raft_process_silent")
-    return {member["ID"]: member["URL"] for member in status["Members"]}
+async def _reachable_url(request: JoinRequest, members: dict[int, Member]) -> str:
+    """The URL at which this node reaches the newcomer. Behind NAT, that has the address from which it was seen."""
+    try:
+        urls = [parse_peer_url(request.url)]
+    except ValueError as error:
+        raise Problem("url_invalid", f"{error}.") from None
+    port = urlsplit(urls[0]).port
+    if request.is_url_guessed and request.address and ":" not in request.address:
+        is_known = any(member.url == urls[0] for member in members.values())
+        urls.insert(1 if is_known else 0, f"http://{request.address}:{port}")
+    failures = []
+    for url in dict.fromkeys(urls):
+        if not (reason := await way_back.why_unreachable(url, request.claim, answers=request.answers)):
+            return url
+        failures.append(f"{url} ({reason})")
+    raise Problem(
+        "join_unreachable",
+        f"It cannot be reached at {' or '.join(failures)}. Open or forward port {port} to it for the other nodes, or "
+        "give the URL that they reach as --peer-url. Then repeat the command: the token still works.",
+    )
+
+
+def _id_for(url: str, token: Token, members: dict[int, Member]) -> int:
+    """The id of the newcomer at `url`. Raises Problem if it cannot replace the member that its token names."""
+    # A member at this URL has lost its directory, or is this newcomer after an interrupted attempt.
+    at_url = next((node for node, member in members.items() if member.url == url), 0)
+    if not (node := token.replaces):
+        return at_url or next(node for node in count(1) if node not in members)
+    if at_url not in (0, node):
+        raise Problem("member_not_replaceable", f"Its token replaces node {node}, but {url} is node {at_url}.")
+    if node in members and members[node].url not in (url, token.url):
+        raise Problem("member_not_replaceable", f"The server at {members[node].url} has already replaced node {node}.")
+    return node
+
+
+async def _require_lost(services: Services, member: Member) -> None:
+    """Raise Problem unless the member is down for the leader too, and no file would be lost with it."""
+    require_down(services, member)
+    if not member.is_silent(services.config.election_timeout_ms):
+        raise Problem(IN_PROGRESS, f"Node {member.id} may be up: the leader has just heard from it.")
+    try:
+        await require_copied(services, member.id)
+    except Problem as problem:
+        command = f"`raft-chat member remove {member.id} --force`"
+        raise Problem(problem.code, problem.detail.replace("--force", command)) from None

@@ -1,6 +1,6 @@
 """Checks --cluster against the stored membership.
 
-The stored membership wins. Only this node's own URL must be right; other differences cause a warning. Two cases are
+The stored membership wins. Only this node's own URL must be right; other differences do no harm. Two cases are
 refused, with instructions: more nodes for a cluster of one (a list does not add members), and an own URL that the other
 members do not know.
 """
@@ -8,12 +8,10 @@ members do not know.
 from __future__ import annotations
 
 import logging
-import os
 import shlex
 from collections.abc import Mapping, Sequence
 
 from raftchat.console.exits import CANNOT_START, NodeFailed
-from raftchat.datadir import joined
 from raftchat.datadir.identity import Identity, moved, store
 from raftchat.datadir.ownership import as_node_failure
 from raftchat.raft import Membership
@@ -50,17 +48,6 @@ class ClusterList:
         with as_node_failure(self._data_dir):
             store(self._data_dir, settled)
         return settled
-
-    def compare(self, membership: Membership) -> None:
-        """To be called once the members are known."""
-        if os.path.exists(os.path.join(self._data_dir, joined.FILE_NAME)):
-            return  # Its list came with the token, and an empty directory would need a new token.
-        if self._given and self._given != membership.members:
-            log.warning(
-                "--cluster does not name the members, so the stored ones apply. Start this node with --cluster %s "
-                "next time: with an empty directory, the node needs that list to find its cluster",
-                format_cluster(membership.members),
-            )
 
 
 def _growth_advice(identity: Identity, url: str, given: Mapping[int, str], data_dir: str) -> str:

@@ -31,6 +31,11 @@ class ExistingCluster:
         self._others = [url for node, url in identity.members.items() if node != identity.member_id]
         self._log_throttle = LogThrottle(REPEAT_INTERVAL_S, 8)
 
+    def also_ask(self, url: str) -> None:
+        """Add the URL of a member that has called this node, since --cluster may be out of date."""
+        if url not in self._others:
+            self._others = [*self._others, url]
+
     async def find(self, keep_looking: Callable[[], bool], join: Callable[[Identity], None]) -> None:
         """Poll the other nodes while `keep_looking()`. If a cluster is found, call `join` with this node's identity in
         it."""

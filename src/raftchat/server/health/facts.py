@@ -21,8 +21,6 @@ from raftchat.units import rfc3339
 
 DAY_MS = 86_400_000
 READ_LOG = "read its log (`journalctl -u raft-chat`)"
-_SILENT_ELECTIONS = 3
-"""A member that is connected, but has not answered for this many election timeouts, hangs."""
 _LISTED_MAX = 3
 
 
@@ -57,9 +55,7 @@ class Facts(Struct, frozen=True):
         return next((each.reason for each in self.setbacks if (each.work, each.node) == (work, node)), "")
 
     def is_down(self, member: Member) -> bool:
-        silent_ms = member.last_contact_ms
-        is_silent = silent_ms is None or silent_ms > _SILENT_ELECTIONS * self.config.election_timeout_ms
-        return not member.connected or (is_silent and not member.version)
+        return member.is_down(self.config.election_timeout_ms)
 
     def is_behind(self, member: Member) -> bool:
         return self.lag_ms.get(member.id, 0) > self.config.member_lag_max_ms

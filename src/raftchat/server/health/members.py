@@ -8,6 +8,9 @@ from msgspec import field
 
 from raftchat.server.http.shape import Rule, Shape
 
+_SILENT_ELECTIONS = 3
+"""A member that is connected, but has not answered for this many election timeouts, hangs."""
+
 
 class MemberDisk(Shape):
     free_bytes: int
@@ -59,6 +62,9 @@ class Member(Shape):
     connected: bool = True
     feature_level: int | None = None
     contradicts: str = ""
+    promoting: bool = False
+    differs_in: str = ""
+    called_by: str = ""
 
     # Known to the leader.
     match_index: int | None = None
@@ -82,6 +88,14 @@ class Member(Shape):
     files: Files = field(default_factory=Files)
     backup: MemberBackup = field(default_factory=MemberBackup)
     certificates: dict[str, int] = field(default_factory=dict)
+
+    def is_silent(self, election_timeout_ms: int) -> bool:
+        """Whether it answers neither the leader nor this node."""
+        silent_ms = self.last_contact_ms
+        return not self.version and (silent_ms is None or silent_ms > _SILENT_ELECTIONS * election_timeout_ms)
+
+    def is_down(self, election_timeout_ms: int) -> bool:
+        return not self.connected or self.is_silent(election_timeout_ms)
 
 
 class ClusterStatus(Shape):

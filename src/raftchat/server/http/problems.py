@@ -129,10 +129,15 @@ KINDS = {
         403, False, "It does not know this join token, which is too old or from before a restore. Make a new one."
     ),
     "join_token_used": Kind(
-        403, False, "This join token is used. Make one for each server. The node that used it needs its own --data-dir."
+        403,
+        False,
+        "This join token is used. Make one for each server. The node that used it needs its own --data-dir. If that is "
+        "lost, make a token with `raft-chat member invite --replace ID`.",
     ),
     "join_token_expired": Kind(403, False, "This join token is older than an hour. Make a new one."),
     "join_token_revoked": Kind(403, False, "The maker of this join token is no longer an administrator."),
+    "join_unreachable": Kind(409, False, "The cluster cannot connect to the server that wants to join."),
+    "member_not_replaceable": Kind(409, False, "This member is up, or another server has already replaced it."),
     "url_in_use": Kind(409, False, "Another member is at this URL."),
     "key_reused": Kind(
         409, False, "This idempotency key was used for another message, or in another room. Nothing was posted."

@@ -22,6 +22,7 @@ from raftchat.server.services.faults import Faults
 CODES = {
     "no_leader": "This node knows no leader.",
     "member_down": "A member cannot be reached.",
+    "second_chat": "The node at a member's address belongs to another cluster, or has another cluster key.",
     "member_recovering": "A member has lost its data, and fetches it from the others.",
     "member_behind": "A member lacks entries that are no longer new.",
     "two_voters": "The cluster has two voters, so neither may fail.",

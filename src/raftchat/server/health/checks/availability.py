@@ -4,20 +4,47 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from raftchat.chat.join_tokens import REPLACE_LEVEL
 from raftchat.server.health.facts import READ_LOG, Facts, Finding, counted
 from raftchat.server.health.members import Member
+
+_START_EMPTY = (
+    "move its data directory away, and start it again: it fetches everything from the others. What was posted in the "
+    "second chat stays only in the moved directory."
+)
 
 
 def _availability(facts: Facts, member: Member) -> Iterator[Finding]:
     name, why = f"Node {member.id}", f" ({member.waiting})" if member.waiting else ""
-    if facts.is_down(member):
+    if member.differs_in == "key":
+        yield Finding(
+            "second_chat",
+            member.id,
+            f"{name} has another cluster key at {member.url}, so it may be running a second chat.",
+            "Stop it. If it had lost its data directory, move the contents of the new one away. Then give it the file "
+            "`cluster.key` of another node, and start it again.",
+        )
+    elif member.differs_in:
+        yield Finding(
+            "second_chat",
+            member.id,
+            f"{name} runs a second chat at {member.url}: people who reach it do not see this one.",
+            f"Stop it, {_START_EMPTY} If you have restored it to replace this cluster, stop the other nodes instead.",
+        )
+    elif member.called_by:
+        yield Finding(
+            "second_chat",
+            member.id,
+            f"This may be a second chat: the cluster at {member.called_by} still has node {member.id} as its member.",
+            f"To keep this chat, stop that cluster's nodes. To return to that cluster, stop this node, {_START_EMPTY}",
+        )
+    elif facts.is_down(member):
         yield Finding(
             "member_down",
             member.id,
             f"{name} is down: it does not answer at {member.url}.",
             f"Start it again (`systemctl restart raft-chat`, if it is a service). If it stays down, {READ_LOG} and "
-            "check the network. If the server is lost, run `raft-chat member invite`, and its command on a new "
-            f"one. If that has another address, run `raft-chat member remove {member.id}` first.",
+            f"check the network. If the server is lost, {_how_to_replace(facts, member)}.",
         )
     elif member.recovering:
         yield Finding(
@@ -33,6 +60,15 @@ def _availability(facts: Facts, member: Member) -> Iterator[Finding]:
             f"{name} is {facts.lag_ms[member.id] // 1000} s behind the leader{why}.",
             f"If its lag in `raft-chat status` does not shrink, {READ_LOG}, and check its disk and network.",
         )
+
+
+def _how_to_replace(facts: Facts, member: Member) -> str:
+    remove, voters = f"`raft-chat member remove {member.id}`", facts.status.voters
+    if member in voters and len(voters) > 2 and len(voters) % 2 == 0:
+        return f"run {remove}: {len(voters) - 1} voters survive as many failures as {len(voters)}"
+    if facts.state.level < REPLACE_LEVEL:
+        return f"run {remove}, then `raft-chat member invite`, and its command on a new one"
+    return f"run `raft-chat member invite --replace {member.id}`, and its command on a new one"
 
 
 def _quorum(facts: Facts) -> Iterator[Finding]:
