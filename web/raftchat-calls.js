@@ -768,6 +768,14 @@ export class Calls {
     return this.#call("POST", "team/certificates/order");
   }
 
+  /**
+   * Begins to replace all certificates and their keys. The old ones stay valid, unless `revoke` is set.
+   * @param {{ revoke?: boolean }} [options]
+   */
+  replaceCertificates({ revoke } = {}) {
+    return this.#call("POST", "team/certificates/replace", { Revoke: revoke });
+  }
+
   /** @param {number} id @param {{ force?: boolean }} [options] */
   removeNode(id, { force } = {}) {
     return this.#call("DELETE", `raft/${part(id)}`, undefined, { force });

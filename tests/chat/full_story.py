@@ -471,7 +471,14 @@ class FullStory(Story):
             self.state.applied_time_ms,
         )
         after_ms = pick((0, self.state.domain.names.get(name, domain.Name()).attempt_ms))
+        held, revocation = self.state.domain.certificate(name), pick((0, *self.state.domain.revocations))
         return [
+            domain.Postponed(name, TEXT, pick("ab"), pick((True, False)), now_ms, pick((True, False))).command(),
+            domain.Advised(name, held.checksum if held else 0, domain.Advice(now_ms, pick((0, 1)), now_ms)).command(),
+            domain.Replace().command(),
+            domain.ReplaceStolen(TEXT, URL).command(),
+            domain.RevocationFailed(revocation, TEXT, "a", now_ms).command(),
+            domain.RevocationEnded(revocation).command(),
             domain.SetAccount(TEXT).command(),
             domain.OrderNow().command(),
             domain.Attempt(name, after_ms, now_ms, now_ms + 1000, pick((True, False))).command(),

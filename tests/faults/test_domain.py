@@ -78,7 +78,7 @@ def test_each_obstacle_is_a_problem_in_health_and_ends_with_its_cause():
         del net.dns.records[DOMAIN]
         first.serve(*net.first_options())
         problem(first, "dns_wrong", None, f"{DOMAIN} has no DNS record")
-        problem(first, "certificate_failing", None, "cannot be reached at https://acme.test")
+        problem(first, "certificate_failing", None, "cannot be reached. Details: Connection refused")
         assert (net.refuses(first), plain(net, first, "/").status_code) == (True, 503)
         net.start_authority()
         problem(first, "certificate_failing", None, f"{DOMAIN} has no DNS record")

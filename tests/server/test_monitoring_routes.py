@@ -221,6 +221,7 @@ def test_what_routes_answer_is_documented(shared: Worker) -> None:
         ("/team/nodes", "get"): [("/team/nodes", b"", 200)],
         ("/team/certificates", "get"): [("/team/certificates", b"", 200)],
         ("/team/certificates/order", "post"): [("/team/certificates/order", b"", 409)],
+        ("/team/certificates/replace", "post"): [("/team/certificates/replace", b"{}", 409)],
         ("/raft/join-tokens", "post"): [("/raft/join-tokens", b"", 409)],
         ("/login/share", "post"): [("/login/share", b"", 401)],
         ("/login/shared", "post"): [("/login/shared", b"", 403)],

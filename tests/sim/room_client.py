@@ -96,8 +96,21 @@ class RoomClient(Client):
             for each in self._member_rights(random.choice(sessions)) if uses_rights else [self._notifications()]:
                 batch.append(Post(len(self.tries) + 1, record=pack(*each)))
                 self.tries.append(batch[-1])
+            if random.random() < 0.1:
+                batch.append(Post(len(self.tries) + 1, record=pack(*self._renewal())))
+                self.tries.append(batch[-1])
         self._send(self._somebody(), batch)
         self._wait(batch, self._act)
+
+    def _renewal(self) -> Command:
+        checksum = domain.Certificate("chain", "key", 0, 0, "url").checksum
+        acts = (
+            domain.Postponed("name", "error", "down", True, 1, True),
+            domain.Advised("name", checksum, domain.Advice(1, 2, 3)),
+            domain.Replace(),
+            domain.ReplaceStolen("key", "url"),
+        )
+        return self._random.choice(acts).command()
 
     def _of_level_4(self) -> Command:
         random, key = self._random, self._room().encode()

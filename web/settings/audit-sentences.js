@@ -118,6 +118,8 @@ const WORDINGS = Object.entries({
   "demote member": "asked to stop server {of} from voting",
   "transfer(?: member)?": "asked to make server {of} the leader|asked to make another server the leader",
   "order certificates": "asked to order new certificates",
+  "replace certificates": "asked to replace all certificates",
+  "revoke certificates": "asked to replace all certificates, and to revoke the old ones",
 }).map(([what, wordings]) => ({ pattern: new RegExp(`^${what}$`), wordings: wordings.split("|") }));
 const FALLBACK = ["asked for the action “{what}” on {of}", "asked for the action “{what}”"];
 

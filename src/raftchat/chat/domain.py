@@ -1,4 +1,4 @@
-"""The certificates of `--domain`, with their keys, the ACME account and the next attempt for each name (kind 60).
+"""The certificates of `--domain`, with their keys, the ACME account and the next attempt for each name.
 
 With these in the log, every node serves every name and answers a challenge, and an election uses up none of the
 authority's limits. Does not know which names are wanted, nor when (`server/domain/`).
@@ -7,7 +7,8 @@ authority's limits. Does not know which names are wanted, nor when (`server/doma
 from __future__ import annotations
 
 import re
-from typing import TYPE_CHECKING, Any, NamedTuple
+import zlib
+from typing import TYPE_CHECKING, Any, Literal, NamedTuple
 
 import msgspec
 
@@ -30,6 +31,14 @@ if TYPE_CHECKING:
 
 KIND_DOMAIN = 60
 LEVEL = 4
+KIND_RENEWAL = 76
+RENEWAL_LEVEL = 5
+_ACCOUNT_RISK_MS = 30 * 86_400_000
+"""How long Let's Encrypt at most issues certificates to an account without a new challenge."""
+RETIRED_MAX = 100
+"""The most replaced certificates that are kept, so that they can still be revoked."""
+_FIELDS_OF_LEVEL_4 = 8
+"""How many fields of `Name` version 0.4 knows."""
 
 
 class Certificate(NamedTuple):
@@ -45,6 +54,11 @@ class Certificate(NamedTuple):
     def lifetime_ms(self) -> int:
         return self.ends_ms - self.begins_ms
 
+    @property
+    def checksum(self) -> int:
+        """32 bits that tell this certificate from its successor."""
+        return zlib.crc32(self.chain.encode())
+
 
 class Order(NamedTuple):
     url: Filled
@@ -53,6 +67,36 @@ class Order(NamedTuple):
     challenge: str
     """The key authorization that nodes answer with (RFC 8555, section 8.1). Empty: none is needed."""
     directory: str
+
+
+class Advice(NamedTuple):
+    """What follows from the authority's latest renewal information (ARI) about a certificate."""
+
+    renewal_ms: Natural
+    """The chosen moment in the window that the authority suggests."""
+    deadline_ms: Natural
+    """The end of that window if the authority has moved it forward, as it does for a revocation. Otherwise 0."""
+    next_ms: Natural
+    """When to ask again."""
+
+
+class Revocation(NamedTuple):
+    """What it takes to revoke a certificate or an ACME account that is out of use, but still valid."""
+
+    name: str
+    chain: str
+    """The name and the chain are empty for an account."""
+    key: Filled
+    directory: str
+    ends_ms: Natural
+    """When the key becomes useless by itself."""
+    next_ms: Natural = 0
+    error: str = ""
+    cause: str = ""
+
+    @property
+    def subject(self) -> str:
+        return f"the old certificate of {self.name}" if self.name else "the old ACME account"
 
 
 class Name(NamedTuple):
@@ -70,6 +114,15 @@ class Name(NamedTuple):
     """The attempt has no outcome yet, so another leader continues it at once."""
     error: str = ""
     """Of the last attempt that failed."""
+    cause: str = ""
+    """The kind of that error (`server/domain/failures.py`). This field and those below need feature level 5."""
+    repeats: Natural = 0
+    """How many attempts in a row have failed with that cause."""
+    advice: Advice | None = None
+    early_renewals: Natural = 0
+    """How many certificates in a row were replaced in the first half of their lifetime, on the authority's advice."""
+    forced: Literal["", "replace", "revoke"] = ""
+    """What an administrator has asked for: to replace the certificate, or also to revoke it afterwards."""
 
 
 class DomainAct(Value, tag_field="Act"):
@@ -114,6 +167,52 @@ class Forget(OfName, tag="forget"):
     pass
 
 
+class RenewalAct(Value, tag_field="Act"):
+    kind = KIND_RENEWAL
+
+
+class Postponed(RenewalAct, tag="postponed"):
+    """An attempt has failed. Unlike `Failed`, this has the cause and the time of the next attempt."""
+
+    name: Filled
+    error: Filled
+    cause: Filled
+    keeps_order: bool
+    next_ms: Natural
+    is_passing: bool
+    """The failure does not lengthen the pauses after later ones, and a mended DNS record does not end its pause."""
+
+
+class Advised(RenewalAct, tag="advised"):
+    """Stores the authority's advice, unless the certificate with this checksum was replaced meanwhile."""
+
+    name: Filled
+    checksum: Natural
+    advice: Advice
+
+
+class Replace(RenewalAct, tag="replace"):
+    """Has all certificates replaced now, and ends the pauses as `OrderNow` does."""
+
+
+class ReplaceStolen(RenewalAct, tag="stolen"):
+    """Like `Replace`, but changes to a new account, and has the old account and certificates revoked."""
+
+    account_key: Filled
+    directory: str
+
+
+class RevocationFailed(RenewalAct, tag="unrevoked"):
+    id: Natural
+    error: Filled
+    cause: Filled
+    next_ms: Natural
+
+
+class RevocationEnded(RenewalAct, tag="revoked"):
+    id: Natural
+
+
 def node_name(domain: str, node: int) -> str:
     return f"n{node}.{domain}"
 
@@ -133,9 +232,13 @@ class Domain(Part):
         self.account_key = ""
         self.is_paused = False
         self.names: dict[str, Name] = {}
+        self.revocations: dict[int, Revocation] = {}
+        """What is still to be revoked, by the index of the entry that took it out of use."""
+        self.retired: dict[int, Revocation] = {}
+        """The other certificates that are out of use, likewise. A theft may be noticed only after a renewal."""
 
     def __bool__(self) -> bool:
-        return bool(self.account_key or self.names or self.is_paused)
+        return bool(self.account_key or self.names or self.is_paused or self.revocations or self.retired)
 
     def certificate(self, name: str) -> Certificate | None:
         return self.names[name].certificate if name in self.names else None
@@ -151,44 +254,116 @@ class Domain(Part):
             case SetAccount():
                 self.account_key = given.key
             case OrderNow():
-                self.is_paused = False
-                self.names = {
-                    name: row if row.is_under_way else row._replace(next_ms=0, order=None)
-                    for name, row in self.names.items()
-                }
+                self._end_pauses()
             case Forget():
+                self._retire(state, given.name, entry)
                 self.names.pop(given.name, None)
+            case Ordered() if (row := self.names.get(given.name)) and row.forced == "revoke" and not row.is_under_way:
+                return "change_refused"  # The stolen account has placed it.
             case Attempt() if given.after_ms != self.names.get(given.name, Name()).attempt_ms:
                 return "change_refused"
             case OfName():
+                if isinstance(given, Issued):
+                    self._retire(state, given.name, entry)
                 self.names[given.name] = _after(self.names.get(given.name, Name()), given)
         return None
+
+    @command(KIND_RENEWAL, since_level=RENEWAL_LEVEL)
+    def _apply_renewal(self, state: ChatState, entry: Entry) -> str | None:
+        match given := RenewalAct.parse(entry):
+            case Postponed():
+                self.names[given.name] = _after(self.names.get(given.name, Name()), given)
+            case Advised() if (held := self.certificate(given.name)) and held.checksum == given.checksum:
+                self.names[given.name] = self.names[given.name]._replace(advice=given.advice)
+            case Replace():
+                self._end_pauses()
+                for name, row in self.names.items():
+                    self.names[name] = row._replace(forced=row.forced or "replace", error="")
+            case ReplaceStolen():
+                self._end_pauses()
+                if self.account_key:
+                    ends_ms = entry.time_ms + _ACCOUNT_RISK_MS
+                    self.revocations[entry.index] = Revocation("", "", self.account_key, given.directory, ends_ms)
+                self.account_key = given.account_key
+                self.revocations, self.retired = dict(sorted((self.revocations | self.retired).items())), {}
+                # The keys of the open orders were in the same place as the stolen ones.
+                for name, row in self.names.items():
+                    self.names[name] = Name(row.certificate, attempt_ms=row.attempt_ms, forced="revoke")
+            case RevocationFailed() if old := self.revocations.get(given.id):
+                self.revocations[given.id] = old._replace(error=given.error, cause=given.cause, next_ms=given.next_ms)
+            case RevocationEnded():
+                self.revocations.pop(given.id, None)
+        return None
+
+    def _end_pauses(self) -> None:
+        self.is_paused = False
+        for name, row in self.names.items():
+            if not row.is_under_way:
+                # The order may have a certificate already. Without a cause, it must go as it does in version 0.4.
+                self.names[name] = row._replace(next_ms=0, order=row.order if row.cause else None)
+        self.revocations = {id: each._replace(next_ms=0, error="") for id, each in self.revocations.items()}
+
+    def _retire(self, state: ChatState, name: str, entry: Entry) -> None:
+        """Keep the certificate that this entry takes out of use, for its revocation now or later."""
+        if state.level >= RENEWAL_LEVEL and (old := self.certificate(name)):
+            kept = self.revocations if self.names[name].forced == "revoke" else self.retired
+            kept[entry.index] = Revocation(name, old.chain, old.key, old.directory, old.ends_ms)
+            valid = [(id, each) for id, each in self.retired.items() if each.ends_ms > entry.time_ms]
+            self.retired = dict(valid[-RETIRED_MAX:])
 
     @on(Restored)
     def _pause(self, state: ChatState, restored: Restored) -> None:
         """The certificates stay, so that people can reach the restored chat. An import has nothing to pause."""
         self.is_paused = bool(self)
-        self.names = {name: Name(row.certificate) for name, row in self.names.items()}
+        self.names = {name: Name(row.certificate, forced=row.forced) for name, row in self.names.items()}
 
     def to_json(self) -> Any:
-        return msgspec.json.decode(msgspec.json.encode((self.account_key, self.is_paused, sorted(self.names.items()))))
+        names = [(name, _stored(row)) for name, row in sorted(self.names.items())]
+        unused = [sorted(self.revocations.items()), sorted(self.retired.items())]
+        value = (self.account_key, self.is_paused, names, *(unused if any(unused) else ()))
+        return msgspec.json.decode(msgspec.json.encode(value))
 
     def load(self, value: Any, state: ChatState) -> None:
-        self.account_key, self.is_paused, names = msgspec.convert(value, tuple[str, bool, list[tuple[Filled, Name]]])
-        self.names = dict(names)
+        self.account_key, self.is_paused, names, revocations, retired = msgspec.convert(value, _Snapshot)
+        self.names, self.revocations, self.retired = dict(names), dict(revocations), dict(retired)
 
 
-def _after(row: Name, given: OfName) -> Name:
+class _Snapshot(NamedTuple):
+    account_key: str
+    is_paused: bool
+    names: list[tuple[Filled, Name]]
+    revocations: tuple[tuple[Natural, Revocation], ...] = ()
+    retired: tuple[tuple[Natural, Revocation], ...] = ()
+
+
+def _stored(row: Name) -> tuple[Any, ...]:
+    """Leave out the fields of feature level 5 while they are unused, so that the bytes are those of version 0.4."""
+    return row if any(row[_FIELDS_OF_LEVEL_4:]) else row[:_FIELDS_OF_LEVEL_4]
+
+
+def _after(row: Name, given: OfName | Postponed) -> Name:
     match given:
         case Attempt():
             times = row._replace(attempts=row.attempts + 1, attempt_ms=given.time_ms, next_ms=given.next_ms)
             return times._replace(was_reachable=given.is_reachable, is_under_way=True)
         case Ordered():
             return row._replace(order=given.order, is_under_way=True)
+        case Issued() if row.forced == "revoke" and row.order is None:
+            # Its order is older than the administrator's request, so its key counts as stolen too.
+            return row._replace(certificate=given.certificate, advice=None)
         case Issued():
             # By a wrong clock, the certificate may be old at once. Ordering it again and again would use up a limit.
             next_ms = row.attempt_ms + max(0, given.certificate.lifetime_ms) // 3
-            return Name(given.certificate, 0, row.attempt_ms, next_ms, was_reachable=True)
+            old = row.certificate
+            is_early = old is not None and given.certificate.begins_ms - old.begins_ms < old.lifetime_ms // 2
+            early = row.early_renewals + 1 if is_early and row.advice and not row.forced else 0
+            return Name(given.certificate, 0, row.attempt_ms, next_ms, was_reachable=True, early_renewals=early)
+        case Postponed():
+            if given.is_passing and row.is_under_way:
+                row = row._replace(attempts=max(1, row.attempts - 1), was_reachable=True)
+            repeats = row.repeats + 1 if given.cause == row.cause else 1
+            row = row._replace(cause=given.cause, repeats=repeats, next_ms=given.next_ms)
+            return _after(row, Failed(given.name, given.error, given.keeps_order))
         case Failed():
             return row._replace(error=given.error, order=row.order if given.keeps_order else None, is_under_way=False)
     raise AssertionError(given)

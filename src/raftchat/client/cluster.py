@@ -48,6 +48,13 @@ class ClusterCalls(Connection):
         """End the pause after a restore, and those after failed attempts."""
         await self._request("POST", "/team/certificates/order")
 
+    async def replace_certificates(self, *, revoke: bool = False) -> None:
+        """Begin to replace all certificates and their keys; `certificates` shows how far that is.
+
+        The old ones stay valid, unless `revoke` is set.
+        """
+        await self._request("POST", "/team/certificates/replace", json={"Revoke": revoke})
+
     async def remove_node(self, node_id: int, *, force: bool = False) -> None:
         """Remove a node for ever. `force`: even if files may be lost with it."""
         await self._change_nodes("DELETE", f"/raft/{int(node_id)}", params={"force": force})

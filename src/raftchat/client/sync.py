@@ -378,6 +378,7 @@ class SyncClient:
     create_join_token = _call(Client.create_join_token)
     certificates = _call(Client.certificates)
     order_certificates = _call(Client.order_certificates)
+    replace_certificates = _call(Client.replace_certificates)
     remove_node = _call(Client.remove_node)
     promote_node = _call(Client.promote_node)
     demote_node = _call(Client.demote_node)

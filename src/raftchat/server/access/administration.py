@@ -29,6 +29,7 @@ _ADMINISTRATIVE = frozenset(
         b"/team/trash",
         b"/team/certificates",
         b"/team/certificates/order",
+        b"/team/certificates/replace",
     )
 )
 """Paths whose handlers call `administrator` themselves. So do all under `_ACCOUNTS` and /raft/."""

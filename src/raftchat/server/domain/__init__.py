@@ -6,5 +6,9 @@ names       on the leader: which names need a certificate, and can get one now
 ordering    on the leader: each attempt to get one
 schedule    when an attempt is due
 authority   the requests to the ACME server
+calls       runs them in threads, and repeats them after a passing error
+failures    why they fail, in plain words and with remedies
+advice      on the leader: asks the authority when to renew
+revoking    on the leader: revokes what belongs to stolen keys
 survey      where the names lead, and what is wrong with that
 """

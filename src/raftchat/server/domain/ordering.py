@@ -4,23 +4,29 @@ from __future__ import annotations
 
 import asyncio
 import logging
+from collections.abc import Awaitable, Callable
 from functools import partial
-from importlib import import_module
 from typing import TYPE_CHECKING
 
 from raftchat.chat.domain import (
     LEVEL,
+    RENEWAL_LEVEL,
     Attempt,
     Certificate,
     Failed,
     Issued,
     Name,
     Ordered,
+    Postponed,
     SetAccount,
 )
 from raftchat.server.access.commits import commit_account_change, commit_change
 from raftchat.server.domain import schedule
+from raftchat.server.domain.advice import Advising
+from raftchat.server.domain.calls import call, connect, new_key
+from raftchat.server.domain.failures import OF_ADDRESSES, AuthorityFailed
 from raftchat.server.domain.names import Names
+from raftchat.server.domain.revoking import revoke_due
 from raftchat.server.http.problems import Problem
 from raftchat.server.services.services import Services
 from raftchat.units import rfc3339
@@ -34,6 +40,8 @@ _TICK_S = 1.0
 _RETRY_MAX_S = 30.0
 _POLL_MIN_S, _POLL_MAX_S = 0.2, 5.0
 _ORDER_TIMEOUT_S = 180.0
+_LOGIN_RETRIES = 3
+"""How often a login is repeated at once, unless the last attempt has failed too."""
 
 
 class Ordering:
@@ -41,7 +49,9 @@ class Ordering:
         self._services = services
         self._domain, self._directory = services.config.domain, services.config.acme_directory
         self._names = Names(services)
-        self._attempts: dict[str, asyncio.Task[None]] = {}
+        self._advising = Advising(services)
+        self._tasks: dict[str, asyncio.Task[None]] = {}
+        """The work under way, by what it does."""
         self._login_s, self._login_pause_s = 0.0, _TICK_S
         """When to try again after a failure that uses up none of the authority's limits."""
         self._logging_in = asyncio.Lock()
@@ -65,7 +75,7 @@ class Ordering:
             self._stop()
 
     def _stop(self) -> None:
-        for task in self._attempts.values():
+        for task in self._tasks.values():
             task.cancel()
         self._names.reset()
 
@@ -73,16 +83,30 @@ class Ordering:
         services = self._services
         if not await services.keeps_up() or services.replica.state.domain.is_paused:
             return
-        for name in await self._names.ready():
-            if self._is_due(name):
-                self._attempts[name] = asyncio.create_task(self._try(name))
-                self._attempts[name].add_done_callback(partial(self._ended, name))
+        names = await self._names.ready()
+        for name in filter(self._is_due, names):
+            self._start(f"ordering a certificate for {name}", partial(self._try, name))
+        if services.replica.state.level >= RENEWAL_LEVEL:
+            self._start("asking when to renew certificates", partial(self._advising.ask_due, names))
+            self._start("revoking certificates", partial(revoke_due, services))
 
-    def _ended(self, name: str, task: asyncio.Task[None]) -> None:
-        del self._attempts[name]
-        if not task.cancelled() and (error := task.exception()) is not None:
-            self._services.faults.note("ordering a certificate", error, domain=name)
-            self._login_s = self._services.clock_s() + _RETRY_MAX_S
+    def _start(self, doing: str, work: Callable[[], Awaitable[None]]) -> None:
+        """Begin the work, unless it is under way."""
+        if doing not in self._tasks:
+            self._tasks[doing] = asyncio.create_task(self._guarded(doing, work))
+            self._tasks[doing].add_done_callback(lambda _: self._tasks.pop(doing))
+
+    async def _guarded(self, doing: str, work: Callable[[], Awaitable[None]]) -> None:
+        """Do the work. If it raises, pause, so that the authority is not asked again each second."""
+        try:
+            await work()
+        except Problem as problem:
+            if problem.code != "change_refused":
+                log.info("The leader waits with %s: %s", doing, problem.code)
+                await asyncio.sleep(min(_RETRY_MAX_S, self._first_pause_ms() / 1000))
+        except Exception as error:
+            self._services.faults.note(doing, error)
+            await asyncio.sleep(_RETRY_MAX_S)
 
     def _row(self, name: str) -> Name:
         return self._services.replica.state.domain.names.get(name, Name())
@@ -93,75 +117,93 @@ class Ordering:
     def _is_due(self, name: str) -> bool:
         row, now_ms = self._row(name), self._services.time_ms()
         is_reachable = self._names.is_reachable(name)
-        return (
-            name not in self._attempts
-            and self._services.clock_s() >= self._login_s
-            and schedule.is_due(row, self._directory, self._first_pause_ms(), now_ms, is_reachable=is_reachable)
-        )
+        is_due = schedule.is_due(row, self._directory, self._first_pause_ms(), now_ms, is_reachable=is_reachable)
+        return is_due and self._services.clock_s() >= self._login_s
 
     async def _try(self, name: str) -> None:
-        # Imported in a thread, because that takes a third of a second.
-        await asyncio.to_thread(import_module, "raftchat.server.domain.authority")
-        from raftchat.server.domain.authority import AuthorityFailed
-
-        try:
-            try:
-                await self._attempt(name)
-            except AuthorityFailed as failure:
-                error = f"{failure}."
-                if failure.is_final:
-                    error = f"{error} {await self._names.diagnosis(name)}".strip()
-                if error != (row := self._row(name)).error:
-                    log.warning("Cannot get a certificate for %s: %s", name, error)
-                if failure.is_final or row.is_under_way or error != row.error:
-                    await commit_change(self._services, Failed(name, error, not failure.is_final).command())
-        except Problem as problem:
-            log.info("The order of a certificate waits: %s", problem.code, extra={"for": name})
-            self._login_s = self._services.clock_s() + min(_RETRY_MAX_S, self._first_pause_ms() / 1000)
-
-    async def _attempt(self, name: str) -> None:
-        """Raises AuthorityFailed, Problem."""
-        services = self._services
-        authority = await self._log_in()
-        if not (row := self._row(name)).is_under_way:
-            now_ms = services.time_ms()
-            next_ms = now_ms + schedule.pause_ms(row, self._first_pause_ms(), now_ms)
-            attempt = Attempt(name, row.attempt_ms, now_ms, next_ms, self._names.is_reachable(name))
-            await commit_account_change(services, None, attempt.command())
-        if row.order is None or row.order.directory != self._directory:
-            order = await asyncio.to_thread(authority.order, name)
-            await commit_change(services, Ordered(name, order).command())
-        certificate = await self._complete(authority, name)
-        await commit_change(services, Issued(name, certificate).command())
-        log.info("Got a certificate for %s", name, extra={"ends": rfc3339(certificate.ends_ms).decode()})
-
-    async def _log_in(self) -> Authority:
-        from raftchat.server.domain.authority import Authority, AuthorityFailed, new_key
-
+        """Make one attempt, or continue that of a former leader, and commit its outcome. Raises Problem."""
         services = self._services
         async with self._logging_in:
             if not services.replica.state.domain.account_key:
                 await commit_change(services, SetAccount(new_key()).command())
+        key = services.replica.state.domain.account_key
         try:
-            authority = await asyncio.to_thread(Authority, services.config, services.replica.state.domain.account_key)
+            if (authority := await self._log_in(name, key)) is not None and self._is_account(key):
+                await self._attempt(authority, name)
         except AuthorityFailed as failure:
-            first_s = self._first_pause_ms() / 1000
-            self._login_pause_s = min(2 * self._login_pause_s, first_s if failure.is_final else min(first_s, 30))
+            # What fails with an account that was replaced meanwhile is tried again at once.
+            if self._is_account(key):
+                await self._fail(name, failure)
+            async with self._logging_in:
+                if failure.cause == "account" and self._is_account(key):
+                    await commit_change(services, SetAccount(new_key()).command())
+
+    def _is_account(self, key: str) -> bool:
+        return key == self._services.replica.state.domain.account_key
+
+    async def _log_in(self, name: str, key: str) -> Authority | None:
+        """Log in. During an outage return None: that counts as no attempt, and only its beginning is committed."""
+        services, retries = self._services, 0 if self._row(name).error else _LOGIN_RETRIES
+        try:
+            authority = await call(lambda: connect(services.config, self._directory, key).log_in(), retries)
+        except AuthorityFailed as failure:
+            if not failure.is_passing or failure.wait_s or failure.cause in ("limit", "account"):
+                raise
+            self._login_pause_s = min(2 * self._login_pause_s, self._first_pause_ms() / 1000, _RETRY_MAX_S)
             self._login_s = services.clock_s() + self._login_pause_s
-            if failure.rejects_account:
-                await commit_change(services, SetAccount(new_key()).command())
-            raise AuthorityFailed(str(failure), is_final=False) from None
+            outage = Postponed(name, str(failure), failure.cause, True, 0, True)
+            if self._is_news(outage) or self._row(name).is_under_way:
+                await self._postpone(outage)
+            return None
         self._login_pause_s = _TICK_S
         return authority
 
-    async def _complete(self, authority: Authority, name: str) -> Certificate:
-        from raftchat.server.domain.authority import AuthorityFailed
+    async def _begin(self, name: str) -> None:
+        """Commit the attempt, unless it is under way."""
+        if not (row := self._row(name)).is_under_way:
+            now_ms = self._services.time_ms()
+            next_ms = now_ms + schedule.pause_ms(row, self._first_pause_ms(), now_ms)
+            attempt = Attempt(name, row.attempt_ms, now_ms, next_ms, self._names.is_reachable(name))
+            await commit_account_change(self._services, None, attempt.command())
 
-        order, pause_s = self._row(name).order, _POLL_MIN_S
-        deadline_s = self._services.clock_s() + _ORDER_TIMEOUT_S
-        while order is not None and self._services.clock_s() < deadline_s:
-            if (certificate := await asyncio.to_thread(authority.advance, name, order)) is not None:
-                return certificate
-            await asyncio.sleep(pause_s)
+    async def _attempt(self, authority: Authority, name: str) -> None:
+        """Raises AuthorityFailed, Problem."""
+        services = self._services
+        await self._begin(name)
+        if (order := self._row(name).order) is None or order.directory != self._directory:
+            order = await call(partial(authority.order, name, self._row(name).certificate))
+            await commit_account_change(services, None, Ordered(name, order).command())
+        pause_s, deadline_s = _POLL_MIN_S, services.clock_s() + _ORDER_TIMEOUT_S
+        while not isinstance(outcome := await call(partial(authority.advance, name, order)), Certificate):
+            if services.clock_s() + outcome > deadline_s:
+                cause, status = ("undelivered", "processing") if authority.is_finalizing else ("lost", "pending")
+                raise AuthorityFailed(cause, f"the order is still {status}", wait_s=outcome)
+            await asyncio.sleep(max(pause_s, outcome))
             pause_s = min(_POLL_MAX_S, 1.3 * pause_s)
-        raise AuthorityFailed("The authority did not complete the order in time", is_final=True)
+        await commit_change(services, Issued(name, outcome).command())
+        log.info("Got a certificate for %s", name, extra={"ends": rfc3339(outcome.ends_ms).decode()})
+
+    async def _fail(self, name: str, failure: AuthorityFailed) -> None:
+        await self._begin(name)  # A refused login counts as an attempt too.
+        if failure.cause in OF_ADDRESSES:
+            failure.diagnosis = await self._names.diagnosis(name)
+            if "no DNS record" in failure.diagnosis:
+                failure.cause = "dns"  # Some authorities report that as a failed connection.
+        now_ms = self._services.time_ms()
+        await self._postpone(schedule.postponed(name, self._row(name), failure, self._first_pause_ms(), now_ms))
+
+    def _is_news(self, failed: Postponed) -> bool:
+        row = self._row(failed.name)
+        return not row.error or (failed.cause != row.cause and failed.error != row.error)
+
+    async def _postpone(self, failed: Postponed) -> None:
+        services, name = self._services, failed.name
+        if self._is_news(failed):
+            log.warning("Cannot get a certificate for %s: %s", name, failed.error)
+        if services.replica.state.level >= RENEWAL_LEVEL:
+            await commit_change(services, failed.command())
+            return
+        # For nodes of version 0.4, only an attempt can set the time of the next one.
+        if (row := self._row(name)).is_under_way and failed.next_ms != row.next_ms:
+            await commit_change(services, Attempt(name, row.attempt_ms, row.attempt_ms, failed.next_ms, True).command())
+        await commit_change(services, Failed(name, failed.error, failed.keeps_order).command())

@@ -39,6 +39,7 @@ CODES = {
     "disk_full": "A member has no space for posts.",
     "certificate_ending": "A certificate or the peers' authority expires soon, or has expired.",
     "certificate_failing": "A name of `--domain` gets no certificate.",
+    "revocation_failing": "A certificate or an ACME account whose key was stolen cannot be revoked.",
     "certificates_paused": "No certificates are ordered since a restore.",
     "dns_wrong": "A DNS record of `--domain` is missing, or leads elsewhere.",
     "backup_failed": "A member's last backup failed.",

@@ -3,12 +3,26 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import NamedTuple
 
 from raftchat.chat.domain import Name
-from raftchat.server.domain.schedule import is_valid, renewal_ms
+from raftchat.server.domain.failures import OF_ADDRESSES, remedy_of
+from raftchat.server.domain.schedule import is_recalled, is_valid, pause_end_ms, planned_ms
 from raftchat.server.health.checks.dns import unexplained_names
 from raftchat.server.health.facts import Facts, Finding, format_time
 from raftchat.server.health.members import Member
+
+_NO_OUTCOME = "no outcome"
+"""Stands for the cause where no attempt has failed."""
+
+
+class _Fault(NamedTuple):
+    """A name that lacks a good certificate."""
+
+    node: int
+    name: str
+    row: Name
+    detail: str
 
 
 def _certificates(facts: Facts, member: Member) -> Iterator[Finding]:
@@ -37,25 +51,78 @@ def _domain(facts: Facts) -> Iterator[Finding]:
         remedy = "If this is the real chat and no drill, run `raft-chat certificate order`."
         yield Finding("certificates_paused", 0, detail, remedy, not is_served)
         return
-    for node, each in unexplained_names(facts):
-        if detail := _certificate_fault(each, domain.names.get(each, Name()), facts.now_ms):
-            remedy = (
-                "The nodes must reach the authority, and it must reach port 80 at each address of that name. Remove "
-                "the cause, then run `raft-chat certificate order`."
-            )
-            yield Finding("certificate_failing", node, detail, remedy, not node and not is_served)
+    shared = domain.names.get(name, Name())
+    is_critical = not is_served or is_recalled(shared, facts.now_ms)
+    # A code and a node identify a problem, so all causes that concern no single node share one finding.
+    by_node: dict[int, list[list[_Fault]]] = {}
+    for cause, faults in _faults_by_cause(facts).items():
+        is_of_one_node = len(faults) == 1 and cause in (*OF_ADDRESSES, _NO_OUTCOME, "")
+        by_node.setdefault(faults[0].node if is_of_one_node else 0, []).append(faults)
+    for node, groups in by_node.items():
+        detail = " ".join(_described(faults, facts.now_ms) for faults in groups)
+        remedy = " ".join(dict.fromkeys(_remedy(faults[0].row, facts.now_ms) for faults in groups))
+        yield Finding("certificate_failing", node, detail, remedy, not node and is_critical)
+
+
+def _faults_by_cause(facts: Facts) -> dict[str, list[_Fault]]:
+    found: dict[str, list[_Fault]] = {}
+    for node, name in unexplained_names(facts):
+        row = facts.state.domain.names.get(name, Name())
+        if detail := _certificate_fault(name, row, facts.now_ms):
+            found.setdefault(row.cause if row.error else _NO_OUTCOME, []).append(_Fault(node, name, row, detail))
+    return found
 
 
 def _certificate_fault(name: str, row: Name, now_ms: int) -> str:
-    why = row.error or "No attempt has ended yet."
+    """Say what is wrong with the name's certificate. Empty if nothing is."""
     if (old := row.certificate) is None:
-        return f"{name} has no certificate. {why}"
-    # While a node is down, single renewals fail. There is time for many more.
-    if now_ms <= renewal_ms(old) + old.lifetime_ms // 30:
-        return ""
+        return f"{name} has no certificate."
+    if is_valid(old, now_ms):
+        if row.forced:
+            return f"The certificate of {name} is not replaced yet, although an administrator has asked for that."
+        if is_recalled(row, now_ms):
+            return f"The certificate of {name} may be revoked: the authority wanted it replaced by now, and it is not."
+        # While a node is down, single renewals fail. There is time for many more.
+        if now_ms <= planned_ms(row) + old.lifetime_ms // 30:
+            return ""
     ends = f"{'expires' if is_valid(old, now_ms) else 'expired'} on {format_time(old.ends_ms)}"
-    return f"The certificate of {name} {ends}, and is not renewed. {why}"
+    return f"The certificate of {name} {ends}, and is not renewed."
+
+
+def _described(faults: list[_Fault], now_ms: int) -> str:
+    """Describe the faults of one cause: the first in full, and the others by their names."""
+    (_, _, row, detail), *others = faults
+    if others:
+        detail += f" Also affected: {', '.join(each.name for each in others)}."
+    if not _is_pausing(row, now_ms):
+        return f"{detail} {row.error or 'No attempt has ended yet.'}"
+    why = row.error or "It is still new, so the cluster waits, in order to keep within the authority's rate limits."
+    return f"{detail} {why} The next attempt is on {format_time(pause_end_ms(row))}."
+
+
+def _is_pausing(row: Name, now_ms: int) -> bool:
+    return not row.is_under_way and now_ms < pause_end_ms(row)
+
+
+def _remedy(row: Name, now_ms: int) -> str:
+    if row.error:
+        return remedy_of(row.cause)
+    if _is_pausing(row, now_ms):
+        return "Check the nodes' clocks. To replace it now, run `raft-chat certificate order`."
+    return "An order takes about a minute. `raft-chat certificate list` shows how far it is."
+
+
+def _revocations(facts: Facts) -> Iterator[Finding]:
+    domain = facts.state.domain
+    failed = [each for each in domain.revocations.values() if each.cause]
+    if failed and facts.config.domain and not domain.is_paused:
+        subjects = ", ".join(dict.fromkeys(each.subject for each in failed))
+        detail = f"Stolen keys can still be used, because the cluster cannot revoke {subjects}. {failed[0].error}"
+        remedy = remedy_of(failed[0].cause)
+        if failed[0].cause == "refused":
+            remedy = "Ask the authority's operator to revoke them. Then run `raft-chat certificate order`."
+        yield Finding("revocation_failing", 0, detail.strip(), remedy)
 
 
 OF_MEMBER = (_certificates,)
-OF_CLUSTER = (_domain,)
+OF_CLUSTER = (_domain, _revocations)
