@@ -24,6 +24,7 @@ REFUSING = {
     "bots.layout.VALUES_MAX": "values that are chosen in one control",
     "bots.layout.INPUT_MAX_CHARACTERS": "characters in one field of a form",
     "join_tokens.TOKENS_MAX": "join tokens of the last day; a further one ends the oldest",
+    "domain.RETIRED_MAX": "replaced certificates that can still be revoked; a further one displaces the oldest",
     "team.invite.INVITES_MAX": "invites that are valid at a time",
     "team.groups.GROUPS_MAX": "groups",
     "team.groups.USERS_MAX": "people in one group",

@@ -280,6 +280,7 @@ export type Answers = {
     "team/bots": BotWithTokens;
     "team/bots/{}/tokens": BotWithTokens;
     "team/certificates/order": null;
+    "team/certificates/replace": null;
     "team/check": LinkFacts;
     "team/setup": null;
     "users": Account;
@@ -474,6 +475,7 @@ export type CallsState = {
 export type Certificates = {
   Paused: boolean;
   Names: NamedCertificate[];
+  Revoking: PendingRevocation[];
 };
 
 export type ChangedFrame = {
@@ -1113,6 +1115,7 @@ export type NamedCertificate = {
   ExpiresAt: string | null;
   NextAttemptAt: string | null;
   Error: string;
+  Replacing: boolean;
 };
 
 export type NewInvite = {
@@ -1221,6 +1224,11 @@ export type Passkey = {
 
 export type PasskeyOptions = {
   Options: Record<string, unknown>;
+};
+
+export type PendingRevocation = {
+  Name: string | null;
+  Error: string;
 };
 
 export type PeopleChanges = {

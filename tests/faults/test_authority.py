@@ -286,5 +286,5 @@ def test_beside_a_node_of_0_4_force_is_refused_and_retry_after_is_honoured():
             return next_at and datetime.fromisoformat(next_at).timestamp() > time.time() + 99_000
 
         wait_for("the old node knows the pause", waits_long)
-        assert "upgrade" in net.refused("certificate", "order", "--force").lower()
+        assert "409: Not every node" in net.refused("certificate", "order", "--force")
         assert (net.issued(), second.node.running()) == (1, True)

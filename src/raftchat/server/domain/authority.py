@@ -28,7 +28,6 @@ from raftchat.chat.addresses import is_public
 from raftchat.chat.domain import Certificate, Order
 from raftchat.config import Config
 from raftchat.retry_after import retry_after_s
-from raftchat.server.domain.calls import new_key
 from raftchat.server.domain.failures import AuthorityFailed
 from raftchat.server.domain.schedule import Window
 
@@ -83,18 +82,18 @@ class Authority:
                 self._net.account = messages.RegistrationResource(body=messages.Registration(), uri=existing.location)
             except AuthorityFailed as failure:
                 if failure.code == "unauthorized":
-                    failure.cause = "account"
+                    failure.cause, failure.ends_order = "account", True
                 raise
         return self
 
-    def order(self, name: str, old: Certificate | None) -> Order:
-        """Place an order for the successor of `old`, and make its key."""
+    def order(self, name: str, key: str, old: Certificate | None) -> Order:
+        """Place an order for a certificate with this key, which is to follow `old`."""
         with self._calling():
             self._placed = self._placed or self._place(name, old)
             authorization = self._authorization(messages.Order.from_json(self._placed.json()))
             is_proved = authorization.status == messages.STATUS_VALID
             challenge = "" if is_proved else _http_01(authorization).key_authorization(self._key)
-            return Order(self._placed.headers["Location"], new_key(), challenge, self._directory)
+            return Order(self._placed.headers["Location"], key, challenge, self._directory)
 
     def _place(self, name: str, old: Certificate | None) -> requests.Response:
         url, names = self._client.directory["newOrder"], [messages.Identifier(typ=messages.IDENTIFIER_FQDN, value=name)]

@@ -171,7 +171,7 @@ class Ordering:
         services = self._services
         await self._begin(name)
         if (order := self._row(name).order) is None or order.directory != self._directory:
-            order = await call(partial(authority.order, name, self._row(name).certificate))
+            order = await call(partial(authority.order, name, new_key(), self._row(name).certificate))
             await commit_account_change(services, None, Ordered(name, order).command())
         pause_s, deadline_s = _POLL_MIN_S, services.clock_s() + _ORDER_TIMEOUT_S
         while not isinstance(outcome := await call(partial(authority.advance, name, order)), Certificate):
