@@ -189,6 +189,8 @@ class Ordering:
             failure.diagnosis = await self._names.diagnosis(name)
             if "no DNS record" in failure.diagnosis:
                 failure.cause = "dns"  # Some authorities report that as a failed connection.
+            elif failure.cause != "port" and "Port 80" in failure.diagnosis:
+                failure.diagnosis = ""  # Behind some routers, no node reaches its own public address.
         now_ms = self._services.time_ms()
         await self._postpone(schedule.postponed(name, self._row(name), failure, self._first_pause_ms(), now_ms))
 
