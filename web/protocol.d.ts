@@ -187,6 +187,7 @@ export type Answers = {
     "team/bots/{}/status": BotStatus;
     "team/calls": CallService;
     "team/certificates": Certificates;
+    "team/check": Record<string, unknown>;
     "team/emoji": Emoji[];
     "team/factors": FactorRuleStatus;
     "team/groups": Group[];
@@ -944,6 +945,8 @@ export type Member = {
     Count?: number;
     Last?: string;
   };
+  FlushingMs?: number;
+  Ping?: MemberPing;
   InternalError?: {
     Summary?: string;
     AgoMs?: number;
@@ -980,6 +983,12 @@ export type MemberDisk = {
   BytesPerDay: number;
   ReserveBytes?: number;
   UploadMaxBytes?: number;
+};
+
+export type MemberPing = {
+  Configured?: boolean;
+  Paused?: boolean;
+  Error?: string;
 };
 
 export type MemberRights = {

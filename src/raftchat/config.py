@@ -8,7 +8,7 @@ A limit that concerns only one module, such as the size of a cache, is a constan
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import NamedTuple
 
 KIB = 1024
@@ -211,6 +211,10 @@ class Config:
     is six times as long, because these are steps of planned work."""
     health_reminder_ms: int = 24 * 3_600_000
     """They are told again after this time."""
+    alarm_delay_ms: int = 120_000
+    """A node that has taken no posts for this long pushes straight to the administrators' devices."""
+    ping_interval_ms: int = 60_000
+    """A node that takes posts requests its `--ping-url` this often."""
     member_lag_max_ms: int = 30_000
     """A member is behind if it lacks an entry of this age."""
     clock_skew_max_ms: int = 10_000
@@ -450,6 +454,8 @@ class Config:
     """The authority for these certificates."""
     trusted_proxies: Sequence[str] = ()
     """Addresses and networks of the proxies whose `X-Forwarded-For` names the client."""
+    ping_url: str = field(default="", repr=False)
+    """The secret URL that tells a monitor that this node takes posts. Empty: there is none."""
     ca_file: str = ""
     """The file of further authorities that calls to other servers trust."""
     outgoing_proxy: str = ""

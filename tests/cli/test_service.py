@@ -143,3 +143,26 @@ def test_a_first_node_s_key_is_made_once_and_outside_its_data() -> None:
     made = systemd.KEY.read_text()
     invoke("service install --cluster http://10.0.0.1:1,http://10.0.0.2:1")
     assert (options_of_the_node()["cluster_key_file"], systemd.KEY.read_text()) == (str(systemd.KEY), made)
+
+
+def test_other_users_cannot_read_the_ping_url() -> None:
+    said = invoke("service install --ping-url https://monitor.test/5ec4e7").output
+    said += invoke("service install --workers 2").output
+    assert "5ec4e7" not in said
+    assert options_of_the_node()["ping_url"] == "https://monitor.test/5ec4e7"
+    assert [path.stat().st_mode & 0o777 for path in systemd.CONFIG.parent.glob("*.toml*")] == [0o640] * 2
+
+
+@pytest.mark.parametrize("command", ["serve", "service install"])
+@pytest.mark.parametrize(
+    "url", ["m.test/5ec4e7", "ftp://m.test/5ec4e7", "http://a:5ec4e7@m.test", "http://5ec4e7..test"]
+)
+def test_malformed_ping_url_is_refused_without_being_shown(command: str, url: str) -> None:
+    said = invoke(f"{command} --ping-url {url}", 2).output
+    assert "--ping-url" in said
+    assert "5ec4e7" not in said
+
+
+def test_ping_url_without_quotes_in_the_configuration_is_not_shown() -> None:
+    Path("own.toml").write_text("ping-url = https://monitor.test/5ec4e7\n")
+    assert "5ec4e7" not in invoke("serve --config own.toml", 2).output

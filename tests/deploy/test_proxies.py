@@ -198,6 +198,7 @@ def check_strangers(site: Site, browser: httpx2.Client) -> None:
         node.get("/rooms")  # Waits until it knows the account.
     with pytest.raises(InvalidStatus):
         connect(f"wss://localhost:{site.port}/ws", ssl=without_tls_13(site.trust), origin="https://x").close()
+    assert browser.get("/team/check").status_code == 200
     for path in ("/metrics", "/metrics/", "/%6detrics"):
         assert browser.get(path).status_code == 403
     plain = browser.get(f"http://localhost:{site.plain_port}/rooms")

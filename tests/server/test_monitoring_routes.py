@@ -218,6 +218,7 @@ def test_what_routes_answer_is_documented(shared: Worker) -> None:
         ("/rooms/{room}/restore", "post"): [("/rooms/a/restore", b"", 204), ("/rooms/gone/restore", b"", 404)],
         ("/team/trash", "get"): [("/team/trash", b"", 200)],
         ("/team/setup", "post"): [("/team/setup", b'{"Setup":"a"}', 401)],
+        ("/team/check", "get"): [("/team/check", b"", 200)],
         ("/team/nodes", "get"): [("/team/nodes", b"", 200)],
         ("/team/certificates", "get"): [("/team/certificates", b"", 200)],
         ("/team/certificates/order", "post"): [("/team/certificates/order", b"", 409)],

@@ -1,6 +1,9 @@
-// The feature "cluster": the administrators' page with the cluster's health and its servers.
+// The feature "cluster": the administrators' page with the cluster's health and its servers, and their warning of an outage.
 
 import { slots } from "../slots.js";
+import { loader } from "../ui/on-demand.js";
+
+const WATCH_MS = 5000;
 
 /** @param {import("../app.js").App} app */
 export function mountCluster(app) {
@@ -8,4 +11,6 @@ export function mountCluster(app) {
     name: "cluster", title: "Cluster", icon: "server", place: "team", preloads: true,
     load: async (draw) => new (await import("./page.js")).ClusterPage(app, draw),
   }, 110);
+  const loadWatch = loader(async () => (await import("./outage.js")).outageWatch(app));
+  setInterval(async () => app.store.account?.Role === "admin" && (await loadWatch())?.(), WATCH_MS);
 }

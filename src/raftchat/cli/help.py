@@ -30,6 +30,7 @@ NODE_OPTION_GROUPS = {
     "Limits": ("--max-upload", "--post-rate", "--connections-per-address", "--login-attempts", "--registrations"),
     "Retention": ("--max-age", "--max-messages", "--max-bytes", "--max-rooms", "--empty-room-age"),
     "Backups": ("--backup-dir", "--backup-keep", "--backup-overdue"),
+    "Monitoring": ("--ping-url",),
     "Logging": ("--log-format", "--log-level"),
     "Tuning": (
         *("--workers", "--election-timeout", "--heartbeat-interval", "--request-timeout"),

@@ -39,6 +39,8 @@ SHARED = frozenset(
     )
 )
 """What a newcomer gets from the member that admits it, besides the cluster key."""
+SHARED_IF_KNOWN = ("ping-url",)
+"""Further options for a newcomer. They are sent apart, because 0.4.0 refuses to start with one that it lacks."""
 
 
 def join_options(function: F) -> F:
@@ -157,6 +159,7 @@ def shared_options(ctx: click.Context) -> dict[str, dict[str, Any]]:
     typed = {name: value for name, value in typed_values(ctx).items() if name in SHARED}
     return {
         "options": {name: value for name, value in typed.items() if name not in COPIES},
+        "optional": {name: value for name, value in typed_values(ctx).items() if name in SHARED_IF_KNOWN},
         "files": {name: os.path.abspath(os.path.expanduser(typed[name])) for name in COPIES if typed.get(name)},
     }
 

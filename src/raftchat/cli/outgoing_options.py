@@ -34,6 +34,21 @@ class _ProxyUrl(click.ParamType):  # type: ignore[type-arg]  # generic only in n
         self.fail("write it like http://proxy.example.org:3128", param, ctx)
 
 
+class _PingUrl(click.ParamType):  # type: ignore[type-arg]  # generic only in newer versions
+    name = "url"
+
+    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> str:
+        if value == "":
+            return ""
+        from raftchat.chat.addresses import target_of  # Imported late, as above.
+
+        with suppress(ValueError):
+            target_of(str(value)).host.encode("idna")  # This refuses a name with an empty or overlong part.
+            return str(value)
+        # The value is a secret, so the error does not quote it.
+        self.fail("write it like https://monitor.example.org/ping/KEY, without spaces, password or #", param, ctx)
+
+
 def _absolute(ctx: click.Context, param: click.Parameter, path: str | None) -> str:
     return os.path.abspath(path) if path else ""
 
@@ -45,14 +60,14 @@ def outgoing_options(function: F) -> F:
                 "--ca-file",
                 type=GivenPath(dir_okay=False),
                 callback=_absolute,
-                help="PEM file of further authorities that hooks, pushes, previews, sign-on and ACME trust.",
+                help="PEM file of further authorities that hooks, pushes, pings, previews, sign-on and ACME trust.",
             ),
             option(
                 "--outgoing-proxy",
                 type=_ProxyUrl(),
                 default="",
                 show_default=False,
-                help="HTTP proxy through which hooks, pushes, previews, sign-on and ACME reach public addresses.",
+                help="HTTP proxy by which hooks, pushes, pings, previews, sign-on and ACME reach public addresses.",
             ),
             option(
                 "--outgoing-proxy-login-file",
@@ -65,6 +80,14 @@ def outgoing_options(function: F) -> F:
                 is_flag=True,
                 help="For HTTPS, give that proxy the host's name instead of the address that the node has checked. The "
                 "proxy must then refuse internal addresses itself.",
+            ),
+            option(
+                "--ping-url",
+                type=_PingUrl(),
+                default="",
+                show_default=False,
+                help="Secret URL of a monitor such as Healthchecks or Uptime Kuma. The node requests it each minute "
+                "while it takes posts.",
             ),
         ]
     ):

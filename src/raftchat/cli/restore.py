@@ -15,6 +15,7 @@ from raftchat.cli.node_options import check_new_cluster, data_dir_of, new_cluste
 from raftchat.cli.param_types import GivenPath, Number
 from raftchat.cli.settings import option
 from raftchat.cli.start_line import tell_start
+from raftchat.datadir import pings
 from raftchat.datadir.segment_files import new_segment_id
 
 EPOCHS = 2**31
@@ -96,6 +97,7 @@ def restore(
         made = restore_directory(
             source, target, new, on_progress, up_to_fault=up_to_fault, up_to_entry=up_to_entry, without=without
         )
+        pings.pause(target)
     for fault in made.faults:
         output.echo(f"not used: {fault}")
     for loss in [*made.lost, *made.lost_files]:
@@ -117,6 +119,7 @@ def restore(
     )
     for line in made.ended:
         output.echo(line)
+    output.echo(f"paused: pings of --ping-url; unless this is a drill, delete {target}/{pings.PAUSED}")
     urls = ",".join(cluster)
     flags = [flag for flag, given in (("--up-to-fault", up_to_fault), ("--no-retention", no_retention)) if given]
     if made.left_out or made.lost_files:

@@ -153,6 +153,8 @@ def _hint(text: str, error: str) -> str:
         return f": {key} is there twice"
     if not value or value[0] in "\"'[{":
         return ""
+    if "ping" in key.lower():
+        value = "…"  # The ping URL is a secret.
     return f'. Put text in straight quotes: {key} = "{value.strip("“”„‟«»‘’")}"'
 
 

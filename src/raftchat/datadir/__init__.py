@@ -18,6 +18,8 @@
 | `last-backup` | how the last backup went: last_backup.py | the next backup writes it |
 | `found-damage` | what a backup or `verify` found damaged: found_damage.py | the scrub finds it |
 | `scrub`, `damaged`, `disk-trend` | notes on the scrub, on files to repair, and on free space | begun again |
+| `outage` | the devices that were told of an outage: outage_note.py | they may be told again |
+| `ping-error`, `pings-paused` | why pings fail, and their pause after a restore: pings.py | the node pings |
 | `LOCK` | locked by the supervisor while the node runs: lock.py | made again |
 
 Does not know Raft's rules, processes or peers. `segment_files.py`, `segment_records.py` and `index_file.py` read a log

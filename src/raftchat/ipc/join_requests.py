@@ -38,6 +38,8 @@ class JoinAnswer(Struct, rename="pascal", omit_defaults=True):
     members: dict[int, str] = {}
     options: dict[str, OptionValue] = {}
     """By their names in a configuration file, as they were typed."""
+    optional: dict[str, OptionValue] = {}
+    """Further options, which a newcomer of version 0.4.0 ignores."""
     files: dict[str, bytes] = {}
     """The content for each option that names a file."""
     notes: list[str] | None = None

@@ -233,6 +233,11 @@ class Driver:
         """Whether the disk is full, and whether the last append failed because of that."""
         return self._full_disk.is_full, self._full_disk.is_stuck
 
+    def probe_disk(self, size_bytes: int) -> bool:
+        """Update `disk_state` as a post of this size would. Return whether a turn must follow."""
+        was_full = self._full_disk.is_full
+        return not self.stopping and (not self._full_disk.fits_posts(size_bytes) or was_full)
+
     def pause_posts(self, wait: bool) -> None:
         """Suspend or resume posts while disk space is reclaimed. A turn must follow."""
         self._full_disk.pause_posts(wait)

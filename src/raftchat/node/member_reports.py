@@ -27,6 +27,7 @@ PROGRESS = frozenset(
 OWN = frozenset(
     (
         *("Crashes", "StalledThread"),
+        *("FlushingMs", "Ping"),
         *("Files", "Options", "Recovering", "Waiting", "Version", "TimeMs", "Disk", "Damage", "Stuck"),
         *("Certificates", "Backup", "InternalError"),
     )

@@ -220,7 +220,7 @@ class RaftProcess:
         shared = child.settings.get("shared", {})
         newcomers = Newcomers(opened.identity.cluster_id, self._security, shared, self._workers.ask_to_admit)
         self._peers.join_port, self._workers.describe_join_port = newcomers.port, newcomers.describe
-        self._reports = MemberReports(self._config, child.node_id, self._status, self._peers, self._loop.call_later)
+        self._reports = MemberReports(self._config, child.node_id, self._report, self._peers, self._loop.call_later)
         self._signals = SignalRelay(self._raft, self._peers, self._workers.signal)
         self._workers.on_signal = self._signals.from_worker
         self._attempts = LoginLimiter(
@@ -453,9 +453,16 @@ class RaftProcess:
         path = taken.path if taken else None
         return Hello(directory, identity.member_id, identity.epoch, identity.cluster_id, path)
 
+    def _report(self) -> dict[str, Any]:
+        """Return the status, after looking for a full disk. Otherwise only a refused post would reveal one."""
+        if self._driver.probe_disk(self._config.message_size_max_bytes):
+            self._turns.wake()
+        return self._status()
+
     def _status(self) -> dict[str, Any]:
         leads = self._raft.leader == self._child.node_id
         clock = self._maintenance.time.as_status(self._opened.log.last_time_ms) if leads else None
+        _, (_, flushing_s) = self._flushes.latest()
         return {"Clock": clock} | status_of(
             self._opened.identity,
             self._raft,
@@ -467,7 +474,7 @@ class RaftProcess:
             self._catch_up.status,
             self._recovery,
             self._files.status(),
-            self._vitals.fields() | self._second_chat.as_member(),
+            self._vitals.fields() | self._second_chat.as_member() | {"FlushingMs": round(flushing_s * 1000)},
             now_ms(),
             self._config.election_timeout_ms,
         )

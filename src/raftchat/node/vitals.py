@@ -19,7 +19,7 @@ import xxhash
 from raftchat import __version__
 from raftchat.certificates import expiries
 from raftchat.config import Config
-from raftchat.datadir import crashes, last_backup
+from raftchat.datadir import crashes, last_backup, pings
 from raftchat.maintenance.interfaces import Counters
 from raftchat.node.disk_trend import DiskTrend
 from raftchat.watched_threads import WatchedThread
@@ -74,6 +74,11 @@ class Vitals:
         }
         if recent := crashes.recent(self._data_dir, self._config.crash_window_ms):
             fields["Crashes"] = {"Count": len(recent), "Last": recent[-1].summary}
+        fields["Ping"] = {
+            "Configured": bool(self._config.ping_url),
+            "Paused": pings.is_paused(self._data_dir),
+            "Error": pings.last_error(self._data_dir) if self._config.ping_url else "",
+        }
         with contextlib.suppress(OSError):
             disk = shutil.disk_usage(self._data_dir)
             self._trend.add(_wall_ms(), disk.free)

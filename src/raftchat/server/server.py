@@ -44,6 +44,8 @@ from raftchat.server.http.slow_clients import SlowClients
 from raftchat.server.http_server import HttpServer
 from raftchat.server.monitoring.counters import Counters, Sums
 from raftchat.server.oidc.refreshing import Refreshing
+from raftchat.server.outage.alarm import Alarm
+from raftchat.server.outage.ping import Pinging
 from raftchat.server.outgoing.sender import Sender
 from raftchat.server.purging import Purging
 from raftchat.server.push.devices import Devices
@@ -85,6 +87,8 @@ _OF_ONE_WORKER: dict[Callable[[Services], _Job], str] = {
     Purging: "deleting an account's messages",
     Refreshing: "renewing sign-ons",
     HealthWatch: "checking the cluster's health",
+    Alarm: "watching for outages",
+    Pinging: "pinging the monitor",
     TrashExpiry: "emptying the trash",
     Timer: "posting what is scheduled",
     AccountDuties: "ending access and posting security alerts",

@@ -51,8 +51,11 @@ class _Handler(BaseHTTPRequestHandler):
     server: Receiver
 
     def do_POST(self) -> None:
-        body, status = self.rfile.read(int(self.headers["Content-Length"])), self.server.status
+        body, status = self.rfile.read(int(self.headers.get("Content-Length", 0))), self.server.status
         self.server.got.append(Received(self.path, dict(self.headers), body))
         self.server.answers.wait()
         with suppress(OSError):
             self.wfile.write(b"HTTP/1.1 %d X\r\n%b\r\n" % (status, self.server.header_lines))
+
+    def do_GET(self) -> None:
+        self.do_POST()

@@ -24,6 +24,7 @@ KEY = Path("/etc/raft-chat/cluster.key")
 DATA = Path("/var/lib/raft-chat")
 BACKUPS = Path("/var/backups/raft-chat")
 _NOBODY = 65534
+_SECRET_OPTION = re.compile(rb"ping[-_ ]?url", re.IGNORECASE)
 
 
 def units(data_dir: str) -> dict[Path, str]:
@@ -89,12 +90,15 @@ def make_directory(path: Path) -> None:
 
 
 def write(path: Path, data: bytes, only_for: pwd.struct_passwd | None = None) -> None:
-    """Replace the file in one step."""
+    """Replace the file in one step. Only root and the service can read a configuration that has a secret."""
     make_directory(path.parent)
     with tempfile.NamedTemporaryFile(dir=path.parent, prefix=f".{path.name}.", delete=False) as file:
         file.write(data)
         file.flush()
-        if only_for is None:
+        if only_for is None and _SECRET_OPTION.search(data):
+            os.fchown(file.fileno(), -1, account().pw_gid)
+            os.fchmod(file.fileno(), 0o640)
+        elif only_for is None:
             os.fchmod(file.fileno(), 0o644)
         else:
             os.fchown(file.fileno(), only_for.pw_uid, only_for.pw_gid)

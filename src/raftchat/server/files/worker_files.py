@@ -16,8 +16,9 @@ from raftchat.server.services.services import Services
 
 
 class WorkerFiles(Feature):
+    data_dir: str
     store: FileStore
-    """Available after `open`."""
+    """These two are available after `open`."""
 
     def __init__(self, services: Services) -> None:
         super().__init__(services)
@@ -27,7 +28,8 @@ class WorkerFiles(Feature):
         self._uploads: Counter[Hashable] = Counter()
 
     def open(self, log_directory: str) -> None:
-        self.store = FileStore(os.path.dirname(log_directory), self._config.file_reserve_bytes)
+        self.data_dir = os.path.dirname(log_directory)
+        self.store = FileStore(self.data_dir, self._config.file_reserve_bytes)
 
     @contextmanager
     def uploading(self, client: Hashable) -> Iterator[None]:

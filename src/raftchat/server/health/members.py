@@ -34,6 +34,12 @@ class MemberBackup(Shape):
     incomplete: Annotated[bool, Rule("That attempt made a backup that lacks uploaded files.")] = False
 
 
+class MemberPing(Shape):
+    configured: Annotated[bool, Rule("It has a `--ping-url`.")] = False
+    paused: Annotated[bool, Rule("It was restored, and nobody has allowed pings since.")] = False
+    error: Annotated[str, Rule("Why its last ping failed; empty: it did not.")] = ""
+
+
 class LastError(Shape):
     summary: str
     ago_ms: int
@@ -80,6 +86,8 @@ class Member(Shape):
     time_ms: int = 0
     options: Options | None = None
     disk: MemberDisk | None = None
+    flushing_ms: int = 0
+    ping: MemberPing = field(default_factory=MemberPing)
     damage: MemberDamage = field(default_factory=MemberDamage)
     stuck: str = ""
     stalled_thread: str = ""

@@ -61,6 +61,14 @@ def of_expiry(state: ChatState, device: Device, time_ms: int, *, is_renewable: b
     return _declared("Notifications end soon", body, device.page, "login", None, **options)
 
 
+def of_outage(state: ChatState, device: Device, time_ms: int, since_ms: int, title: str, body: str) -> bytes:
+    """Return the push that tells an administrator of an outage. In a quiet time it makes no sound."""
+    options = {"silent": True} if is_quiet(state, device.account, time_ms) else {}
+    # A push with the tag of one that is still shown makes no sound, so a later outage needs another tag.
+    title, tag = f"{state.team.name or 'raft-chat'}: {title}", f"outage-{since_ms}"
+    return _declared(title, body, device.page, tag, None, requireInteraction=True, **options)
+
+
 def _declared(title: str, body: str, link: str, tag: str, badge: int | None, **options: object) -> bytes:
     while True:
         shown = {"title": title, "body": body, "navigate": link, "tag": tag, **options}

@@ -21,7 +21,7 @@ from raftchat.server.access.administration import administrator, cluster_manager
 from raftchat.server.access.identity import caller_of
 from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.files.storing import require_complete, require_copied
-from raftchat.server.health.members import MemberBackup, MemberDamage, MemberDisk
+from raftchat.server.health.members import MemberBackup, MemberDamage, MemberDisk, MemberPing
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.http.body import read_body
@@ -62,6 +62,7 @@ _FILES: Json = {
     },
 }
 _DISK, _DAMAGE, _BACKUP = api.ref(MemberDisk), api.ref(MemberDamage), api.ref(MemberBackup)
+_PING = api.ref(MemberPing)
 _PEER_URL: Json = {
     "type": "string",
     "pattern": r"^https?://([A-Za-z0-9.-]+|\[[0-9A-Fa-f:.]+\]):[0-9]{1,5}/?$",
@@ -350,6 +351,8 @@ def _member_shape() -> Json:
                 "description": "How often the member's processes have crashed within an hour. Missing: never.",
                 "properties": {"Count": number, "Last": text},
             },
+            "FlushingMs": number | {"description": "How long the running flush of its log has taken; 0: none runs."},
+            "Ping": _PING,
             "InternalError": {
                 "type": "object",
                 "description": "The last one that a worker of it has survived. Missing: none since the node's start.",

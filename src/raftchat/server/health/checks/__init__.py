@@ -14,6 +14,7 @@ from raftchat.server.health.checks import (
     damage,
     deliveries,
     dns,
+    outages,
     space,
 )
 from raftchat.server.health.facts import Facts, Finding
@@ -37,6 +38,7 @@ CODES = {
     "files_gone": "No member has an intact copy of some uploaded files.",
     "disk_low": "A disk is nearly full, will be full soon, or has no space for the largest upload.",
     "disk_full": "A member has no space for posts.",
+    "disk_hanging": "A member's disk does not finish a write, and the cluster cannot do without it.",
     "certificate_ending": "A certificate or the peers' authority expires soon, or has expired.",
     "certificate_failing": "A name of `--domain` gets no certificate.",
     "revocation_failing": "A certificate or an ACME account whose key was stolen cannot be revoked.",
@@ -47,6 +49,8 @@ CODES = {
     "backup_overdue": "The cluster's newest backup is older than `--backup-overdue`.",
     "pushes_failing": "Most pushes to a push service fail.",
     "hooks_failing": "Outgoing hooks cannot deliver.",
+    "ping_failing": "A member's requests of `--ping-url` fail.",
+    "pings_paused": "`--ping-url` is not requested since a restore.",
     "schedule_stuck": "Scheduled messages or reminders are overdue.",
     "clocks_apart": "A member's clock differs from the others'.",
     "log_time_ahead": "A wrong clock has dated the log ahead, so new messages carry a time in the future.",
@@ -57,7 +61,7 @@ CODES = {
 }
 """With their meanings, for the reference."""
 
-_SUBJECTS = (availability, damage, space, background, certificates, dns, backups, deliveries, agreement)
+_SUBJECTS = (availability, damage, space, background, certificates, dns, backups, deliveries, outages, agreement)
 
 
 def findings(facts: Facts, faults: Faults) -> list[Finding]:

@@ -1,0 +1,36 @@
+"""The notes on `--ping-url`: `ping-error` says why the last ping failed, and `pings-paused` stops pings.
+
+A restore leaves `pings-paused`, because a copy that runs beside its original must not keep the original's monitor
+green. The administrator deletes it.
+"""
+
+from __future__ import annotations
+
+import os
+from pathlib import Path
+
+from raftchat.datadir import notes
+
+PAUSED = "pings-paused"
+_ERROR = "ping-error"
+
+
+def pause(data_dir: str) -> None:
+    """Raises OSError."""
+    notes.write(data_dir, PAUSED, "Delete this file to let the restored node request its --ping-url.")
+
+
+def is_paused(data_dir: str) -> bool:
+    return os.path.exists(os.path.join(data_dir, PAUSED))
+
+
+def last_error(data_dir: str) -> str:
+    return notes.read(data_dir, _ERROR, str) or ""
+
+
+def note_error(data_dir: str, error: str) -> None:
+    """Store why the last ping failed, or "" if it did not. Raises OSError."""
+    if not error:
+        Path(data_dir, _ERROR).unlink(missing_ok=True)
+    elif error != last_error(data_dir):
+        notes.write(data_dir, _ERROR, error)

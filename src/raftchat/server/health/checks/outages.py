@@ -1,0 +1,49 @@
+"""Checks that no hanging disk stops the chat, and that the monitor of `--ping-url` would notice an outage."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from raftchat.datadir.pings import PAUSED
+from raftchat.server.health.facts import Facts, Finding, listed
+from raftchat.server.health.members import Member
+from raftchat.server.health.obstacles import is_hanging, lacks_working_disks
+
+
+def _hanging_disk(facts: Facts, member: Member) -> Iterator[Finding]:
+    """Report a disk whose flush hangs. While the others can do without it, that is `member_behind` instead."""
+    if is_hanging(facts.config, member) and lacks_working_disks(facts.config, facts.status):
+        yield Finding(
+            "disk_hanging",
+            member.id,
+            f"The disk of node {member.id} has not finished a write for {member.flushing_ms // 1000} s.",
+            "Check its storage (`journalctl -k`), or reboot that server.",
+            True,
+        )
+
+
+def _pings(facts: Facts) -> Iterator[Finding]:
+    """Report all members in one finding, because they usually share one URL."""
+    members = facts.status.members
+    if not any(member.ping.configured for member in members):
+        return
+    if paused := [f"node {member.id}" for member in members if member.ping.paused]:
+        yield Finding(
+            "pings_paused",
+            0,
+            "Since the restore, the monitor of --ping-url gets no pings.",
+            f"If this is the real chat, delete the file `{PAUSED}` in the data directory of {' and '.join(paused)} "
+            f"(`rm /var/lib/raft-chat/{PAUSED}`). If it is only a copy, start it without `--ping-url`.",
+        )
+    elif failing := [f"node {member.id}: {member.ping.error}" for member in members if member.ping.error]:
+        yield Finding(
+            "ping_failing",
+            0,
+            f"Pings to the monitor fail on {listed(failing)}",
+            "Check that the monitor runs, and that the node reaches it. To change the URL, run "
+            "`raft-chat service install --ping-url URL` and `systemctl restart raft-chat` there.",
+        )
+
+
+OF_MEMBER = (_hanging_disk,)
+OF_CLUSTER = (_pings,)

@@ -1,0 +1,219 @@
+"""Pushes to the administrators' devices when this node has taken no posts for some minutes, without using the log.
+
+Each device is rung once for an outage. Nodes that reach each other share by signals whom they have told, and only one
+of them pushes at a time. The end is an ordinary notice, which also leaves a record for those who have no device.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from contextlib import suppress
+from typing import NamedTuple
+
+import msgspec
+
+from raftchat.chat.addresses import target_of
+from raftchat.chat.attention.push import Device
+from raftchat.chat.health import LEVEL
+from raftchat.datadir import outage_note
+from raftchat.datadir.outage_note import Outage
+from raftchat.server.files.worker_files import WorkerFiles
+from raftchat.server.health import notices
+from raftchat.server.health.facts import format_time
+from raftchat.server.health.obstacles import Obstacle
+from raftchat.server.health.onsets import MISSED_CHECKS_MAX
+from raftchat.server.http.problems import Problem
+from raftchat.server.outage.check import PostCheck
+from raftchat.server.outgoing.request import TIMEOUT_S, post
+from raftchat.server.push import notification
+from raftchat.server.push.devices import GONE
+from raftchat.server.services.services import Services
+from raftchat.server.services.trusted_time import wait_until_stamps_are_safe
+
+log = logging.getLogger(__name__)
+
+_SIGNAL = "outage"
+_PAUSE_MAX_CHECKS = 20
+"""The longest pause before a failed push is repeated, in intervals between checks."""
+_SAVE_WAIT_S = 1
+
+
+class _Peer(NamedTuple):
+    """Another node that takes no posts either."""
+
+    failures: int
+    heard_s: float
+
+
+class Alarm:
+    def __init__(self, services: Services) -> None:
+        self._services = services
+        self._interval_s = services.config.health_interval_ms / 1000
+        self._outage: Outage | None = None
+        self._began_s = 0.0
+        """When this worker first noticed the outage."""
+        self._worked_ms = 0
+        """The time of day at which this worker last saw the chat work, outside an outage."""
+        self._good_checks = 0
+        self._failures = 0
+        """How many of this worker's rounds of pushes have left a device untold in this outage."""
+        self._retry_s = 0.0
+        self._peers: dict[int, _Peer] = {}
+        self._saved = b""
+        self._saving: asyncio.Task[None] | None = None
+        services.signals.on(_SIGNAL, self._heard, int, int, dict)
+
+    async def run(self) -> None:
+        """Watch until cancelled. Only one worker of each node runs this."""
+        services, is_loaded = self._services, False
+        while True:
+            await asyncio.sleep(self._interval_s)
+            if not (services.replica.replayed and services.replica.state.accounts.admins):
+                continue
+            if not is_loaded:
+                await self._load()
+                is_loaded = True
+            obstacle = await PostCheck.of(services).obstacle()
+            if obstacle is None:
+                await self._while_working()
+            elif not obstacle.others_tell:
+                await self._while_stopped(obstacle)
+            elif self._outage is not None and not self._outage.summary:
+                self._outage = None
+            await self._save()
+
+    async def _while_stopped(self, obstacle: Obstacle) -> None:
+        services = self._services
+        now_s, now_ms = services.clock_s(), services.time_ms()
+        if self._outage is None:
+            self._outage, self._began_s = Outage(now_ms, now_ms), now_s
+            self._failures, self._retry_s = 0, 0
+        outage = self._outage
+        outage.seen_ms, self._good_checks = now_ms, 0
+        # The delay also gives a node that has just started the time to hear whom the others have told.
+        if (now_s - self._began_s) * 1000 < services.config.alarm_delay_ms:
+            self._share(outage)
+            return
+        if not outage.summary:
+            outage.summary = f"{obstacle.title}. {obstacle.cause}"
+            log.error("Raising the alarm: %s", outage.summary)
+        due = [device for device in self._devices() if device.id not in outage.told]
+        if due and now_s >= self._retry_s and self._has_turn():
+            await self._ring(outage, due, obstacle)
+        self._share(outage)
+
+    async def _ring(self, outage: Outage, devices: list[Device], obstacle: Obstacle) -> None:
+        errors = await self._push(outage, devices, obstacle.title, f"{obstacle.cause} {obstacle.remedy}")
+        outage.told |= {device.id for device, error in zip(devices, errors, strict=True) if not error}
+        if any(errors):
+            if not self._failures:
+                log.warning("The alarm has not reached every device, and will be repeated: %s", max(errors))
+            pause_s = self._interval_s * min(self._failures, _PAUSE_MAX_CHECKS)
+            self._retry_s = max(self._retry_s, self._services.clock_s() + pause_s)
+            self._failures += 1
+
+    async def _while_working(self) -> None:
+        outage = self._outage
+        if outage is not None and outage.summary:
+            # A disk that fills up again at once is still the same outage.
+            self._good_checks += 1
+            if self._good_checks <= MISSED_CHECKS_MAX:
+                return
+            try:
+                await self._tell_end(outage)
+            except (Problem, TimeoutError):
+                return  # The next check tries again.
+            log.info("The outage is over, and the administrators were told")
+        self._outage, self._worked_ms = None, self._services.time_ms()
+
+    async def _tell_end(self, outage: Outage) -> None:
+        """Tell the administrators that posts work again. Raises Problem, TimeoutError."""
+        services = self._services
+        text = f"The outage that began at {format_time(outage.since_ms)} is over: “{outage.summary}”"
+        if services.auth == "open" or services.replica.state.level < LEVEL:
+            # Such a cluster has no notices. On the device, the pushes of several nodes replace each other.
+            await self._push(outage, [each for each in self._devices() if each.id in outage.told], "Resolved", text)
+            return
+        async with asyncio.timeout(services.config.alarm_delay_ms / 1000):
+            await wait_until_stamps_are_safe(services, "telling that an outage is over")
+        await notices.deliver(services, f"**Resolved.** {text}", f"outage/{outage.since_ms}")
+
+    # Pushing
+
+    def _devices(self) -> list[Device]:
+        """List the administrators' devices whose logins have not ended. There are none while pushes are off."""
+        state, now_ms = self._services.replica.state, self._services.replica.log_time_ms
+        return [
+            device
+            for account, devices in state.push.of.items()
+            if state.push.is_on and state.accounts.by_id[account].is_admin
+            for device in devices
+            if state.push.is_live(state, device, now_ms)
+        ]
+
+    async def _push(self, outage: Outage, devices: list[Device], title: str, body: str) -> list[str]:
+        """Push to all devices at once. Return an error for each, which is empty if no further attempt is needed."""
+        services, state = self._services, self._services.replica.state
+
+        async def push(device: Device) -> str:
+            target = target_of(device.url)
+            text = notification.of_outage(state, device, services.time_ms(), outage.since_ms, title, body)
+            request = notification.request_for(services, device, target.origin, text)
+            answer = await post(services.config, target, state.push.allowed, *request, reads_reason=True)
+            if answer.status in GONE:
+                return ""
+            services.counters.pushes_failed += bool(answer.error)
+            services.counters.pushes_sent += not answer.error
+            pause_s = min(answer.retry_after_s, self._interval_s * _PAUSE_MAX_CHECKS)
+            self._retry_s = max(self._retry_s, services.clock_s() + pause_s)
+            return answer.error
+
+        return await asyncio.gather(*map(push, devices))
+
+    # Agreeing with the other nodes
+
+    def _has_turn(self) -> bool:
+        """Whether this node pushes next. The one with the fewest failures does, since one may lack a way out."""
+        services, config = self._services, self._services.config
+        round_s = self._interval_s + TIMEOUT_S + (config.request_timeout_ms + config.status_timeout_ms) / 1000
+        if not self._failures and services.clock_s() - self._began_s > 2 * (config.alarm_delay_ms / 1000 + round_s):
+            return True  # The node whose turn it is may keep restarting, or may not know the device.
+        own, oldest_s = (self._failures, services.link.node_id or 0), services.clock_s() - round_s
+        return all(own < (peer.failures, node) for node, peer in self._peers.items() if peer.heard_s > oldest_s)
+
+    def _share(self, outage: Outage) -> None:
+        self._services.signals.send(_SIGNAL, self._services.link.node_id, self._failures, msgspec.to_builtins(outage))
+
+    def _heard(self, node: int, failures: int, fields: dict[str, object]) -> None:
+        services, own, theirs = self._services, self._outage, msgspec.convert(fields, Outage)
+        # A node that was down may remember an outage whose end this one has seen.
+        is_former = theirs.summary and theirs.since_ms < self._worked_ms - services.config.alarm_delay_ms
+        if own is None or node == services.link.node_id or is_former:
+            return
+        self._peers[node] = _Peer(failures, services.clock_s())
+        own.since_ms, own.summary = min(own.since_ms, theirs.since_ms), own.summary or theirs.summary
+        own.told |= theirs.told
+
+    # Outlasting a restart
+
+    async def _load(self) -> None:
+        services = self._services
+        stored = await asyncio.to_thread(outage_note.read, WorkerFiles.of(services).data_dir)
+        # After a day, the idempotency key no longer keeps the notice of the end from being repeated.
+        if stored is not None and services.time_ms() - stored.seen_ms < services.config.health_reminder_ms:
+            self._outage, self._began_s = self._outage or stored, services.clock_s()
+
+    async def _save(self) -> None:
+        """Store the outage once it is told. The alarm works without that, so a disk that fails or hangs is ignored."""
+        outage = self._outage if self._outage is not None and self._outage.summary else None
+        encoded = msgspec.json.encode(outage)
+
+        def write() -> None:
+            with suppress(OSError):
+                outage_note.write(WorkerFiles.of(self._services).data_dir, outage)
+                self._saved = encoded
+
+        if encoded != self._saved and (self._saving is None or self._saving.done()):
+            self._saving = asyncio.create_task(asyncio.to_thread(write))
+            await asyncio.wait([self._saving], timeout=_SAVE_WAIT_S)

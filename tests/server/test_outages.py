@@ -1,0 +1,94 @@
+"""The outside check, the ping's request, and whom the alarm rings. tests/faults/test_outages.py has real outages."""
+
+import asyncio
+import ssl
+from dataclasses import replace
+
+import msgspec
+import pytest
+import trustme
+
+from raftchat.chat.accounts.account_commands import LOCAL_ADMIN
+from raftchat.chat.attention.push import SetPolicy
+from raftchat.chat.feature_level import raise_level
+from raftchat.config import Config
+from raftchat.datadir import outage_note
+from raftchat.server.health.members import ClusterStatus
+from raftchat.server.health.obstacles import disk_obstacle
+from raftchat.server.outage.ping import request_ping
+from tests.support.server.people import FAST, member
+from tests.support.server.pushes import Away
+from tests.support.server.worker import running
+from tests.support.stand_ins.hook_receiver import Receiver
+from tests.support.stand_ins.push_service import PushService
+from tests.support.waiting import later, wait_for
+
+FULL, HUNG, DEAD = {"DiskFull": True}, {"FlushingMs": 11_000}, {"LastContactMs": 60_000}
+
+
+@pytest.mark.parametrize(
+    ("members", "title", "others_tell"),
+    [
+        (({}, {}, FULL), None, None),
+        (({}, {}, HUNG), None, None),
+        ((FULL, {}, {}), "Server 1 takes no posts", True),
+        ((FULL, {}, FULL), "Nobody can post", False),
+        ((FULL, {}, DEAD), "Nobody can post", False),
+        (({}, HUNG, DEAD), "Nobody can post", False),
+    ],
+)
+def test_disks_stop_the_chat_only_if_no_majority_is_left(members, title, others_tell):
+    rows = [{"ID": number, "Role": "voter", "MatchIndex": 5} | each for number, each in enumerate(members, 1)]
+    found = disk_obstacle(Config(), msgspec.convert({"ID": 1, "Leader": 2, "Members": rows}, ClusterStatus))
+    assert (found and found.title, found and found.others_tell) == (title, others_tell)
+
+
+def test_check_needs_no_login_writes_nothing_and_gives_no_reason(tmp_path):
+    with running(tmp_path, config=replace(FAST, auth="required")) as worker:
+        before = worker.raft.log.last_index
+        for status in (200, 503):
+            for answer in (worker.client.get("/team/check"), worker.client.head("/team/check")):
+                assert (answer.status_code, answer.headers["Cache-Control"]) == (status, "no-store")
+                assert "disk" not in answer.text
+            worker.raft.member |= FULL
+        assert worker.raft.log.last_index == before
+
+
+def test_concurrent_checks_share_their_questions_to_the_raft_process(tmp_path):
+    with running(tmp_path, config=FAST) as worker:
+        asked, status = [], worker.raft.status
+        worker.raft.status = lambda: asked.append(1) or status()
+        answers = [later(lambda: worker.client.get("/team/check")) for _ in range(40)]
+        assert {each.result().status_code for each in answers} == {200}
+        assert len(asked) < 30
+
+
+def test_ping_trusts_the_ca_file_and_its_errors_do_not_name_the_host(tmp_path):
+    authority, tls = trustme.CA(), ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    authority.issue_cert("127.0.0.1").configure_cert(tls)
+    authority.cert_pem.write_to_path(ca_file := str(tmp_path / "ca.pem"))
+    with Receiver(tls) as monitor:
+        config = Config(ping_url=f"{monitor.url}/key", ca_file=ca_file)
+        assert "/key" not in repr(config)
+        assert asyncio.run(request_ping(config)) == ""
+        error = asyncio.run(request_ping(replace(config, ping_url=f"https://localhost:{monitor.server_port}/key")))
+        assert "not valid for its name" in error
+
+
+@pytest.mark.parametrize("is_on", [True, False])
+def test_alarm_is_repeated_until_the_service_takes_it_unless_pushes_are_off(tmp_path, is_on):
+    config = replace(FAST, health_interval_ms=10, alarm_delay_ms=1)
+    with PushService() as service, running(tmp_path, config=config) as worker:
+        admin = member(worker, "ada", Role="admin")
+        team = Away(worker)
+        team.commit(raise_level(4), SetPolicy(LOCAL_ADMIN, allowed=[service.url]).command())
+        phone, members_phone = team.subscribe(admin, service), team.subscribe(team.yan, service)
+        team.commit(SetPolicy(LOCAL_ADMIN, on=is_on).command())
+        service.refuse(503)
+        worker.raft.member |= FULL
+        wait_for("the alarm", lambda: outage_note.read(str(tmp_path)))
+        if is_on:
+            wait_for("a second attempt", lambda: len(phone.pushes) > 1)
+            service.status = 201
+            wait_for("its arrival", lambda: (note := outage_note.read(str(tmp_path))) and note.told)
+        assert (bool(phone.pushes), members_phone.pushes) == (is_on, [])
