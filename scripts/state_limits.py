@@ -65,6 +65,7 @@ NEWEST = {
     "attention.done_marks.OWN_MARKS_MAX": "unread rooms in which one account has marked its inbox's items as done",
     "attention.push.OWN_DEVICES_MAX": "devices of one account that get pushes",
     "hooks.registry.DELIVERIES_MAX": "deliveries in the log of one outgoing hook",
+    "domain_names.USES_MAX": "hooks, programs and browsers that are listed as users of former domains",
     "bots.bot_places.UNACKNOWLEDGED_MAX": "events that one bot has not acknowledged",
     "bots.bot_places.NOTES_MAX": "events other than messages and edits that wait for bots that are away",
     "bots.bot_passes.PASSES_MAX": "short-lived URLs of all bots",

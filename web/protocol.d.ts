@@ -123,6 +123,7 @@ export type Answers = {
     "rooms/{}/retention": DryRun | null;
     "team/bots/{}": null;
     "team/emoji/{}": null;
+    "team/former-domains/{}": null;
     "team/grants/{}": null;
     "team/groups/{}": null;
     "team/logo": null;
@@ -190,6 +191,7 @@ export type Answers = {
     "team/check": Record<string, unknown>;
     "team/emoji": Emoji[];
     "team/factors": FactorRuleStatus;
+    "team/former-domains": FormerDomain[];
     "team/groups": Group[];
     "team/health": ClusterHealth;
     "team/link-previews": LinkPreviewSettings;
@@ -635,6 +637,20 @@ export type File = {
   PreviewSize?: number;
   Thumbnail?: string;
   ThumbnailSize?: number;
+};
+
+export type FormerDomain = {
+  Name: string;
+  Watched: boolean;
+  Users: FormerDomainUser[];
+};
+
+export type FormerDomainUser = {
+  Kind: "bot" | "browser" | "hook" | "passkey" | "program" | "push";
+  Name: string;
+  Room: string | null;
+  Text: string;
+  LastSeenAt: string | null;
 };
 
 export type Found = {

@@ -776,6 +776,16 @@ export class Calls {
     return this.#call("POST", "team/certificates/replace", { Revoke: revoke });
   }
 
+  /** The former values of --domain that are still served, and who uses them. */
+  formerDomains() {
+    return this.#call("GET", "team/former-domains");
+  }
+
+  /** Stops serving and renewing a former domain. @param {string} name */
+  dropFormerDomain(name) {
+    return this.#call("DELETE", `team/former-domains/${part(name)}`);
+  }
+
   /** @param {number} id @param {{ force?: boolean }} [options] */
   removeNode(id, { force } = {}) {
     return this.#call("DELETE", `raft/${part(id)}`, undefined, { force });

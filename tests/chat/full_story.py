@@ -9,7 +9,7 @@ from collections import defaultdict
 
 import orjson
 
-from raftchat.chat import commands, domain, health, join_tokens, values
+from raftchat.chat import commands, domain, domain_names, health, join_tokens, values
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts import names, profiles, purges, renewals, reset_links, sign_on
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, LOOPBACK, By, Role, SessionKind
@@ -102,6 +102,7 @@ class FullStory(Story):
         if level >= 4:
             groups += [self._health, self._trash, self._join_tokens, self._domain, self._habits, self._vacuum]
             groups += [self._schedule, self._externals, self._factors, self._answers] * 2
+        groups += [self._domain_names] * (level >= domain_names.LEVEL)
         groups += [self._votes] * (level >= polls.LEVEL)
         groups += [self._audit] * (level >= 5)
         groups += [self._sections] * (level >= sections.LEVEL)
@@ -462,6 +463,20 @@ class FullStory(Story):
             join_tokens.CreateToken(self._digest(), self.by.account, *replaced).command(),
             join_tokens.ClaimToken(token, pick("ab") * 64).command(),
             join_tokens.Admit(token, pick((2, 3)), URL, "::1").command(),
+        ]
+
+    def _domain_names(self):
+        pick, name = self.random.choice, self.random.choice(("a.example", "b.example"))
+        verdict = domain_names.DnsVerdict(name, (domain_names.DnsFault(0, TEXT),), ((name, "::1"),), (1, 2))
+        uses = [
+            domain_names.Use(name, "hook", pick([0, *self.state.hooks.by_id])),
+            domain_names.Use(name, pick(("program", "browser")), pick([0, *self.state.accounts.by_id])),
+        ]
+        return [
+            domain_names.NoteDns(verdict).command(),
+            domain_names.SetPresent(name).command(),
+            domain_names.NoteUses(uses).command(),
+            domain_names.DropDomain(name).command(),
         ]
 
     def _domain(self):

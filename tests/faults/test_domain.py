@@ -54,7 +54,7 @@ def test_three_empty_machines_become_a_closed_team_with_https():
         third.start()
         first.run("member", "remove", 3)
         wait_for("its name is dropped", lambda: len(net.request(first, "GET", "/team/nodes").json()) == 2)
-        problem(first, "dns_wrong", None, "10.0.0.3, which is no node's address")
+        problem(first, "dns_wrong", None, f"{DOMAIN} and {third.name} lead to 10.0.0.3")
         assert net.issued() == 4
 
 

@@ -1,13 +1,11 @@
-"""When a certificate is ordered, and what is called wrong with DNS."""
+"""When a certificate is ordered."""
 
-from itertools import count
 
 import pytest
 
 from raftchat.chat.domain import Attempt, Certificate, Domain, Failed, Issued, Name, _after
 from raftchat.chat.journal import Journal
 from raftchat.server.domain import schedule
-from raftchat.server.domain.survey import SILENT, STRANGER, Survey, dns_faults
 from raftchat.server.health.checks.certificates import _certificate_fault
 
 MINUTE_MS, HOUR_MS, DAY_MS = 60_000, 3_600_000, 86_400_000
@@ -72,29 +70,3 @@ def test_a_clock_that_is_far_ahead_orders_no_more_than_one_certificate_a_week():
 def test_another_authority_replaces_a_valid_certificate_at_once():
     row = Name(certificate(0)._replace(directory="https://staging.example"), next_ms=15 * DAY_MS)
     assert attempts(row, 2, always, lambda now_ms: Issued("a", certificate(now_ms))) == [MINUTE_MS]
-
-
-RIGHT = {SHARED: "abc", **{f"n{node}.{SHARED}": address for node, address in zip(count(1), "abc", strict=False)}}
-
-
-@pytest.mark.parametrize(
-    ("records", "answers", "expected"),
-    [
-        ({}, {}, []),
-        pytest.param({}, dict.fromkeys("abc", SILENT), [], id="no server reaches its public address"),
-        pytest.param({SHARED: "f"}, {"f": 2}, [], id="a floating address"),
-        pytest.param({SHARED: "f"}, {"f": SILENT}, [], id="a floating address that moves"),
-        pytest.param({SHARED: None, f"n1.{SHARED}": None}, {}, [], id="the resolver fails"),
-        ({f"n2.{SHARED}": ""}, {}, [(2, "n2.chat.example has no DNS record")]),
-        ({f"n2.{SHARED}": "bc"}, {}, [(2, "leads to c, where node 3 answers")]),
-        ({SHARED: "a"}, {}, [(0, "lacks the address of node 2, b")]),
-        ({SHARED: "a", f"n2.{SHARED}": "c"}, {}, [(2, "where node 3 answers"), (0, "address of node 3, c")]),
-        ({SHARED: "abcd"}, {"d": SILENT}, [(0, "leads to d, which is no node's address")]),
-        ({SHARED: "d"}, {"d": STRANGER}, [(0, "where another program answers")]),
-    ],
-)
-def test_dns_faults(records, answers, expected):
-    addresses = {name: None if each is None else list(each) for name, each in (RIGHT | records).items()}
-    found = list(dns_faults(Survey(addresses, {"a": 1, "b": 2, "c": 3} | answers), SHARED, [1, 2, 3], [1, 2, 3]))
-    assert [fault.node for fault in found] == [node for node, _ in expected]
-    assert all(words in fault.detail for fault, (_, words) in zip(found, expected, strict=True))

@@ -29,6 +29,7 @@ from raftchat.chat.bots.bots import KIND_BOT, Tokens, create_bot
 from raftchat.chat.commands import KIND_POST, Command, delete_message, edit_message, remove_room, set_retention
 from raftchat.chat.conversation.commands import react
 from raftchat.chat.domain import SetAccount
+from raftchat.chat.domain_names import SetPresent
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.files.commands import set_picture
 from raftchat.chat.files.tickets import NoteTicket
@@ -133,6 +134,7 @@ COMMANDS += (
 )
 COMMANDS += (AddSection(9, "Projects").command(),)
 COMMANDS += (SetSwitches(9, rooms=True).command(), SetWriting(9, "slack").command())
+COMMANDS += (SetPresent("chat.example").command(),)
 ONLY_ROWS = ["saved", "threads"]
 STATELESS = ["clock"]
 NO_BOTS = dict.fromkeys(("Bots", "BotPasses", "BotPlaces"))

@@ -23,6 +23,7 @@ LOADED_ON_DEMAND = {
     "acme",
     "argon2",
     "cryptography",
+    "dns",
     "emoji",
     "httpx2",
     "jwt",

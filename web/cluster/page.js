@@ -7,6 +7,7 @@ import { refusalView, rowMenu } from "../ui/controls.js";
 import { Form } from "../ui/form.js";
 import { html, keyed } from "../ui/render.js";
 import { AddingSection } from "./adding.js";
+import { FormerDomainsSection } from "./former-domains.js";
 import { healthView } from "./health.js";
 import { serverCard } from "./servers.js";
 
@@ -96,12 +97,16 @@ function factsView(status) {
 export class ClusterPage {
   #app;
   #draw;
-  /** @type {{ status?: Status, health?: import("./health.js").Health | null, problem?: any }} `problem`: the last refresh failed. */
+  /**
+   * @type {{ status?: Status, health?: import("./health.js").Health | null,
+   *   domains?: import("../protocol.js").FormerDomain[] | null, problem?: any }} `problem`: the last refresh failed.
+   */
   #found = {};
   #turn = 0;
   #timer = 0;
   #form;
   #adding;
+  #formerDomains;
 
   /** @param {import("../app.js").App} app @param {() => void} draw */
   constructor(app, draw) {
@@ -109,6 +114,7 @@ export class ClusterPage {
     this.#draw = draw;
     this.#form = new Form("cluster", draw);
     this.#adding = new AddingSection(app, draw);
+    this.#formerDomains = new FormerDomainsSection(app, draw, () => this.#refresh());
   }
 
   enter() {
@@ -120,6 +126,7 @@ export class ClusterPage {
     this.#turn += 1;
     this.#found = {};
     this.#adding.reset();
+    this.#formerDomains.reset();
     this.#form.reset();
   }
 
@@ -129,8 +136,8 @@ export class ClusterPage {
     if (!document.hidden) {
       const { chat } = this.#app;
       const unlessOld = (/** @type {{ status?: number }} */ problem) => (problem.status === 404 ? null : Promise.reject(problem));
-      const found = await Promise.all([chat.status(), chat.health().catch(unlessOld)]).then(
-        ([status, health]) => ({ status, health }),
+      const found = await Promise.all([chat.status(), chat.health().catch(unlessOld), chat.formerDomains().catch(unlessOld)]).then(
+        ([status, health, domains]) => ({ status, health, domains }),
         (problem) => ({ ...this.#found, problem }),
       );
       if (turn !== this.#turn) return;
@@ -192,6 +199,7 @@ export class ClusterPage {
           ${keyed(status.Members, (/** @type {Member} */ { ID }) => ID, (/** @type {Member} */ node) => this.#row(node, status))}
         </ul>
       </section>
+      ${this.#formerDomains.view(this.#found.domains ?? [])}
       ${this.#found.health && this.#adding.view(this.#found.health)}
     </div>`;
   }

@@ -110,6 +110,7 @@ const WORDINGS = Object.entries({
   "allow push services": "asked to change the allowed push services: {of}|asked to set the allowed push services",
   "set push contact": "asked to change the contact address for push services",
 
+  "drop domain": "asked to drop the former domain {of}",
   "create join token": "asked to create a join command for a new server",
   "admit member": "let server {start} join at {last}",
   "add member": "asked to add server {start} at {last}",

@@ -40,6 +40,7 @@ from raftchat.chat.bots.bots import Bots
 from raftchat.chat.conversation.store import Conversation
 from raftchat.chat.dead_rows import DeadRows
 from raftchat.chat.domain import Domain
+from raftchat.chat.domain_names import DomainNames
 from raftchat.chat.errors import NewerState
 from raftchat.chat.feature_level import FeatureLevel
 from raftchat.chat.files.state import Files
@@ -124,6 +125,7 @@ class ChatState:
     trash: Trash
     join_tokens: JoinTokens
     domain: Domain
+    domain_names: DomainNames
     clock: Clock
     schedule: Schedule
     status_ends: StatusEnds

@@ -23,6 +23,7 @@ COMMANDS = {
     "backup": "raftchat.cli.backup",
     "bot": "raftchat.cli.bot",
     "certificate": "raftchat.cli.certificate",
+    "domain": "raftchat.cli.domain",
     "import": "raftchat.cli.import_",
     "invite": "raftchat.cli.invite",
     "emoji": "raftchat.cli.emoji",
@@ -51,7 +52,7 @@ COMMANDS = {
 COMMAND_GROUPS = {
     "Chat": ("post", "tail", "search", "room", "emoji", "previews", "rights"),
     "People and programs": ("invite", "user", "factor", "token", "hook", "bot"),
-    "Nodes": ("serve", "status", "member", "service", "certificate", "key", "version"),
+    "Nodes": ("serve", "status", "member", "service", "certificate", "domain", "key", "version"),
     "Data": ("backup", "restore", "verify", "trust", "import", "export"),
 }
 EPILOG = """

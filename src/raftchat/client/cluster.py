@@ -12,7 +12,7 @@ import httpx2
 
 from raftchat.client.connection import Connection, only_given
 from raftchat.client.errors import Problem, Refused
-from raftchat.client.paths import room_path
+from raftchat.client.paths import room_path, segment
 
 
 class ClusterCalls(Connection):
@@ -54,6 +54,14 @@ class ClusterCalls(Connection):
         The old ones stay valid, unless `revoke` is set.
         """
         await self._request("POST", "/team/certificates/replace", json={"Revoke": revoke})
+
+    async def former_domains(self) -> list[Mapping[str, Any]]:
+        """The former values of `--domain` that are still served, and who uses them."""
+        return list(await self._get("/team/former-domains"))
+
+    async def drop_former_domain(self, name: str) -> None:
+        """Stop serving and renewing a former domain. Whatever still uses it fails from then on."""
+        await self._request("DELETE", f"/team/former-domains/{segment(name)}")
 
     async def remove_node(self, node_id: int, *, force: bool = False) -> None:
         """Remove a node for ever. `force`: even if files may be lost with it."""

@@ -379,6 +379,8 @@ class SyncClient:
     certificates = _call(Client.certificates)
     order_certificates = _call(Client.order_certificates)
     replace_certificates = _call(Client.replace_certificates)
+    former_domains = _call(Client.former_domains)
+    drop_former_domain = _call(Client.drop_former_domain)
     remove_node = _call(Client.remove_node)
     promote_node = _call(Client.promote_node)
     demote_node = _call(Client.demote_node)

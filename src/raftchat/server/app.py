@@ -17,6 +17,7 @@ from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
 from raftchat.server import openapi  # noqa: F401  It declares a route.
 from raftchat.server.access.administration import administers_as_guest
+from raftchat.server.access.former_requests import FormerRequests
 from raftchat.server.access.identity import (
     SESSION,
     Credential,
@@ -54,6 +55,7 @@ class App:
     def __init__(self, services: Services, web: Traversable, health: Probes) -> None:
         self._services = services
         self._stream = Stream(services)
+        self._former = FormerRequests.of(services)
         self._router = Router(services, WebClient(web, services.config), health)
         self._starlette = Starlette(
             routes=[resource.starlette_route for resource in self._router.others],
@@ -73,6 +75,12 @@ class App:
         return Sockets(self._services)
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
+        if domain := self._former.domain_in(scope["headers"]):
+            await self._former.serve(domain, self._serve, scope, receive, send)
+        else:
+            await self._serve(scope, receive, send)
+
+    async def _serve(self, scope: Scope, receive: Receive, send: Send) -> None:
         if scope["type"] == "websocket":
             # `fast_path/http_protocol.py` upgrades only at these two paths.
             serve = self._bots_sockets if scope["raw_path"].rstrip(b"/").endswith(b"/slack/socket") else self._stream

@@ -32,7 +32,7 @@ _ADMINISTRATIVE = frozenset(
         b"/team/certificates/replace",
     )
 )
-"""Paths whose handlers call `administrator` themselves. So do all under `_ACCOUNTS` and /raft/."""
+"""Paths whose handlers call `administrator` themselves. So do all under the prefixes in `administers_as_guest`."""
 
 
 def require_loopback(caller: Caller) -> None:
@@ -58,7 +58,9 @@ def administers_as_guest(services: Services, caller: Caller, path: bytes) -> boo
     """
     if services.replica.state.accounts.admins:
         return path.startswith(_ACCOUNTS) and _is_local_admin(services, caller)
-    return (path in _ADMINISTRATIVE or path.startswith((_ACCOUNTS, b"/raft/"))) and caller.place is not Place.ELSEWHERE
+    return (
+        path in _ADMINISTRATIVE or path.startswith((_ACCOUNTS, b"/raft/", b"/team/former-domains"))
+    ) and caller.place is not Place.ELSEWHERE
 
 
 def administrator(services: Services, caller: Caller) -> By:

@@ -10,5 +10,8 @@ calls       runs them in threads, and repeats them after a passing error
 failures    why they fail, in plain words and with remedies
 advice      on the leader: asks the authority when to renew
 revoking    on the leader: revokes what belongs to stolen keys
-survey      where the names lead, and what is wrong with that
+survey      where the names lead, with the help of `name_servers` and of all nodes' `probes`
+records     what is wrong with that
+
+`access/former_requests.py` serves the domains that the chat had before, and `former_users` lists who still needs them.
 """

@@ -11,10 +11,13 @@ from http import HTTPStatus
 
 import h11
 
+from raftchat.chat.domain_names import former_domain_of
 from raftchat.public_ports import HTTP_PORT, listening
+from raftchat.server.access.former_requests import host_of
+from raftchat.server.domain.probes import PROBE_PATH, Probes
+from raftchat.server.domain.schedule import is_valid
 from raftchat.server.services.services import Services
 
-PROBE_PATH = "/.well-known/raft-chat"
 _CHALLENGES = "/.well-known/acme-challenge/"
 _TIMEOUT_S = 10.0
 _CATCH_UP_S = 2.0
@@ -36,6 +39,9 @@ class HttpPort:
         with contextlib.ExitStack() as stack:
             for sock in listening(HTTP_PORT):
                 stack.callback((await asyncio.start_server(self._serve, sock=sock, limit=_HEAD_MAX_BYTES)).close)
+            probes = Probes.of(self._services)
+            probes.is_listening = True
+            stack.callback(setattr, probes, "is_listening", False)
             await asyncio.Event().wait()
 
     async def _serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
@@ -67,7 +73,12 @@ class HttpPort:
                 with contextlib.suppress(TimeoutError):
                     await asyncio.wait_for(services.keeps_up(), _CATCH_UP_S)
             return (HTTPStatus.OK, answer) if (answer := self._challenge(token)) else (HTTPStatus.NOT_FOUND, "")
-        if services.replica.replayed and services.replica.state.domain.certificate(domain) is None:
+        certificates, host = services.replica.state.domain, host_of(request.headers)
+        if former_domain_of(certificates, domain, host) and is_valid(
+            certificates.certificate(host), services.time_ms()
+        ):
+            domain = host  # Port 443 decides whether to send the client on. The new domain may not work yet.
+        if services.replica.replayed and certificates.certificate(domain) is None:
             return HTTPStatus.SERVICE_UNAVAILABLE, _NO_CERTIFICATE
         return HTTPStatus.PERMANENT_REDIRECT, f"https://{domain}{path if path.startswith('/') else '/'}"
 

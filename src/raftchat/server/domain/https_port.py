@@ -15,6 +15,7 @@ from typing import Protocol
 
 from raftchat.certificates import load_pem
 from raftchat.chat.domain import Certificate
+from raftchat.chat.domain_names import former_domains
 from raftchat.public_ports import HTTPS_PORT, listening
 from raftchat.server.domain.schedule import is_valid
 from raftchat.server.services.services import Services
@@ -60,7 +61,10 @@ class HttpsPort:
                     if failure != (failure := str(error)):
                         log.error("Cannot listen on port 443: %s", error)
                 else:
-                    log.info("Serving HTTPS", extra={"url": f"https://{config.domain}"})
+                    if self._services.replica.state.domain.certificate(config.domain):
+                        log.info("Serving HTTPS", extra={"url": f"https://{config.domain}"})
+                    else:
+                        log.info("Serving HTTPS under the former domain, until %s has a certificate", config.domain)
                     is_open, failure = True, ""
 
     def _ask_leader(self) -> None:
@@ -76,7 +80,9 @@ class HttpsPort:
 
     def _can_serve(self) -> bool:
         replica, name = self._services.replica, self._services.config.domain
-        if not replica.replayed or replica.state.domain.certificate(name) is None:
+        certificates = replica.state.domain
+        # A new domain may be mistyped, or wait for a leader that has it too. The former one must work meanwhile.
+        if not replica.replayed or not (certificates.certificate(name) or former_domains(certificates, name)):
             return False
         return self._missed < _CHECKS_PER_ELECTION * _PATIENCE_ELECTIONS
 

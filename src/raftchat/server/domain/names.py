@@ -5,31 +5,48 @@ from __future__ import annotations
 from typing import Any
 
 from raftchat.chat.domain import Forget, node_name, node_of
+from raftchat.chat.domain_names import (
+    LEVEL,
+    DnsFault,
+    DnsVerdict,
+    NoteDns,
+    SetPresent,
+    former_domain_of,
+    former_domains,
+)
 from raftchat.server.access.commits import commit_change
 from raftchat.server.domain import schedule
-from raftchat.server.domain.survey import OTHER_CLUSTER, DnsFault, Survey, dns_faults, survey
+from raftchat.server.domain.probes import OTHER_CLUSTER, Probes
+from raftchat.server.domain.records import Members, judge
+from raftchat.server.domain.survey import Survey, survey
 from raftchat.server.services.feature import Feature
 from raftchat.server.services.services import Services
 
-_TICK_S = 1.0
-_SURVEY_MAX_S = 30.0
-"""Surveys begin a tick apart, for an administrator who is setting things up, and slow down to this."""
+_SURVEY_MIN_S, _SURVEY_MAX_S = 1.0, 30.0
+"""The pause between surveys begins short, for an administrator who is setting things up, and then grows."""
 _SIGNAL = "dns"
 
 
 class DnsFaults(Feature):
-    """What the leader's last survey has found, in every worker of the cluster."""
+    """What the leader's last survey has found. It comes from the log, or by a signal while a node of 0.4.0 runs."""
 
     def __init__(self, services: Services) -> None:
         super().__init__(services)
-        self.found: list[DnsFault] = []
+        self._signalled: list[DnsFault] | None = None
         services.signals.on(_SIGNAL, self._heard, list)
 
-    def share(self, found: list[DnsFault]) -> None:
-        self._services.signals.send(_SIGNAL, [list(each) for each in found])
+    @property
+    def found(self) -> list[DnsFault]:
+        state = self._services.replica.state
+        if state.domain_names.dns.domain:
+            return list(state.domain_names.dns.faults)
+        if self._signalled is not None:
+            return self._signalled
+        # Until the first survey, what the administrators were told still holds.
+        return [DnsFault(each.node, each.detail) for each in state.health.open.values() if each.code == "dns_wrong"]
 
     def _heard(self, found: list[Any]) -> None:
-        self.found = [DnsFault(*each) for each in found]
+        self._signalled = [DnsFault(*each) for each in found]
 
 
 class Names:
@@ -37,31 +54,48 @@ class Names:
         self._services = services
         self._domain = services.config.domain
         self._survey = Survey({}, {})
-        self._survey_s, self._survey_pause_s = 0.0, _TICK_S
-        self._connected: list[int] = []
+        self._survey_s, self._survey_pause_s = 0.0, _SURVEY_MIN_S
+        self._verdict = DnsVerdict(self._domain)
+        self._surveyed_for: object = None
+        """The members and names at the last survey. When they change, the next one is due at once."""
+        self._probing: list[int] = []
+        """The connected members that are new enough to take part in a survey."""
+        self._former: set[str] = set()
+        self._dropped: set[str] = set()
+        """The former names that were dropped under this leader. An order under way must not bring one back."""
 
     def reset(self) -> None:
         """Called while this node does not lead, so that it begins with a fresh survey when it does."""
-        self._connected = []
+        self._surveyed_for, self._former, self._dropped = None, set(), set()
 
     async def ready(self) -> list[str]:
         """Return the names that may be ordered now, and forget those that are no longer wanted. Call it each second."""
-        services = self._services
-        members = (await services.link.status(services.config.status_timeout_ms))["Members"]
-        nodes = [member["ID"] for member in members] if len(members) > 1 else []
-        names = [self._domain, *(node_name(self._domain, node) for node in nodes)]
-        connected = [member["ID"] for member in members if member.get("Connected", True)]
-        if connected != self._connected or names != list(self._survey.addresses):
-            self._connected, self._survey_s, self._survey_pause_s = connected, 0.0, _TICK_S
+        services, state = self._services, self._services.replica.state
+        rows = (await services.link.status(services.config.status_timeout_ms))["Members"]
+        members = Members(
+            [row["ID"] for row in rows],
+            [row["ID"] for row in rows if row["Role"] == "voter"],
+            [row["ID"] for row in rows if state.domain.certificate(node_name(self._domain, row["ID"]))],
+        )
+        connected = [row["ID"] for row in rows if row.get("Connected", True)]
+        self._probing = [node for node in connected if state.level >= LEVEL or node == services.link.node_id]
+        own = {self._domain: 0} | {node_name(self._domain, node): node for node in members.named}
+        former = self._former_names(members)
+        wanted = own | former
+        for name in sorted(state.domain.names.keys() - wanted.keys()):
+            await commit_change(services, Forget(name).command())
+        if self._surveyed_for != (situation := (members, connected, self._probing, wanted)):
+            self._surveyed_for, self._survey_s, self._survey_pause_s = situation, 0.0, _SURVEY_MIN_S
         if services.clock_s() >= self._survey_s:
-            self._survey = await survey(names, services.replica.cluster_id)
-            self._survey_s = services.clock_s() + self._survey_pause_s
-            self._survey_pause_s = min(_SURVEY_MAX_S, 1.2 * self._survey_pause_s)
-        voters = [member["ID"] for member in members if member["Role"] == "voter"]
-        DnsFaults.of(services).share(list(dns_faults(self._survey, self._domain, voters, nodes)))
-        await self._forget_others(names)
-        # No authority can reach a node that is down.
-        return [name for name in names if node_of(self._domain, name) in (0, *connected) and not self._is_taken(name)]
+            await self._take_survey(list(wanted), members)
+        await self._publish()
+        # A node that has just joined is connected long before it serves port 80.
+        listening = [0, *(node for node in connected if node in self._survey.views or node not in self._probing)]
+        return [
+            name
+            for name, node in wanted.items()
+            if node in listening and not (self._is_taken(name) if name in own else self._is_given_up(name))
+        ]
 
     def is_reachable(self, name: str) -> bool:
         """Whether all addresses of the name led to this cluster in the last survey."""
@@ -70,16 +104,56 @@ class Names:
     async def diagnosis(self, name: str) -> str:
         """Say why an authority might not reach the name. Empty if there is no visible reason."""
         # The last survey may be older than the record that the authority has seen.
-        return (await survey([name], self._services.replica.cluster_id)).diagnosis(name)
+        names = sorted({name, *(each for each, found in self._survey.addresses.items() if found)})
+        return (await survey(Probes.of(self._services), names, self._probing)).diagnosis(name)
+
+    def _former_names(self, members: Members) -> dict[str, int]:
+        """Return the names of former domains that are kept, each with its node, or with 0 if it is a shared name."""
+        certificates = self._services.replica.state.domain
+        domains = {name: former_domain_of(certificates, self._domain, name) for name in certificates.names}
+        nodes = {name: node_of(domain, name) for name, domain in domains.items() if domain}
+        self._dropped |= self._former - nodes.keys()
+        self._former = set(nodes)
+        return {name: node for name, node in nodes.items() if node in (0, *members.all) and name not in self._dropped}
+
+    async def _take_survey(self, wanted: list[str], members: Members) -> None:
+        services, state = self._services, self._services.replica.state
+        last = state.domain_names.dns if state.domain_names.dns.domain == self._domain else self._verdict
+        names = sorted({*wanted, *(node_name(self._domain, node) for node in last.nodes)})
+        found = await survey(Probes.of(services), names, self._probing)
+        if set(judge(found, members, last).stale) - set(last.stale):
+            found = await survey(Probes.of(services), names, self._probing)  # A node may have stalled for a moment.
+        self._survey = found
+        reasons = {
+            name: dict(last.lost).get(name, "") if found.addresses.get(name) is None else found.why_elsewhere(name)
+            for name in former_domains(state.domain, self._domain)
+        }
+        lost = tuple((name, why) for name, why in reasons.items() if why)
+        self._verdict = judge(found, members, last)._replace(lost=lost)
+        self._survey_s = services.clock_s() + self._survey_pause_s
+        self._survey_pause_s = min(_SURVEY_MAX_S, 1.2 * self._survey_pause_s)
+
+    async def _publish(self) -> None:
+        services, state = self._services, self._services.replica.state
+        if not services.link.leads:
+            raise TimeoutError("another node was elected during the survey")
+        if state.level < LEVEL:
+            services.signals.send(_SIGNAL, [list(each) for each in self._verdict.faults])
+            return
+        if self._verdict != state.domain_names.dns:
+            await commit_change(services, NoteDns(self._verdict).command())
+        agreeing = {node for node, view in self._survey.views.items() if view.domain == self._domain}
+        is_served = schedule.is_valid(state.domain.certificate(self._domain), services.time_ms())
+        if state.domain_names.present != self._domain and is_served and agreeing >= set(self._probing):
+            await commit_change(services, SetPresent(self._domain).command())
 
     def _is_taken(self, name: str) -> bool:
         """A first node that has lost its directory begins an empty cluster, which must not take over the name."""
         is_new = self._services.replica.state.domain.certificate(name) is None
         return is_new and OTHER_CLUSTER in self._survey.at(name).values()
 
-    async def _forget_others(self, names: list[str]) -> None:
-        """Those of another domain stay until they expire: this node's --domain may be the mistyped one."""
-        now_ms = self._services.time_ms()
-        for name, row in list(self._services.replica.state.domain.names.items()):
-            if name not in names and (node_of(self._domain, name) or not schedule.is_valid(row.certificate, now_ms)):
-                await commit_change(self._services, Forget(name).command())
+    def _is_given_up(self, name: str) -> bool:
+        """Whether a former name was just dropped, or is known to lead elsewhere, as on a copy under another name."""
+        if self._services.replica.state.domain.certificate(name) is None:
+            return True
+        return name not in self._survey.unconfirmed and bool(self._survey.why_elsewhere(name))

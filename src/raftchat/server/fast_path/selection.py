@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from raftchat.server.access.former_requests import FormerRequests
 from raftchat.server.access.identity import Credential, credential_of
 from raftchat.server.access.origins import cors_of, passes_always
 from raftchat.server.fast_path.cycle import Connection, CycleSelector, MakeCycle
@@ -26,7 +27,7 @@ def cycle_selector(services: Services, proxies: TrustedProxies) -> CycleSelector
     requests go through ASGI and wait there. The caller ensures that all earlier requests of the connection are
     answered and that the client is reading: only an ASGI task can wait for a slow client.
     """
-    pages = Pages.of(services)
+    pages, former = Pages.of(services), FormerRequests.of(services)
     config, replica = services.config, services.replica
     size_max_bytes = body_max_bytes(config)
 
@@ -42,6 +43,8 @@ def cycle_selector(services: Services, proxies: TrustedProxies) -> CycleSelector
         segment, question, query = url[len(_ROOM) :].partition(b"?")
         if not segment or b"/" in segment or b"#" in url:
             return None
+        if config.domain and former.domain_in(protocol.headers):
+            return None  # Only ASGI notes who uses a former domain.
         size_bytes = key = None
         has_credential = has_origin = False
         for name, value in protocol.headers:

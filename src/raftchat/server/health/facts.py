@@ -10,11 +10,11 @@ from typing import NamedTuple
 
 from msgspec import Struct
 
+from raftchat.chat.domain_names import DnsFault
 from raftchat.chat.health import GoodBackup, ProblemID
 from raftchat.chat.hooks.registry import Hook
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
-from raftchat.server.domain.survey import DnsFault
 from raftchat.server.health.members import ClusterStatus, Member
 from raftchat.server.services.setbacks import Setback, Work
 from raftchat.units import rfc3339

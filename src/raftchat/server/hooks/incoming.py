@@ -17,6 +17,7 @@ from raftchat.chat.hooks.registry import Hook
 from raftchat.chat.text import check_user
 from raftchat.config import Config
 from raftchat.server.access.caller import Caller
+from raftchat.server.access.former_requests import HOOK
 from raftchat.server.access.identity import digest_of
 from raftchat.server.access.respond import api_headers, text_headers
 from raftchat.server.actions.posting import post_as_hook
@@ -93,6 +94,7 @@ def _active_hook(services: Services, request: Request) -> Hook:
     digest = digest_of(request.path_params["secret"].encode("latin-1")).hex()
     if hook is None or hook.url or not hmac.compare_digest(hook.secret, digest):
         raise Problem("hook_not_found")
+    request.scope[HOOK] = hook.id
     if hook.stopped:
         advice = "An administrator can turn hooks on with `raft-chat hook outgoing --on`."
         raise Problem("hook_off", f"This hook is off, because the chat was restored from a backup. {advice}")

@@ -21,7 +21,7 @@ from starlette.types import Receive, Scope, Send
 from raftchat._log import LogError
 from raftchat.chat.errors import Refused
 from raftchat.chat.text import room_key
-from raftchat.server.access.identity import Credential, credential_in, digest_of, identify, session_or_guest
+from raftchat.server.access.identity import SESSION, Credential, credential_in, digest_of, identify, session_or_guest
 from raftchat.server.access.origins import require_origin
 from raftchat.server.access.respond import reject_socket
 from raftchat.server.access.rights import covers, require_rooms, settle_guest
@@ -110,6 +110,7 @@ class Stream:
                 reset = await self._reset(options)
             else:
                 login.listen_as_guest()
+            scope[SESSION] = login.session
             await self._serve(scope, receive, login, options, reset)
         except Problem as problem:
             socket.end(TRY_AGAIN_LATER, problem.code)

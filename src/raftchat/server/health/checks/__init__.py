@@ -14,6 +14,7 @@ from raftchat.server.health.checks import (
     damage,
     deliveries,
     dns,
+    former_domains,
     outages,
     space,
 )
@@ -44,6 +45,8 @@ CODES = {
     "revocation_failing": "A certificate or an ACME account whose key was stolen cannot be revoked.",
     "certificates_paused": "No certificates are ordered since a restore.",
     "dns_wrong": "A DNS record of `--domain` is missing, or leads elsewhere.",
+    "former_domain": "`--domain` was changed, or a hook or program has used a former one, within the last week.",
+    "former_domain_failing": "A former domain that is not dropped leads elsewhere, or gets no certificate.",
     "backup_failed": "A member's last backup failed.",
     "backup_stale": "A member's last backup may lack messages.",
     "backup_overdue": "The cluster's newest backup is older than `--backup-overdue`.",
@@ -61,7 +64,19 @@ CODES = {
 }
 """With their meanings, for the reference."""
 
-_SUBJECTS = (availability, damage, space, background, certificates, dns, backups, deliveries, outages, agreement)
+_SUBJECTS = (
+    availability,
+    damage,
+    space,
+    background,
+    certificates,
+    dns,
+    former_domains,
+    backups,
+    deliveries,
+    outages,
+    agreement,
+)
 
 
 def findings(facts: Facts, faults: Faults) -> list[Finding]:

@@ -13,7 +13,7 @@ from starlette.types import Receive, Scope, Send
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.bots.bot_places import Connect
 from raftchat.server.access.commits import commit_account_change
-from raftchat.server.access.identity import digest_of
+from raftchat.server.access.identity import SESSION, digest_of
 from raftchat.server.access.respond import reject_socket
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.query import Query
@@ -55,6 +55,7 @@ class Sockets:
         except Problem as problem:
             await reject_socket(send, problem)
             return
+        scope[SESSION] = session
         bot = session.account.id
         place = services.replica.state.bot_places.by_bot.get(bot)
         has_predecessor = place is not None and place.holder > 0

@@ -1,0 +1,168 @@
+"""What the cluster knows about its names: what is wrong in DNS, its present domain, and who uses former ones (kind 79).
+
+A former domain is one that has a certificate in `domain.py`, but is not a node's `--domain`. So a change that an older
+version has made needs no record of its own.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, Literal, NamedTuple
+
+import msgspec
+
+from raftchat.chat.domain import Domain, node_of
+from raftchat.chat.entries import Entry
+from raftchat.chat.events import (
+    AccountDeleted,
+    Exported,
+    MessageDeleted,
+    MessagesRemoved,
+    ReadersChanged,
+    Restored,
+    RoomRemoved,
+)
+from raftchat.chat.journal import Journal
+from raftchat.chat.part import Part, command, on
+from raftchat.chat.values import Filled, Natural, Positive, Value
+
+if TYPE_CHECKING:
+    from raftchat.chat.state import ChatState
+
+KIND_NAMES = 79
+LEVEL = 5
+USES_MAX = 1000
+"""The most users of former domains that are remembered. Browsers are forgotten first, the oldest first."""
+
+
+class DnsFault(NamedTuple):
+    node: Natural
+    """The node whose name is wrong. 0 stands for the shared name, and for all stale records together."""
+    detail: str
+
+
+class DnsVerdict(NamedTuple):
+    """The outcome of the leader's last survey. It is in the log, so that no restart or election forgets a fault."""
+
+    domain: str = ""
+    faults: tuple[DnsFault, ...] = ()
+    stale: tuple[tuple[str, str], ...] = ()
+    """The name and the address of each record that leads to a server that is gone."""
+    nodes: tuple[Positive, ...] = ()
+    """The nodes whose names are watched: the members, and removed ones while they have a record."""
+    lost: tuple[tuple[str, str], ...] = ()
+    """Each former domain that no longer leads to this cluster, with a sentence that says why."""
+
+
+class Use(NamedTuple):
+    """Somebody who has reached the chat by a former domain."""
+
+    domain: Filled
+    kind: Literal["hook", "program", "browser"]
+    id: Natural
+    """The ID of the hook or of the account. 0 stands for guests."""
+
+
+class NamesAct(Value, tag_field="Act"):
+    kind = KIND_NAMES
+
+
+class NoteDns(NamesAct, tag="dns"):
+    verdict: DnsVerdict
+
+
+class SetPresent(NamesAct, tag="present"):
+    """Records that all running nodes have this `--domain`, and that it has a certificate."""
+
+    domain: Filled
+
+
+class NoteUses(NamesAct, tag="uses"):
+    uses: list[Use]
+
+
+class DropDomain(NamesAct, tag="drop"):
+    """Forgets a former domain's certificates and users. It is refused for the present domain."""
+
+    domain: Filled
+
+
+def domain_of(certificates: Domain, name: str) -> str:
+    """Return the domain above a node's name, or else the name itself."""
+    above = name.partition(".")[2]
+    return above if above in certificates.names and node_of(above, name) else name
+
+
+def former_domain_of(certificates: Domain, own: str, name: str) -> str:
+    """Return the former domain that a name belongs to, for a node whose `--domain` is `own`. Empty if there is none."""
+    if not own or name == own or certificates.certificate(name) is None or node_of(own, name):
+        return ""
+    return domain_of(certificates, name)
+
+
+def former_domains(certificates: Domain, own: str) -> list[str]:
+    return sorted({former_domain_of(certificates, own, name) for name in certificates.names} - {""})
+
+
+class DomainNames(Part):
+    member = "DomainNames"
+    unaffected_by = (ReadersChanged, MessageDeleted, MessagesRemoved, RoomRemoved, Exported)
+
+    def __init__(self, journal: Journal) -> None:
+        super().__init__(journal)
+        self.dns = DnsVerdict()
+        self.present = ""
+        """The only domain that nodes redirect to. So nodes that differ in `--domain` send no browser in a circle."""
+        self.present_since_ms = 0
+        self.uses: dict[Use, int] = {}
+        """The log time at which each use was last noted."""
+
+    def __bool__(self) -> bool:
+        return bool(self.present or self.uses or any(self.dns))
+
+    @command(KIND_NAMES, since_level=LEVEL, may_change_rights=False)
+    def _apply(self, state: ChatState, entry: Entry) -> str | None:
+        match given := NamesAct.parse(entry):
+            case NoteDns():
+                self.dns = given.verdict
+            case SetPresent():
+                self.present, self.present_since_ms = given.domain, entry.time_ms
+                self._forget_uses(given.domain)
+            case NoteUses():
+                self._note(state, given.uses, entry.time_ms)
+            case DropDomain() if given.domain == self.present:
+                return "change_refused"
+            case DropDomain():
+                for name in list(state.domain.names):
+                    if name != self.present and (name == given.domain or node_of(given.domain, name)):
+                        del state.domain.names[name]
+                self._forget_uses(given.domain)
+        return None
+
+    def _note(self, state: ChatState, uses: list[Use], time_ms: int) -> None:
+        for use in uses:
+            exists = use.id in state.hooks.by_id if use.kind == "hook" else not use.id or use.id in state.accounts.by_id
+            if exists and use.domain in state.domain.names:
+                self.uses[use] = time_ms
+        for use in sorted(self.uses, key=lambda use: (use.kind != "browser", self.uses[use], use))[:-USES_MAX]:
+            del self.uses[use]
+
+    def _forget_uses(self, domain: str) -> None:
+        self.uses = {use: time_ms for use, time_ms in self.uses.items() if use.domain != domain}
+
+    @on(AccountDeleted)
+    def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:
+        self.uses = {use: at for use, at in self.uses.items() if use.kind == "hook" or use.id != deleted.account}
+
+    @on(Restored)
+    def _forget_all(self, state: ChatState, restored: Restored) -> None:
+        """The restored cluster has other servers, and may have another name."""
+        self.dns, self.present, self.present_since_ms, self.uses = DnsVerdict(), "", 0, {}
+
+    def to_json(self) -> Any:
+        stored = self.dns, self.present, self.present_since_ms, sorted(self.uses.items())
+        return msgspec.json.decode(msgspec.json.encode(stored))
+
+    def load(self, value: Any, state: ChatState) -> None:
+        stored = msgspec.convert(value, tuple[DnsVerdict, str, Natural, list[tuple[Use, Natural]]])
+        self.dns, self.present, self.present_since_ms, uses = stored
+        self.uses = dict(uses)

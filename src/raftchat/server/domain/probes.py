@@ -1,0 +1,88 @@
+"""Asks addresses who they are, on port 80 (`http_port.py`), from all nodes at once.
+
+One node's view would mislead: it may lack IPv6, or sit behind a NAT that hides its own public address from it.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import re
+from collections.abc import Collection, Sequence
+from contextlib import closing, suppress
+from typing import NamedTuple
+from uuid import uuid4
+
+from raftchat.public_ports import HTTP_PORT
+from raftchat.server.services.feature import Feature
+from raftchat.server.services.services import Services
+
+PROBE_PATH = "/.well-known/raft-chat"
+SILENT, STRANGER, OTHER_CLUSTER = 0, -1, -2
+"""What may answer at an address, if no member does."""
+_TIMEOUT_S = 2.0
+_ASK, _REPLY = "probe", "probed"
+
+
+class View(NamedTuple):
+    domain: str
+    """The `--domain` of the node that has probed."""
+    answers: dict[str, int]
+    """For each address, the id of the member that answers there, or one of the constants above."""
+
+
+class Probes(Feature):
+    def __init__(self, services: Services) -> None:
+        super().__init__(services)
+        self.is_listening = False
+        """Whether this worker serves port 80. Only then does it reply, so a reply proves that its node listens."""
+        self._rounds: dict[str, asyncio.Queue[tuple[int, View]]] = {}
+        self._tasks: set[asyncio.Task[None]] = set()
+        services.signals.on(_ASK, self._asked, str, list)
+        services.signals.on(_REPLY, self._replied, str, int, str, dict)
+
+    async def views(self, addresses: Sequence[str], nodes: Collection[int]) -> dict[int, View]:
+        """Have all nodes probe these addresses, and return the views by node. It waits a few seconds for `nodes`."""
+        views: dict[int, View] = {}
+        round_id = uuid4().hex
+        replies = self._rounds[round_id] = asyncio.Queue()
+        try:
+            self._services.signals.send(_ASK, round_id, addresses)
+            with suppress(TimeoutError):
+                async with asyncio.timeout(2 * _TIMEOUT_S):
+                    while not views.keys() >= set(nodes):
+                        views.update([await replies.get()])
+        finally:
+            del self._rounds[round_id]
+        return views
+
+    def _asked(self, round_id: str, addresses: list[str]) -> None:
+        if self.is_listening and self._services.replica.cluster_id:
+            self._tasks.add(task := asyncio.create_task(self._reply(round_id, addresses)))
+            task.add_done_callback(self._tasks.discard)
+
+    async def _reply(self, round_id: str, addresses: list[str]) -> None:
+        services, domain = self._services, self._services.config.domain
+        with services.faults.contained("probing the addresses of --domain"):
+            found = await asyncio.gather(*(_probe(each, domain, services.replica.cluster_id) for each in addresses))
+            answers = dict(zip(addresses, found, strict=True))
+            services.signals.send(_REPLY, round_id, services.link.node_id, domain, answers)
+
+    def _replied(self, round_id: str, node: int, domain: str, answers: dict[str, int]) -> None:
+        if round_id in self._rounds:
+            self._rounds[round_id].put_nowait((node, View(domain, answers)))
+
+
+async def _probe(address: str, host: str, cluster_id: str) -> int:
+    try:
+        async with asyncio.timeout(_TIMEOUT_S):
+            reader, writer = await asyncio.open_connection(address, HTTP_PORT)
+            with closing(writer):
+                writer.write(f"GET {PROBE_PATH} HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\n\r\n".encode())
+                answer = await reader.read(1024)
+    except OSError:
+        return SILENT
+    if (found := re.search(rb"\r\n\r\nraft-chat ([0-9a-f]*) ([0-9]{1,18})\n", answer)) is None:
+        return STRANGER if answer else SILENT
+    if not found[1]:
+        return SILENT  # That node is still starting.
+    return int(found[2]) if found[1].decode() == cluster_id else OTHER_CLUSTER

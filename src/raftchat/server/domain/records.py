@@ -1,0 +1,129 @@
+"""Decides from a survey what is wrong with the DNS records of `--domain`.
+
+Silence at an address is no fault by itself: its node may be down, or a NAT may hide it. It takes a second sign to call
+a record stale. Once it is, it stays so until it is changed or a member is found at its address.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Sequence
+from typing import NamedTuple
+
+from raftchat.chat.domain import node_name
+from raftchat.chat.domain_names import DnsFault, DnsVerdict
+from raftchat.server.domain.probes import SILENT
+from raftchat.server.domain.survey import Survey, who_is
+
+
+class Members(NamedTuple):
+    all: Sequence[int]
+    voters: Collection[int]
+    certified: Collection[int]
+    """The members whose own names have a certificate."""
+
+    @property
+    def named(self) -> Sequence[int]:
+        """The members that need a name of their own. A single node needs none."""
+        return self.all if len(self.all) > 1 else []
+
+
+def judge(found: Survey, members: Members, last: DnsVerdict) -> DnsVerdict:
+    """Return the verdict that follows `last`. The survey has to cover the names of `last.nodes` too."""
+    domain = last.domain
+    removed = [
+        node for node in last.nodes if node not in members.all and found.addresses[node_name(domain, node)] != []
+    ]
+    nodes = tuple(sorted((*members.named, *removed)))
+    names = [domain, *(node_name(domain, node) for node in nodes)]
+    if last.faults and (not found.views or any(found.addresses[name] is None for name in names)):
+        return last._replace(nodes=nodes)  # A survey that fails has mended nothing.
+    records = _Records(found, domain, members, removed, {address for _, address in last.stale})
+    stale = tuple((name, address) for name in names for address in found.at(name) if address in records.dead)
+    faults = list(records.own_faults())
+    if shared := " ".join(filter(None, (*_stale_sentences(stale), records.shared_fault()))):
+        faults.append(DnsFault(0, shared))
+    return last._replace(faults=tuple(faults), stale=stale, nodes=nodes)
+
+
+def _stale_sentences(stale: Sequence[tuple[str, str]]) -> Iterator[str]:
+    for address in sorted({address for _, address in stale}):
+        names, kind = [name for name, each in stale if each == address], "AAAA" if ":" in address else "A"
+        records, lead = ("records", "lead") if len(names) > 1 else ("record", "leads")
+        yield f"The {kind} {records} of {' and '.join(names)} {lead} to {address}, where no node of this chat answers."
+
+
+class _Records:
+    def __init__(self, found: Survey, domain: str, members: Members, removed: list[int], were_dead: set[str]) -> None:
+        self._found, self._domain, self._members = found, domain, members
+        self._shared = found.at(domain)
+        self._own = {node: found.at(node_name(domain, node)) for node in members.named}
+        self._owned = {address for answers in self._own.values() for address in answers}
+        self._may_float = self._owned.isdisjoint(self._shared)
+        """Whether the shared name has none of the nodes' own addresses, as with a floating address."""
+        self.dead = set(self._dead_of_members(were_dead))
+        """The addresses of servers that are gone."""
+        self.dead |= set(self._dead_of_removed(removed))
+        self.dead |= set(self._dead_of_shared(were_dead))
+
+    def _dead_of_members(self, were_dead: set[str]) -> Iterator[str]:
+        found = self._found
+        all_listen = found.views.keys() >= self._own.keys()
+        for node, answers in self._own.items():
+            # A cloud may give the old address to the new server. If no node can see that, the authority has.
+            is_vouched_for = all_listen and node in self._members.certified and not any(answers.values())
+            for address, who in answers.items():
+                is_missed = who == SILENT and node in found.views and found.has_witness(address, node)
+                if is_missed or (who <= 0 and address in were_dead and not is_vouched_for):
+                    yield address
+
+    def _dead_of_removed(self, removed: list[int]) -> Iterator[str]:
+        is_hidden_float = self._may_float and not any(self._shared.values())
+        for node in removed:
+            for address, who in self._found.at(node_name(self._domain, node)).items():
+                # A wildcard record may give the name an address that is in use.
+                may_serve = is_hidden_float and address in self._shared and not self._found.has_witness(address)
+                if who <= 0 and address not in self._owned and not may_serve:
+                    yield address
+
+    def _dead_of_shared(self, were_dead: set[str]) -> Iterator[str]:
+        for address, who in self._shared.items():
+            if who > 0 or address in self._owned:
+                continue
+            # The address is nobody's if each node has another one of its kind here, or would have answered.
+            alike = {each for each in self._shared.keys() - self.dead if (":" in each) == (":" in address)}
+            is_spare = all(
+                alike & answers.keys() or (node in self._found.views and self._found.has_witness(address, node))
+                for node, answers in self._own.items()
+            )
+            if address in were_dead or (who == SILENT and is_spare and not self._may_float):
+                yield address
+
+    def own_faults(self) -> Iterator[DnsFault]:
+        for node, answers in self._own.items():
+            name = node_name(self._domain, node)
+            if self._found.addresses[name] == []:
+                yield DnsFault(node, f"{self._found.why_elsewhere(name)} It needs the address of node {node}.")
+            elif wrong := [
+                each for each, who in answers.items() if who not in (node, SILENT) and each not in self.dead
+            ]:
+                other = who_is(answers[wrong[0]])
+                yield DnsFault(node, f"{name} leads to {wrong[0]}, where {other} answers, not node {node}.")
+
+    def shared_fault(self) -> str:
+        domain, shared = self._domain, self._shared
+        if self._found.addresses[domain] == []:
+            return f"{self._found.why_elsewhere(domain)} It needs the address of each node."
+        for address, who in shared.items():
+            if who < 0 and address not in self.dead:
+                return f"{domain} leads to {address}, where {who_is(who)} answers."
+        for node, answers in self._own.items():
+            own = {each: who for each, who in answers.items() if who in (node, SILENT) and each not in self.dead}
+            if self._may_float or node not in self._members.voters or node in shared.values() or shared.keys() & own:
+                continue
+            # Ask only for an address at which the node was seen: any other may be that of its dead predecessor.
+            if seen := [address for address, who in own.items() if who == node]:
+                return f"{domain} lacks the address of node {node}, {seen[0]}."
+            if own and node in self._found.views:
+                name = node_name(domain, node)
+                return f"{domain} and {name} have no address in common. Both need the present address of node {node}."
+        return ""
