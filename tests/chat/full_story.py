@@ -476,7 +476,7 @@ class FullStory(Story):
             domain_names.NoteDns(verdict).command(),
             domain_names.SetPresent(name).command(),
             domain_names.NoteUses(uses).command(),
-            domain_names.DropDomain(name).command(),
+            domain_names.ForgetUses(name).command(),
         ]
 
     def _domain(self):

@@ -1,6 +1,5 @@
 """When a certificate is ordered."""
 
-
 import pytest
 
 from raftchat.chat.domain import Attempt, Certificate, Domain, Failed, Issued, Name, _after

@@ -80,8 +80,8 @@ class NoteUses(NamesAct, tag="uses"):
     uses: list[Use]
 
 
-class DropDomain(NamesAct, tag="drop"):
-    """Forgets a former domain's certificates and users. It is refused for the present domain."""
+class ForgetUses(NamesAct, tag="forget"):
+    """Forgets the users of a former domain that was dropped."""
 
     domain: Filled
 
@@ -129,12 +129,7 @@ class DomainNames(Part):
                 self._forget_uses(given.domain)
             case NoteUses():
                 self._note(state, given.uses, entry.time_ms)
-            case DropDomain() if given.domain == self.present:
-                return "change_refused"
-            case DropDomain():
-                for name in list(state.domain.names):
-                    if name != self.present and (name == given.domain or node_of(given.domain, name)):
-                        del state.domain.names[name]
+            case ForgetUses():
                 self._forget_uses(given.domain)
         return None
 

@@ -15,6 +15,7 @@ _CAUSES = {
     "backup_overdue": ("backup_failed", "backup_stale"),
     "schedule_stuck": ("disk_full", "damage"),
     "certificate_failing": ("port_closed",),
+    "former_domain_failing": ("port_closed", "certificate_failing"),
     "dns_wrong": ("port_closed",),
 }
 """By a problem's code, the codes of the problems that explain it."""

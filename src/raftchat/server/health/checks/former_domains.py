@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from raftchat.chat.domain_names import former_domains
+from raftchat.chat.domain_names import domain_of, former_domains
 from raftchat.server.domain.former_users import users_of
-from raftchat.server.domain.schedule import is_valid, renewal_ms
+from raftchat.server.domain.schedule import is_recalled, is_valid, planned_ms
 from raftchat.server.health.facts import DAY_MS, Facts, Finding, format_time, listed
 
 _QUIET_MS = 7 * DAY_MS
@@ -42,8 +42,11 @@ def _former_domains(facts: Facts) -> Iterator[Finding]:
 def _failure(facts: Facts, domain: str) -> str:
     if why := dict(facts.state.domain_names.dns.lost).get(domain):
         return why
+    for name, row in sorted(facts.state.domain.names.items()):
+        if domain_of(facts.state.domain, name) == domain and (row.forced or is_recalled(row, facts.now_ms)):
+            return f"The certificate of {name} has to be replaced, and is not yet. {row.error}".strip()
     row = facts.state.domain.names[domain]
-    if (old := row.certificate) is None or facts.now_ms <= renewal_ms(old) + old.lifetime_ms // 30:
+    if (old := row.certificate) is None or facts.now_ms <= planned_ms(row) + old.lifetime_ms // 30:
         return ""
     ends = f"{'expires' if is_valid(old, facts.now_ms) else 'expired'} on {format_time(old.ends_ms)}"
     return f"Its certificate {ends}, and is not renewed. {row.error}".strip()

@@ -8,9 +8,10 @@ from msgspec import to_builtins
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.domain_names import LEVEL, DropDomain, former_domains
+from raftchat.chat.domain import Forget, node_of
+from raftchat.chat.domain_names import LEVEL, ForgetUses, former_domains
 from raftchat.server.access.administration import administrator, cluster_manager
-from raftchat.server.access.commits import commit_account_change
+from raftchat.server.access.commits import commit_change
 from raftchat.server.access.identity import caller_of
 from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.domain.former_users import Kind, User, users_of
@@ -79,7 +80,10 @@ async def _drop_former_domain(services: Services, request: Request) -> Response:
         why = f"First all nodes need the same --domain and a certificate for it. This node has {own}."
         raise Problem("change_refused", f"{name} cannot be dropped yet. {why}")
     await manager.audit(services, "drop domain", name)
-    await commit_account_change(services, None, DropDomain(name).command())
+    # The shared name goes last, so that a request that fails halfway can be repeated.
+    for each in [*(each for each in state.domain.names if node_of(name, each) and each != own), name]:
+        await commit_change(services, Forget(each).command())
+    await commit_change(services, ForgetUses(name).command())
     return no_content(services)
 
 
