@@ -25,6 +25,7 @@ groups:
             raftchat_health_problems{
               code=~"backup_.*|.*_differs?|clocks_apart|.*_ahead|two_voters|hooks_failing|.*_stuck|damage|internal_error"
             }
+            or raftchat_health_problems{code=~"offsite_failed|off_since_restore"}
           ) > 0
         for: 30m
         labels: {severity: warning}

@@ -285,6 +285,7 @@ export type Answers = {
     "team/certificates/order": null;
     "team/certificates/replace": null;
     "team/check": LinkFacts;
+    "team/health/dismiss": Dismissal;
     "team/setup": null;
     "users": Account;
     "users/{}/disable": null;
@@ -556,6 +557,10 @@ export type DirectRoom = {
   Direct: string[];
 };
 
+export type Dismissal = {
+  Code: "backups_on_same_disk" | "off_since_restore";
+};
+
 export type DryRun = {
   Messages: number;
   Bytes: number;
@@ -700,6 +705,7 @@ export type HealthHint = {
   Code: string;
   Detail: string;
   Remedy: string;
+  Dismissible: boolean;
 };
 
 export type HealthProblem = {
@@ -708,6 +714,7 @@ export type HealthProblem = {
   Since: string;
   Detail: string;
   Remedy: string;
+  Dismissible: boolean;
 };
 
 export type HeartbeatFrame = {
@@ -963,6 +970,7 @@ export type Member = {
   };
   FlushingMs?: number;
   Ping?: MemberPing;
+  Offsite?: MemberOffsite;
   InternalError?: {
     Summary?: string;
     AgoMs?: number;
@@ -986,6 +994,8 @@ export type MemberBackup = {
   Error?: string;
   Stale?: boolean;
   Incomplete?: boolean;
+  SameDisk?: boolean;
+  OtherDiskMs?: number;
 };
 
 export type MemberDamage = {
@@ -999,6 +1009,15 @@ export type MemberDisk = {
   BytesPerDay: number;
   ReserveBytes?: number;
   UploadMaxBytes?: number;
+};
+
+export type MemberOffsite = {
+  ExpectedMs?: number;
+  StartedMs?: number;
+  TimeMs?: number;
+  FailedMs?: number;
+  Error?: string;
+  Output?: string;
 };
 
 export type MemberPing = {

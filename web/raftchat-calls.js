@@ -743,6 +743,11 @@ export class Calls {
     return this.#call("GET", "team/health");
   }
 
+  /** Dismisses a hint or a problem that `health` marks as `Dismissible`. @param {string} code */
+  dismissHealth(code) {
+    return this.#call("POST", "team/health/dismiss", { Code: code });
+  }
+
   /** @param {{ id: number, url: string, learner?: boolean }} node `url` is its peer URL. */
   addNode({ id, url, learner = false }) {
     return this.#call("POST", `raft/${part(id)}`, url, { role: learner ? "learner" : "voter" });

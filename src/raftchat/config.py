@@ -235,6 +235,10 @@ class Config:
     """Time between two of them."""
     backup_overdue_ms: int = 50 * 3_600_000
     """A cluster whose newest backup is older has a problem; 0: no limit."""
+    after_backup: str = ""
+    """The shell command that copies each good backup off the machine. Empty: there is none."""
+    after_backup_timeout_ms: int = 6 * 3_600_000
+    """That command is killed after this time."""
 
     # Files
     upload_max_bytes: int = 100 * MIB

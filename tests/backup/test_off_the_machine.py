@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import json
 import os
 import re
+import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -48,13 +50,35 @@ def test_a_tool_that_follows_no_links_copies_latest(tmp_path: Path, line: str) -
 
 
 @pytest.mark.deep
-def test_the_manuals_recipe_for_restic(tmp_path: Path) -> None:
-    section = MANUAL.read_text().partition("### Copies off the machine")[2].partition("\n##")[0]
-    section = re.sub(r"sftp:\S+", "repository", section).replace("/var/backups/raft-chat", f"{tmp_path}/backups")
-    prepare, unit, fetch = re.findall(r"```\w+\n(.*?)```", re.sub("/etc/|/var/cache/", "./", section), re.DOTALL)
-    subprocess.run(["sh", "-ec", prepare.replace("apt-get", "true")], cwd=tmp_path, check=True)
-    nightly = unit.replace("[Service]", "").replace("Environment=", "export ").replace("ExecStartPost=+", "")
-    check(tmp_path, f"FOLDER={tmp_path}/backups; (\n{nightly}); rm -rf back\n{fetch}", f"back{tmp_path}/backups/latest")
+def test_last_nights_copy_by_the_manuals_recipe_for_restic_is_restored_on_an_empty_machine(tmp_path: Path) -> None:
+    """Directories stand for the machines and the vault. tests/packaging/test_manual.py has SSH and systemd too."""
+    old, new, stand_ins = tmp_path / "old", tmp_path / "new", tmp_path / "bin"
+    for directory in (old / "etc/raft-chat", old / "var/cache/raft-chat", new, stand_ins):
+        directory.mkdir(parents=True)
+    for program in ("apt-get", "ssh-keygen", "ssh-copy-id", "chown"):
+        (stand_ins / program).symlink_to("/bin/true")
+
+    def type_on(machine: Path, lines: str) -> str:
+        environment = {"HOME": str(machine), "PATH": f"{stand_ins}:{Path(sys.executable).parent}:{os.defpath}"}
+        return subprocess.check_output(["unshare", "-rn", "sh", "-ec", lines], cwd=machine, env=environment, text=True)
+
+    section = MANUAL.read_text().partition("### Copies with restic")[2].partition("\n##")[0]
+    section = re.sub(r"sftp:\S+", f"{tmp_path}/vault", re.sub("/etc/|/var/", rf"{old}\g<0>", section))
+    prepare, script, turn_on, fetch = re.findall(r"```sh\n(.*?)```", section, re.DOTALL)
+    type_on(old, prepare)
+    (old / "etc/raft-chat/offsite.sh").write_text(script)
+    node = DataDir(old / "node")
+    for _ in range(2):
+        node.post("a", 50)
+        node.seal()
+        type_on(old, turn_on.splitlines()[0].replace("service install", "backup nightly --keep 1 --data-dir node"))
+    shutil.copy(old / "etc/raft-chat/restic/password", new)
+    shutil.rmtree(old)
+    type_on(new, f"{fetch}raft-chat restore ./best --data-dir data")
+    assert contents(new / "data")["a"].keys() == node.posts["a"].keys()
+    snapshots = json.loads(type_on(new, "restic -r ../vault -p password snapshots --json"))
+    assert snapshots[-1]["parent"], "unchanged files were not read again"
+    assert {each["paths"][0] for each in snapshots} == {f"{old}/var/cache/raft-chat/backup"}, "one group for `forget`"
 
 
 def test_the_link_of_an_older_version_is_replaced(tmp_path: Path) -> None:

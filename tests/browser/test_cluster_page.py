@@ -120,6 +120,16 @@ def test_the_page_opens_with_the_verdict_and_shows_disks_and_backups(new_context
     expect(health).to_contain_text("Critical", timeout=15_000)
 
 
+def test_hint_at_backups_on_the_same_disk_is_dismissed_on_the_page(new_context, new_cluster):
+    node = new_cluster(1).start()[1]
+    command("backup", node.directory / "backup", "--data-dir", node.data_dir)
+    page = visit(new_context().pages[0], node, "/#//cluster")
+    expect(page.locator("#health")).to_contain_text("on the same disk", timeout=15_000)
+    page.locator("#health").get_by_role("button", name="Dismiss").click()
+    answer(page, "Dismiss")
+    expect(page.locator("#health")).not_to_contain_text("on the same disk")
+
+
 def test_a_deleted_room_leaves_open_tabs_and_is_restored(new_context, page, node):
     for room in ("ops", "old"):
         node.must_post(room, f"in {room}")

@@ -9,7 +9,7 @@ from collections import defaultdict
 
 import orjson
 
-from raftchat.chat import commands, domain, domain_names, health, join_tokens, values
+from raftchat.chat import commands, dismissals, domain, domain_names, health, join_tokens, values
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts import names, profiles, purges, renewals, reset_links, sign_on
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, LOOPBACK, By, Role, SessionKind
@@ -365,6 +365,7 @@ class FullStory(Story):
             health.Announce(notice, TEXT, problems, pick((True, False))).command(),
             health.Delivered(notice or 1).command(),
             health.NoteBackup(pick((1, 2)), health.GoodBackup(now_ms, self.log.last_index)).command(),
+            *[dismissals.Dismiss(self.by.account, pick(dismissals.DISMISSIBLE)).command()] * (state.level >= 5),
         ]
 
     def _schedule(self):

@@ -5,7 +5,7 @@ from datetime import UTC, datetime, timedelta
 import click
 import pytest
 
-from raftchat.cli.daily_backup import is_due
+from raftchat.cli.daily_backup import is_due, retry_timeout_ms
 from raftchat.cli.serve_options import backup_dir_of
 from raftchat.config import Config
 from raftchat.datadir.last_backup import BackupOutcome
@@ -27,6 +27,11 @@ AN_HOUR_AGO_MS = int(NOW.timestamp() - 3600) * 1000
 )
 def test_a_backup_is_due_daily_and_after_a_failure(age_hours, last, expected):
     assert is_due(Config(), NOW - timedelta(hours=age_hours), last, NOW) == expected
+
+
+def test_repeated_command_is_ended_when_the_next_backup_is_due():
+    limits_ms = [retry_timeout_ms(Config(), NOW - timedelta(hours=age), NOW) for age in (1, 22)]
+    assert limits_ms == [6 * 3_600_000, 2 * 3_600_000]
 
 
 def test_a_folder_inside_the_data_directory_is_refused(tmp_path):

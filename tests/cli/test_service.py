@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import pwd
+import re
 import shutil
 import subprocess
 import sys
@@ -15,6 +16,8 @@ from click.testing import CliRunner, Result
 
 from raftchat.cli import main, service, systemd
 from raftchat.cli.serve import serve
+from raftchat.datadir import last_offsite
+from tests.support.storage.data_dir import DataDir
 
 PYTHON = sys.executable
 
@@ -96,6 +99,23 @@ def test_a_unit_written_by_hand_is_not_replaced() -> None:
     """Its options would be lost."""
     systemd.write(systemd.UNIT_DIRECTORY / systemd.NODE, b"[Service]\nExecStart=raft-chat --auth required\n")
     assert "not written by this command" in invoke("service install", 1).output
+
+
+def test_backup_unit_runs_the_command_of_the_node_until_it_is_removed(monkeypatch: pytest.MonkeyPatch) -> None:
+    DataDir(systemd.DATA).post("a", 1)
+    invoke("""service install --after-backup 'echo "100% $((1 + 1))"; false # hunter2'""")
+    unit = (systemd.UNIT_DIRECTORY / systemd.BACKUP).read_text()
+    for assignment in " ".join(re.findall("^Environment=(.*)", unit, re.M)).split():
+        monkeypatch.setenv(*assignment.split("="))
+    with monkeypatch.context() as real:
+        real.setattr("sys.executable", PYTHON)
+        invoke(nightly := os.path.expandvars(re.findall("^ExecStart=.* raftchat (.*)", unit, re.M)[0]), 1)
+    assert last_offsite.read(str(systemd.DATA)).output == "100% 2"
+    invoke("service install --after-backup ''")
+    invoke(nightly)
+    assert last_offsite.read(str(systemd.DATA)).failed_ms == 0
+    with_secret = [path for path in Path("etc").rglob("*") if path.is_file() and "hunter2" in path.read_text()]
+    assert [path.stat().st_mode & 0o007 for path in with_secret] == [0]
 
 
 def test_uninstalling_keeps_the_data() -> None:

@@ -81,7 +81,7 @@ def test_daily_backups_are_rotated_and_a_failure_is_told(new_cluster, tmp_path):
 
     wait_for("three backups", lambda: len(dated()) == 2 < len(seen), 60)
     assert [backup["Node"] for backup in admin.health()["Backups"]] == [1]
-    assert not admin.health()["Hints"]
+    assert [hint["Code"] for hint in admin.health()["Hints"]] == ["backups_on_same_disk"]
     assert "healthy, on a single server" in admin.run("status").stdout
     assert "has no --domain" in admin.run("certificate", "order").stderr
     assert admin.node.stop() == 0

@@ -258,16 +258,22 @@ def check_backups(operator: Operator) -> None:
 
 
 def check_copies_off_the_machine(operator: Operator) -> None:
-    server = operator.servers[1]
-    text = section("Copies off the machine").replace("backup@vault.example.org", f"10.0.0.{PROXY}")
-    prepare, unit, fetch = re.findall(r"```\w+\n(.*?)```", text, re.S)[:3]
-    for line in prepare.splitlines():
+    """The backup's unit copies to the proxy's server over SSH. Another server fetches that with only the password."""
+    server, other = operator.servers[1], operator.servers[2]
+    prepare, script, turn_on, fetch = (
+        block.replace("backup@", "root@").replace("vault.example.org", f"10.0.0.{PROXY}")
+        for block in blocks("Copies with restic")
+    )
+    for line in prepare.splitlines():  # One at a time, because apt-get needs another network.
         server.type(line)
-    (edit := server.root / "etc/systemd/system/raft-chat-backup.service.d").mkdir()
-    (edit / "override.conf").write_text(unit)
-    server.type(f"systemctl stop raft-chat-backup\nsystemctl daemon-reload\nsystemctl start raft-chat-backup\n{fetch}")
-    shutil.rmtree(edit)
-    server.type("systemctl daemon-reload")
+    (server.root / "etc/raft-chat/offsite.sh").write_text(script)
+    server.type(f"systemctl stop raft-chat-backup\n{turn_on}")
+    noted = json.loads((server.root / "var/lib/raft-chat/last-offsite").read_text())
+    assert (noted["TimeMs"] > 0, noted["Error"]) == (True, "")
+    shutil.copy(server.root / "etc/raft-chat/restic/password", other.home)
+    for line in fetch.splitlines():
+        other.type(line)
+    other.type("raft-chat restore ./best --data-dir drill\nrm -r best drill")
 
 
 def check_restore(operator: Operator) -> None:

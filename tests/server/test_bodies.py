@@ -62,6 +62,7 @@ BODIES: dict[tuple[str, str], Any] = {
     ("post", "/rooms/{room}/polls"): {"Question": "grün", "Options": ["a", "b"]},
     ("put", "/team/member-rights"): {"Rooms": False},
     ("put", "/me/writing"): {"Marks": "slack"},
+    ("post", "/team/health/dismiss"): {"Code": "off_since_restore"},
     ("put", "/team/calls"): {"URL": ""},
     ("put", "/me/activity"): {"Active": True},
     ("post", "/me/devices"): {"endpoint": "https://push.example.org/a", "keys": {"p256dh": POINT, "auth": "A" * 22}},

@@ -9,7 +9,7 @@ import pytest
 from raftchat import __version__
 from raftchat._log import CorruptLog
 from raftchat.chat.attention.push import AddDevice
-from raftchat.chat.events import Restored
+from raftchat.chat.events import Restored, Restoring
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.health import Announce
 from raftchat.chat.hooks.commands import Delivery, Progress, report_progress
@@ -434,7 +434,7 @@ def test_the_log_remembers_backups_until_a_restore(team):
     team.reports[2] = {"Backup": {"FailedMs": now_ms() - 3 * DAY_MS, "Error": "mistyped"}}
     team.reports[3] = {"Backup": {"TimeMs": now_ms(), "Index": 7}}
     team.check()
-    index, team.reports[3] = team.state.applied_index, {}
+    index, team.reports[3] = team.state.applied_index, {"Version": ""}
     team.check()
     health = team.health()
     assert [(each["Node"], each["Index"]) for each in health["Backups"]] == [(3, 7)]
@@ -442,6 +442,76 @@ def test_the_log_remembers_backups_until_a_restore(team):
     restored = team.worker.call(team.state.copy)
     restored.tell(Restored(keeps_retention=True))
     assert not restored.health
+
+
+@pytest.mark.parametrize("is_removed", [False, True])
+def test_backup_of_a_replaced_or_removed_server_is_neither_shown_nor_the_newest(team, is_removed):
+    team.reports[2] = {"Backup": {"TimeMs": now_ms() - 3 * DAY_MS, "Index": 5}}
+    team.reports[3] = {"Backup": {"TimeMs": now_ms(), "Index": 7}}
+    team.check()
+    assert team.problems() == []
+    del team.reports[3]
+    team.reports[4 if is_removed else 3] = {}
+    assert team.problems() == [("backup_overdue", None)]
+    team.check()
+    team.reports[3] = None
+    assert [each["Node"] for each in team.health()["Backups"]] == [2], "also while its successor is down"
+
+
+def test_backup_is_still_overdue_after_the_only_server_that_made_any_was_replaced(team):
+    team.reports[3] = {"Backup": {"TimeMs": now_ms() - 3 * DAY_MS, "Index": 5}}
+    team.check()
+    team.reports[3] = {}
+    assert (team.problems(), team.health()["Backups"]) == ([("backup_overdue", None)], [])
+
+
+def test_command_after_backups_that_never_runs_is_a_problem_unless_the_backups_are(team):
+    old_ms, good = now_ms() - 3 * DAY_MS, {"TimeMs": now_ms(), "Index": 1}
+    for offsite, backup, codes in (
+        ({"ExpectedMs": now_ms()}, good, []),
+        ({"ExpectedMs": old_ms}, good, ["offsite_failed"]),
+        ({"ExpectedMs": old_ms}, {}, ["offsite_failed"]),
+        ({"ExpectedMs": old_ms, "TimeMs": now_ms()}, good, []),
+        ({"ExpectedMs": old_ms, "StartedMs": now_ms()}, good, []),
+        ({"ExpectedMs": old_ms}, good | {"FailedMs": now_ms()}, ["backup_failed"]),
+        ({"ExpectedMs": old_ms}, good | {"TimeMs": old_ms}, ["backup_overdue"]),
+        ({"ExpectedMs": old_ms, "FailedMs": old_ms}, good, ["offsite_failed"]),
+        ({"FailedMs": now_ms()}, good, ["offsite_failed"]),
+        ({"FailedMs": old_ms}, good, []),
+    ):
+        team.reports[3] = {"Offsite": offsite, "Backup": backup}
+        assert [code for code, _ in team.problems()] == codes, team.reports[3]
+
+
+def test_only_an_administrator_of_an_upgraded_cluster_dismisses_the_hint_of_a_single_server(team):
+    def dismiss(token, code="backups_on_same_disk"):
+        return team.ask("POST", "/team/health/dismiss", token, {"Code": code})
+
+    team.reports[1] = {"Backup": {"TimeMs": now_ms(), "Index": 1, "SameDisk": True}}
+    assert team.health()["Hints"] == []
+    del team.reports[2], team.reports[3]
+    assert dismiss(team.ada).json()["code"] == "upgrade_pending"
+    team.commit(raise_level(5))
+    assert [dismiss(*each).status_code for each in ([""], [team.zoe], [team.ada, "disk_full"])] == [401, 403, 422]
+    assert [hint["Dismissible"] for hint in team.health()["Hints"]] == [True]
+    assert (dismiss(team.ada).status_code, team.health()["Hints"]) == (200, [])
+
+
+def test_restore_notes_outgoing_hooks_only_if_they_were_on_and_not_below_level_5(team):
+    def noted():
+        state = team.worker.call(team.state.copy)
+        state.tell(Restoring(team.worker.server._replica.epoch))
+        state.tell(Restored(keeps_retention=True))
+        return state.copy().dismissals.features_off
+
+    url = "https://bot.example.org"
+    assert team.ask("PUT", "/hooks/outgoing", team.ada, {"Allowed": [url]}).is_success
+    assert team.ask("POST", "/rooms/ops/hooks", team.ada, {"Target": url}).is_success
+    assert noted() == set()
+    team.commit(raise_level(5))
+    assert noted() == {"hooks"}
+    assert team.ask("PUT", "/hooks/outgoing", team.ada, {"Enabled": False}).is_success
+    assert noted() == set()
 
 
 def test_the_cluster_is_called_healthy_only_with_the_end_of_its_last_problem(team):

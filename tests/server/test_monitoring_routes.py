@@ -467,6 +467,7 @@ def test_what_routes_answer_is_documented(shared: Worker) -> None:
         ("/me/rights", "get"): [("/me/rights", b"", 401)],
         ("/me/writing", "get"): [("/me/writing", b"", 401)],
         ("/me/writing", "put"): [("/me/writing", b"", 401)],
+        ("/team/health/dismiss", "post"): [("/team/health/dismiss", b"{", 400)],
         ("/team/calls", "get"): [("/team/calls", b"", 200)],
         ("/team/calls", "put"): [("/team/calls", b"{", 400)],
         ("/rooms/{room}/polls", "post"): [("/rooms/a/polls", b"", 401)],

@@ -8,7 +8,7 @@ from __future__ import annotations
 from random import Random
 from typing import TYPE_CHECKING
 
-from raftchat.chat import domain, health, join_tokens
+from raftchat.chat import dismissals, domain, health, join_tokens
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, SessionKind, begin_session, bind_to_session
 from raftchat.chat.accounts.profiles import set_profile
 from raftchat.chat.accounts.writing import SetWriting
@@ -152,6 +152,7 @@ class RoomClient(Client):
                 team.accept(newcomer, newcomer, "hash", "::1"),
             ],
             [member_rights.SetOwnEmoji(account, "::1", name, random.choice((None, _PICTURE, _PICTURE))).command()],
+            [dismissals.Dismiss(LOCAL_ADMIN, random.choice(dismissals.DISMISSIBLE)).command()],
             [SetWriting(account, random.choice(("markdown", "slack"))).command()],
         )
         switches = member_rights.SetSwitches(LOCAL_ADMIN, *(random.random() < 0.8 for _ in range(3)))

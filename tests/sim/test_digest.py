@@ -28,6 +28,7 @@ from raftchat.chat.bots.bot_places import Connect
 from raftchat.chat.bots.bots import KIND_BOT, Tokens, create_bot
 from raftchat.chat.commands import KIND_POST, Command, delete_message, edit_message, remove_room, set_retention
 from raftchat.chat.conversation.commands import react
+from raftchat.chat.dismissals import Dismiss
 from raftchat.chat.domain import SetAccount
 from raftchat.chat.domain_names import SetPresent
 from raftchat.chat.feature_level import raise_level
@@ -133,6 +134,7 @@ COMMANDS += (
     AddPasskey(9, "::1", Credential("id", "key", "localhost", ""), Challenge("nonce", 50_000), []).command(),
 )
 COMMANDS += (AddSection(9, "Projects").command(),)
+COMMANDS += (Dismiss(9, "backups_on_same_disk").command(),)
 COMMANDS += (SetSwitches(9, rooms=True).command(), SetWriting(9, "slack").command())
 COMMANDS += (SetPresent("chat.example").command(),)
 ONLY_ROWS = ["saved", "threads"]
@@ -228,6 +230,7 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
         ({"Topics": None}, ["topics"]),
         ({"LinkPreviews": None}, ["link_previews"]),
         ({"MemberRights": None, "Writing": None}, ["member_rights", "writing"]),
+        ({"Dismissals": None}, ["dismissals"]),
         ({"Hooks": None}, ["hooks"]),
         ({"Schedule": None}, ["schedule"]),
         ({"Groups": None}, ["accounts", "groups"]),

@@ -52,6 +52,7 @@ const CALLS = [
   ["runCommand", [{ room: "r", command: "/go" }], 'POST /rooms/r/commands {"Command":"/go","Text":""}'],
   ["savedIn", ["a b"], "GET /me/saved/a%20b"],
   ["roomFiles", ["a b", { before: 9 }], "GET /rooms/a%20b/files?before=9"],
+  ["dismissHealth", ["off_since_restore"], 'POST /team/health/dismiss {"Code":"off_since_restore"}'],
   ["health", [], "GET /team/health"],
   ["trash", [], "GET /team/trash"],
   ["trashRoom", ["r"], "POST /rooms/r/trash"],

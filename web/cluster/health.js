@@ -21,15 +21,24 @@ const withServers = (text) => text.replace(/`[^`]*`|“[^”]*”|(?:^| )[Nn]ode
 /** A remedy has its commands between backticks. @param {string} text */
 const withCode = (text) => text.split("`").map((part, at) => (at % 2 ? html`<code>${part}</code>` : part));
 
-/** @param {Problem} problem */
-const problemView = ({ Detail, Remedy, Since }) => html`<li>
+/**
+ * The texts of the button that dismisses a hint or a problem, and of its question.
+ * @param {string} code
+ */
+export const dismissalTexts = (code) => (code === "off_since_restore"
+  ? { yes: "Leave them off", question: "Leave them off?", explain: "No administrator is reminded again. You can still turn them on later." }
+  : { yes: "Dismiss", question: "Dismiss this hint?", explain: "No administrator sees it again, until a backup is restored." });
+
+/** @param {Problem} problem @param {(code: string) => void} dismiss */
+const problemView = ({ Code, Detail, Remedy, Since, Dismissible }, dismiss) => html`<li>
   <strong>${withServers(Detail)}</strong>
   <span>${withCode(withServers(Remedy))}</span>
   ${Since && html`<small>Since ${momentText(new Date(Since))}</small>`}
+  ${Dismissible && html`<button type="button" @click=${() => dismiss(Code)}>${dismissalTexts(Code).yes}</button>`}
 </li>`;
 
-/** @param {Health} health */
-export const healthView = (health) => html`<div class="verdict ${health.Verdict}" id="health">
+/** @param {Health} health @param {(code: string) => void} dismiss */
+export const healthView = (health, dismiss) => html`<div class="verdict ${health.Verdict}" id="health">
   <div role="status"><h2>${verdictText(health)}</h2></div>
-  <ul>${[...health.Problems, ...health.Hints].map(problemView)}</ul>
+  <ul>${[...health.Problems, ...health.Hints].map((problem) => problemView(problem, dismiss))}</ul>
 </div>`;

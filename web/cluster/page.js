@@ -8,7 +8,7 @@ import { Form } from "../ui/form.js";
 import { html, keyed } from "../ui/render.js";
 import { AddingSection } from "./adding.js";
 import { FormerDomainsSection } from "./former-domains.js";
-import { healthView } from "./health.js";
+import { dismissalTexts, healthView } from "./health.js";
 import { serverCard } from "./servers.js";
 
 /** @typedef {import("../protocol.js").Member} Member */
@@ -106,6 +106,7 @@ export class ClusterPage {
   #timer = 0;
   #form;
   #adding;
+  #dismissal;
   #formerDomains;
 
   /** @param {import("../app.js").App} app @param {() => void} draw */
@@ -113,6 +114,7 @@ export class ClusterPage {
     this.#app = app;
     this.#draw = draw;
     this.#form = new Form("cluster", draw);
+    this.#dismissal = new Form("dismissal", draw);
     this.#adding = new AddingSection(app, draw);
     this.#formerDomains = new FormerDomainsSection(app, draw, () => this.#refresh());
   }
@@ -128,6 +130,7 @@ export class ClusterPage {
     this.#adding.reset();
     this.#formerDomains.reset();
     this.#form.reset();
+    this.#dismissal.reset();
   }
 
   async #refresh() {
@@ -146,6 +149,13 @@ export class ClusterPage {
       if ("problem" in found && isRefusal(found.problem)) return;
     }
     this.#timer = setTimeout(() => this.#refresh(), REFRESH_MS);
+  }
+
+  /** Asks, and then dismisses a hint or a problem. @param {string} code */
+  async #dismiss(code) {
+    const { ask, chat } = this.#app;
+    const { question, ...options } = dismissalTexts(code);
+    if ((await ask(question, options)) && (await this.#dismissal.run(() => chat.dismissHealth(code), "Dismissed."))) this.#refresh();
   }
 
   /** @param {Member} member */
@@ -189,7 +199,8 @@ export class ClusterPage {
   /** @param {Status} status */
   #statusView(status) {
     return html`<div id="cluster-open">
-      ${this.#found.health && healthView(this.#found.health)}
+      ${this.#found.health && healthView(this.#found.health, (code) => this.#dismiss(code))}
+      ${this.#dismissal.status()}
       ${factsView(status)}
       <section>
         <h2>Servers</h2>

@@ -103,6 +103,7 @@ const WORDINGS = Object.entries({
   "remove emoji": "asked to remove the emoji {of}",
   "set group": "asked to set the members of the group {of}",
   "remove group": "asked to remove the group {of}",
+  dismiss: "asked to dismiss {of} in the cluster’s health",
   "set calls": "asked to set the service for calls to {of}|asked to turn calls off",
   "turn link previews": "asked to turn link previews {of}",
   "allow link previews": "asked to change which private addresses get link previews",

@@ -23,7 +23,7 @@ from raftchat.backup.spill import advance_spilling, settle, spill
 from raftchat.backup.table_repair import LostKeys
 from raftchat.chat.apply import apply_runs
 from raftchat.chat.errors import NewerState
-from raftchat.chat.events import Restored
+from raftchat.chat.events import Restored, Restoring
 from raftchat.chat.messages.keys import META_SIZE_BYTES, Keys
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
@@ -200,6 +200,8 @@ class DirectoryWriter:
         except ValueError as error:
             raise CandidateRejected(f"a snapshot cannot be read: {error}") from error
         self.ended = list(ended_by_restore(state))
+        if not self._cluster.is_import:
+            state.tell(Restoring(self._copy.identity.epoch))
         state.tell(Restored(keeps_retention=self._cluster.retention, is_import=self._cluster.is_import))
         self.ended += kept_in_trash(state)
         return state

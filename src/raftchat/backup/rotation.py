@@ -64,7 +64,7 @@ def rotate(new: Path, keep: int, now_utc: datetime, lacking: Iterable[str] = ())
     """
     folder, older, stale = new.parent, _others(new, _DATED), _others(new, _STALE)
     needed = {next((path for path in older + stale if _has_intact(path, digest)), None) for digest in lacking}
-    removed = [path for path in older[keep - 1 :] + stale if path not in needed]
+    removed = [path for path in older[keep - 1 :] + stale if path not in needed and not _is_held(path)]
     make_backup(str(new), str(folder / _NEXT_LATEST))
     made = _name(new, now_utc)
     with contextlib.suppress(FileNotFoundError):
@@ -75,6 +75,34 @@ def rotate(new: Path, keep: int, now_utc: datetime, lacking: Iterable[str] = ())
     for path in removed:
         shutil.rmtree(path.rename(new))
     return made, removed
+
+
+@contextlib.contextmanager
+def held(backup: Path) -> Iterator[None]:
+    """Keep `rotate` from removing this backup during the block, in any process. Raises OSError."""
+    fd = os.open(backup, os.O_RDONLY | os.O_DIRECTORY)
+    try:
+        with contextlib.suppress(OSError):  # A file system that cannot lock directories must still get its backups.
+            fcntl.flock(fd, fcntl.LOCK_SH)
+        yield
+    finally:
+        os.close(fd)
+
+
+def _is_held(backup: Path) -> bool:
+    fd = os.open(backup, os.O_RDONLY | os.O_DIRECTORY)
+    try:
+        fcntl.flock(fd, fcntl.LOCK_EX | fcntl.LOCK_NB)
+    except OSError as error:
+        return isinstance(error, BlockingIOError)
+    finally:
+        os.close(fd)
+    return False
+
+
+def path_at(folder: Path, time_utc: datetime) -> Path:
+    """Return the path of the backup that `newest_time` has found."""
+    return folder / f"{time_utc:{_TIME_FORMAT}}"
 
 
 def set_aside(new: Path, now_utc: datetime) -> tuple[Path, list[Path]]:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Container
-from typing import Any, NamedTuple
+from typing import Any, Literal, NamedTuple
 
 from msgspec import Struct, field
 
@@ -115,6 +115,23 @@ class RoomRemoved(NamedTuple):
     key: bytes
     by_retention: bool
     """It was merely empty for long, so what somebody set up for its name may stay."""
+
+
+Pausable = Literal["hooks", "pushes", "link previews"]
+"""The features that a restore turns off."""
+
+
+class TurnedOn(NamedTuple):
+    """An administrator has turned a feature on."""
+
+    feature: Pausable
+
+
+class Restoring(NamedTuple):
+    """`Restored` comes next, and the state is still that of the copy. An import does not have this event."""
+
+    epoch: int
+    """The epoch of the cluster that was copied."""
 
 
 class Restored(NamedTuple):

@@ -54,6 +54,10 @@ class Notice(NamedTuple):
 class GoodBackup(NamedTuple):
     time_ms: Natural
     last_index: Natural
+    """Its last entry. 0: the backup was lost with its server."""
+
+    def lost(self) -> GoodBackup:
+        return GoodBackup(self.time_ms, 0)
 
 
 class HealthAct(Value, tag_field="Act"):

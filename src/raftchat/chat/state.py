@@ -39,6 +39,7 @@ from raftchat.chat.bots.bot_places import BotPlaces
 from raftchat.chat.bots.bots import Bots
 from raftchat.chat.conversation.store import Conversation
 from raftchat.chat.dead_rows import DeadRows
+from raftchat.chat.dismissals import Dismissals
 from raftchat.chat.domain import Domain
 from raftchat.chat.domain_names import DomainNames
 from raftchat.chat.errors import NewerState
@@ -142,6 +143,7 @@ class ChatState:
     link_previews: LinkPreviews
     member_rights: MemberRights
     writing: Writing
+    dismissals: Dismissals
 
     def __init__(self) -> None:
         self.applied_index = 0

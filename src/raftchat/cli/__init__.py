@@ -23,6 +23,7 @@ COMMANDS = {
     "backup": "raftchat.cli.backup",
     "bot": "raftchat.cli.bot",
     "certificate": "raftchat.cli.certificate",
+    "dismiss": "raftchat.cli.dismiss",
     "domain": "raftchat.cli.domain",
     "import": "raftchat.cli.import_",
     "invite": "raftchat.cli.invite",
@@ -52,7 +53,7 @@ COMMANDS = {
 COMMAND_GROUPS = {
     "Chat": ("post", "tail", "search", "room", "emoji", "previews", "rights"),
     "People and programs": ("invite", "user", "factor", "token", "hook", "bot"),
-    "Nodes": ("serve", "status", "member", "service", "certificate", "domain", "key", "version"),
+    "Nodes": ("serve", "status", "dismiss", "member", "service", "certificate", "domain", "key", "version"),
     "Data": ("backup", "restore", "verify", "trust", "import", "export"),
 }
 EPILOG = """

@@ -6,12 +6,13 @@ import logging
 import os
 import shlex
 from collections.abc import Callable
-from contextlib import AbstractContextManager
+from contextlib import AbstractContextManager, ExitStack
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from pathlib import Path
 
 import click
+import xxhash
 
 from raftchat._log import CorruptLog
 from raftchat.backup import rotation, uploaded_files
@@ -19,6 +20,8 @@ from raftchat.backup.backup import Backup, OnProgress
 from raftchat.backup.backup import backup as make_backup
 from raftchat.backup.verify import Finding, verify
 from raftchat.cli import output
+from raftchat.cli.after_backup import AfterBackup
+from raftchat.cli.after_backup_options import after_backup_options
 from raftchat.cli.node_options import existing_data_dir, source_id_option
 from raftchat.cli.param_types import GivenPath, Number
 from raftchat.cli.settings import option
@@ -40,9 +43,10 @@ Examples:
   raft-chat restore ./monday --data-dir ./new    create a new cluster from it
 
 On the same file system, immutable files become hard links, which take no time and no space. Then copy the backup to
-another disk (cp -a, rsync, tar, restic). A backup of one node is a backup of the cluster.
+another machine, for example with --after-backup. A backup of one node is a backup of the cluster.
 
-Exit codes: 0 done, 1 done but perhaps stale, 2 wrong usage, 3 cannot read or write, 4 corrupt data.
+Exit codes: 0 done, 1 done but perhaps stale, or --after-backup failed, 2 wrong usage, 3 cannot read or write,
+4 corrupt data.
 """
 
 
@@ -56,7 +60,21 @@ Exit codes: 0 done, 1 done but perhaps stale, 2 wrong usage, 3 cannot read or wr
     help="Make DEST a folder of dated backups: add one, verify it, and make it DEST/latest too. Then remove all but "
     "this many. Backups of another cluster, or from before a restore, are never removed.",
 )
-def backup(destination: str, node_id: int, data_dir: str | None, keep: int | None) -> None:
+@after_backup_options
+@option(
+    "--node-config",
+    type=GivenPath(readable=False),
+    help="The node's TOML file. Without --after-backup, the command and its time limit are taken from there.",
+)
+def backup(
+    destination: str,
+    node_id: int,
+    data_dir: str | None,
+    keep: int | None,
+    after_backup: str,
+    after_backup_timeout_ms: int,
+    node_config: str | None,
+) -> None:
     """Copy a node's directory to DEST, which must be empty or not exist yet. The node may be running.
 
     The copy holds everything that was acknowledged before it began. If a running node cannot confirm that with its
@@ -64,12 +82,22 @@ def backup(destination: str, node_id: int, data_dir: str | None, keep: int | Non
     """
     output.setup_logging("backup")
     source = existing_data_dir(data_dir, node_id)
+    if node_config and not after_backup:
+        after = AfterBackup.of_node(node_config, after_backup_timeout_ms)
+    else:
+        folder = os.path.realpath(destination if keep else os.path.join(destination, os.pardir))
+        after = AfterBackup(after_backup, after_backup_timeout_ms, xxhash.xxh64_hexdigest(os.fsencode(folder)))
     with output.exit_on_error():
-        BackupRun(source, output.echo, output.progress).make(destination, keep)
+        BackupRun(source, output.echo, output.progress, after).make(destination, keep)
 
 
 class _FilesMissing(NodeFailed):
-    pass
+    """A backup was made, but lacks uploaded files."""
+
+    def __init__(self, path: str | None, message: str) -> None:
+        super().__init__(CORRUPT, message)
+        self.path = path
+        """Where it is. None: it is also stale."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -79,12 +107,23 @@ class BackupRun:
     source: str
     say: Callable[[str], None]
     progress: Callable[[str], AbstractContextManager[OnProgress]]
+    after: AfterBackup
 
     def make(self, destination: str, keep: int | None) -> None:
-        """Also tells the node how it went. Raises NodeFailed."""
+        """Make the backup, run --after-backup, and tell the node how both went. Raises NodeFailed."""
+        with ExitStack() as holding:
+            try:
+                path = self._make_and_note(destination, keep, holding)
+            except _FilesMissing as missing:
+                if missing.path:  # One lost upload must not keep all later messages on this machine.
+                    self.copy_off(missing.path)
+                raise
+            self.copy_off(path)
+
+    def _make_and_note(self, destination: str, keep: int | None, holding: ExitStack) -> str:
         try:
             with output.as_failure():
-                self._make(destination, keep)
+                return self._make(destination, keep, holding)
         except NodeFailed as failure:
             if isinstance(cause := failure.__cause__, CorruptLog):  # The copying itself has met it.
                 found_damage.report(self.source, [cause.path])
@@ -92,14 +131,21 @@ class BackupRun:
             last_backup.note_failure(self.source, str(failure), stale=stale, incomplete=incomplete)
             raise
 
-    def _make(self, destination: str, keep: int | None) -> None:
+    def copy_off(self, path: str) -> None:
+        """Run the command of --after-backup for a good backup. Raises NodeFailed."""
+        self.after.run(self.source, path)
+        if self.after.command:
+            self.say(f"{path}: the command of --after-backup has succeeded")
+
+    def _make(self, destination: str, keep: int | None, holding: ExitStack) -> str:
+        """Make the backup, and return its path. It is safe from rotation until `holding` is closed."""
         is_fresh = freshness.is_fresh(self.source)
         if keep is None:
             self._report(destination, self._copy(destination), is_stale=is_fresh is False)
             if missing := uploaded_files.copied_files(destination).missing:
                 output.echo(f"files missing: {len(missing)} ({uploaded_files.COPY_AGAIN})", is_bad=True)
         else:
-            self._add_to_folder(Path(destination), keep, is_stale=is_fresh is False)
+            destination = self._add_to_folder(Path(destination), keep, holding, is_stale=is_fresh is False)
         if is_fresh is None:
             log.warning(
                 "It was not checked whether other members have newer messages: this node is stopped, runs in another "
@@ -111,22 +157,25 @@ class BackupRun:
                 "The backup is kept, but may be stale: this node reaches no leader, is far behind, or was removed. "
                 "Run `raft-chat status`, and back up a member that is up to date",
             )
+        return destination
 
-    def _add_to_folder(self, folder: Path, keep: int, *, is_stale: bool) -> None:
+    def _add_to_folder(self, folder: Path, keep: int, holding: ExitStack, *, is_stale: bool) -> str:
         with rotation.staged(self.source, folder) as new:
             made = self._copy(str(new), str(folder / rotation.LATEST))
             lacking = [os.path.basename(fault.path) for fault in self._verify(str(new))]
             now = datetime.now(UTC)
             path, removed = rotation.set_aside(new, now) if is_stale else rotation.rotate(new, keep, now, lacking)
+            holding.enter_context(rotation.held(path))
         self._report(str(path), made, is_stale=is_stale)
-        for path in removed:
-            self.say(f"{path}: removed")
+        for old in removed:
+            self.say(f"{old}: removed")
         if lacking:
             raise _FilesMissing(
-                CORRUPT,
+                None if is_stale else str(path),
                 f"The new backup is kept, but uploaded files are missing or damaged in it: {len(lacking)}. "
                 f"Run `raft-chat verify {shlex.quote(self.source)}`",
             )
+        return str(path)
 
     def _copy(self, destination: str, previous: str = "") -> Backup:
         with self.progress(f"Backup of {self.source}") as on_progress:
@@ -152,7 +201,7 @@ class BackupRun:
 
     def _report(self, destination: str, made: Backup, *, is_stale: bool) -> None:
         if not is_stale:
-            last_backup.note_success(self.source, made.last_index)
+            last_backup.note_success(self.source, made.last_index, destination)
         self.say(
             f"{destination}: up to entry {made.last_index}; {made.linked} files linked, {made.copied} copied "
             f"({format_size(made.copied_bytes)})"

@@ -11,11 +11,13 @@ from pathlib import Path
 
 from raftchat.backup import rotation
 from raftchat.backup.backup import OnProgress
+from raftchat.cli import output
+from raftchat.cli.after_backup import AfterBackup
 from raftchat.cli.backup import BackupRun
 from raftchat.config import Config
 from raftchat.console import logs
 from raftchat.console.exits import NodeFailed
-from raftchat.datadir import last_backup
+from raftchat.datadir import last_backup, last_offsite
 from raftchat.datadir.last_backup import BackupOutcome
 from raftchat.ipc.child import read_child_config
 from raftchat.supervisor.daily_backups import CHECKS_PER_INTERVAL
@@ -30,10 +32,8 @@ def _without_bar(what: str) -> Iterator[OnProgress]:
     yield lambda done, total: None
 
 
-def is_due(config: Config, newest: datetime | None, last: BackupOutcome, now: datetime) -> bool:
+def is_due(config: Config, newest: datetime, last: BackupOutcome, now: datetime) -> bool:
     """`newest`: of the good backups in the folder."""
-    if newest is None:
-        return True
     # Hourly backups would push the older ones out. So there is no retry for a lost file, nor for an older failure.
     has_failed = last.failed_ms > newest.timestamp() * 1000 and not last.incomplete
     # Half a check early, or each backup would be an hour later than the one before.
@@ -41,20 +41,37 @@ def is_due(config: Config, newest: datetime | None, last: BackupOutcome, now: da
     return has_failed or not timedelta(0) <= now - newest < interval
 
 
+def retry_timeout_ms(config: Config, newest: datetime, now: datetime) -> int:
+    """Return the time limit for repeating the command of --after-backup, so that the next backup is not delayed."""
+    left_s = round(config.backup_interval_ms / 1000 - (now - newest).total_seconds())
+    return min(config.after_backup_timeout_ms, 1000 * max(left_s, 1))
+
+
+def _backup_run(config: Config, data_dir: str, timeout_ms: int) -> BackupRun:
+    after = AfterBackup(config.after_backup, timeout_ms)
+    return BackupRun(data_dir, lambda line: log.info("Backup: %s", line), _without_bar, after)
+
+
+def _do_what_is_due(config: Config, data_dir: str) -> None:
+    """Make a backup, or copy the newest off the machine if that has not succeeded yet. Raises NodeFailed."""
+    now, folder, copied = datetime.now(UTC), Path(config.backup_dir), last_offsite.read(data_dir)
+    newest = rotation.newest_time(data_dir, folder, now)
+    if newest is None or is_due(config, newest, last_backup.read(data_dir), now):
+        _backup_run(config, data_dir, config.after_backup_timeout_ms).make(config.backup_dir, config.backup_keep)
+    elif config.after_backup and (copied.failed_ms or copied.time_ms < newest.timestamp() * 1000):
+        with output.as_failure(), rotation.held(path := rotation.path_at(folder, newest)):
+            _backup_run(config, data_dir, retry_timeout_ms(config, newest, now)).copy_off(str(path))
+    else:
+        log.debug("No backup is due")
+
+
 def main() -> None:
     child = read_child_config()
-    config = child.config
     logs.setup("backup", log_format=child.log_format, level=child.log_level)
     os.nice(_NICENESS)
-    now = datetime.now(UTC)
-    newest = rotation.newest_time(child.data_dir, Path(config.backup_dir), now)
-    if not is_due(config, newest, last_backup.read(child.data_dir), now):
-        log.debug("No backup is due")
-        return
+    os.environ.pop("CREDENTIALS_DIRECTORY", None)  # The node's keys are not for the command of --after-backup.
     try:
-        BackupRun(child.data_dir, lambda line: log.info("Backup: %s", line), _without_bar).make(
-            config.backup_dir, config.backup_keep
-        )
+        _do_what_is_due(child.config, child.data_dir)
     except NodeFailed as failure:
         log.error("The daily backup has failed: %s", failure)
 

@@ -29,9 +29,12 @@ def summary(health: dict[str, Any]) -> str:
     for hint in health.get("Hints", ()):
         lines += _wrapped(f"{hint['Detail']} {hint['Remedy']}", "hint: ")
     if backups := health.get("Backups"):
-        newest = max(backups, key=lambda backup: backup["Time"])
+        # The backup of a node that is down may be lost with it.
+        down = [problem.get("Node") for problem in health["Problems"] if problem.get("Code") == "member_down"]
+        newest = max(backups, key=lambda backup: (backup["Node"] not in down, backup["Time"]))
+        node = f"{newest['Node']} (down)" if newest["Node"] in down else newest["Node"]
         time = newest["Time"][:16].replace("T", " ")
-        lines.append(f"newest backup: {time} UTC, of node {newest['Node']}, up to entry {newest['Index']}")
+        lines.append(f"newest backup: {time} UTC, of node {node}, up to entry {newest['Index']}")
     return "\n".join(lines)
 
 

@@ -23,6 +23,7 @@ import click
 
 from raftchat.certificates import BadCertificate, server_context
 from raftchat.cli import OWN_PROCESS, local_nodes
+from raftchat.cli.after_backup_options import after_backup_options
 from raftchat.cli.domain_options import check_ports, domain_options, with_domain
 from raftchat.cli.help import NodeCommand
 from raftchat.cli.join_options import (
@@ -44,6 +45,7 @@ from raftchat.cli.serve_options import (
     limit_options,
     peer_files_of,
     peer_options,
+    require_backups_for_command,
     store_options,
 )
 from raftchat.cli.settings import config_option, option, typed_values, warn_of_unknown
@@ -51,7 +53,7 @@ from raftchat.cli.sign_on_options import check_sign_on, settings_of, sign_on_opt
 from raftchat.config import AUTH_MODES, REQUEST_ELECTIONS_MIN, SEGMENT_HEADER_BYTES, SEGMENT_SIZE_END_BYTES, Config
 from raftchat.console import logs
 from raftchat.console.exits import CANNOT_START, DONE, NodeFailed
-from raftchat.datadir import identity, joined, ownership
+from raftchat.datadir import identity, joined, last_offsite, ownership
 from raftchat.datadir.files import make_directory_durably
 from raftchat.datadir.lock import DirectoryLock
 from raftchat.ipc.transfer_progress import OnProgress
@@ -201,6 +203,7 @@ taken, another node's directory, a newer format, a permission), 4 corrupt data, 
 )
 @store_options
 @backup_options
+@after_backup_options
 @peer_options
 @option(
     "--log-format",
@@ -226,6 +229,7 @@ def serve(
         refuse_with_token(list(typed_values(ctx)))
         # The id is not known yet.
         options["data_dir"] = options["data_dir"] or f"raft-chat-{token.digest[:8]}"
+    require_backups_for_command(ctx)
     data_dir = options["data_dir"] = os.path.abspath(data_dir_of(options["data_dir"], options["node_id"]))
     options["log_format"] = logs.choose_format(options["log_format"], sys.stderr)
     # A node may wait long to join, and the package may be upgraded meanwhile. Its token is not for the children either.
@@ -287,6 +291,7 @@ def _run(
             peer, http = _bind_and_initialize(
                 data_dir, node_id, cluster, hosts, port, security, peer_files.cluster_key, forks, join=join
             )
+            last_offsite.note_node_option(data_dir, is_set=bool(config.after_backup))
             scheme = "http" if tls is None else "https"
             settings = NodeSettings(
                 node_id=node_id,

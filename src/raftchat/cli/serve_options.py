@@ -6,6 +6,7 @@ import os
 from pathlib import Path
 
 import click
+from click.core import ParameterSource
 
 from raftchat.cli.param_types import Age, GivenPath, Number, PositiveSize, Rate, Size
 from raftchat.cli.settings import F, option
@@ -141,6 +142,13 @@ def backup_dir_of(given: str | None, data_dir: str) -> str:
     if given and Path(given).resolve().is_relative_to(Path(data_dir).resolve()):
         raise click.UsageError(f"--backup-dir {given} is inside the data directory: choose a folder outside it")
     return os.path.abspath(given) if given else ""
+
+
+def require_backups_for_command(ctx: click.Context) -> None:
+    """Raise UsageError if nothing would run --after-backup. `raft-chat backup` can read a file or a variable too."""
+    is_typed = ctx.get_parameter_source("after_backup") is ParameterSource.COMMANDLINE
+    if is_typed and ctx.params["after_backup"] and not ctx.params["backup_dir"]:
+        raise click.UsageError("--after-backup needs --backup-dir: without it, this node makes no backups")
 
 
 PEER_EPILOG = """

@@ -68,7 +68,8 @@ def _as_typed(option: click.Option) -> click.Option:
     """A node's option without default and conversion, so that the file gets `30d` and not milliseconds."""
     kind = option.type if isinstance(option.type, GivenPath) else None
     envvar = option.envvar if option.opts[0].removeprefix("--") in JOIN_OPTIONS else None
-    return click.Option(option.opts, type=kind, is_flag=option.is_flag, hidden=True, envvar=envvar)
+    # With is_flag=False, click would ignore an option whose value is missing.
+    return click.Option(option.opts, type=kind, is_flag=option.is_flag or None, hidden=True, envvar=envvar)
 
 
 @click.group(epilog=EPILOG)

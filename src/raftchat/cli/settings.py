@@ -26,6 +26,7 @@ ENVIRONMENT = {
     "RAFTCHAT_URL": "The node that commands such as `raft-chat status` ask.",
     "RAFTCHAT_TOKEN": "The token that those commands send.",
     "RAFTCHAT_TOKEN_FILE": "The file of that token, if RAFTCHAT_TOKEN is not set.",
+    "RAFTCHAT_BACKUP": "Set for the command of --after-backup: the path of the new backup.",
     "NO_COLOR": "If it is set, terminals get no colours.",
     "CREDENTIALS_DIRECTORY": "Where systemd gives a node its credentials. The cluster's key may be one of them.",
     "NOTIFY_SOCKET": "The socket on which a node tells systemd that it is ready or stopping.",

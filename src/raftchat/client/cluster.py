@@ -24,6 +24,10 @@ class ClusterCalls(Connection):
         """The cluster's verdict, and its problems with their remedies."""
         return dict(await self._get("/team/health"))
 
+    async def dismiss_health(self, code: str) -> None:
+        """Dismiss a hint or a problem that `health` marks as `Dismissible`, until the next restore."""
+        await self._request("POST", "/team/health/dismiss", json={"Code": code})
+
     async def node(self, node_id: int) -> Mapping[str, Any]:
         """One of the members in `status`."""
         return dict(await self._get(f"/raft/{int(node_id)}"))

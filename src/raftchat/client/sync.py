@@ -373,6 +373,7 @@ class SyncClient:
 
     status = _call(Client.status)
     health = _call(Client.health)
+    dismiss_health = _call(Client.dismiss_health)
     node = _call(Client.node)
     add_node = _call(Client.add_node)
     create_join_token = _call(Client.create_join_token)

@@ -16,6 +16,7 @@
 | `joined.json` | the options that came with a token, beside their files: joined.py | join with a new token |
 | `crashes` | the node's recent crashes: crashes.py | they are forgotten |
 | `last-backup` | how the last backup went: last_backup.py | the next backup writes it |
+| `last-offsite`, `offsite.lock` | how `--after-backup` went: last_offsite.py | its next run writes them |
 | `found-damage` | what a backup or `verify` found damaged: found_damage.py | the scrub finds it |
 | `scrub`, `damaged`, `disk-trend` | notes on the scrub, on files to repair, and on free space | begun again |
 | `outage` | the devices that were told of an outage: outage_note.py | they may be told again |

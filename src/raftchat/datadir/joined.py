@@ -31,7 +31,9 @@ class JoinState(msgspec.Struct, rename="pascal"):
 
     def options_in(self, directory: Path) -> dict[str, Any]:
         """With whole paths, so that the directory may have moved."""
-        return {name: str(directory / value) if name in COPIES else value for name, value in self.options.items()}
+        # Whoever made the token must not get to run commands on this server.
+        options = {name: value for name, value in self.options.items() if name != "after-backup"}
+        return {name: str(directory / value) if name in COPIES else value for name, value in options.items()}
 
     def store(self, directory: Path) -> None:
         """Durable on return. Raises OSError."""

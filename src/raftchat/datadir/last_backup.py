@@ -7,6 +7,7 @@ import os
 import time
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from raftchat.datadir import identity, lock, notes
 
@@ -28,26 +29,37 @@ class BackupOutcome(Struct, rename="pascal"):
     """That attempt made a backup, but the node could not confirm that it was up to date."""
     incomplete: bool = False
     """That attempt made the last good backup, but without some uploaded files."""
+    same_disk: bool = False
+    """The last good backup is on the file system of the data directory."""
+    other_disk_ms: int = 0
+    """When the last good backup to another file system ended. 0: there was none."""
 
 
 def read(data_dir: str) -> BackupOutcome:
     return notes.read(data_dir, FILE_NAME, BackupOutcome) or BackupOutcome()
 
 
-def note_success(data_dir: str, index: int) -> None:
-    _write(data_dir, BackupOutcome(time.time_ns() // 1_000_000, index))
+def note_success(data_dir: str, index: int, destination: str) -> None:
+    now_ms, same_disk = time.time_ns() // 1_000_000, os.stat(data_dir).st_dev == os.stat(destination).st_dev
+    other_disk_ms = read(data_dir).other_disk_ms if same_disk else now_ms
+    write_note(data_dir, FILE_NAME, BackupOutcome(now_ms, index, same_disk=same_disk, other_disk_ms=other_disk_ms))
 
 
 def note_failure(data_dir: str, error: str, *, stale: bool = False, incomplete: bool = False) -> None:
     error = error[:_ERROR_MAX_CHARACTERS].encode(errors="replace").decode()  # A path need not be UTF-8.
-    last = read(data_dir)
-    _write(data_dir, BackupOutcome(last.time_ms, last.index, time.time_ns() // 1_000_000, error, stale, incomplete))
+    last, now_ms = read(data_dir), time.time_ns() // 1_000_000
+    write_note(data_dir, FILE_NAME, replace(last, failed_ms=now_ms, error=error, stale=stale, incomplete=incomplete))
 
 
-def _write(data_dir: str, outcome: BackupOutcome) -> None:
-    """Only a node's directory gets the file. A backup that is copied again stays as it is."""
+def is_of_node(data_dir: str) -> bool:
+    """Whether this is a node's own directory, and not a backup of one."""
+    return os.path.exists(os.path.join(data_dir, identity.FILE_NAME)) and not lock.is_complete_backup(data_dir)
+
+
+def write_note(data_dir: str, name: str, outcome: Struct) -> None:
+    """Write an outcome into a node's directory. A backup that is copied again stays as it is."""
     try:
-        if os.path.exists(os.path.join(data_dir, identity.FILE_NAME)) and not lock.is_complete_backup(data_dir):
-            notes.write(data_dir, FILE_NAME, outcome)
+        if is_of_node(data_dir):
+            notes.write(data_dir, name, outcome)
     except OSError as error:
         log.warning("The cluster does not learn of this backup: cannot write to %s: %s", data_dir, error.strerror)

@@ -29,7 +29,7 @@ OWN = frozenset(
         *("Crashes", "StalledThread"),
         *("FlushingMs", "Ping"),
         *("Files", "Options", "Recovering", "Waiting", "Version", "TimeMs", "Disk", "Damage", "Stuck"),
-        *("Certificates", "Backup", "InternalError"),
+        *("Certificates", "Backup", "Offsite", "InternalError"),
     )
 )
 """The fields that a member reports about itself."""

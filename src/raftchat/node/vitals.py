@@ -19,7 +19,7 @@ import xxhash
 from raftchat import __version__
 from raftchat.certificates import expiries
 from raftchat.config import Config
-from raftchat.datadir import crashes, last_backup, pings
+from raftchat.datadir import crashes, last_backup, last_offsite, pings
 from raftchat.maintenance.interfaces import Counters
 from raftchat.node.disk_trend import DiskTrend
 from raftchat.watched_threads import WatchedThread
@@ -70,6 +70,7 @@ class Vitals:
     def _read(self) -> dict[str, Any]:
         fields: dict[str, Any] = {
             "Backup": msgspec.to_builtins(last_backup.read(self._data_dir)),
+            "Offsite": self._offsite(),
             "Certificates": {option: int(end.timestamp() * 1000) for option, end in expiries(self._certificates)},
         }
         if recent := crashes.recent(self._data_dir, self._config.crash_window_ms):
@@ -89,6 +90,11 @@ class Vitals:
                 "ReserveBytes": self._config.file_reserve_bytes,
                 "UploadMaxBytes": self._config.upload_max_bytes,
             }
+        return fields
+
+    def _offsite(self) -> dict[str, Any]:
+        fields: dict[str, Any] = msgspec.to_builtins(last_offsite.read(self._data_dir))
+        del fields["Origin"], fields["IsRepeat"]
         return fields
 
 

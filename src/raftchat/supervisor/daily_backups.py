@@ -5,10 +5,11 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import logging
+import time
 from collections.abc import Awaitable, Callable
 
 from raftchat.config import Config
-from raftchat.datadir import last_backup
+from raftchat.datadir import last_backup, last_offsite
 
 log = logging.getLogger(__name__)
 
@@ -22,9 +23,12 @@ Start = Callable[[], Awaitable[asyncio.subprocess.Process]]
 async def run_daily_backups(config: Config, data_dir: str, start: Start) -> None:
     """Until it is cancelled."""
     while config.backup_dir:
+        began_ms = time.time() * 1000
         if error := await _run_once(start):
             log.error("The daily backup has failed: %s", error)
-            last_backup.note_failure(data_dir, error)
+            # If it was killed during --after-backup, the backup is good, and health tells of the interruption.
+            if last_offsite.read(data_dir).failed_ms < began_ms:
+                last_backup.note_failure(data_dir, error)
         await asyncio.sleep(config.backup_interval_ms / 1000 / CHECKS_PER_INTERVAL)
 
 

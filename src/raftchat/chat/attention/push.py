@@ -20,6 +20,7 @@ from raftchat.chat.events import (
     Restored,
     RoomRemoved,
     TeamExported,
+    TurnedOn,
 )
 from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import in_order
@@ -190,6 +191,8 @@ class Push(Part):
                 if not state.accounts.may_administer(given.by):
                     return "forbidden"
                 self._set_policy(entry, given)
+                if given.on:
+                    state.tell(TurnedOn("pushes"))
             case AddDevice():
                 if given.session is None:
                     return "token_invalid"

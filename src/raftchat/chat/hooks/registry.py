@@ -25,6 +25,7 @@ from raftchat.chat.events import (
     ReadersChanged,
     Restored,
     RoomRemoved,
+    TurnedOn,
 )
 from raftchat.chat.hooks.commands import (
     KIND_DELIVERIES,
@@ -137,6 +138,8 @@ class Hooks(Part):
             case SwitchOutgoing() if accounts.may_administer(given.by):
                 if given.epoch != self.epoch:
                     self._switch(given.epoch, entry.index)
+                if given.epoch != OFF:
+                    state.tell(TurnedOn("hooks"))
             case _:
                 return "forbidden"
         return None

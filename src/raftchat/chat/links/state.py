@@ -18,6 +18,7 @@ from raftchat.chat.events import (
     Restored,
     RoomRemoved,
     TeamExported,
+    TurnedOn,
 )
 from raftchat.chat.journal import Journal
 from raftchat.chat.links.preview import pictures_of
@@ -77,6 +78,8 @@ class LinkPreviews(Part):
             return "admin_only"
         is_on = self.is_on if given.on is None else given.on
         self.key = given.key if is_on else ""
+        if given.on:
+            state.tell(TurnedOn("link previews"))
         if given.allowed is not None:
             self.allowed = given.allowed
         self._journal.note(LinkPreviewsChanged())

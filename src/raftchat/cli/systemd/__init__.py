@@ -24,7 +24,7 @@ KEY = Path("/etc/raft-chat/cluster.key")
 DATA = Path("/var/lib/raft-chat")
 BACKUPS = Path("/var/backups/raft-chat")
 _NOBODY = 65534
-_SECRET_OPTION = re.compile(rb"ping[-_ ]?url", re.IGNORECASE)
+_SECRET_OPTION = re.compile(rb"ping[-_ ]?url|after[-_ ]?backup\W*=", re.IGNORECASE)
 
 
 def units(data_dir: str) -> dict[Path, str]:

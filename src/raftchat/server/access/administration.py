@@ -26,6 +26,7 @@ _ADMINISTRATIVE = frozenset(
         b"/raft",
         b"/retention",
         b"/team/health",
+        b"/team/health/dismiss",
         b"/team/trash",
         b"/team/certificates",
         b"/team/certificates/order",

@@ -76,9 +76,19 @@ class Facts(Struct, frozen=True):
 
     @property
     def backups(self) -> dict[int, GoodBackup]:
-        """By member. The log remembers those of members that are down, or have lost their directory."""
+        """The last backup of each present or former member, as the log shall remember it.
+
+        A backup counts as lost if its member was removed, or answers and knows nothing of it: the server was replaced.
+        """
+        silent = {member.id for member in self.status.members if not member.version}
+        known = {node: each if node in silent else each.lost() for node, each in self.state.health.backups.items()}
         reported = {member.id: member.backup for member in self.status.members if member.backup.time_ms}
-        return self.state.health.backups | {node: GoodBackup(b.time_ms, b.index) for node, b in reported.items()}
+        return known | {node: GoodBackup(each.time_ms, each.index) for node, each in reported.items()}
+
+    @property
+    def kept_backups(self) -> dict[int, GoodBackup]:
+        """The last backup of each member, without the lost ones."""
+        return {node: backup for node, backup in self.backups.items() if backup.last_index}
 
 
 def format_time(time_ms: int) -> str:

@@ -32,6 +32,17 @@ class MemberBackup(Shape):
     error: str = ""
     stale: Annotated[bool, Rule("That attempt made a backup that may lack messages.")] = False
     incomplete: Annotated[bool, Rule("That attempt made a backup that lacks uploaded files.")] = False
+    same_disk: Annotated[bool, Rule("The last good backup is on the file system of the data directory.")] = False
+    other_disk_ms: Annotated[int, Rule("When the last good backup to another one ended; 0: there was none.")] = 0
+
+
+class MemberOffsite(Shape):
+    expected_ms: Annotated[int, Rule("Since when the node has had the option `--after-backup`; 0: it has none.")] = 0
+    started_ms: Annotated[int, Rule("Since when that command has been running; 0: it is not.")] = 0
+    time_ms: Annotated[int, Rule("When it last succeeded; 0: never.")] = 0
+    failed_ms: Annotated[int, Rule("When a later run failed; 0: none did.")] = 0
+    error: str = ""
+    output: Annotated[str, Rule("The end of what that run printed. Empty until there is an administrator.")] = ""
 
 
 class MemberPing(Shape):
@@ -95,6 +106,7 @@ class Member(Shape):
     internal_error: LastError | None = None
     files: Files = field(default_factory=Files)
     backup: MemberBackup = field(default_factory=MemberBackup)
+    offsite: MemberOffsite = field(default_factory=MemberOffsite)
     certificates: dict[str, int] = field(default_factory=dict)
 
     def is_silent(self, election_timeout_ms: int) -> bool:
@@ -110,6 +122,7 @@ class ClusterStatus(Shape):
     id: int
     leader: int
     members: list[Member]
+    epoch: int = 0
 
     @property
     def voters(self) -> list[Member]:

@@ -7,10 +7,12 @@ from typing import Annotated, Any, Literal, NamedTuple
 import msgspec
 
 from raftchat._log import LogError
+from raftchat.chat.dismissals import DISMISSIBLE
 from raftchat.chat.health import ProblemID
 from raftchat.server.domain.names import DnsFaults
 from raftchat.server.health.checks import CODES, findings
 from raftchat.server.health.facts import Facts, Finding
+from raftchat.server.health.hints import DISMISSIBLE_RULE, HealthHint, hints
 from raftchat.server.health.members import ClusterStatus, Member
 from raftchat.server.health.onsets import Onsets
 from raftchat.server.hooks.status import hook_status
@@ -29,12 +31,7 @@ class HealthProblem(Shape):
     since: Annotated[str, Rule("When it was first seen.")]
     detail: Annotated[str, Rule("Plain text.")]
     remedy: Annotated[str, Rule("Text, with commands between backticks.")]
-
-
-class HealthHint(Shape):
-    code: Annotated[str, Rule("`no_backup`, or `no_notices`: nobody can be told of problems.")]
-    detail: str
-    remedy: str
+    dismissible: Annotated[bool, DISMISSIBLE_RULE]
 
 
 class LastBackup(Shape):
@@ -48,7 +45,7 @@ class ClusterHealth(Shape):
     survives: Annotated[int, Rule("How many more voters may fail.")]
     problems: Annotated[list[HealthProblem], Rule("The critical ones come first.")]
     hints: Annotated[list[HealthHint], Rule("Advice that does not change the verdict.")]
-    backups: Annotated[list[LastBackup], Rule("The last good one of each present or former member.")]
+    backups: Annotated[list[LastBackup], Rule("The last good one of each member, unless its server was replaced.")]
 
 
 class Assessment(NamedTuple):
@@ -99,25 +96,18 @@ def _lag_ms(services: Services, member: Member) -> int:
 def health_of(services: Services, assessment: Assessment) -> ClusterHealth:
     facts, found, onsets = assessment
     problems = [
-        HealthProblem(each.code, each.node or None, rfc3339(onsets[each.id]).decode(), each.detail, each.remedy)
+        HealthProblem(
+            each.code,
+            each.node or None,
+            rfc3339(onsets[each.id]).decode(),
+            each.detail,
+            each.remedy,
+            each.code in DISMISSIBLE,
+        )
         for each in found
     ]
     backups = [
         LastBackup(node, rfc3339(backup.time_ms).decode(), backup.last_index)
-        for node, backup in sorted(facts.backups.items())
+        for node, backup in sorted(facts.kept_backups.items())
     ]
-    return ClusterHealth(assessment.verdict, facts.survives, problems, _hints(services, facts), backups)
-
-
-def _hints(services: Services, facts: Facts) -> list[HealthHint]:
-    hints = []
-    if not facts.backups and facts.config.backup_overdue_ms:
-        remedy = "The installed service makes one each night. Otherwise start a node with `--backup-dir FOLDER`."
-        hints.append(HealthHint("no_backup", "This cluster has no backup yet.", remedy))
-    if not facts.state.accounts.admins:
-        detail = "There is no administrator who could be told of problems."
-        hints.append(HealthHint("no_notices", detail, "Open the setup link in the node's log."))
-    elif services.auth == "open":
-        detail = "With --auth open there are no direct messages, so administrators are not told of problems."
-        hints.append(HealthHint("no_notices", detail, "Restart the nodes with `--auth optional` or `--auth required`."))
-    return hints
+    return ClusterHealth(assessment.verdict, facts.survives, problems, [*hints(facts, services.auth)], backups)

@@ -21,7 +21,7 @@ from raftchat.server.access.administration import administrator, cluster_manager
 from raftchat.server.access.identity import caller_of
 from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.files.storing import require_complete, require_copied
-from raftchat.server.health.members import MemberBackup, MemberDamage, MemberDisk, MemberPing
+from raftchat.server.health.members import MemberBackup, MemberDamage, MemberDisk, MemberOffsite, MemberPing
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.http.body import read_body
@@ -63,6 +63,7 @@ _FILES: Json = {
 }
 _DISK, _DAMAGE, _BACKUP = api.ref(MemberDisk), api.ref(MemberDamage), api.ref(MemberBackup)
 _PING = api.ref(MemberPing)
+_OFFSITE = api.ref(MemberOffsite)
 _PEER_URL: Json = {
     "type": "string",
     "pattern": r"^https?://([A-Za-z0-9.-]+|\[[0-9A-Fa-f:.]+\]):[0-9]{1,5}/?$",
@@ -87,8 +88,13 @@ def _view_description(config: Config) -> str:
 async def cluster_status(services: Services, request: Request) -> dict[str, Any]:
     """With the other members' views, for a caller who may see them. Raises Problem."""
     require_administrator_if_any(services, caller_of(request.scope))
+    is_public = not services.replica.state.accounts.admins
     # The Raft process answers at once or hangs, so a longer timeout would not help.
-    return await raft_status(services, services.config.status_timeout_ms, "raft_process_silent", view=True)
+    status = await raft_status(services, services.config.status_timeout_ms, "raft_process_silent", view=True)
+    for member in status["Members"] if is_public else ():
+        if "Offsite" in member:
+            member["Offsite"]["Output"] = ""  # What a command prints may hold secrets.
+    return status
 
 
 class Transfer(Shape):
@@ -353,6 +359,7 @@ def _member_shape() -> Json:
             },
             "FlushingMs": number | {"description": "How long the running flush of its log has taken; 0: none runs."},
             "Ping": _PING,
+            "Offsite": _OFFSITE,
             "InternalError": {
                 "type": "object",
                 "description": "The last one that a worker of it has survived. Missing: none since the node's start.",

@@ -141,7 +141,7 @@ async def _health_gauges(services: Services) -> HealthGauges | None:
     except (TimeoutError, ConnectionError):
         return None
     facts, found = assessment.facts, Counter(finding.code for finding in assessment.findings)
-    backups_ms = {node: backup.time_ms for node, backup in facts.backups.items()}
+    backups_ms = {node: backup.time_ms for node, backup in facts.kept_backups.items()}
     return HealthGauges(assessment.verdict, facts.survives, {code: found[code] for code in CODES}, backups_ms)
 
 

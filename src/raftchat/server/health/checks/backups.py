@@ -1,4 +1,4 @@
-"""Checks that backups are made."""
+"""Checks that backups are made, and copied off the machine."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from raftchat.server.health.members import Member
 def _last_backup(facts: Facts, member: Member) -> Iterator[Finding]:
     backup = member.backup
     # Nobody tries again after a mistyped command. So a failure ends once the cluster has a much newer backup.
-    newest_ms = max((each.time_ms for each in facts.backups.values()), default=0)
+    newest_ms = max((each.time_ms for each in facts.kept_backups.values()), default=0)
     if not backup.failed_ms or newest_ms > backup.failed_ms + 2 * facts.config.backup_interval_ms:
         return
     again = (
@@ -27,17 +27,57 @@ def _last_backup(facts: Facts, member: Member) -> Iterator[Finding]:
 
 
 def _backup_age(facts: Facts) -> Iterator[Finding]:
-    newest_ms = max((backup.time_ms for backup in facts.backups.values()), default=0)
+    """Report that the newest backup is too old. If all were lost, the next is due as if they were still there."""
+    newest_ms = max((backup.time_ms for backup in (facts.kept_backups or facts.backups).values()), default=0)
+    lost = "" if facts.kept_backups else ", and its server was removed or replaced"
     if newest_ms and 0 < facts.config.backup_overdue_ms < facts.now_ms - newest_ms:
         yield Finding(
             "backup_overdue",
             0,
-            f"A backup is overdue: the newest is from {format_time(newest_ms)}.",
+            f"A backup is overdue: the newest is from {format_time(newest_ms)}{lost}.",
             "Run `systemctl start raft-chat-backup` for one now, and `systemctl enable --now raft-chat-backup.timer` "
             "for one each night. Without systemd, start a node with `--backup-dir`. If you make backups less often or "
             "by other means, set `--backup-overdue` on all nodes.",
         )
 
 
-OF_MEMBER = (_last_backup,)
+def _offsite_failure(facts: Facts, member: Member) -> Iterator[Finding]:
+    offsite = member.offsite
+    # A command that was tried once by hand is never repeated. So its failure ends when backups go on without it.
+    is_given_up = member.backup.time_ms > offsite.failed_ms + 2 * facts.config.backup_interval_ms
+    if not offsite.failed_ms or (is_given_up and not (offsite.expected_ms or offsite.started_ms)):
+        return
+    detail = (
+        f"The backup of node {member.id} was not copied off its machine on {format_time(offsite.failed_ms)}: the "
+        f"command of --after-backup {offsite.error}."
+    )
+    remedy = (
+        "Remove the cause, then run `systemctl start raft-chat-backup` on that server. A node with `--backup-dir` "
+        "tries again each hour, and at a restart. To do without these copies, remove the option, and restart the node."
+        if offsite.expected_ms
+        else "Remove the cause or the option, then repeat your `raft-chat backup` command on that server."
+    )
+    said = f" Its output ends with: “{offsite.output}”" if offsite.output else ""
+    yield Finding("offsite_failed", member.id, detail + said, remedy)
+
+
+def _offsite_age(facts: Facts, member: Member) -> Iterator[Finding]:
+    """Report a node's command that nothing runs, unless a missing backup explains that."""
+    offsite, is_told = member.offsite, ("offsite_failed", member.id) in facts.state.health.open
+    since_ms = max(offsite.expected_ms, offsite.time_ms)
+    if not offsite.expected_ms or offsite.failed_ms or not 0 < facts.config.backup_overdue_ms < facts.now_ms - since_ms:
+        return
+    if is_told or not (offsite.started_ms or any(_last_backup(facts, member)) or any(_backup_age(facts))):
+        yield Finding(
+            "offsite_failed",
+            member.id,
+            f"No backup of node {member.id} was copied off its machine since {format_time(since_ms)}: nothing has run "
+            "the command of --after-backup.",
+            "On that server, run `raft-chat service install`, `systemctl enable --now raft-chat-backup.timer` and "
+            "`systemctl start raft-chat-backup`. Without systemd, start the node with `--backup-dir`. To do without "
+            "these copies, remove the option, and restart the node.",
+        )
+
+
+OF_MEMBER = (_last_backup, _offsite_failure, _offsite_age)
 OF_CLUSTER = (_backup_age,)

@@ -1,4 +1,4 @@
-"""Checks that pushes and outgoing hooks arrive."""
+"""Checks that pushes and outgoing hooks arrive, and that a restore has left nothing off."""
 
 from __future__ import annotations
 
@@ -55,5 +55,31 @@ def _hooks(facts: Facts) -> Iterator[Finding]:
         )
 
 
+def _still_off(facts: Facts) -> Iterator[tuple[str, str]]:
+    """Yield each thing that a restore has turned off, with the step that turns it on."""
+    state, hooks, features = facts.state, facts.state.hooks, facts.state.dismissals.features_off
+    if "hooks" in features and hooks.by_id and hooks.epoch != facts.status.epoch:
+        yield "hooks", "run `raft-chat hook outgoing --on`, which also starts incoming hooks"
+    if "pushes" in features:
+        yield "pushes", "turn pushes on under Team settings › Push services"
+    if "link previews" in features:
+        yield "link previews", "run `raft-chat previews --on`"
+    accounts = (state.accounts.by_id[bot] for bot in sorted(state.dismissals.bots_off))
+    if bots := [account.name for account in accounts if not account.disabled]:
+        yield f"bots ({listed(bots).rstrip('.')})", "give each bot the tokens from `raft-chat bot new-tokens NAME`"
+
+
+def _restore(facts: Facts) -> Iterator[Finding]:
+    """Report what is still off. It begins at the same moment as `certificates_paused`, so one notice has both."""
+    if steps := dict(_still_off(facts)):
+        yield Finding(
+            "off_since_restore",
+            0,
+            f"The restore from a backup turned these off, and they wait for your decision: {', '.join(steps)}.",
+            f"If this is the real chat and no drill: {'; '.join(steps.values())}. If they shall stay off, run "
+            "`raft-chat dismiss off_since_restore`.",
+        )
+
+
 OF_MEMBER = ()
-OF_CLUSTER = (_pushes, _hooks)
+OF_CLUSTER = (_pushes, _hooks, _restore)

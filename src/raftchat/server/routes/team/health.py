@@ -5,11 +5,21 @@ from __future__ import annotations
 from starlette.requests import Request
 from starlette.responses import Response
 
+from raftchat.chat.dismissals import LEVEL, Dismiss, Dismissible
+from raftchat.server.access.administration import cluster_manager
+from raftchat.server.access.commits import commit_account_change
+from raftchat.server.access.identity import caller_of
 from raftchat.server.access.respond import json_response
 from raftchat.server.health.report import ClusterHealth, assess, health_of
 from raftchat.server.http import api
+from raftchat.server.http.body import read_shape
+from raftchat.server.http.shape import Shape
 from raftchat.server.routes.cluster import cluster_status
 from raftchat.server.services.services import Services
+
+
+class Dismissal(Shape):
+    code: Dismissible
 
 
 @api.Route(
@@ -25,3 +35,21 @@ from raftchat.server.services.services import Services
 )
 async def _get_health(services: Services, request: Request) -> Response:
     return json_response(services, health_of(services, assess(services, await cluster_status(services, request))))
+
+
+@api.Route(
+    "POST /team/health/dismiss",
+    "dismissHealth",
+    "Dismiss a hint or a problem that is intended",
+    answers=api.answer(Dismissal, "Committed"),
+    errors=(400, 401, 403, 408, 409, 413, 415, 422, 503, 507),
+    description=f"{api.ADMINISTRATORS} It holds for all of them, until the next restore, and turns nothing on.",
+    body=api.json_body(Dismissal),
+)
+async def _dismiss(services: Services, request: Request) -> Response:
+    manager = cluster_manager(services, caller_of(request.scope))
+    given = await read_shape(request, services.config, Dismissal)
+    await services.require_level(LEVEL)
+    await manager.audit(services, "dismiss", given.code, {"Code": given.code})
+    await commit_account_change(services, manager.session, Dismiss(manager.by.account, given.code).command())
+    return json_response(services, given)

@@ -1,0 +1,122 @@
+"""The file `last-offsite`, by which a backup tells the node how the command of `--after-backup` went.
+
+While the command runs, the backup's process locks `offsite.lock`. So a run that was killed can be told from a slow one.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import time
+from collections.abc import Iterator
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from raftchat.datadir import last_backup, notes
+
+FILE_NAME = "last-offsite"
+LOCK_NAME = "offsite.lock"
+OF_NODE = "node"
+"""The origin of a command that is among the node's options."""
+
+
+class OffsiteOutcome(Struct, rename="pascal", frozen=True):
+    origin: str = ""
+    """`OF_NODE`, or a digest of the folder for which `raft-chat backup` was given the command."""
+    expected_ms: int = 0
+    """Since when the node's options have had a command. 0: they have none."""
+    started_ms: int = 0
+    """When the run began that is still going on. 0: none is."""
+    is_repeat: bool = False
+    """Whether that run follows one that was interrupted."""
+    time_ms: int = 0
+    """When the command last succeeded. 0: never."""
+    failed_ms: int = 0
+    """When a later run failed. 0: none did."""
+    error: str = ""
+    """How it failed, as words that follow "the command"."""
+    output: str = ""
+    """The end of what that run printed."""
+
+
+def read(data_dir: str) -> OffsiteOutcome:
+    """Return the last outcome, with a killed run as a failure. Inside `running`, this would release the lock."""
+    last = _stored(data_dir)
+    # It is read twice, because the run may have ended in order meanwhile.
+    if last.started_ms and not _is_locked(data_dir) and last == _stored(data_dir):
+        return _as_interrupted(last)
+    return last
+
+
+def _as_interrupted(last: OffsiteOutcome) -> OffsiteOutcome:
+    error = "was interrupted, for example by a restart"
+    return replace(last, started_ms=0, failed_ms=last.started_ms, error=error, output="")
+
+
+@contextlib.contextmanager
+def running(data_dir: str, origin: str) -> Iterator[None]:
+    """Note that the command runs during the block. Raises BlockingIOError if another process is running it."""
+    with contextlib.ExitStack() as stack:
+        try:
+            if last_backup.is_of_node(data_dir):
+                if not os.path.exists(path := os.path.join(data_dir, LOCK_NAME)):
+                    notes.write(data_dir, LOCK_NAME, None)
+                os.lockf(stack.enter_context(open(path, "r+b")).fileno(), os.F_TLOCK, 0)
+        except BlockingIOError:
+            raise
+        except OSError:
+            pass  # The copy matters more than its note. The next line warns of a directory that cannot be written.
+        last = _stored(data_dir)
+        # A run that a restart has interrupted is no problem while it is repeated. A second one in a row is.
+        if last.started_ms and last.is_repeat:
+            last = _as_interrupted(last)
+        _write(data_dir, replace(last, started_ms=_now_ms(), is_repeat=bool(last.started_ms)), origin)
+        yield
+
+
+def note_success(data_dir: str, origin: str) -> None:
+    _write(data_dir, OffsiteOutcome(expected_ms=_stored(data_dir).expected_ms, time_ms=_now_ms()), origin)
+
+
+def note_failure(data_dir: str, origin: str, error: str, output: str = "") -> None:
+    _write(data_dir, replace(_stored(data_dir), started_ms=0, failed_ms=_now_ms(), error=error, output=output), origin)
+
+
+def note_node_option(data_dir: str, *, is_set: bool) -> None:
+    """Note at a node's start whether it has a command, so that health can tell of one that never runs."""
+    if not is_set:
+        forget(data_dir, OF_NODE)
+    elif not (last := _stored(data_dir)).expected_ms:
+        _write(data_dir, last, OF_NODE)
+
+
+def forget(data_dir: str, origin: str) -> None:
+    """Remove the outcome of a command that is no longer given. That of a command from elsewhere stays."""
+    if _stored(data_dir).origin == origin:
+        with contextlib.suppress(OSError):
+            os.unlink(os.path.join(data_dir, FILE_NAME))
+
+
+def _stored(data_dir: str) -> OffsiteOutcome:
+    return notes.read(data_dir, FILE_NAME, OffsiteOutcome) or OffsiteOutcome()
+
+
+def _write(data_dir: str, outcome: OffsiteOutcome, origin: str) -> None:
+    # A run by hand does not take over the note of a node that has a command itself.
+    expected_ms = outcome.expected_ms or (_now_ms() if origin == OF_NODE else 0)
+    outcome = replace(outcome, origin=OF_NODE if expected_ms else origin, expected_ms=expected_ms)
+    last_backup.write_note(data_dir, FILE_NAME, outcome)
+
+
+def _is_locked(data_dir: str) -> bool:
+    with contextlib.suppress(OSError), open(os.path.join(data_dir, LOCK_NAME), "rb") as file:
+        try:
+            os.lockf(file.fileno(), os.F_TEST, 0)
+        except (BlockingIOError, PermissionError):
+            return True
+    return False
+
+
+def _now_ms() -> int:
+    return time.time_ns() // 1_000_000

@@ -1,0 +1,60 @@
+"""Finds the hints of health: advice that does not change the verdict, and of which nobody gets a notice."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Annotated
+
+from raftchat.server.health.facts import Facts
+from raftchat.server.http.shape import Rule, Shape
+
+DISMISSIBLE_RULE = Rule("Whether `POST /team/health/dismiss` takes its code.")
+_COPY_AGE_MAX_INTERVALS = 8
+"""A copy elsewhere counts until the newest backup is this many days younger. So a weekly one is enough."""
+
+
+class HealthHint(Shape):
+    code: Annotated[
+        str,
+        Rule(
+            "`no_backup`; `backups_on_same_disk`: a single server has no copy elsewhere; or `no_notices`: nobody can be"
+            " told of problems. Later versions may add more."
+        ),
+    ]
+    detail: str
+    remedy: str
+    dismissible: Annotated[bool, DISMISSIBLE_RULE]
+
+
+def hints(facts: Facts, auth: str) -> Iterator[HealthHint]:
+    """Yield the hints that hold and were not dismissed. `auth`: the mode that is in force."""
+    if not facts.kept_backups and facts.config.backup_overdue_ms:
+        detail = (
+            "No node of this cluster has a backup any more." if facts.backups else "This cluster has no backup yet."
+        )
+        remedy = "The installed service makes one each night. Otherwise start a node with `--backup-dir FOLDER`."
+        yield HealthHint("no_backup", detail, remedy, False)
+    if _is_all_on_one_disk(facts) and "backups_on_same_disk" not in facts.state.dismissals.hints:
+        yield HealthHint(
+            "backups_on_same_disk",
+            "The backups are on the same disk as the chat, so both are lost if that disk fails.",
+            "Copy them to another machine with `--after-backup COMMAND`. If you do that by other means, run "
+            "`raft-chat dismiss backups_on_same_disk`.",
+            True,
+        )
+    if not facts.state.accounts.admins:
+        detail = "There is no administrator who could be told of problems."
+        yield HealthHint("no_notices", detail, "Open the setup link in the node's log.", False)
+    elif auth == "open":
+        detail = "With --auth open there are no direct messages, so administrators are not told of problems."
+        yield HealthHint("no_notices", detail, "Restart the nodes with `--auth optional` or `--auth required`.", False)
+
+
+def _is_all_on_one_disk(facts: Facts) -> bool:
+    if len(facts.status.members) != 1:
+        return False
+    (member,) = facts.status.members
+    if not member.backup.same_disk or member.offsite.failed_ms:  # A failure is a problem of its own.
+        return False
+    elsewhere_ms = max(member.backup.other_disk_ms, member.offsite.time_ms)
+    return member.backup.time_ms - elsewhere_ms > _COPY_AGE_MAX_INTERVALS * facts.config.backup_interval_ms
