@@ -81,6 +81,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot read or write some files. Its log names them."
 
+      - alert: RaftChatDiskFailing
+        expr: max by (job) (raftchat_health_problems{code="disk_failing"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A disk has failed to read a file, and should be replaced. `raft-chat status` names its node."
+
       # Most damage is repaired from the other members within seconds.
       - alert: RaftChatFilesDamaged
         expr: raftchat_store_damaged_files > 0

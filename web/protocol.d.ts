@@ -630,6 +630,12 @@ export type FactorRuleStatus = {
   Missing: string[];
 };
 
+export type FailedRead = {
+  TimeMs: number;
+  File: string;
+  UntilMs: number;
+};
+
 export type File = {
   Hash: string;
   Name: string;
@@ -960,6 +966,7 @@ export type Member = {
   TimeMs?: number;
   Disk?: MemberDisk;
   Damage?: MemberDamage;
+  FailedRead?: FailedRead;
   Stuck?: string;
   Backup?: MemberBackup;
   Certificates?: Record<string, number>;

@@ -196,6 +196,10 @@ class Config:
     """A merge of these files writes this much in each `store_interval_ms`."""
 
     # Repair (node/repair/)
+    unreadable_retry_ms: int = 60_000
+    """How often a worker may try an unreadable page again. A failing disk can block it for seconds each time."""
+    disk_failing_ms: int = 14 * 86_400_000
+    """How long a disk counts as failing after a read has failed. The scrub reads every file twice in that time."""
     scrub_period_ms: int = 7 * 24 * 3_600_000
     """A node reads and checks each of its files once in this time."""
     scrub_rate_max_bytes_per_s: int = 8 * MIB

@@ -8,7 +8,8 @@ import contextlib
 import os
 import random
 import shutil
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -184,16 +185,16 @@ def test_what_may_lie_around_is_a_note(filled: DataDir) -> None:
 def test_a_file_that_cannot_be_read(filled: DataDir, monkeypatch: pytest.MonkeyPatch) -> None:
     segment = filled.log.segments()[0].path
     filled.close()
-    pread = os.pread
 
-    def failing(fd: int, size: int, offset: int) -> bytes:
+    def failing(read: Callable[..., object], fd: int, *arguments: object) -> object:
         if os.readlink(f"/proc/self/fd/{fd}") == segment:
             raise OSError(5, "Input/output error")
-        return pread(fd, size, offset)
+        return read(fd, *arguments)
 
-    monkeypatch.setattr(os, "pread", failing)
+    for name in ("pread", "preadv"):
+        monkeypatch.setattr(os, name, partial(failing, getattr(os, name)))
     report = verify(str(filled.path))
-    assert [(finding.path, finding.reason) for finding in report.unreadable] == [(segment, "Input/output error")]
+    assert [(finding.path, finding.reason) for finding in report.unreadable] == [(segment, "the disk cannot read it")]
     assert not report.corrupt
 
 

@@ -32,6 +32,7 @@ from raftchat.datadir import (
     snapshot,
     table_files,
 )
+from raftchat.datadir.bad_sectors import TolerantFile, reading
 from raftchat.datadir.errors import CorruptFile, StorageError
 from raftchat.datadir.files import make_directory_durably, sync_directory, write_durably
 from raftchat.datadir.segment_files import SegmentFile
@@ -110,6 +111,11 @@ def _id(status: os.stat_result) -> tuple[int, int]:
     return status.st_dev, status.st_ino
 
 
+def _next_chunk(file: BinaryIO) -> bytes:
+    with reading(file.name):
+        return file.read(CHUNK_BYTES)
+
+
 class _Copy:
     def __init__(self, source: str, destination: str, on_progress: OnProgress, previous: str) -> None:
         self._source = source
@@ -171,8 +177,8 @@ class _Copy:
             if (name := f"log/{segment.name.removesuffix('.log')}.idx") in self._finished:
                 path = os.path.join(self._destination, name)
                 try:
-                    with open(path, "rb") as file:
-                        index_file.check(file.read(), path, segment.segment_id)
+                    with TolerantFile(path) as file:
+                        index_file.check(b"".join(file.pieces()), path, segment.segment_id)
                 except StorageError:
                     damaged.append(name)
         self._keep_only({name: stamp for name, stamp in self._finished.items() if name not in damaged})
@@ -262,8 +268,8 @@ class _Copy:
         """Copy the hard state. Returns its commit hint, up to which the log is durable, and its size in bytes."""
         path = os.path.join(self._source, hard_state.FILE_NAME)
         for _ in range(ATTEMPTS):  # The node may just be writing one slot.
-            with open(path, "rb") as file:
-                data = file.read(hard_state.FILE_SIZE_BYTES)
+            with TolerantFile(path) as file:
+                data = file.read(0, hard_state.FILE_SIZE_BYTES)
             slots = hard_state.slots(data, path)
             if None not in slots:
                 break
@@ -301,7 +307,7 @@ class _Copy:
 
     def _copy(self, source: str, destination: str) -> None:
         with open(source, "rb", buffering=0) as original, self._new(destination) as copy:
-            while data := original.read(CHUNK_BYTES):
+            while data := _next_chunk(original):
                 copy.write(data)
                 self._report_progress(len(data))
 

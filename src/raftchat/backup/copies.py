@@ -27,6 +27,7 @@ from dataclasses import dataclass, replace
 
 from raftchat._log import LogError, LogReader, Segment
 from raftchat.datadir import hard_state, identity, incoming, lock, segment_files, snapshot, table_files
+from raftchat.datadir.bad_sectors import UNREADABLE
 from raftchat.datadir.errors import CorruptFile, StorageError
 from raftchat.datadir.identity import Identity
 from raftchat.datadir.segment_files import SegmentFile
@@ -307,6 +308,8 @@ class Copy:
 
     def _was_durable(self, end: _End, file: SegmentFile) -> bool:
         """Whether the unreadable record at `end` had been durable."""
+        if end.fault is not None and end.fault.reason == UNREADABLE:
+            return True  # Nothing shows that it was not.
         with Records(file) as records:
             records.place = end.place
             if self.is_copy and records.copied_too_early():

@@ -7,7 +7,6 @@ leader saw it. So if posts after the snapshot are missing, the room is first adj
 
 from __future__ import annotations
 
-import mmap
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from itertools import groupby, takewhile
@@ -30,6 +29,7 @@ from raftchat.chat.events import MessageDeleted
 from raftchat.chat.rooms.access_commands import KIND_ACCESS, OpenToAll, RoomAct
 from raftchat.chat.rooms.room import Room
 from raftchat.chat.state import COMMANDS, ChatState
+from raftchat.datadir.bad_sectors import reading
 from raftchat.datadir.segment_files import read_header
 
 _CONDITIONAL = frozenset(kind for kind, row in COMMANDS.items() if row.posts_matter)
@@ -143,5 +143,6 @@ def recounted(state: ChatState, segments: Sequence[Segment]) -> ChatState:
 def records_of(segment: Segment) -> Iterator[tuple[int, int, bytes, int]]:
     """Index, kind, key and size in bytes of each record up to the segment's last index."""
     start = read_header(segment.path).start.offset
-    with open(segment.path, "rb") as file, mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ) as data:
-        yield from takewhile(lambda record: record[0] <= segment.last_index, records(data, start))
+    with open(segment.path, "rb") as file, reading(segment.path):
+        data = file.read()
+    yield from takewhile(lambda record: record[0] <= segment.last_index, records(data, start))

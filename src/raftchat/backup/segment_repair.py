@@ -7,12 +7,9 @@ Another lost command could change the meaning of all later entries, so the log e
 
 from __future__ import annotations
 
-import os
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
-from mmap import mmap
 from struct import Struct
-from typing import BinaryIO
 
 import orjson
 import xxhash
@@ -21,8 +18,9 @@ from raftchat._log import KIND_NOOP, KIND_POST, RECORD_HEADER_BYTES
 from raftchat.chat.commands import KIND_EDIT
 from raftchat.chat.messages.message import is_value
 from raftchat.chat.state import COMMANDS
+from raftchat.datadir.bad_sectors import UNREADABLE, TolerantFile, read_intact
 from raftchat.datadir.segment_files import INDEX_MAX, SegmentFile, pack_header
-from raftchat.datadir.segment_records import WINDOW_BYTES, Records
+from raftchat.datadir.segment_records import Records
 from raftchat.log.check import Place
 
 _SALT = Struct("<QQ")
@@ -86,15 +84,14 @@ class RepairedSegment:
         header_bytes = file.start.offset
         with open(path, "xb") as new:
             new.write(bytes(header_bytes))
-            if self.parts:
-                with open(file.path, "rb") as old:
-                    for part in self.parts:
-                        for data in (
-                            _noop_records(part, file.segment_id) if isinstance(part, _Noops) else _read(old, part)
-                        ):
-                            new.write(data)
-                        if file.revision and not isinstance(part, _Noops):
-                            edits += sum(kind == KIND_EDIT for _, kind, _, _ in records(b"".join(_read(old, part)), 0))
+            for part in self.parts:
+                if isinstance(part, _Noops):
+                    new.writelines(_noop_records(part, file.segment_id))
+                    continue
+                new.writelines(read_intact(file.path, *part))
+                if file.revision:
+                    data = b"".join(read_intact(file.path, *part))
+                    edits += sum(kind == KIND_EDIT for _, kind, _, _ in records(data, 0))
             size_bytes = new.tell()
             if not file.revision:
                 size_bytes = max(size_bytes, file.size_bytes)
@@ -120,12 +117,13 @@ def read(file: SegmentFile, last_index: int, covered_index: int, durable_hint: i
                 until = last_index if last_index != INDEX_MAX else covered_index
                 end = place.offset + records.used_bytes() + 7 & ~7
             if until < place.index:
-                if place.index <= durable_hint:
-                    gap = Gap(file.path, fault.offset, place.index, durable_hint, fault.reason, is_end=True)
+                if place.index <= durable_hint or fault.reason == UNREADABLE:
+                    until = max(place.index, durable_hint)
+                    gap = Gap(file.path, fault.offset, place.index, until, fault.reason, is_end=True)
                     repaired.gaps.append(gap)
                 break
-            with open(file.path, "rb") as data:
-                span = b"".join(_read(data, (place.offset, end)))
+            with TolerantFile(file.path) as data:
+                span = data.read(place.offset, end - place.offset)
             is_end = until > covered_index and (file.revision > 0 or not _has_no_command(span, until - place.index + 1))
             repaired.gaps.append(replace(_gap(file, place, until, span, fault.reason), is_end=is_end))
             if is_end:
@@ -198,15 +196,7 @@ def _noop_records(part: _Noops, segment_id: int) -> Iterator[bytes]:
         yield _SALT.pack(xxhash.xxh3_64_intdigest(hashed) ^ salt, 0) + hashed
 
 
-def _read(file: BinaryIO, part: tuple[int, int]) -> Iterator[bytes]:
-    offset, end = part
-    fd = file.fileno()
-    while offset < end and (data := os.pread(fd, min(WINDOW_BYTES, end - offset), offset)):
-        yield data
-        offset += len(data)
-
-
-def records(data: bytes | mmap, offset: int) -> Iterator[tuple[int, int, bytes, int]]:
+def records(data: bytes, offset: int) -> Iterator[tuple[int, int, bytes, int]]:
     """Index, kind, key and size in bytes of each record from `offset` on. The records must have been checked."""
     while offset <= len(data) - RECORD_HEADER_BYTES:
         body_size, kind, _, key_size, index, _, _ = _HASHED.unpack_from(data, offset + 16)

@@ -19,6 +19,7 @@ from raftchat.backup.late_files import last_whole_index
 from raftchat.chat.errors import BadCommand, BadEntry, EntryFailed, NewerState
 from raftchat.chat.state import ChatState
 from raftchat.datadir import snapshot
+from raftchat.datadir.bad_sectors import UNREADABLE, has_bad_sector
 from raftchat.datadir.errors import CorruptFile, StorageError
 from raftchat.datadir.file_store import FileStore
 
@@ -79,13 +80,19 @@ def restore_files(
         if not old.has(digest):
             lost.append(f"{old.path(digest)}: {MISSING}")
             continue
-        with open(old.path(digest), "rb") as file:
-            found, size_bytes = new.add(file)
+        try:
+            with open(old.path(digest), "rb") as file:
+                found, size_bytes = new.add(file)
+        except OSError:
+            if not has_bad_sector(old.path(digest)):
+                raise
+            found, size_bytes = "", 0
         if found != digest:
+            reason = DAMAGED if found else UNREADABLE
             if not up_to_fault:
-                raise CorruptFile(old.path(digest), f"{DAMAGED}; restore another copy, or the rest with --up-to-fault")
-            lost.append(f"{old.path(digest)}: {DAMAGED}")
-            if not state.files.kept_until_ms(found):
+                raise CorruptFile(old.path(digest), f"{reason}; restore another copy, or the rest with --up-to-fault")
+            lost.append(f"{old.path(digest)}: {reason}")
+            if found and not state.files.kept_until_ms(found):
                 new.remove(found)
         done_bytes += size_bytes
         on_progress(done_bytes, max(done_bytes, state.files.references.size_bytes))

@@ -34,6 +34,7 @@ from raftchat.datadir import (
     snapshot,
     table_files,
 )
+from raftchat.datadir.bad_sectors import UNREADABLE, is_read_failure
 from raftchat.datadir.errors import CorruptFile, ForeignFile, StorageError
 from raftchat.datadir.segment_files import INDEX_MAX, SegmentFile
 from raftchat.datadir.segment_records import Fault, Records
@@ -47,6 +48,7 @@ FROM_PEERS = "docs/troubleshooting.md tells what to do: the other members, or a 
 BY_ITSELF = "it is made again when the node starts"
 DISPOSABLE = "it is made again when a search meets the damage, or when you remove it"
 FETCHED_AGAIN = "move it away: the node fetches it from the other members; or take it from a backup"
+FAILING = "this disk is failing: see docs/troubleshooting.md"
 COPY_AGAIN = "take another copy; what is there can be restored up to where it ends"
 NOT_RESTORABLE = "take another copy, or restore what there is with --up-to-fault"
 WAS_RUNNING = "if the node was writing meanwhile, this is normal; if not, entries were lost: take another copy"
@@ -188,7 +190,10 @@ class _Verifier:
                 Finding(error.path, error.offset, error.reason, "move it away" if error.offset is None else remedy)
             )
         except LogError as error:
-            self._report.corrupt.append(Finding(error.path, error.offset, error.reason, remedy))
+            if error.reason == UNREADABLE:
+                self._report.unreadable.append(Finding(error.path, error.offset, UNREADABLE, FAILING))
+            else:
+                self._report.corrupt.append(Finding(error.path, error.offset, error.reason, remedy))
         except ForeignFile as error:
             self._report.corrupt.append(Finding(path, None, str(error).removeprefix(f"{path}: "), remedy))
         except StorageError as error:
@@ -196,7 +201,8 @@ class _Verifier:
         except FileNotFoundError:
             self._note(name, None, "was removed during verification")
         except OSError as error:
-            self._report.unreadable.append(Finding(path, None, error.strerror or str(error)))
+            advice = FAILING if is_read_failure(error) else ""
+            self._report.unreadable.append(Finding(path, None, error.strerror or str(error), advice))
 
     def _count(self, count: int) -> None:
         self._report.bytes += count
@@ -318,8 +324,11 @@ class _Verifier:
             records.finish()
         if faults:
             self._hole(file, faults[0].index)
+        if records.bad_pages:
+            self._report.unreadable.append(Finding(file.path, min(records.bad_pages), UNREADABLE, FAILING))
         for found in faults:
-            self._corrupt(name, found.offset, f"entry {found.index}: {found.reason}")
+            if found.reason != UNREADABLE:
+                self._corrupt(name, found.offset, f"entry {found.index}: {found.reason}")
 
     def _hole(self, file: SegmentFile, index: int) -> None:
         self._found.holes[file.name] = min(index, self._found.holes.get(file.name, index))
@@ -439,7 +448,7 @@ class _Verifier:
         if self._report.copied:
             with suppress(StorageError):  # A bad identity is already reported.
                 self._copy(Copy(self._directory))
-        elif not self._report.corrupt:
+        elif not self._report.corrupt and all(each.remedy != FAILING for each in self._report.unreadable):
             for loss in missing_entries.in_original(self._found):
                 self._lost(loss, missing_segments.REMEDY)
 

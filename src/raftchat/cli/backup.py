@@ -28,6 +28,7 @@ from raftchat.cli.settings import option
 from raftchat.cli.verify import oldest_message
 from raftchat.console.exits import CANNOT_START, CORRUPT, RUNTIME, NodeFailed
 from raftchat.datadir import found_damage, freshness, last_backup
+from raftchat.datadir.bad_sectors import is_read_failure
 from raftchat.datadir.file_store import FileStore
 from raftchat.units import format_size
 
@@ -127,6 +128,8 @@ class BackupRun:
         except NodeFailed as failure:
             if isinstance(cause := failure.__cause__, CorruptLog):  # The copying itself has met it.
                 found_damage.report(self.source, [cause.path])
+            elif isinstance(cause, OSError) and is_read_failure(cause) and cause.filename:
+                found_damage.report(self.source, [cause.filename])
             stale, incomplete = failure.code == RUNTIME, isinstance(failure, _FilesMissing)
             last_backup.note_failure(self.source, str(failure), stale=stale, incomplete=incomplete)
             raise

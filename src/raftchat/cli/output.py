@@ -19,6 +19,7 @@ from raftchat.chat.errors import BadEntry
 from raftchat.console import logs
 from raftchat.console.exits import CANNOT_START, CORRUPT, RUNTIME, NodeFailed
 from raftchat.console.terminal import as_text
+from raftchat.datadir import failing_disk
 from raftchat.datadir.errors import CorruptFile, StorageError, explain_os_error
 from raftchat.units import format_size
 
@@ -47,7 +48,8 @@ def exit_on_error() -> Iterator[None]:
 
 @contextlib.contextmanager
 def as_failure() -> Iterator[None]:
-    """Turn the errors of files into NodeFailed."""
+    """Turn the errors of files into NodeFailed, also those that a mapping reports by SIGBUS."""
+    failing_disk.guard_command()
     try:
         yield
     except (CorruptFile, CorruptLog) as error:

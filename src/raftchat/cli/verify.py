@@ -7,7 +7,7 @@ from dataclasses import asdict
 
 import click
 
-from raftchat.backup.verify import Finding, Report
+from raftchat.backup.verify import FAILING, Finding, Report
 from raftchat.backup.verify import verify as verify_directory
 from raftchat.chat.errors import NewerState
 from raftchat.chat.state import ChatState
@@ -44,7 +44,8 @@ def verify(directory: str, as_json: bool) -> None:
     output.setup_logging("verify")
     with output.exit_on_error(), output.progress(f"Reading {directory}") as on_progress:
         report = verify_directory(directory, on_progress, oldest_message)
-    if found_damage.report(directory, (fault.path for fault in report.corrupt)):
+    damaged = [*report.corrupt, *(fault for fault in report.unreadable if fault.remedy == FAILING)]
+    if found_damage.report(directory, (fault.path for fault in damaged)):
         output.echo("The running node was told, and repairs what the other members have intact.", err=True)
     click.echo(_json(report) if as_json else _text(report))
     raise SystemExit(_code(report))

@@ -18,6 +18,7 @@
 | `last-backup` | how the last backup went: last_backup.py | the next backup writes it |
 | `last-offsite`, `offsite.lock` | how `--after-backup` went: last_offsite.py | its next run writes them |
 | `found-damage` | what a backup or `verify` found damaged: found_damage.py | the scrub finds it |
+| `failing-disk` | the last read that the disk has failed: failing_disk.py | the next failed read writes it |
 | `scrub`, `damaged`, `disk-trend` | notes on the scrub, on files to repair, and on free space | begun again |
 | `outage` | the devices that were told of an outage: outage_note.py | they may be told again |
 | `ping-error`, `pings-paused` | why pings fail, and their pause after a restore: pings.py | the node pings |

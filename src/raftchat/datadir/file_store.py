@@ -17,6 +17,7 @@ import time
 from collections.abc import Callable, Iterator
 from typing import IO
 
+from raftchat.datadir.bad_sectors import reading
 from raftchat.datadir.files import Buffer, free_bytes, sync_directory
 
 DIRECTORY = "files"
@@ -62,7 +63,7 @@ class FileStore:
     def is_intact(self, digest: str, on_bytes: Callable[[int], None] = lambda count: None) -> bool:
         """Read a file from the disk, and compare it with its name."""
         found = hashlib.sha256()
-        with open(self.path(digest), "rb", buffering=0) as file:
+        with open(self.path(digest), "rb", buffering=0) as file, reading(file.name):
             os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
             while piece := file.read(STEP_BYTES):
                 found.update(piece)

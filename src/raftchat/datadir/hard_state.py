@@ -30,6 +30,7 @@ from typing import NamedTuple, Protocol
 
 import xxhash
 
+from raftchat.datadir.bad_sectors import TolerantFile, is_read_failure, reading
 from raftchat.datadir.errors import CorruptFile, NewerFormat, StorageError
 from raftchat.datadir.files import write_durably
 
@@ -78,10 +79,19 @@ class OsFile:
         os.posix_fadvise(self._fd, 0, 0, os.POSIX_FADV_DONTNEED)
 
     def read(self, size_bytes: int, offset: int) -> bytes:
-        return os.pread(self._fd, size_bytes, offset)
+        with TolerantFile(self.path) as file:
+            return file.read(offset, size_bytes)
 
     def write(self, data: bytes, offset: int) -> None:
-        written = os.pwrite(self._fd, data, offset)
+        try:
+            with reading(self.path):
+                written = os.pwrite(self._fd, data, offset)
+        except OSError as error:
+            if not is_read_failure(error):
+                raise
+            # To write a part of a block, the kernel reads the rest first. A whole block needs no read.
+            data = data.ljust(SLOT_STRIDE_BYTES, b"\0")
+            written = os.pwrite(self._fd, data, offset)
         if written != len(data):
             raise OSError(f"{self.path}: wrote {written} of {len(data)} bytes")
 
@@ -147,8 +157,8 @@ def create(path: str) -> None:
 
 def read_slots(data_dir: str) -> list[Slot | None]:
     """The `slots` of a directory's file, read without changing it. Raises StorageError, OSError."""
-    with open(os.path.join(data_dir, FILE_NAME), "rb") as file:
-        return slots(file.read(FILE_SIZE_BYTES), file.name)
+    with TolerantFile(os.path.join(data_dir, FILE_NAME)) as file:
+        return slots(file.read(0, FILE_SIZE_BYTES), file.path)
 
 
 def commit_hint(data_dir: str) -> int:

@@ -27,6 +27,7 @@ from dataclasses import dataclass, replace
 import orjson
 import xxhash
 
+from raftchat.datadir.bad_sectors import reading
 from raftchat.datadir.cluster_view import ClusterView
 from raftchat.datadir.errors import CorruptFile, NewerFormat, StorageError
 from raftchat.datadir.files import write_durably
@@ -156,7 +157,7 @@ def load(directory: str) -> Identity | None:
     """Read the directory's identity, or None if no node has used it. Raises CorruptFile, StorageError, OSError."""
     path = os.path.join(directory, FILE_NAME)
     try:
-        with open(path, "rb") as file:
+        with open(path, "rb") as file, reading(path):
             data = file.read()
     except FileNotFoundError:
         if os.path.lexists(os.path.join(directory, RESTORING)):

@@ -23,6 +23,7 @@ import orjson
 import xxhash
 
 from raftchat.datadir import copy_detection, hard_state, identity
+from raftchat.datadir.bad_sectors import reading
 from raftchat.datadir.copy_detection import Fingerprint, fingerprint_of
 from raftchat.datadir.errors import DISK_FULL, StorageError
 from raftchat.datadir.files import sync_directory, write_durably
@@ -137,7 +138,7 @@ def _is_identity_unchanged(data_dir: str, stored: Incarnation) -> bool:
 
 def _load(data_dir: str) -> Incarnation:
     """Raises FileNotFoundError, ValueError if the file is corrupt, OSError."""
-    with open(os.path.join(data_dir, FILE_NAME), "rb") as file:
+    with open(os.path.join(data_dir, FILE_NAME), "rb") as file, reading(file.name):
         stored = decode(file.read())
     # Ignore a time in the future: every copy would seem older than its `life` file.
     return stored if stored.written_ns <= time.time_ns() else replace(stored, written_ns=0)

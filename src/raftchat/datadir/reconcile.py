@@ -95,6 +95,8 @@ def _end(active: SegmentFile) -> tuple[int, list[str]]:
         fault, _ = segment_records.check_tail(records, 0)
         if fault is None:
             return records.place.index - 1, []
+        if records.bad_pages:
+            raise CorruptLog(active.path, fault.offset, fault.reason)  # The error may pass, so nothing is cut off.
         # The file stays short: the log then continues in a new segment.
         os.truncate(active.path, fault.offset)
         return records.place.index - 1, [active.path]

@@ -16,6 +16,7 @@ from struct import Struct
 import xxhash
 
 from raftchat._log import CorruptLog, ForeignFile, LogError, NewerFormat
+from raftchat.datadir.bad_sectors import UNREADABLE, TolerantFile
 from raftchat.log.check import Place
 
 INDEX_MAX = 2**63 - 1
@@ -94,9 +95,11 @@ def read_header(path: str) -> SegmentFile:
     match = _NAME.fullmatch(os.path.basename(path))
     if match is None:
         raise ForeignFile(path, None, "not the name of a segment")
-    with open(path, "rb") as file:
-        raw = file.read(_COMPACTED.size + _CHECKSUM.size)
-        size = os.fstat(file.fileno()).st_size
+    with TolerantFile(path) as file:
+        raw = file.read(0, _COMPACTED.size + _CHECKSUM.size)
+        size = os.fstat(file.fd).st_size
+    if file.bad_pages:
+        raise CorruptLog(path, 0, UNREADABLE)
     if len(raw) < _PLAIN.size + _CHECKSUM.size:
         raise CorruptLog(path, 0, "the file is shorter than a segment header")
     if not any(raw[: _PLAIN.size]):

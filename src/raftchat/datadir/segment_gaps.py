@@ -16,8 +16,9 @@ from typing import NamedTuple
 import xxhash
 
 from raftchat._log import KIND_POST, RECORD_HEADER_BYTES, Segment
+from raftchat.datadir.bad_sectors import read_intact
 from raftchat.datadir.segment_files import SegmentFile, new_segment_id, pack_header
-from raftchat.datadir.segment_records import WINDOW_BYTES, Records, UncachedRecords
+from raftchat.datadir.segment_records import Records
 from raftchat.log.check import Place, find, walk
 
 _SALT = Struct("<QQ")
@@ -58,6 +59,8 @@ class Survey:
     valid_ranges: list[ValidRange]
     """Before each gap, and after the last one if a valid record follows. Some may be empty."""
     gaps: list[Gap]
+    has_bad_sector: bool = False
+    """The disk could not read some page, in a gap or behind the last record."""
 
 
 class RecordBatch(NamedTuple):
@@ -78,7 +81,7 @@ def survey(
     `from_disk`: past the page cache.
     """
     valid_ranges, gaps = [], []
-    with (UncachedRecords if from_disk else Records)(file, on_bytes=on_bytes) as records:
+    with Records(file, on_bytes=on_bytes, from_disk=from_disk) as records:
         while True:
             start = records.place
             fault = records.walk(last_index)
@@ -90,10 +93,11 @@ def survey(
             if following is None:
                 gaps.append(Gap(fault.offset, None, fault.index, last_index, 0, fault.reason))
                 break
-            term = _HEADER.unpack(b"".join(_read(file.path, following.offset, following.offset + _HEADER.size)))[-1]
+            header = b"".join(read_intact(file.path, following.offset, following.offset + _HEADER.size))
+            term = _HEADER.unpack(header)[-1]
             gaps.append(Gap(fault.offset, following.offset, fault.index, following.index - 1, term, fault.reason))
             records.place = following
-        return Survey(file, last_index, valid_ranges, gaps)
+        return Survey(file, last_index, valid_ranges, gaps, bool(records.bad_pages))
 
 
 def read_batch(found: Survey, first_index: int, last_index: int, size_max_bytes: int) -> RecordBatch | None:
@@ -104,7 +108,7 @@ def read_batch(found: Survey, first_index: int, last_index: int, size_max_bytes:
         return None
     last_index = min(last_index, valid.last_index)
     # `find` begins 8 bytes after the offset that it is given.
-    data = b"".join(_read(file.path, valid.offset - 8, valid.end))
+    data = b"".join([bytes(8), *read_intact(file.path, valid.offset, valid.end)])
     start = end = (find(data, 0, file.segment_id, first_index - 1, last_index) or (len(data),))[0]
     for offset, stop, index, _ in _headers(data, start):
         if index > last_index:
@@ -163,7 +167,7 @@ def write_compaction_source(found: Survey, fillings: Sequence[bytes], following:
         with open(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_CLOEXEC, 0o600), "wb") as target:
             target.seek(header.start.offset)
             for valid, filling in zip(found.valid_ranges, [*fillings, b""], strict=False):
-                intact = b"".join(_read(file.path, valid.offset, valid.end))
+                intact = b"".join(read_intact(file.path, valid.offset, valid.end))
                 for data in (intact, _resalted(filling, 0, segment_id, file.base_index - 1)):
                     for offset, end, *_ in _headers(data, 0):
                         if data[offset + _KIND_AT] in _KINDS_OF_COMPACTED:
@@ -196,10 +200,3 @@ def _resalted(records: bytes, old_id: int, new_id: int, synced: int) -> bytes:
         old_salt = xxhash.xxh3_64_intdigest(_SALT.pack(old_id, old_synced))
         _SALT.pack_into(data, offset, checksum ^ old_salt ^ new_salt, synced)
     return bytes(data)
-
-
-def _read(path: str, offset: int, end: int) -> Iterator[bytes]:
-    with open(path, "rb", buffering=0) as file:
-        while offset < end and (data := os.pread(file.fileno(), min(WINDOW_BYTES, end - offset), offset)):
-            yield data
-            offset += len(data)

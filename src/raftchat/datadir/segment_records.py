@@ -1,21 +1,20 @@
 """Reads and checks the records of one segment file. Locks and changes nothing.
 
 For `verify`, `backup` and `restore`, of a directory that is stopped, running, or a copy of either (docs/log-format.md).
-Reads with pread, not through a mapping: a bad sector is an OSError here. Does not know what a record means.
+Reads with pread, not through a mapping: a record on a bad sector is a fault with the reason `UNREADABLE`, and never
+counts as a torn tail. Does not know what a record means.
 """
 
 from __future__ import annotations
 
 import errno
-import fcntl
-import mmap
 import os
-from collections.abc import Callable, Iterator
-from contextlib import suppress
+from collections.abc import Callable, Iterable, Iterator
 
 from msgspec import Struct
 
 from raftchat._log import RECORD_HEADER_BYTES
+from raftchat.datadir.bad_sectors import UNREADABLE, TolerantFile, read_intact
 from raftchat.datadir.segment_files import INDEX_MAX, SegmentFile
 from raftchat.log.check import Place, find, walk
 
@@ -41,23 +40,38 @@ class Fault(Struct):
 class Records:
     """A cursor over the records of one file. `place.offset` is a file offset."""
 
-    def __init__(self, file: SegmentFile, *, on_bytes: Callable[[int], None] = lambda count: None) -> None:
-        """`on_bytes(count)` reports progress in increments. Raises OSError."""
+    def __init__(
+        self,
+        file: SegmentFile,
+        *,
+        on_bytes: Callable[[int], None] = lambda count: None,
+        from_disk: bool = False,
+        bad_pages: Iterable[int] = (),
+    ) -> None:
+        """Open the file. Raises OSError.
+
+        `on_bytes(count)` reports progress in increments. `from_disk`: read past the page cache.
+        `bad_pages`: for a copy, the offsets of the pages that could not be read from its original.
+        """
         self.file = file
         self.place = file.start
         self._on_bytes = on_bytes
         self._reported = 0
-        self._fd = os.open(file.path, os.O_RDONLY | os.O_CLOEXEC)
+        self._source = TolerantFile(file.path, from_disk=from_disk)
+        self._read = self._source.read
+        self.bad_pages = self._source.bad_pages
+        """The offsets of the unreadable pages that were met, also behind the last record."""
+        self.bad_pages.update(bad_pages)
 
     def __enter__(self) -> Records:
         return self
 
     def __exit__(self, *_: object) -> None:
-        os.close(self._fd)
+        self._source.close()
 
     def forget_cache(self) -> None:
         """Drop the file from the page cache, so that the next read comes from the disk."""
-        os.posix_fadvise(self._fd, 0, 0, os.POSIX_FADV_DONTNEED)
+        os.posix_fadvise(self._source.fd, 0, 0, os.POSIX_FADV_DONTNEED)
 
     def walk(self, last_index: int = INDEX_MAX) -> Fault | None:
         """Check records up to `last_index`. Returns the fault that stopped it earlier, if any. Raises OSError."""
@@ -75,8 +89,17 @@ class Records:
                 return None
             if at_end or (reason is not None and place.offset == 0 and reason not in _CUT):
                 assert reason is not None
-                return Fault(self.place.offset, self.place.index, reason)
+                return Fault(self.place.offset, self.place.index, UNREADABLE if self.is_unreadable() else reason)
             window_bytes = 2 * window_bytes if place.offset == 0 else WINDOW_BYTES
+
+    def is_unreadable(self) -> bool:
+        """Whether a bad sector hides a part of the record at the cursor, or hides whether there is one."""
+        if not self.bad_pages:
+            return False
+        header = self._read(self.place.offset, RECORD_HEADER_BYTES)
+        size = RECORD_HEADER_BYTES + int.from_bytes(header[16:20], "little")
+        has_checksum = any(header[:8])
+        return has_checksum and self._source.has_bad_page(self.place.offset, size)
 
     def later(self, last_index: int = INDEX_MAX) -> Iterator[tuple[Place, int]]:
         """Valid records of later entries after the cursor: the place and the `synced` index of each."""
@@ -91,6 +114,8 @@ class Records:
         """Whether the bytes at the cursor look copied before they were written, that is, partly zero."""
         offset = self.place.offset
         following = next(self.later(), None)
+        if self.is_unreadable():
+            return False
         if following is None:
             header = self._read(offset, RECORD_HEADER_BYTES)
             whole_bytes = RECORD_HEADER_BYTES + int.from_bytes(header[16:20], "little")
@@ -115,45 +140,20 @@ class Records:
     def contents(self) -> Iterator[bytes]:
         """The file from its start to the cursor."""
         offset = 0
-        while offset < self.place.offset:
-            data = self._read(offset, min(WINDOW_BYTES, self.place.offset - offset))
-            if not data:
-                raise OSError(errno.EIO, "the file became shorter while it was read", self.file.path)
+        for data in read_intact(self.file.path, 0, self.place.offset):
             offset += len(data)
             yield data
+        if offset < self.place.offset:
+            raise OSError(errno.EIO, "the file became shorter while it was read", self.file.path)
 
     def finish(self) -> None:
         """Report the rest of the file as done, without reading it."""
         self._report_progress(self.file.size_bytes)
 
-    def _read(self, offset: int, size: int) -> bytes:
-        parts = []
-        while size > 0 and (data := os.pread(self._fd, size, offset)):
-            parts.append(data)
-            offset += len(data)
-            size -= len(data)
-        return parts[0] if len(parts) == 1 else b"".join(parts)
-
     def _report_progress(self, offset: int) -> None:
         if offset > self._reported:
             self._on_bytes(offset - self._reported)
             self._reported = offset
-
-
-class UncachedRecords(Records):
-    """Reads from the disk, also pages that some process has mapped, which `forget_cache` cannot drop."""
-
-    def __enter__(self) -> Records:
-        with suppress(OSError):  # Some file systems have no direct I/O, such as those in memory.
-            fcntl.fcntl(self._fd, fcntl.F_SETFL, os.O_DIRECT)
-        return self
-
-    def _read(self, offset: int, size: int) -> bytes:
-        # Direct I/O needs an offset, a size and a buffer that are aligned.
-        skipped = offset % PAGE_BYTES
-        with mmap.mmap(-1, (skipped + size) // PAGE_BYTES * PAGE_BYTES + PAGE_BYTES) as buffer:
-            count = os.preadv(self._fd, [buffer], offset - skipped)
-            return buffer[skipped : max(skipped, min(count, skipped + size))]
 
 
 def check_sealed(records: Records, last_index: int) -> list[Fault]:
@@ -196,6 +196,8 @@ def check_tail(records: Records, durable_hint: int) -> tuple[Fault | None, int]:
         assert fault is not None, "it ends before the last index there can be"
         if not (used := records.used_bytes()):
             break
+        if fault.reason == UNREADABLE:
+            return fault, used
         if fault.index > durable_hint and not any(synced >= fault.index for _, synced in records.later()):
             break
         # The node may have written the record while we were reading: try again.

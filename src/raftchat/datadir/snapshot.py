@@ -46,6 +46,7 @@ from struct import Struct
 import xxhash
 
 from raftchat.datadir import table_files
+from raftchat.datadir.bad_sectors import UNREADABLE, is_read_failure, reading
 from raftchat.datadir.errors import CorruptFile, ForeignFile, NewerFormat
 from raftchat.datadir.files import Buffer, sync_directory, write_durably
 from raftchat.datadir.table_files import TableName
@@ -197,7 +198,7 @@ def _tables(data: bytes, path: str) -> tuple[tuple[TableName, ...], int]:
 
 def tables_of(path: str) -> tuple[TableName, ...]:
     """`load(path).tables`, from the start of the file alone. Raises CorruptFile, OSError."""
-    with open(path, "rb") as file:
+    with open(path, "rb") as file, reading(path):
         return _tables(file.read(HEADER_SIZE_BYTES + 2 * _NUMBER.size + RUNS_MAX * _TABLE.size), path)[0]
 
 
@@ -242,7 +243,13 @@ def load(path: str) -> Snapshot:
         size_bytes = os.fstat(file.fileno()).st_size
         if size_bytes > SIZE_MAX_BYTES:
             raise CorruptFile(path, f"has {size_bytes} bytes, more than any snapshot")
-        data = file.readall()
+        try:
+            with reading(path):
+                data = file.readall()
+        except OSError as error:
+            if is_read_failure(error):
+                raise CorruptFile(path, UNREADABLE) from error
+            raise
     return decode(data, path)
 
 
@@ -277,8 +284,14 @@ def prune(directory: str, keep: int = 2, spare: Collection[str] = ()) -> list[st
     _remove(directory, [*left, *old])
     names = {os.path.basename(path) for path in spare}
     for path in paths(directory):
-        with contextlib.suppress(CorruptFile):  # Such a snapshot is of no use, with or without its files.
+        try:
             names.update(table.name for table in tables_of(path))
+        except CorruptFile:
+            continue  # Such a snapshot is of no use, with or without its files.
+        except OSError as error:
+            if is_read_failure(error):
+                return [*left, *old]  # The error may pass, and then the snapshot needs its files.
+            raise
     unnamed = table_files.unnamed(directory, names)
     _remove(directory, unnamed)
     return [*left, *old, *unnamed]

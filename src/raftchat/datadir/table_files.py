@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import contextlib
 import errno
-import mmap
 import os
 import re
 from collections.abc import Callable, Collection, Iterable, Sequence
@@ -18,7 +17,9 @@ import xxhash
 from msgspec import Struct
 
 from raftchat._log import CorruptLog
+from raftchat.datadir.bad_sectors import reading
 from raftchat.datadir.files import sync_directory
+from raftchat.log.mapping import map_read_only
 from raftchat.table.layers import Run
 
 SUFFIX = ".table"
@@ -65,7 +66,7 @@ def open_file(path: str, named: TableName) -> Run:
         size_bytes = os.fstat(file.fileno()).st_size
         if size_bytes != named.size_bytes or not size_bytes:
             raise CorruptLog(path, None, f"the file has {size_bytes} bytes, its snapshot says {named.size_bytes}")
-        run = Run(mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ), path, named.id)
+        run = Run(map_read_only(file.fileno()), path, named.id)
     if run.last_index != named.last_index:
         raise CorruptLog(path, 0, "the file name disagrees with the header of the table")
     return run
@@ -99,9 +100,9 @@ def verify(path: str, on_bytes: Callable[[int], None] = lambda count: None) -> N
     if named is None:
         raise CorruptLog(path, None, "not the name of a table")
     digest = xxhash.xxh3_64()
-    with open(path, "rb", buffering=0) as file:
+    with open(path, "rb", buffering=0) as file, reading(path):
         os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
-        # It is read first, because a disk's error would end the process in a mapping.
+        # It is read first, because in a mapping a bad sector looks like any other damage.
         while block := file.read(_STEP_BYTES):
             digest.update(block)
             on_bytes(len(block))

@@ -2,6 +2,7 @@
 
 from raftchat.log.record cimport INDEX_MAX, TIME_MAX_MS
 
+import errno
 import os
 import re
 import struct
@@ -95,7 +96,12 @@ cdef bytes pack_header(object header):
 
 cdef object read_header(str path, int fd):
     """The header of a segment. Raises OSError, CorruptLog, ForeignFile, NewerFormat."""
-    raw = os.pread(fd, COMPACTED_HEADER_SIZE, 0)
+    try:
+        raw = os.pread(fd, COMPACTED_HEADER_SIZE, 0)
+    except OSError as error:
+        if error.errno != errno.EIO:
+            raise
+        raise CorruptLog(path, 0, "the disk cannot read it") from error
     if len(raw) < SEGMENT_HEADER_SIZE:
         raise CorruptLog(path, 0, "the file is shorter than a segment header")
     if not any(raw[:SEGMENT_HEADER_SIZE]):

@@ -10,6 +10,13 @@ from cpython.exc cimport PyErr_SetFromErrno
 from posix.mman cimport MADV_RANDOM, MAP_FAILED, MAP_SHARED, PROT_READ, PROT_WRITE, madvise, mmap, munmap
 from posix.unistd cimport close
 
+import os
+
+from raftchat.log import bus_errors
+
+# A C variable, because mappings are still freed after Python has cleared the module at its exit.
+cdef object uncover = bus_errors.uncover
+
 
 @cython.final
 cdef class Descriptor:
@@ -37,6 +44,7 @@ cdef class Mapping:
     def __dealloc__(self):
         # Dropping the last reference to an unlinked file frees its pages and blocks: 20 ms for 64 MiB.
         if self.data != NULL:
+            uncover(<size_t>self.data, self.size)  # Later, these addresses may belong to something else.
             with nogil:
                 munmap(self.data, self.size)
 
@@ -55,3 +63,7 @@ cdef Mapping map_file(int fd, size_t size, bint writable):
     mapping.size = size
     mapping.writable = writable
     return mapping
+
+
+def map_read_only(int fd):
+    return memoryview(map_file(fd, os.fstat(fd).st_size, False))

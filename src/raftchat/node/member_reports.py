@@ -26,6 +26,7 @@ PROGRESS = frozenset(
 """The fields of a member that the leader knows."""
 OWN = frozenset(
     (
+        "FailedRead",
         *("Crashes", "StalledThread"),
         *("FlushingMs", "Ping"),
         *("Files", "Options", "Recovering", "Waiting", "Version", "TimeMs", "Disk", "Damage", "Stuck"),

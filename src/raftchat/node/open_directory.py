@@ -23,6 +23,7 @@ from raftchat.config import MIB, Config
 from raftchat.console.exits import CANNOT_START, CORRUPT, Damaged, NodeFailed
 from raftchat.datadir import ballast, identity, incarnation, incoming, segment_files, table_files
 from raftchat.datadir import snapshot as snapshots
+from raftchat.datadir.bad_sectors import has_bad_sector
 from raftchat.datadir.errors import DISK_FULL, CorruptFile, ForeignFile, StorageError
 from raftchat.datadir.hard_state import HardStateFile, OsFile
 from raftchat.datadir.identity import Identity
@@ -216,6 +217,8 @@ def _load_snapshot(config: Config, data_dir: str, own_identity: Identity) -> tup
             raise StorageError(f"{path}: {error}") from error
         except (CorruptFile, ForeignFile, _log.CorruptLog, ValueError) as error:
             log.warning("A snapshot cannot be used, trying an older one: %s", error, extra={"path": path})
+            if table_files.is_damage(error) and str(error) not in map(str, bad.values()):
+                has_bad_sector(error.path)  # Reading it notes a failing disk, before the file is removed.
             bad[path] = error
             continue
         if snapshot.cluster_id != own_identity.cluster_id or snapshot.epoch > own_identity.epoch:

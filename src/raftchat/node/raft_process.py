@@ -26,6 +26,7 @@ from raftchat import __version__, _log
 from raftchat.chat.feature_level import KNOWN
 from raftchat.console import logs
 from raftchat.console.exits import CORRUPT, RUNTIME, NodeFailed
+from raftchat.datadir import failing_disk
 from raftchat.datadir.identity import Identity
 from raftchat.datadir.ownership import discard_log, join, join_instead, log_directory, snapshots_directory
 from raftchat.ipc import control, heap
@@ -156,8 +157,10 @@ class RaftProcess:
         child = self._child
         if (damage := child.settings.get("damage")) is None:
             return
-        # A node that can run with the damage tries only once, so that it is soon back.
-        patience_ms = self._config.repair_patience_ms if damage["is_fatal"] else 0
+        # A node that can run with the damage tries only once, so that it is soon back. No log opens without the
+        # header of a segment, which is the only damage of a segment for which a running node restarts.
+        must_succeed = damage["is_fatal"] or damage["path"].endswith(".log")
+        patience_ms = self._config.repair_patience_ms if must_succeed else 0
         cluster = child.settings.get("cluster", ())
         outcome = repair_at_start(
             self._config, child.data_dir, cluster, self._security, child.fds["peer"], damage["path"], patience_ms
@@ -344,7 +347,8 @@ class RaftProcess:
             config, child.data_dir, child.node_id, node, Donors(members), maintenance.counters, stopping
         )
         self._repair_thread = WatchedThread(target=repairer.run, name="repair", daemon=True)
-        server.answer_repair = Donor(snapshots_directory(child.data_dir), committed, want_snapshots).answer
+        donor = Donor(snapshots_directory(child.data_dir), committed, want_snapshots, lambda: not self._raft.recovering)
+        server.answer_repair = donor.answer
 
     async def run(self) -> None:
         """Run until the supervisor sends `stop`."""
@@ -593,6 +597,7 @@ def main() -> None:
     # Shorten the time for which the maintenance thread can keep the GIL from the event loop.
     sys.setswitchinterval(SWITCH_INTERVAL_S)
     logs.setup("raft", log_format=child.log_format, level=child.log_level)
+    failing_disk.watch(child.data_dir)
     channel = socket.socket(fileno=child.fds["control"])
 
     async def run() -> None:

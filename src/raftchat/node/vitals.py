@@ -19,7 +19,7 @@ import xxhash
 from raftchat import __version__
 from raftchat.certificates import expiries
 from raftchat.config import Config
-from raftchat.datadir import crashes, last_backup, last_offsite, pings
+from raftchat.datadir import crashes, failing_disk, last_backup, last_offsite, pings
 from raftchat.maintenance.interfaces import Counters
 from raftchat.node.disk_trend import DiskTrend
 from raftchat.watched_threads import WatchedThread
@@ -61,7 +61,6 @@ class Vitals:
             "Version": __version__,
             "TimeMs": _wall_ms(),
             "Options": self._options,
-            "Damage": {"Files": self._store.damaged_files, "Reason": self._store.unrepaired},
             "Stuck": self._store.stuck or next((each.failure for each in self._threads if each.failure), ""),
             "StalledThread": next((each.name for each in self._threads if each.has_stalled(stall_s)), ""),
             **self._from_files,
@@ -69,6 +68,8 @@ class Vitals:
 
     def _read(self) -> dict[str, Any]:
         fields: dict[str, Any] = {
+            # Taken before the failed read, so that damage is never reported without that cause.
+            "Damage": {"Files": self._store.damaged_files, "Reason": self._store.unrepaired},
             "Backup": msgspec.to_builtins(last_backup.read(self._data_dir)),
             "Offsite": self._offsite(),
             "Certificates": {option: int(end.timestamp() * 1000) for option, end in expiries(self._certificates)},
@@ -80,6 +81,10 @@ class Vitals:
             "Paused": pings.is_paused(self._data_dir),
             "Error": pings.last_error(self._data_dir) if self._config.ping_url else "",
         }
+        with contextlib.suppress(OSError):
+            failed = failing_disk.last_failed_read(self._data_dir)
+            if failed is not None and _wall_ms() < (until_ms := failed.time_ms + self._config.disk_failing_ms):
+                fields["FailedRead"] = {"TimeMs": failed.time_ms, "File": failed.file, "UntilMs": until_ms}
         with contextlib.suppress(OSError):
             disk = shutil.disk_usage(self._data_dir)
             self._trend.add(_wall_ms(), disk.free)

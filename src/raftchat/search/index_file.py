@@ -16,6 +16,7 @@ from typing import NamedTuple
 from xxhash import xxh3_64_intdigest
 
 from raftchat._log import TERMS_SUFFIX, Mapped
+from raftchat.datadir.bad_sectors import reading
 from raftchat.search._runs import EXACT_TERM_MAX_BYTES, STEP_RECORDS, Damaged, build_tables, look_up
 from raftchat.search.query import Clause
 
@@ -173,7 +174,8 @@ def open_index(segment: Mapped) -> Iterator[IndexFile]:
 
     def read(offset: int, size: int) -> bytes:
         try:
-            return os.pread(fd, size, offset)
+            with reading(path):
+                return os.pread(fd, size, offset)
         except OSError as error:
             raise Damaged(error.strerror) from error
 

@@ -9,7 +9,6 @@ from __future__ import annotations
 import contextlib
 import errno
 import logging
-import mmap
 import os
 import time
 from collections.abc import Callable, Sequence
@@ -19,6 +18,7 @@ from raftchat._log import LogError, Mapped
 from raftchat.config import Config
 from raftchat.datadir.files import free_bytes
 from raftchat.datadir.segment_files import read_header
+from raftchat.log.mapping import map_read_only
 from raftchat.search._match import Records
 from raftchat.search._runs import Damaged
 from raftchat.search.index_file import IndexFile, after, build_run, open_index, path_of
@@ -172,7 +172,7 @@ def _mapped(segment: Segment, last_index: int) -> Mapped:
     """Mapped for as long as it is referenced. Raises OSError, LogError."""
     header = read_header(segment.path)
     with open(segment.path, "rb") as file:
-        data = memoryview(mmap.mmap(file.fileno(), 0, prot=mmap.PROT_READ))
+        data = map_read_only(file.fileno())
     return Mapped(segment.path, header.segment_id, header.base_index, last_index, header.start.offset, data)
 
 

@@ -21,7 +21,7 @@ from raftchat.certificates import BadCertificate
 from raftchat.chat.errors import UnknownKind
 from raftchat.chat.state import ChatState
 from raftchat.console import logs
-from raftchat.datadir import snapshot
+from raftchat.datadir import failing_disk, snapshot
 from raftchat.ipc.child import ChildConfig, read_child_config
 from raftchat.ipc.pulse import TRACEBACK_SIGNAL, Pulse
 from raftchat.server.monitoring.counters import Sums
@@ -74,6 +74,7 @@ async def _run(child: ChildConfig) -> int:
 def main() -> None:
     child = read_child_config()
     logs.setup(f"worker {child.number}", log_format=child.log_format, level=child.log_level)
+    failing_disk.watch(child.data_dir)
     # uvicorn logs every WebSocket at level info.
     logging.getLogger("uvicorn").setLevel(logging.WARNING)
     # It warns of every malformed form, which only concerns the client.

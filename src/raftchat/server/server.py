@@ -21,7 +21,7 @@ from raftchat._log import CorruptLog, suspects
 from raftchat.certificates import BadCertificate, Renewable, renewed_server_context, server_context
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
-from raftchat.datadir import table_files
+from raftchat.datadir import failing_disk, table_files
 from raftchat.datadir.errors import CorruptFile
 from raftchat.datadir.ownership import snapshots_directory
 from raftchat.datadir.snapshot import newest_tables
@@ -313,6 +313,8 @@ class WorkerServer:
             self.tick()  # First, because it closes the sockets of expired logins, and any later step may raise.
             if sweeps % _SWEEPS_PER_INDEX_CHECK == 0:
                 self._replica.expire_checks()
+            if sweeps % max(1, round(self._config.unreadable_retry_ms / 1000 / _SWEEP_INTERVAL_S)) == 0:
+                failing_disk.retry_mapped_pages()  # A read error may have passed.
             if sweeps % _SWEEPS_PER_TRIM == 0:
                 heap.trim()
             now_s = self._loop.time()

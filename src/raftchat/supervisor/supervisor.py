@@ -34,6 +34,7 @@ from raftchat.ipc.child import COUNTED_BYTES, REMOVED_SIGNAL, ChildConfig, start
 from raftchat.ipc.pulse import Pulse
 from raftchat.ipc.transfer_progress import OnProgress
 from raftchat.peers.security import PeerFiles
+from raftchat.supervisor import read_failures
 from raftchat.supervisor.certificate_watch import CertificateWatch, WatchedCertificate
 from raftchat.supervisor.credential_copies import CredentialCopies
 from raftchat.supervisor.daily_backups import BACKUP_MODULE, run_daily_backups
@@ -166,7 +167,7 @@ class Supervisor:
             self._read_exit_messages()
             return self._exit_code()
         except NodeFailed as failure:
-            if failure.code == RUNTIME and not isinstance(failure, Damaged):
+            if failure.code == RUNTIME:
                 self._note_crash(0, str(failure))
             raise
         finally:
@@ -201,6 +202,8 @@ class Supervisor:
             return DONE
         if self._forced.is_set():
             return RUNTIME  # Nothing acknowledged is lost, but the shutdown was not graceful.
+        if code == -signal.SIGBUS and (damage := read_failures.bus_error(self._settings.data_dir)):
+            raise damage
         assert code is not None
         raise NodeFailed(code if code > 0 else RUNTIME, f"the Raft process {describe_exit(code)}")
 
@@ -494,7 +497,7 @@ def run_node(settings: NodeSettings) -> int:
                     code, damage = await node.run(), None
                 except Damaged as failure:
                     if not node.may_repair(failure):
-                        raise
+                        raise read_failures.with_remedy(failure, settings.data_dir) from None
                     damage = failure
                     log.error("Restarting the node's processes for a repair: %s", damage)
                     continue

@@ -1,6 +1,5 @@
 """The layers of a table. Only a file is of use outside `table.pyx`."""
 
-from mmap import mmap
 from typing import final
 
 from raftchat._log import CorruptLog as CorruptLog
@@ -20,7 +19,7 @@ class PageWriter:
 class Run(Layer):
     """One file of a table. Each page is checked whenever it is read, which raises `_log.CorruptLog`."""
 
-    def __init__(self, data: bytes | mmap, path: str, id: int) -> None:
+    def __init__(self, data: bytes | memoryview, path: str, id: int) -> None:
         """`data` is not copied. Raises `_log.CorruptLog` unless the header is intact."""
 
     @property

@@ -4,6 +4,7 @@
     scrub       which files to read when, so that damage is found before somebody needs them
     at_start    repairs what a node cannot run with, before the directory is opened
     closed_log  reads a log that cannot be opened, for that
+    new_blocks  moves segments and indexes off sectors that the disk cannot read
     donors      asks the other members for entries and snapshots
     donor       answers them
 

@@ -2,7 +2,7 @@
 
 In the order of their cost:
 
-1. Gaps in the entries that a start replays are filled in place.
+1. Gaps in the entries that a start replays are filled in place, or in a copy if the disk cannot read them.
 2. A damaged snapshot or table is replaced by another member's, or else by an older snapshot. The log stays.
 3. If that is not enough, log and snapshots are replaced by those of a member whose snapshot is past the log's end.
 
@@ -25,7 +25,17 @@ from raftchat import _log
 from raftchat.chat.errors import NewerState
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
-from raftchat.datadir import hard_state, identity, incarnation, incoming, segment_gaps, snapshot, table_files
+from raftchat.datadir import (
+    hard_state,
+    identity,
+    incarnation,
+    incoming,
+    segment_files,
+    segment_gaps,
+    snapshot,
+    table_files,
+)
+from raftchat.datadir.bad_sectors import has_bad_sector
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.files import sync_directory
 from raftchat.datadir.hard_state import HardStateFile, OsFile
@@ -37,7 +47,7 @@ from raftchat.datadir.segment_files import INDEX_MAX, SegmentFile, new_segment_i
 from raftchat.datadir.segment_gaps import Gap
 from raftchat.ipc.control import RepairOutcome
 from raftchat.node.files.members import ask_at
-from raftchat.node.repair import closed_log
+from raftchat.node.repair import closed_log, new_blocks
 from raftchat.node.repair.donor import Donor, snapshot_fault, table_fault
 from raftchat.node.repair.donors import Donors, Unrepaired
 from raftchat.peers import handshake
@@ -47,6 +57,7 @@ from raftchat.peers.security import PeerSecurity
 from raftchat.peers.snapshot_protocol import Manifest
 from raftchat.peers.snapshot_receiver import SnapshotReceiver
 from raftchat.raft import Membership
+from raftchat.raft.quorum import majority
 
 log = logging.getLogger(__name__)
 
@@ -68,6 +79,8 @@ def repair_at_start(
     `cluster`: the URLs of --cluster. `suspect`: the path that was found damaged, or empty.
     `patience_ms`: how long to go on trying, for example while the other members are down.
     """
+    if new_blocks.repair_alone(data_dir, suspect):
+        return RepairOutcome.REPAIRED
     try:
         repair = _Repair(config, data_dir, cluster, security, suspect)
     except (StorageError, OSError):
@@ -126,7 +139,7 @@ class _Repair:
         self._security = security
         self._suspect = suspect
         membership = newest_membership(data_dir, own)
-        self._voters = len(membership.voters)
+        self._voters = membership.voters.keys()
         self._urls = {node: url for node, url in enumerate(cluster, 1) if url} | dict(membership.members)
         self._urls.pop(own.member_id, None)
         # The files of a copy are from different times: its commit index may lie above entries that were replaced.
@@ -172,8 +185,13 @@ class _Repair:
         return [snapshot.index_of(path) for path in snapshot.paths(self._snapshots)[:2]]
 
     def _require_recovery_possible(self) -> None:
-        if self._voters < 3:
+        if len(self._voters) < 3:
             raise Unrepaired("the end of the log is lost, and with fewer than three voters no member can recover")
+        if any(map(has_bad_sector, segment_files.paths(self._log_directory)[-1:])):
+            # Storage that several members share may fail for a while. They must not all give up the same entries.
+            whole = {offer.peer for offer in self._donors.snapshots(0, 0) if offer.has_whole_log}
+            if len(whole & self._voters) < majority(len(self._voters)):
+                raise Unrepaired("the disk cannot read the end of the log, and too few other voters run to replace it")
 
     # 1. Gaps
 
@@ -187,14 +205,31 @@ class _Repair:
             is_replayed = following is None or following.base_index > snapshot_index + 1
             if file.revision or not (is_replayed or file.path == self._suspect):
                 continue
-            if following is None:
-                gaps = closed_log.gaps_of_active(file, self.commit_index)
+            fill = partial(self._fill_segment, following)
+            if has_bad_sector(file.path):
+                is_filled = new_blocks.replace_segment(file, fill)
+                self.has_repaired |= is_filled
             else:
-                gaps = segment_gaps.survey(file, following.base_index - 1).gaps
-            if not all(self._fill(file, gap, is_active=following is None) for gap in gaps):
+                is_filled = fill(file, set())
+            if not is_filled:
                 if is_replayed:
                     return False
                 _log.suspects.add(file.path)  # The running node can rewrite this one segment.
+        return True
+
+    def _fill_segment(self, following: SegmentFile | None, file: SegmentFile, bad_pages: set[int]) -> bool:
+        """Fill all gaps of a segment, or of a copy that lacks `bad_pages`. Return False if one cannot be filled."""
+        if following is not None:
+            gaps = segment_gaps.survey(file, following.base_index - 1).gaps
+            return all(self._fill(file, gap, is_active=False) for gap in gaps)
+        gaps = closed_log.gaps_of_active(file, self.commit_index, bad_pages)
+        may_forget = bool(bad_pages) and closed_log.ends_in_bad_page(file, bad_pages)
+        if may_forget:
+            self._require_recovery_possible()
+        if not all(self._fill(file, gap, is_active=True) for gap in gaps):
+            return False
+        if may_forget:
+            incarnation.begin(self._data_dir, incarnation.LOST_END)
         return True
 
     def _fill(self, file: SegmentFile, gap: Gap, *, is_active: bool) -> bool:

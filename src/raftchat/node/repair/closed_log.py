@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import math
+from collections.abc import Iterable
 from dataclasses import replace
 
 from raftchat import _log
 from raftchat.datadir import segment_files, segment_gaps
+from raftchat.datadir.bad_sectors import UNREADABLE
 from raftchat.datadir.segment_files import INDEX_MAX, SegmentFile
 from raftchat.datadir.segment_gaps import Gap
 from raftchat.datadir.segment_records import Records, check_tail
@@ -42,13 +44,21 @@ def committed(directory: str, commit_index: int) -> CommittedLog:
     return CommittedLog(segments, commit_index if segments else 0, is_complete=False)
 
 
-def gaps_of_active(file: SegmentFile, commit_index: int) -> list[Gap]:
-    """Those that keep a start from opening it."""
-    with Records(file) as records:
+def gaps_of_active(file: SegmentFile, commit_index: int, bad_pages: Iterable[int] = ()) -> list[Gap]:
+    """Those that keep a start from opening it. `bad_pages`: as for `Records`."""
+    with Records(file, bad_pages=bad_pages) as records:
         if check_tail(records, commit_index)[0] is None:
             return []  # At most a torn tail, which a start cuts off.
     *gaps, end = segment_gaps.survey(file, INDEX_MAX).gaps
     return [*gaps, replace(end, last_index=commit_index)] if end.first_index <= commit_index else gaps
+
+
+def ends_in_bad_page(copy: SegmentFile, bad_pages: set[int]) -> bool:
+    """Whether the pages that a copy of the active segment lacks may have held entries after its last valid one."""
+    end = segment_gaps.survey(copy, INDEX_MAX).gaps[-1]
+    with Records(copy, bad_pages=bad_pages) as records:
+        records.place = records.place._replace(offset=end.offset)
+        return records.is_unreadable()
 
 
 def used_bytes(file: SegmentFile, gap: Gap) -> int:
@@ -68,6 +78,8 @@ def last_index_max(directory: str, commit_index: int) -> int | None:
     last_index = file.last_index
     if not file.revision:
         end = segment_gaps.survey(file, INDEX_MAX).gaps[-1]
-        # Unreadable bytes at the end count as records of the smallest size.
+        if end.reason == UNREADABLE:
+            return None
+        # Damaged bytes at the end count as records of the smallest size.
         last_index = end.first_index - 1 + math.ceil(used_bytes(file, end) / _log.RECORD_HEADER_BYTES)
     return last_index if last_index >= commit_index else None

@@ -7,6 +7,8 @@
 | the same with `"Check":true` | only an intact one of the newest two in that range is named |
 | `{"Want":"stored","Name":…,"Offset":n}` | a piece of a snapshot or a file of its table, empty at the end; or `{}` |
 
+An answer about snapshots also has `"WholeLog"`: whether this node has opened its log, and is not recovering.
+
 Only committed entries are given, so it does not matter whether this node leads, or has a leader.
 """
 
@@ -19,6 +21,7 @@ from typing import Any, NamedTuple
 
 from raftchat._log import LogError, suspects
 from raftchat.datadir import segment_gaps, snapshot, table_files
+from raftchat.datadir.bad_sectors import reading
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.segment_files import read_header
 from raftchat.datadir.segment_gaps import RecordBatch
@@ -42,9 +45,17 @@ class CommittedLog(NamedTuple):
 
 class Donor:
     def __init__(
-        self, snapshots_directory: str, committed: Callable[[], CommittedLog], want_snapshots: Callable[[int], None]
+        self,
+        snapshots_directory: str,
+        committed: Callable[[], CommittedLog],
+        want_snapshots: Callable[[int], None],
+        has_whole_log: Callable[[], bool] = lambda: False,
     ) -> None:
-        """`want_snapshots(index)` has this node take snapshots that reach the index."""
+        """`want_snapshots(index)` has this node take snapshots that reach the index.
+
+        `has_whole_log()`: whether this node has opened its log, and is not recovering.
+        """
+        self._has_whole_log = has_whole_log
         self._directory = snapshots_directory
         self._committed = committed
         self._want_snapshots = want_snapshots
@@ -64,7 +75,8 @@ class Donor:
             case {"Want": "stored", "Name": str(name), "Offset": int(offset)} if (
                 _is_stored(name) and 0 <= offset < 2**60
             ):
-                with contextlib.suppress(FileNotFoundError), open(os.path.join(self._directory, name), "rb") as file:
+                path = os.path.join(self._directory, name)
+                with contextlib.suppress(FileNotFoundError), open(path, "rb") as file, reading(path):
                     return {"Offset": offset}, os.pread(file.fileno(), PIECE_BYTES, offset)
                 return {}, b""
         raise BadTransfer("an unknown or malformed request")
@@ -96,7 +108,7 @@ class Donor:
         newest = snapshot.index_of(paths[0]) if paths else 0
         if newest < first_index <= self._committed().commit_index:
             self._want_snapshots(first_index)
-        return {"Name": next(names, None), "Newest": newest}
+        return {"Name": next(names, None), "Newest": newest, "WholeLog": self._has_whole_log()}
 
 
 def table_fault(path: str) -> str:

@@ -35,6 +35,8 @@ class SnapshotOffer(NamedTuple):
     name: str | None
     """Of its newest snapshot in the range that was asked for."""
     newest_index: int
+    has_whole_log: bool = True
+    """The member has opened its log, and is not recovering. This is assumed of versions before 0.5.0."""
 
 
 class Donors:
@@ -98,7 +100,8 @@ class Donors:
                 continue
             match fields:
                 case {"Name": str() | None as name, "Newest": int(newest)}:
-                    yield SnapshotOffer(peer, name if snapshot.NAME.fullmatch(name or "") else None, newest)
+                    name = name if snapshot.NAME.fullmatch(name or "") else None
+                    yield SnapshotOffer(peer, name, newest, fields.get("WholeLog") is not False)
 
     def stored(self, peer: int, name: str) -> Iterator[bytes]:
         """The pieces of a snapshot, or of a file of its table. Raises one of `FAILURES`."""

@@ -1,6 +1,7 @@
 """Checks suspect files and those of the scrub, and repairs the damaged ones while the node serves. In its own thread.
 
-A suspect is a file for which some reader of this node met a checksum that does not match (`_log.suspects`).
+A suspect is a file for which some reader of this node met a checksum that does not match, or a bad sector
+(`_log.suspects`).
 """
 
 from __future__ import annotations
@@ -11,14 +12,16 @@ import os
 import threading
 import time
 from collections.abc import Callable, Iterator
+from dataclasses import replace
 from functools import partial
 from typing import NamedTuple
 
 from msgspec import Struct
 
-from raftchat._log import LogError, suspects
+from raftchat._log import TERMS_SUFFIX, CorruptLog, LogError, suspects
 from raftchat.config import Config
-from raftchat.datadir import found_damage, index_file, notes, segment_gaps, snapshot, table_files
+from raftchat.datadir import failing_disk, found_damage, index_file, notes, segment_gaps, snapshot, table_files
+from raftchat.datadir.bad_sectors import UNREADABLE, is_read_failure
 from raftchat.datadir.errors import CorruptFile, StorageError
 from raftchat.datadir.file_store import FileStore
 from raftchat.datadir.files import free_bytes
@@ -30,6 +33,7 @@ from raftchat.maintenance.io_throttle import IoThrottle
 from raftchat.maintenance.repairs import Repairs, Rewrite
 from raftchat.node.repair.donor import CommittedLog
 from raftchat.node.repair.donors import Donors, Unrepaired
+from raftchat.node.repair.new_blocks import remove_index_if_unreadable
 from raftchat.node.repair.scrub import ScrubSchedule
 from raftchat.watched_threads import note_failure
 
@@ -59,11 +63,13 @@ class RunningNode(NamedTuple):
     can_be_spared: Callable[[], bool]
     """Whether a majority of the voters is connected, without this node."""
     restart: Callable[[str], None]
-    """To replace the table that has this damaged file. The supervisor ignores it if that has failed recently."""
+    """To repair this file, which needs a closed log. The supervisor ignores it if that has failed recently."""
     new_throttle: Callable[[], IoThrottle]
 
 
 class _Damage(Struct):
+    is_unreadable: bool
+    """The disk has failed to read the file, which may pass."""
     retry_s: float = 0.0
     pause_s: float = RETRY_MIN_S
     logged: str = ""
@@ -115,7 +121,7 @@ class Repairer:
 
     def _step(self, schedule: ScrubSchedule) -> None:
         self._repair()
-        if reported := found_damage.take(self._data_dir):
+        if reported := set(map(found_damage.scrubbed_with, found_damage.take(self._data_dir))):
             for _ in self._scrub(reported.__contains__):
                 self._repair()
         if (slot := schedule.due()) is None:
@@ -149,10 +155,11 @@ class Repairer:
                 raise Stopping
 
         for path, segment in self._live().items():
-            if is_due(os.path.basename(path)) and path not in self._damaged:
-                self._check(path, on_bytes, from_disk=True)
+            if is_due(os.path.basename(path)):
                 if segment is not None:
                     self._check_index(segment, on_bytes)
+                if path not in self._damaged:
+                    self._check(path, on_bytes, from_disk=True)
                 yield
         for digest in filter(is_due, store.each_hash()):
             try:
@@ -165,6 +172,9 @@ class Repairer:
 
     def _check_index(self, segment: Segment, on_bytes: OnBytes) -> None:
         path = f"{segment.path.removesuffix('.log')}.idx"
+        remove_index_if_unreadable(path.removesuffix(".idx") + TERMS_SUFFIX)
+        if remove_index_if_unreadable(path):
+            self._node.distrust_index(segment.sequence)
         try:
             with open(path, "rb") as file:
                 data = file.read()
@@ -186,10 +196,10 @@ class Repairer:
         except (LogError, StorageError) as error:
             fault = str(error)
         except OSError as error:
-            fault = f"{path}: it cannot be read: {error.strerror}"
+            fault = f"{path}: {UNREADABLE if is_read_failure(error) else f'it cannot be read: {error.strerror}'}"
         if fault:
             log.error("A file is damaged: %s", fault)
-            self._damaged[path] = _Damage()
+            self._damaged[path] = _Damage(is_unreadable=fault.endswith(UNREADABLE))
             self._report()
         return not fault
 
@@ -209,6 +219,8 @@ class Repairer:
             on_bytes(os.path.getsize(path))
         elif (found := self._survey(path, on_bytes, from_disk=from_disk)) is not None and found.gaps:
             return f"{path}, byte {found.gaps[0].offset}: entry {found.gaps[0].first_index}: {found.gaps[0].reason}"
+        elif found is not None and found.has_bad_sector:
+            return f"{path}, behind its last entry: {UNREADABLE}"
         return ""
 
     def _survey(self, path: str, on_bytes: OnBytes = lambda count: None, *, from_disk: bool) -> Survey | None:
@@ -222,7 +234,11 @@ class Repairer:
     def _gaps(self, path: str) -> Survey | None:
         """Readers see the page cache, and the next boot sees the disk. Either may be damaged alone."""
         found = self._survey(path, from_disk=False)
-        return found if found is None or found.gaps else self._survey(path, from_disk=True)
+        if found is None or found.gaps:
+            return found
+        stored = self._survey(path, from_disk=True)
+        # The cache still has what the disk cannot read, so even a single node can write it anew.
+        return replace(found, has_bad_sector=True) if stored is not None and stored.has_bad_sector else stored
 
     # Repairing it
 
@@ -236,12 +252,16 @@ class Repairer:
             suspects.discard(path)
             if path in live and path not in self._damaged and self._check(path):
                 self._intact_s[path] = now_s
+                if failing_disk.retry_mapped_pages():  # A read error has passed.
+                    self._node.repairs.filled += 1
+                    self._node.wake()
         for path, damage in list(self._damaged.items()):
             if path not in live:
                 log.info("The damaged file is replaced", extra={"path": path})
                 self._node.repairs.obsolete += 1
             elif damage.retry_s <= now_s and self._attempt(path, live[path], damage):
                 log.info("The damaged file is repaired", extra={"path": path})
+                failing_disk.retry_mapped_pages()
                 self._node.repairs.filled += 1
             else:
                 continue
@@ -254,7 +274,12 @@ class Repairer:
         """Whether the file is intact now. If not, it may still be on its way to being replaced."""
         try:
             if segment is None:
+                if self._is_intact_again(path):
+                    return True
                 self._replace_state(path)
+            elif _has_unreadable_header(path):
+                self._require_spared()
+                self._node.restart(path)
             elif self._repair_segment(path):
                 return True
         except (Unrepaired, LogError, OSError) as error:
@@ -266,6 +291,16 @@ class Repairer:
         self._node.step_down()
         return False
 
+    def _is_intact_again(self, path: str) -> bool:
+        """Whether the read error of a snapshot or table file has passed. Other damage does not, so it is not read."""
+        with contextlib.suppress(LogError, StorageError, OSError):
+            return self._damaged[path].is_unreadable and not self._fault(path, lambda count: None, from_disk=True)
+        return False
+
+    def _require_spared(self) -> None:
+        if not self._node.can_be_spared():
+            raise Unrepaired("that needs a restart, and the other voters are no majority")
+
     def _repair_segment(self, path: str) -> bool:
         """Repair a segment. Return True if its gaps were filled in place, and False if compaction is to replace it."""
         repairs = self._node.repairs
@@ -273,7 +308,9 @@ class Repairer:
             return False
         fetched = [self._donors.entries(gap.first_index, gap.last_index) for gap in found.gaps]
         self._counters.repair_bytes = self._donors.received_bytes
-        if not found.gaps or (not found.file.revision and all(each.is_whole for each in fetched)):
+        fits = not found.gaps or (not found.file.revision and all(each.is_whole for each in fetched))
+        # Not every disk heals a bad sector when it is written, so such a segment becomes a new file.
+        if fits and not found.has_bad_sector:
             for gap, each in zip(found.gaps, fetched, strict=True):
                 if not segment_gaps.fill(found.file, gap, each.records):
                     raise Unrepaired(f"the others' entries from {gap.first_index} on do not fit into this log")
@@ -301,11 +338,18 @@ class Repairer:
             self._node.wake()
             return
         # This node still serves, and may not get through a start. So it restarts only if the repair is sure to work.
-        if not self._node.can_be_spared():
-            raise Unrepaired("that needs a restart, and the other voters are no majority")
+        self._require_spared()
         if free_bytes(self._data_dir) < 2 * sum(map(os.path.getsize, tables)):
             raise Unrepaired("the disk has no room for another member's table")
         offers = self._donors.snapshots(min(indexes, default=1), self._node.committed().commit_index, checked=True)
         if not any(offer.name for offer in offers):
             raise Unrepaired("no other member offers an intact snapshot")
         self._node.restart(path)
+
+
+def _has_unreadable_header(path: str) -> bool:
+    try:
+        read_header(path)
+    except CorruptLog as error:
+        return error.reason == UNREADABLE
+    return False

@@ -12,6 +12,7 @@ from collections.abc import Callable
 from functools import partial
 
 from raftchat.chat.files.attachments import Attachment
+from raftchat.datadir.bad_sectors import reading
 from raftchat.ipc.file_requests import PIECE_MAX_BYTES, Holding
 from raftchat.server.files.checksums import Checksums, Examination, Stamp
 from raftchat.server.files.worker_files import WorkerFiles
@@ -130,7 +131,7 @@ class FileReader:
     ) -> tuple[Stamp | None, bytes | None]:
         """The file is not held open, because a slow client would keep it on the disk."""
         try:
-            with open(self._path, "rb", buffering=0) as file:
+            with open(self._path, "rb", buffering=0) as file, reading(self._path):
                 stat = os.fstat(file.fileno())
                 if _stamp(stat) == damaged or stat.st_size != self._size_bytes:
                     return _stamp(stat), None

@@ -25,6 +25,12 @@ class MemberDamage(Shape):
     reason: Annotated[str, Rule("Why the repair of one of them has failed.")] = ""
 
 
+class FailedRead(Shape):
+    time_ms: Annotated[int, Rule("When the member's disk last failed to read a file.")]
+    file: Annotated[str, Rule("The path of that file within the data directory.")]
+    until_ms: Annotated[int, Rule("When the disk stops counting as failing, unless another read fails.")]
+
+
 class MemberBackup(Shape):
     time_ms: Annotated[int, Rule("When its last good backup ended; 0: there was none.")] = 0
     index: Annotated[int, Rule("The last entry of that backup.")] = 0
@@ -100,6 +106,7 @@ class Member(Shape):
     flushing_ms: int = 0
     ping: MemberPing = field(default_factory=MemberPing)
     damage: MemberDamage = field(default_factory=MemberDamage)
+    failed_read: FailedRead | None = None
     stuck: str = ""
     stalled_thread: str = ""
     crashes: Crashes = field(default_factory=Crashes)

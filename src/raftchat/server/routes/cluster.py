@@ -21,7 +21,7 @@ from raftchat.server.access.administration import administrator, cluster_manager
 from raftchat.server.access.identity import caller_of
 from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.files.storing import require_complete, require_copied
-from raftchat.server.health.members import MemberBackup, MemberDamage, MemberDisk, MemberOffsite, MemberPing
+from raftchat.server.health.members import FailedRead, MemberBackup, MemberDamage, MemberDisk, MemberOffsite, MemberPing
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.http.body import read_body
@@ -64,6 +64,7 @@ _FILES: Json = {
 _DISK, _DAMAGE, _BACKUP = api.ref(MemberDisk), api.ref(MemberDamage), api.ref(MemberBackup)
 _PING = api.ref(MemberPing)
 _OFFSITE = api.ref(MemberOffsite)
+_FAILED_READ = api.ref(FailedRead)
 _PEER_URL: Json = {
     "type": "string",
     "pattern": r"^https?://([A-Za-z0-9.-]+|\[[0-9A-Fa-f:.]+\]):[0-9]{1,5}/?$",
@@ -344,6 +345,7 @@ def _member_shape() -> Json:
             "TimeMs": number | {"description": "Its clock, in milliseconds since 1970."},
             "Disk": _DISK,
             "Damage": _DAMAGE,
+            "FailedRead": _FAILED_READ,
             "Stuck": text | {"description": "Why its maintenance makes no progress. Empty: it does."},
             "Backup": _BACKUP,
             "Certificates": {

@@ -29,6 +29,7 @@ CODES = {
     "member_behind": "A member lacks entries that are no longer new.",
     "two_voters": "The cluster has two voters, so neither may fail.",
     "damage": "A member has damaged files, or data that contradicts the others'.",
+    "disk_failing": "A member's disk has failed to read a file within the last two weeks.",
     "maintenance_stuck": "A member cannot write its snapshots or indexes, cannot remove old data, or a thread hangs.",
     "crash_loop": "A member's processes keep crashing or hanging.",
     "port_closed": "A member with `--domain` cannot listen on port 80 or 443.",

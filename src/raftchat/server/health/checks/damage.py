@@ -1,10 +1,10 @@
-"""Checks for damaged and lost files."""
+"""Checks for damaged and lost files, and for failing disks."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 
-from raftchat.server.health.facts import Facts, Finding, counted
+from raftchat.server.health.facts import Facts, Finding, counted, format_time
 from raftchat.server.health.members import Member
 
 
@@ -17,7 +17,7 @@ def _damage(facts: Facts, member: Member) -> Iterator[Finding]:
     if member.contradicts:
         detail = f"Node {member.id} contradicts node {facts.status.id}: {member.contradicts}."
         yield Finding("damage", member.id, detail, f"Find the node that lags in `raft-chat status`, and {replace}")
-    elif member.damage.files:
+    elif member.damage.files and member.failed_read is None:
         why = f"The repair fails: {member.damage.reason}." if member.damage.reason else "The repair is under way."
         remedy = f"Start all other nodes, which have the data for the repair. If the damage stays, {replace}"
         if len(facts.status.members) == 1:
@@ -27,6 +27,40 @@ def _damage(facts: Facts, member: Member) -> Iterator[Finding]:
             )
         detail = f"Node {member.id} has {counted(member.damage.files, 'damaged file')}. {why}"
         yield Finding("damage", member.id, detail, remedy)
+
+
+def _failing_disk(facts: Facts, member: Member) -> Iterator[Finding]:
+    """Report a disk that has failed a read, together with the member's damage, so that one cause gives one message."""
+    if (failed := member.failed_read) is None:
+        return
+    detail = (
+        f"The disk of node {member.id} is failing: it could not read {failed.file} at {format_time(failed.time_ms)}."
+    )
+    if member.damage.files:
+        why = f"fails: {member.damage.reason}" if member.damage.reason else "is under way"
+        detail += f" The repair of {counted(member.damage.files, 'damaged file')} {why}."
+    if facts.status.voters == [member]:
+        steps = (
+            "Stop the node, copy its directory to a new disk with `raft-chat restore OLD --data-dir NEW`, and start it "
+            "on the copy. If the restore refuses, restore a backup from another disk, or add `--up-to-fault`, which "
+            "says what it loses."
+        )
+    elif len(facts.status.voters) < 3:
+        steps = (
+            f"Run `raft-chat member remove {member.id}`, and add the node again with `raft-chat member invite` and an "
+            "empty directory on a new disk."
+        )
+    else:
+        steps = (
+            "While all other nodes are up, stop this one, and start it with an empty directory on a new disk. If it "
+            f"then lacks its cluster key or a token, join it by `raft-chat member invite --replace {member.id}`. "
+            "Replace no other disk until `raft-chat status --wait` returns."
+        )
+    remedy = (
+        f"Replace the disk. {steps} Backups on the failing disk share its bad sectors, so make a new one. If the disk "
+        f"stays and fails no other read, this warning ends at {format_time(failed.until_ms)}."
+    )
+    yield Finding("disk_failing", member.id, detail, remedy)
 
 
 def _files(facts: Facts) -> Iterator[Finding]:
@@ -40,5 +74,5 @@ def _files(facts: Facts) -> Iterator[Finding]:
         )
 
 
-OF_MEMBER = (_damage,)
+OF_MEMBER = (_damage, _failing_disk)
 OF_CLUSTER = (_files,)
