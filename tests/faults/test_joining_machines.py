@@ -13,7 +13,7 @@ from raftchat.console.exits import CANNOT_START, CORRUPT, NodeFailed
 from raftchat.peers import peer_port
 from tests import released
 from tests.support.nodes.cluster import raft_chat, with_limits
-from tests.support.nodes.internet import LOCAL_URL, Internet, Machine, needs_internet
+from tests.support.nodes.internet import DOMAIN, LOCAL_URL, Internet, Machine, needs_internet
 from tests.support.nodes.nat import PRIVATE, BehindNat, close_peer_port, open_peer_port
 from tests.support.nodes.people import ask, register, token_of
 from tests.support.waiting import wait_for
@@ -30,7 +30,7 @@ def serve(machine, *options):
 
 def typed(machine, *arguments, program=None):
     command = [*machine.inside, *(program or raft_chat()), *map(str, arguments)]
-    environment = os.environ | {"RAFTCHAT_TOKEN": machine.token}
+    environment = os.environ | ({"RAFTCHAT_TOKEN": machine.token} if machine.token else {})
     return subprocess.run(command, env=environment, capture_output=True, text=True, timeout=60)
 
 
@@ -151,6 +151,21 @@ def test_first_node_that_began_a_chat_with_a_new_key_while_it_was_cut_off(grown,
 
 
 @pytest.mark.deep
+def test_certificate_does_not_make_a_second_chat_count_as_used():
+    with Internet() as net:
+        first, second, _ = net.three().machines
+        lose_directory(first)
+        first.node.command += ["--cluster-key-file", str(second.node.data_dir / "cluster.key")]
+        net.dns.records[DOMAIN] = [first.address]
+        close_peer_port(first)
+        first.start()
+        wait_for("the second chat's certificate", lambda: net.is_served(first), 60)
+        open_peer_port(first)
+        second.run("status", "--wait")
+        assert "gives up its new, unused chat" in first.node.said()
+
+
+@pytest.mark.deep
 def test_joined_node_without_its_directory_is_told_to_use_a_replacing_token(grown):
     first, _, third = grown.machines
     lose_directory(third)
@@ -239,7 +254,7 @@ def test_server_behind_nat_joins_with_the_token_that_an_unreachable_one_was_refu
 def test_three_servers_behind_three_nats_get_certificates_and_are_healthy():
     with BehindNat() as net:
         first, second, third = net.machines
-        net.dns.records["chat.example.org"] = [first.address]
+        net.dns.records[DOMAIN] = [first.address]
         serve(first, *net.first_options())
         wait_for("HTTPS", lambda: net.is_served(first), 60)
         net.set_up()
