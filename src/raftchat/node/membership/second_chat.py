@@ -16,7 +16,8 @@ from math import inf
 from raftchat import _log
 from raftchat.chat.attention.push import KIND_PUSH
 from raftchat.chat.commands import KIND_NOOP, KIND_RETENTION
-from raftchat.chat.domain import KIND_DOMAIN
+from raftchat.chat.domain import KIND_DOMAIN, KIND_RENEWAL
+from raftchat.chat.domain_names import KIND_NAMES
 from raftchat.chat.feature_level import KIND_LEVEL
 from raftchat.chat.health import KIND_HEALTH
 from raftchat.chat.schedule.clock import KIND_TICK
@@ -31,7 +32,17 @@ log = logging.getLogger(__name__)
 _LOG_INTERVAL_S = 3600.0
 _PAUSE_S = 0.2
 """The shortest time between two calls that are examined, because anybody can send them."""
-_OWN_KINDS = (KIND_NOOP, KIND_LEVEL, KIND_RETENTION, KIND_DOMAIN, KIND_HEALTH, KIND_PUSH, KIND_TICK)
+_OWN_KINDS = (
+    KIND_NOOP,
+    KIND_LEVEL,
+    KIND_RETENTION,
+    KIND_DOMAIN,
+    KIND_RENEWAL,
+    KIND_NAMES,
+    KIND_HEALTH,
+    KIND_PUSH,
+    KIND_TICK,
+)
 """The kinds of entries that a new node writes by itself."""
 _OWN_ENTRIES_MAX = 1000
 """A longer log counts as used without being read."""
