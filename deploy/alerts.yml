@@ -26,6 +26,7 @@ groups:
               code=~"backup_.*|.*_differs?|clocks_apart|.*_ahead|two_voters|hooks_failing|.*_stuck|damage|internal_error"
             }
             or raftchat_health_problems{code=~"offsite_failed|off_since_restore"}
+            or raftchat_health_problems{code=~"certificate_failing|revocation_failing"}
             or raftchat_health_problems{code=~"ping_failing|pings_paused|disk_hanging"}
           ) > 0
         for: 30m
