@@ -310,3 +310,24 @@ def test_single_node_rewrites_a_segment_that_is_still_in_memory(disk, new_cluste
     disk.spoil(path, offset, evicts=False)
     wait_for("the segment is replaced", lambda: not path.exists())
     assert node.history("general") == expected
+
+
+@pytest.mark.deep
+def test_commands_name_an_unreadable_table_and_upload(disk, new_cluster, tmp_path):
+    cluster = new_cluster(1, *SMALL, within=disk.directory)
+    with_tables(cluster)
+    node = cluster[1]
+    upload = node.data_dir / "files" / Admin(cluster).post_file()
+    assert node.stop() == 0
+    table = tables(node)[0]
+    for path in (upload, table):
+        disk.spoil(path, 0)
+    restore = ["restore", node.data_dir, "--data-dir", tmp_path / "new"]
+    for arguments, expected_code, named in (
+        (["verify", node.data_dir], 3, [table, upload]),
+        (["backup", tmp_path / "copy", "--data-dir", node.data_dir], 4, [table]),
+        (restore, 4, [upload]),
+        ([*restore, "--up-to-fault"], 0, [table, upload]),
+    ):
+        code, said = run(*arguments)
+        assert (code, [path for path in named if str(path) in said]) == (expected_code, named), said
