@@ -85,7 +85,8 @@ def test_a_lost_file_ends_no_backups_and_its_last_copy_stays(node: DataDir, fold
     FileStore(node.path).remove(digest)
     node.post("a")
     command = [*raft_chat(), "backup", "--data-dir", node.path]
-    done = subprocess.run([*command, folder, "--keep", "1"], capture_output=True)
+    done = subprocess.run([*command, folder, "--keep", "1", "--after-backup", "true"], capture_output=True)
+    assert b"--after-backup has succeeded" in done.stdout
     assert (done.returncode, b"is kept" in done.stderr) == (4, True)
     assert [verify(str(path)).last_index for path in sorted(folder.glob("*Z"))] == [3, 4]
     assert b"files missing: 1" in subprocess.check_output([*command, tmp_path / "single"])
