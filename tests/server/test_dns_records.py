@@ -100,6 +100,12 @@ def test_stale_record_is_one_fault_from_the_removal_until_it_is_mended(sees):
     assert verdict(sees=sees, last=last) == FIRST, "the old address was moved to the new server"
 
 
+def test_dead_address_is_also_named_in_the_records_of_a_former_domain():
+    last = verdict({"old": "a b c"}, REPLACED)
+    last = verdict({"old": "a b c", "chat": "a b d", "n3": "d"}, REPLACED, last=last)
+    assert last.stale == (("old.chat", "c"),)
+
+
 def test_name_of_a_removed_member_is_watched_until_its_record_is_deleted():
     two = {"answers": REPLACED, "members": (1, 2), "up": (1, 2)}
     last = verdict({"chat": "a b"}, **two)

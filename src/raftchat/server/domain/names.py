@@ -24,6 +24,8 @@ from raftchat.server.services.services import Services
 
 _SURVEY_MIN_S, _SURVEY_MAX_S = 1.0, 30.0
 """The pause between surveys begins short, for an administrator who is setting things up, and then grows."""
+_SURVEY_WAITING_S = 5.0
+"""The longest pause while a connected member does not listen yet. Its records can be judged only once it does."""
 _SIGNAL = "dns"
 
 
@@ -89,6 +91,8 @@ class Names:
         if services.clock_s() >= self._survey_s:
             await self._take_survey(list(wanted), members)
         await self._publish()
+        if not self._survey.views:
+            return []  # No node serves port 80 yet, so nobody knows whose these names are.
         # A node that has just joined is connected long before it serves port 80.
         listening = [0, *(node for node in connected if node in self._survey.views or node not in self._probing)]
         return [
@@ -131,7 +135,8 @@ class Names:
         lost = tuple((name, why) for name, why in reasons.items() if why)
         self._verdict = judge(found, members, last)._replace(lost=lost)
         self._survey_s = services.clock_s() + self._survey_pause_s
-        self._survey_pause_s = min(_SURVEY_MAX_S, 1.2 * self._survey_pause_s)
+        longest_s = _SURVEY_MAX_S if found.views.keys() >= set(self._probing) else _SURVEY_WAITING_S
+        self._survey_pause_s = min(longest_s, 1.2 * self._survey_pause_s)
 
     async def _publish(self) -> None:
         services, state = self._services, self._services.replica.state

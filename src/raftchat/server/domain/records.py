@@ -39,6 +39,8 @@ def judge(found: Survey, members: Members, last: DnsVerdict) -> DnsVerdict:
         return last._replace(nodes=nodes)  # A survey that fails has mended nothing.
     records = _Records(found, domain, members, removed, {address for _, address in last.stale})
     stale = tuple((name, address) for name in names for address in found.at(name) if address in records.dead)
+    for former in sorted(found.addresses.keys() - names):
+        stale += tuple((former, address) for address in records.dead_of_former(former))
     faults = list(records.own_faults())
     if shared := " ".join(filter(None, (*_stale_sentences(stale), records.shared_fault()))):
         faults.append(DnsFault(0, shared))
@@ -55,17 +57,18 @@ def _stale_sentences(stale: Sequence[tuple[str, str]]) -> Iterator[str]:
 class _Records:
     def __init__(self, found: Survey, domain: str, members: Members, removed: list[int], were_dead: set[str]) -> None:
         self._found, self._domain, self._members = found, domain, members
+        self._were_dead = were_dead
         self._shared = found.at(domain)
         self._own = {node: found.at(node_name(domain, node)) for node in members.named}
         self._owned = {address for answers in self._own.values() for address in answers}
         self._may_float = self._owned.isdisjoint(self._shared)
         """Whether the shared name has none of the nodes' own addresses, as with a floating address."""
-        self.dead = set(self._dead_of_members(were_dead))
+        self.dead = set(self._dead_of_members())
         """The addresses of servers that are gone."""
         self.dead |= set(self._dead_of_removed(removed))
-        self.dead |= set(self._dead_of_shared(were_dead))
+        self.dead |= set(self._dead_of_shared())
 
-    def _dead_of_members(self, were_dead: set[str]) -> Iterator[str]:
+    def _dead_of_members(self) -> Iterator[str]:
         found = self._found
         all_listen = found.views.keys() >= self._own.keys()
         for node, answers in self._own.items():
@@ -73,7 +76,7 @@ class _Records:
             is_vouched_for = all_listen and node in self._members.certified and not any(answers.values())
             for address, who in answers.items():
                 is_missed = who == SILENT and node in found.views and found.has_witness(address, node)
-                if is_missed or (who <= 0 and address in were_dead and not is_vouched_for):
+                if is_missed or (who <= 0 and address in self._were_dead and not is_vouched_for):
                     yield address
 
     def _dead_of_removed(self, removed: list[int]) -> Iterator[str]:
@@ -85,7 +88,7 @@ class _Records:
                 if who <= 0 and address not in self._owned and not may_serve:
                     yield address
 
-    def _dead_of_shared(self, were_dead: set[str]) -> Iterator[str]:
+    def _dead_of_shared(self) -> Iterator[str]:
         for address, who in self._shared.items():
             if who > 0 or address in self._owned:
                 continue
@@ -95,8 +98,13 @@ class _Records:
                 alike & answers.keys() or (node in self._found.views and self._found.has_witness(address, node))
                 for node, answers in self._own.items()
             )
-            if address in were_dead or (who == SILENT and is_spare and not self._may_float):
+            if address in self._were_dead or (who == SILENT and is_spare and not self._may_float):
                 yield address
+
+    def dead_of_former(self, name: str) -> list[str]:
+        """Return the addresses of a former domain's name that the present names have shown to be dead."""
+        dead = self.dead | (self._were_dead - self._owned)
+        return [address for address, who in self._found.at(name).items() if who <= 0 and address in dead]
 
     def own_faults(self) -> Iterator[DnsFault]:
         for node, answers in self._own.items():
