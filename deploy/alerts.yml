@@ -18,16 +18,13 @@ groups:
         annotations:
           summary: "{{ $labels.job }} has no leader, and nobody can post. Start the missing nodes."
 
-      # The other problems of `raft-chat status` have rules of their own here.
+      # Every problem of `raft-chat status` that has no rule of its own here, also those of later versions.
       - alert: RaftChatProblem
         expr: |
           max by (job, code) (
             raftchat_health_problems{
-              code=~"backup_.*|.*_differs?|clocks_apart|.*_ahead|two_voters|hooks_failing|.*_stuck|damage|internal_error"
+              code!~"no_leader|member_(down|behind)|disk_(low|full|failing)|certificate_ending|pushes_failing|second_chat"
             }
-            or raftchat_health_problems{code=~"offsite_failed|off_since_restore"}
-            or raftchat_health_problems{code=~"certificate_failing|revocation_failing"}
-            or raftchat_health_problems{code=~"ping_failing|pings_paused|disk_hanging"}
           ) > 0
         for: 30m
         labels: {severity: warning}

@@ -59,6 +59,26 @@ def test_three_empty_machines_become_a_closed_team_with_https():
 
 
 @pytest.mark.deep
+def test_ports_that_another_program_takes_during_a_restart_of_the_worker_are_one_problem():
+    with Internet() as net:
+        first = net.machines[0]
+        net.dns.records[DOMAIN] = [first.address]
+        first.serve(*net.first_options())
+        wait_for("HTTPS", lambda: net.is_served(first), 60)
+        net.set_up()
+        processes = first.node.processes()
+        processes.supervisor.suspend()
+        processes.workers[0].kill()
+        wait_for("the worker's end", lambda: processes.workers[0].num_threads() == 1 and net.refuses(first))
+        with first.entered(), socket.create_server(("", 80)), socket.create_server(("", 443)):
+            processes.supervisor.resume()
+            wait_for("the new worker", lambda: "Cannot listen on port 443" in first.node.said(), 60)
+            problem(first, "port_closed", 1, "cannot listen on port 80 and port 443: Address already in use")
+            assert is_without(first, "internal_error")
+        wait_for("HTTPS again", lambda: net.is_served(first) and is_without(first, "port_closed"))
+
+
+@pytest.mark.deep
 def test_a_released_server_with_history_becomes_three():
     with Internet() as net:
         first = net.machines[0]

@@ -196,6 +196,16 @@ def test_a_full_disk_does_not_hide_the_problem_of_another_member(team):
     assert team.announce().count(":**") == 2
 
 
+@pytest.mark.parametrize(
+    ("report", "down"), [({"Ping": {"Configured": True, "Error": "404"}}, 3), ({"Files": {"Error": "no access"}}, 2)]
+)
+def test_a_member_that_goes_down_resolves_no_other_problem(team, report, down):
+    team.reports[3] = report
+    team.announce()
+    team.reports[down] = None
+    assert team.check(times=5) == []
+
+
 def test_a_crash_loop_is_told_at_once_and_ends_only_without_recent_crashes(team):
     team.reports[3] = {"Crashes": {"Count": 3, "Last": "worker 1 hung"}}
     assert "worker 1 hung" in team.check()[0]

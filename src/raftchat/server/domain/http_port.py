@@ -7,6 +7,8 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import logging
+import socket
 from http import HTTPStatus
 
 import h11
@@ -17,7 +19,11 @@ from raftchat.server.access.former_requests import host_of
 from raftchat.server.domain.probes import PROBE_PATH, Probes
 from raftchat.server.domain.schedule import is_valid
 from raftchat.server.services.services import Services
+from raftchat.server.services.setbacks import Setbacks, Work
 
+log = logging.getLogger(__name__)
+
+_RETRY_S = 1.0
 _CHALLENGES = "/.well-known/acme-challenge/"
 _TIMEOUT_S = 10.0
 _CATCH_UP_S = 2.0
@@ -37,12 +43,28 @@ class HttpPort:
         if not self._services.config.domain:
             return
         with contextlib.ExitStack() as stack:
-            for sock in listening(HTTP_PORT):
+            for sock in await self._listen():
                 stack.callback((await asyncio.start_server(self._serve, sock=sock, limit=_HEAD_MAX_BYTES)).close)
             probes = Probes.of(self._services)
             probes.is_listening = True
             stack.callback(setattr, probes, "is_listening", False)
             await asyncio.Event().wait()
+
+    async def _listen(self) -> list[socket.socket]:
+        """Bind port 80, and wait while that fails. Another program may take it while this worker restarts."""
+        setbacks, failure = Setbacks.of(self._services), ""
+        while True:
+            try:
+                sockets = listening(HTTP_PORT)
+            except OSError as error:
+                if failure != (failure := str(error)):
+                    log.error("Cannot listen on port 80: %s", error)
+                if self._services.link.node_id:
+                    setbacks.failed(Work.HTTP_PORT, error.strerror or "")
+                await asyncio.sleep(_RETRY_S)
+            else:
+                setbacks.succeeded(Work.HTTP_PORT)
+                return sockets
 
     async def _serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         if len(self._open) >= _CONNECTIONS_MAX:

@@ -19,6 +19,7 @@ from raftchat.chat.domain_names import former_domains
 from raftchat.public_ports import HTTPS_PORT, listening
 from raftchat.server.domain.schedule import is_valid
 from raftchat.server.services.services import Services
+from raftchat.server.services.setbacks import Setbacks, Work
 
 log = logging.getLogger(__name__)
 
@@ -58,6 +59,7 @@ class HttpsPort:
                 try:
                     await self._listener.open_port(listening(HTTPS_PORT), tls)
                 except OSError as error:
+                    Setbacks.of(self._services).failed(Work.HTTPS_PORT, error.strerror or "")
                     if failure != (failure := str(error)):
                         log.error("Cannot listen on port 443: %s", error)
                 else:
@@ -65,6 +67,7 @@ class HttpsPort:
                         log.info("Serving HTTPS", extra={"url": f"https://{config.domain}"})
                     else:
                         log.info("Serving HTTPS under the former domain, until %s has a certificate", config.domain)
+                    Setbacks.of(self._services).succeeded(Work.HTTPS_PORT)
                     is_open, failure = True, ""
 
     def _ask_leader(self) -> None:

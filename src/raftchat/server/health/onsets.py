@@ -31,11 +31,6 @@ class Onsets(Feature):
         services = self._services
         oldest_s = services.clock_s() - (MISSED_CHECKS_MAX + 0.5) * services.config.health_interval_ms / 1000
         self._seen = {problem: seen for problem, seen in self._seen.items() if seen.last_s > oldest_s}
-        problems = list(problems)
-        # The figure of free space lags behind the end of a full disk, and must not be announced in that moment.
-        for code, node in self._seen.keys() - set(problems):
-            if code == "disk_full":
-                self._seen.pop(("disk_low", node), None)
         now_ms, onsets = int(services.replica.log_time_ms), {}
         for problem in problems:
             onsets[problem] = self._seen[problem].since_ms if problem in self._seen else now_ms

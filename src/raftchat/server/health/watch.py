@@ -32,8 +32,11 @@ Adding a server and upgrading take a while. An internal error is announced at on
 So is a crash loop, because the worker that counts the minutes may be the one that crashes."""
 _FIRST_CHECK_S = 2.0
 """The first check comes this soon after a worker's start, in case that worker does not live long."""
-_COMPARISONS = ("clocks_apart", "versions_differ", "auth_differs", "sign_on_differs", "domain_differs")
-"""These depend on the reports of all members."""
+_FROM_ALL_MEMBERS = (
+    *("clocks_apart", "versions_differ", "auth_differs", "sign_on_differs", "domain_differs"),
+    *("ping_failing", "pings_paused"),
+)
+"""The problems that depend on the reports of all members, and so do not end while one is silent."""
 
 
 class HealthWatch:
@@ -115,7 +118,7 @@ class HealthWatch:
             {
                 (code, node): self._missed[code, node] + 1
                 for code, node in announced.keys() - assessment.onsets.keys()
-                if node not in silent and not (silent and code in _COMPARISONS)
+                if node not in silent and not (silent and code in _FROM_ALL_MEMBERS)
             }
         )
         return [problem for id, problem in announced.items() if self._missed[id] > MISSED_CHECKS_MAX]

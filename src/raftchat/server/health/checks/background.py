@@ -58,10 +58,11 @@ def _ports(facts: Facts, member: Member) -> Iterator[Finding]:
 
 def _uploads(facts: Facts, member: Member) -> Iterator[Finding]:
     remedy = f"Check its disk and the owner of the folder `files` in its data directory, and {READ_LOG}."
+    is_told = ("uploads_failing", member.id) in facts.state.health.open
     if why := facts.setback(Work.UPLOADS, member.id):
         detail = f"Node {member.id} cannot store uploads: {why}."
         yield Finding("uploads_failing", member.id, detail, f"{remedy} This ends with the next upload there.")
-    elif (why := member.files.error) and not any(map(facts.is_down, facts.status.members)):
+    elif (why := member.files.error) and (is_told or not any(map(facts.is_down, facts.status.members))):
         detail = f"Node {member.id} cannot keep its copies of uploaded files up to date: {why}."
         yield Finding("uploads_failing", member.id, detail, f"{remedy} The node tries again by itself.")
 
