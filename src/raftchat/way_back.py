@@ -53,9 +53,9 @@ def answering(listening: Sequence[socket.socket], claim: bytes) -> Iterator[None
 
 
 async def why_unreachable(url: str, claim: bytes, *, answers: bool) -> str:
-    """Why the newcomer with this claim is not reached at `url`. Empty: it is.
+    """Connect to the newcomer with this claim at `url`. Return why that fails, or "" if it succeeds.
 
-    Unless it `answers`, it does not listen yet. Then a refused connection is the sign that its machine is reached.
+    `answers` is false for version 0.4.0, which does not listen yet. A refused connection then counts as success.
     """
     host, port = str(urlsplit(url).hostname), urlsplit(url).port or 0
     try:

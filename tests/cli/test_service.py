@@ -183,6 +183,17 @@ def test_malformed_ping_url_is_refused_without_being_shown(command: str, url: st
     assert "5ec4e7" not in said
 
 
-def test_ping_url_without_quotes_in_the_configuration_is_not_shown() -> None:
-    Path("own.toml").write_text("ping-url = https://monitor.test/5ec4e7\n")
+def test_dry_run_hides_stored_secrets() -> None:
+    invoke("service install --ping-url https://monitor.test/5ec4e7 --after-backup 'env PASSWORD=5ec4e7 true'")
+    said = invoke("service install --workers 2 --dry-run").output
+    assert "5ec4e7" not in said
+    assert all(line in said for line in ("workers = 2", "ping-url = (hidden)", "after-backup = (hidden)"))
+
+
+@pytest.mark.parametrize(
+    "line",
+    ["ping-url = https://m.test/5ec4e7", "ping-url: https://m.test/5ec4e7?status=up", "after-backup = KEY=5ec4e7 true"],
+)
+def test_syntax_error_in_the_configuration_shows_no_secret(line: str) -> None:
+    Path("own.toml").write_text(f"{line}\n")
     assert "5ec4e7" not in invoke("serve --config own.toml", 2).output

@@ -14,6 +14,7 @@ import pytest
 from raftchat.units import parse_size
 from tests.support.nodes import namespaces
 from tests.support.nodes.administrator import Admin
+from tests.support.nodes.cluster import command
 from tests.support.nodes.internet import Place
 from tests.support.nodes.small_disk import mounted
 from tests.support.rest import bearer
@@ -147,13 +148,19 @@ def test_a_follower_that_can_neither_copy_nor_store_uploads_is_told(new_cluster)
     ends(admin, "Node 3 cannot keep its copies")
 
 
-def test_systemd_is_not_kept_waiting_by_a_node_without_a_majority(new_cluster, tmp_path):
-    first, second = new_cluster(2)
+@pytest.mark.parametrize("joins", [False, pytest.param(True, marks=pytest.mark.deep)], ids=["founder", "joining"])
+def test_systemd_is_not_kept_waiting_by_a_node_without_a_majority(new_cluster, tmp_path, joins):
+    cluster = new_cluster(1 if joins else 2)
+    first, second = cluster.new_node() if joins else cluster[2], cluster[1]
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
         manager.bind(str(tmp_path / "notify"))
         manager.settimeout(60)
         first.environment |= {"NOTIFY_SOCKET": manager.getsockname(), "RAFTCHAT_LEADER_WAIT": "1s"}
         first.start()
         assert manager.recv(1000).startswith(b"READY=1\nSTATUS=Waiting for a majority")
+        first.process.send_signal(signal.SIGHUP)  # systemd now allows a reload.
         second.start()
+        if joins:
+            second.wait_ready()
+            command("member", "add", "2", cluster.peers[1], "--url", second.url)
         assert manager.recv(1000).startswith(b"READY=1\nSTATUS=Serving")

@@ -125,28 +125,20 @@ def test_first_node_without_directory_and_key_begins_no_chat_and_recovers_with_t
 
 
 @pytest.mark.deep
-@pytest.mark.parametrize("is_used", [False, True], ids=["unused", "used"])
-def test_first_node_that_began_a_chat_with_a_new_key_while_it_was_cut_off(grown, is_used):
+def test_second_chat_with_a_new_key_keeps_running_and_is_reported_by_the_others(grown):
     first, second, _ = grown.machines
     lose_directory(first)
     close_peer_port(first)
     first.start()
-    if is_used:
-        post(first, "by mistake")
     open_peer_port(first)
-    if is_used:
-        wait_for("a notice", lambda: notices(second, "another cluster key"), 60)
-        post(first, "a caller without the key stops no chat in use")
-        assert first.node.said().count("This may be a second chat") == 1
-        lose_directory(first)
-        first.node.data_dir.mkdir()
-        shutil.copy(second.node.data_dir / "cluster.key", first.node.data_dir)
-        first.start()
-        wait_until_resolved(second, "another cluster key")
-    else:
-        first.node.process.wait(60)
-        copy_key_as_told(first, second)
-        second.run("status", "--wait")
+    wait_for("a notice", lambda: notices(second, "another cluster key"), 60)
+    post(first, "a caller without the key stops no chat")
+    assert first.node.said().count("This may be a second chat") == 1
+    lose_directory(first)
+    first.node.data_dir.mkdir()
+    shutil.copy(second.node.data_dir / "cluster.key", first.node.data_dir)
+    first.start()
+    wait_until_resolved(second, "another cluster key")
     assert texts(first) == ["before", "grown"]
 
 
@@ -168,8 +160,14 @@ def test_certificate_does_not_make_a_second_chat_count_as_used():
 @pytest.mark.deep
 def test_joined_node_without_its_directory_is_told_to_use_a_replacing_token(grown):
     first, _, third = grown.machines
+    token = third.node.command[-2:]
+    for options in ([], ["--join"]):
+        third.node.stop()
+        serve(third, *options)
+    assert third.node.output.read_text().count("Add --join") == 1
     lose_directory(third)
-    assert "member invite --replace ID" in refusal(third, *third.node.command[-2:])
+    for options in (["--join"], token):
+        assert "member invite --replace ID" in refusal(third, *options)
     serve(third, *invite(first, "--replace", 3))
     assert (texts(third), len(urls(third))) == (["before", "grown"], 3)
 

@@ -16,7 +16,7 @@ from raftchat.server.outage.ping import request_ping
 from tests import released
 from tests.support.nodes import namespaces
 from tests.support.nodes.cluster import Cluster, command, raft_chat, with_limits
-from tests.support.nodes.internet import Place
+from tests.support.nodes.internet import Internet, Place, needs_internet
 from tests.support.nodes.people import asked, register, token_of
 from tests.support.nodes.small_disk import fill_all, mounted
 from tests.support.stand_ins.hook_receiver import Receiver
@@ -53,13 +53,16 @@ class Site:
         with_limits(node, **QUICK | limits)
         node.environment = {"NO_COLOR": "1"}  # So it is started from this namespace, and not by the fork server.
 
-    def start(self):
+    def start_team(self):
         self.cluster.start()
         register(self.node, "ada", Role="admin")
         register(self.node, "bob")
         self.token, self.members_token = token_of(self.node, "ada"), token_of(self.node, "bob")
         self.ask("PUT", "/team/push", {"Allowed": [self.service.url]})
         *self.phones, self.members_phone = map(self.subscribe, (self.token, self.token, self.members_token))
+
+    def start(self):
+        self.start_team()
         for node in self.cluster:
             wait_for("the reserved note", (node.data_dir / outage_note.FILE_NAME).exists)
         self.wait_for_pings()
@@ -170,6 +173,7 @@ def test_two_of_three_dead_ring_once(site):
     alarm = site.wait_for_alarm()
     assert alarm["title"] == f"raft-chat: Server {site.node.id} takes no posts"
     assert alarm["body"].startswith(f"It cannot reach server {dead[0].id} or {dead[1].id}. Either")
+    assert "no_leader" in site.problems(), "an open page learns the cause"
     pings = len(site.monitor.got)
     site.wait_for_checks(site.node)
     assert len(site.monitor.got) == pings
@@ -319,3 +323,46 @@ def test_version_0_4_joins_through_a_node_with_a_ping_url(site):
     cluster.start()
     join(site, released.FOURTH.command()).must_post("general", "hello")
     site.wait_for_pings()
+
+
+@pytest.mark.deep
+def test_rolling_upgrade_from_version_0_4_rings_nobody(site):
+    cluster = site.plan(3, alarm_delay_ms=10_000)
+    upgraded = [node.command for node in cluster]
+    for node, new in zip(cluster, upgraded, strict=True):
+        node.command = [*released.FOURTH.command(), *new[new.index("--id") : new.index("--ping-url")]]
+    site.start_team()
+    for node, new in zip(cluster, upgraded, strict=True):
+        node.stop()
+        node.command = new
+        node.start()
+        node.wait_ready()
+        assert check(node) == 200
+        site.wait_for_pings(55 * node.id)  # Each mix of versions lasts longer than the alarm's delay.
+    assert (site.service.got, site.notices()) == ([], [])
+
+
+@pytest.mark.deep
+@needs_internet
+def test_node_with_a_domain_rings_once_while_its_https_port_is_closed():
+    with Internet() as net, net.machines[0].entered(), contextlib.ExitStack() as cleanup:
+        first, *others = net.three().machines
+        first.node.stop()
+        first.node.command = raft_chat()
+        with_limits(first.node, **QUICK | {"alarm_delay_ms": 5000})
+        first.serve(*net.first_options(), program=first.node.command)
+        site = Site(cleanup)
+        site.node, site.token = first.node, net.token
+        site.ask("PUT", "/team/push", {"Allowed": [site.service.url]})
+        site.phones = [site.subscribe(net.token)]
+        net.wait_until_whole()
+        assert net.request(first, "GET", "/team/check").status_code == 200
+        for machine in others:
+            machine.node.kill()
+        assert site.wait_for_alarm()["body"].startswith("It cannot reach server 2 or 3.")
+        wait_for("a closed port", lambda: net.refuses(first), 60)
+        site.wait_for_checks(first.node)
+        assert len(site.service.got) == 1
+        others[0].start()
+        wait_for("the end", lambda: "The outage is over" in first.node.said(), 60)
+        assert [text[:13] for text in site.notices()] == ["**Resolved.**"]

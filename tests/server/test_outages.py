@@ -14,7 +14,8 @@ from raftchat.chat.feature_level import raise_level
 from raftchat.config import Config
 from raftchat.datadir import outage_note
 from raftchat.server.health.members import ClusterStatus
-from raftchat.server.health.obstacles import disk_obstacle
+from raftchat.server.health.obstacles import Obstacle, disk_obstacle
+from raftchat.server.outage.check import PostCheck
 from raftchat.server.outage.ping import request_ping
 from tests.support.server.people import FAST, member
 from tests.support.server.pushes import Away
@@ -75,20 +76,50 @@ def test_ping_trusts_the_ca_file_and_its_errors_do_not_name_the_host(tmp_path):
         assert "not valid for its name" in error
 
 
-@pytest.mark.parametrize("is_on", [True, False])
-def test_alarm_is_repeated_until_the_service_takes_it_unless_pushes_are_off(tmp_path, is_on):
+@pytest.fixture
+def team(tmp_path):
+    """A team with a quick alarm. `phone` is the administrator ada's, and `members_phone` is a member's."""
     config = replace(FAST, health_interval_ms=10, alarm_delay_ms=1)
     with PushService() as service, running(tmp_path, config=config) as worker:
         admin = member(worker, "ada", Role="admin")
         team = Away(worker)
         team.commit(raise_level(4), SetPolicy(LOCAL_ADMIN, allowed=[service.url]).command())
-        phone, members_phone = team.subscribe(admin, service), team.subscribe(team.yan, service)
-        team.commit(SetPolicy(LOCAL_ADMIN, on=is_on).command())
-        service.refuse(503)
-        worker.raft.member |= FULL
-        wait_for("the alarm", lambda: outage_note.read(str(tmp_path)))
-        if is_on:
-            wait_for("a second attempt", lambda: len(phone.pushes) > 1)
-            service.status = 201
-            wait_for("its arrival", lambda: (note := outage_note.read(str(tmp_path))) and note.told)
-        assert (bool(phone.pushes), members_phone.pushes) == (is_on, [])
+        team.phone, team.members_phone = team.subscribe(admin, service), team.subscribe(team.yan, service)
+        team.service = service
+        yield team
+
+
+def test_alarm_is_repeated_until_the_push_service_takes_it(team, tmp_path):
+    team.service.refuse(503)
+    team.worker.raft.member |= FULL
+    wait_for("a second attempt", lambda: len(team.phone.pushes) > 1)
+    team.service.status = 201
+    wait_for("its arrival", lambda: (note := outage_note.read(str(tmp_path))) and note.told)
+    assert not team.members_phone.pushes
+
+
+@pytest.mark.parametrize("why", ["pushes are off", "the login has expired"])
+def test_alarm_that_may_ring_no_device_says_so_in_the_log(team, tmp_path, caplog, why):
+    if why == "pushes are off":
+        team.commit(SetPolicy(LOCAL_ADMIN, on=False).command())
+    else:
+        (device,) = team.state.push.of[team.account("ada")]
+        login = team.state.accounts.by_id[device.account].sessions[device.session]
+        team.worker.call(lambda: team.state.accounts.set_expiry(login, 1))
+    team.worker.raft.member |= FULL
+    wait_for("the alarm", lambda: outage_note.read(str(tmp_path)))
+    assert not team.service.got
+    assert caplog.text.count("The alarm reaches nobody") == 1
+
+
+def test_second_outage_rings_although_this_node_could_not_post_between_the_two(team, monkeypatch):
+    first, second = Obstacle("Nobody can post", "First.", ""), Obstacle("Nobody can post", "Second.", "")
+    own_disk = Obstacle("Server 1 takes no posts", "Its disk is full.", "", others_tell=True)
+    checks = [first] * 3 + [own_disk] + [first] * 3 + [own_disk] * 5 + [second] * 4
+
+    async def obstacle(_):
+        return checks.pop(0) if checks else second
+
+    monkeypatch.setattr(PostCheck, "obstacle", obstacle)
+    wait_for("all checks", lambda: not checks)
+    assert [text.strip() for text in team.phone.texts] == ["First.", "Second."]

@@ -36,6 +36,14 @@ test("the worker shows a push with its tag and number", async () => {
   assert.deepEqual([shown[0].title, shown[0].body, shown[0].tag, done], ["Ada", "hi", "message-7", ["badge 3"]]);
 });
 
+test("an outage's alarm stays on the screen, leaves the badge alone, and opens the chat", async () => {
+  const { done, shown, push, tap } = serviceWorker();
+  const notification = { title: "Nobody can post", body: "why", tag: "outage-1", navigate: HOME, requireInteraction: true };
+  await push(JSON.stringify({ web_push: 8030, notification }));
+  await tap();
+  assert.deepEqual([shown[0].title, shown[0].requireInteraction, done], ["Nobody can post", true, [`open ${HOME}`]]);
+});
+
 test("a push that cannot be read is shown too", async () => {
   const { shown, push } = serviceWorker();
   for (const text of [null, "{", "null", "{}"]) await push(text);

@@ -125,6 +125,8 @@ def options_of_newcomer(
     if state is not None and state.options and (token is None or token.digest == state.token):
         options = state.options_in(data_dir)
         require_same_url(options, peer_url)
+        if token is None and not ctx.params["join"] and "cluster" not in typed_values(ctx):
+            log.warning("Add --join to this command. Otherwise it begins a new, empty chat if %s is lost", data_dir)
     elif token is None:
         raise NodeFailed(CANNOT_START, f"the join of {data_dir} was interrupted: repeat it with --join-token")
     else:

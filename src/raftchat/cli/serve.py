@@ -61,6 +61,7 @@ from raftchat.peers import calls, peer_port
 from raftchat.peers.listen import bind, is_loopback, is_name, shown
 from raftchat.peers.security import PeerFiles, PeerSecurity
 from raftchat.supervisor.forks import Forks
+from raftchat.supervisor.service_manager import waiting_to_join
 from raftchat.supervisor.supervisor import SHARED_MODULES, NodeSettings, run_node
 from raftchat.units import format_size
 
@@ -289,7 +290,7 @@ def _run(
                     peer_files = PeerFiles(cluster_key=own_key(data_dir, cluster))
                 security = peer_files.load()
             peer, http = _bind_and_initialize(
-                data_dir, node_id, cluster, hosts, port, security, peer_files.cluster_key, forks, join=join
+                data_dir, node_id, cluster, hosts, port, security, peer_files.cluster_key, forks, config, join=join
             )
             last_offsite.note_node_option(data_dir, is_set=bool(config.after_backup))
             scheme = "http" if tls is None else "https"
@@ -325,6 +326,7 @@ def _bind_and_initialize(
     security: PeerSecurity,
     key_path: str,
     forks: Forks,
+    config: Config,
     *,
     join: bool,
 ) -> tuple[list[socket.socket], list[socket.socket]]:
@@ -344,7 +346,8 @@ def _bind_and_initialize(
         join = _is_called(heard, key_path)
     if is_new and join:
         forks.discard()  # The package may be upgraded during the wait.
-        _join(data_dir, node_id, cluster, ask, heard)
+        with waiting_to_join(config.leader_wait_ms, os.environ):
+            _join(data_dir, node_id, cluster, ask, heard)
     elif is_new:
         ownership.bootstrap(data_dir, node_id, cluster)
     return peer, http

@@ -31,7 +31,7 @@ from raftchat.cli.join_options import (
 from raftchat.cli.joining import Join
 from raftchat.cli.param_types import GivenPath
 from raftchat.cli.serve import check_id, serve
-from raftchat.cli.settings import normalized_name
+from raftchat.cli.settings import SECRET_OPTION, normalized_name
 from raftchat.console.exits import NodeFailed
 from raftchat.datadir import identity, joined
 from raftchat.datadir.ownership import as_node_failure
@@ -82,7 +82,7 @@ def service() -> None:
     short_help="Install and start a node, with nightly backups.",
     params=[_as_typed(option) for option in NODE_OPTIONS.values()],
 )
-@click.option("--dry-run", is_flag=True, help="Print the files instead of installing them. Not with a join token.")
+@click.option("--dry-run", is_flag=True, help="Only print the files, without secrets. Not with a join token.")
 def install(dry_run: bool, **given: str | bool | None) -> None:
     """Create the account raft-chat, the configuration and the units, and start the node. Needs root.
 
@@ -108,8 +108,7 @@ def install(dry_run: bool, **given: str | bool | None) -> None:
             secrets[systemd.KEY], options["cluster-key-file"] = key, str(systemd.KEY)
         texts = systemd.units(options["data-dir"])
         if options != stored:
-            lines = [f"{name} = {json.dumps(value, ensure_ascii=False)}\n" for name, value in options.items()]
-            texts[systemd.CONFIG] = CONFIG_HEAD + "".join(lines)
+            texts[systemd.CONFIG] = _config_text(options, hides_secrets=dry_run)
         if dry_run:
             for path, text in texts.items():
                 click.echo(f"==> {path}\n{text}")
@@ -146,6 +145,15 @@ def _as_click_error() -> Iterator[None]:
         yield
     except (OSError, NodeFailed) as error:
         raise click.ClickException(str(error)) from None
+
+
+def _config_text(options: dict[str, Any], *, hides_secrets: bool) -> str:
+    """Write the configuration file. A hidden value is not valid TOML, so no node can start with it by mistake."""
+    text = CONFIG_HEAD
+    for name, value in options.items():
+        is_hidden = hides_secrets and value and SECRET_OPTION.match(name)
+        text += f"{name} = {'(hidden)' if is_hidden else json.dumps(value, ensure_ascii=False)}\n"
+    return text
 
 
 def _stored() -> dict[str, Any]:

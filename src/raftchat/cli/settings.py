@@ -32,6 +32,8 @@ ENVIRONMENT = {
     "NOTIFY_SOCKET": "The socket on which a node tells systemd that it is ready or stopping.",
 }
 """Variables that belong to no option."""
+SECRET_OPTION = re.compile(r"ping[-_ ]?url|after[-_ ]?backup(?![-_ ]?timeout)", re.IGNORECASE)
+"""Matches the names of the options whose values may hold a secret, in any spelling."""
 F = TypeVar("F", bound=Callable[..., Any])
 _PLACES = "raftchat.places"
 """Key in a context's `meta`: option → its location in the TOML file."""
@@ -154,8 +156,8 @@ def _hint(text: str, error: str) -> str:
         return f": {key} is there twice"
     if not value or value[0] in "\"'[{":
         return ""
-    if "ping" in key.lower():
-        value = "…"  # The ping URL is a secret.
+    if secret := SECRET_OPTION.search(key):
+        key, value = secret[0], "…"  # If the line lacks its `=`, the key has a part of the value.
     return f'. Put text in straight quotes: {key} = "{value.strip("“”„‟«»‘’")}"'
 
 

@@ -18,9 +18,9 @@ _SIZE_BYTES = 4096
 
 class Outage(msgspec.Struct, rename="pascal"):
     since_ms: int
-    """The time of day at which a node first noticed it. Nodes that reach each other agree on the earliest."""
+    """The time of day at which a node first noticed the outage. Nodes that reach each other agree on the earliest."""
     seen_ms: int
-    """The time of day at which this node last noticed it."""
+    """The time of day at which this node last noticed the outage."""
     summary: str = ""
     """What administrators are told. It is empty until the outage has lasted long enough for that."""
     told: set[int] = set()

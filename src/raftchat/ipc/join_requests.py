@@ -25,9 +25,9 @@ class JoinRequest(Struct, rename="pascal"):
     address: str = ""
     """From which it has connected. The peer port sets it."""
     answers: bool = False
-    """It answers the check of `way_back.py` at its peer port. Version 0.4.0 does not."""
+    """Whether the newcomer answers the check of `way_back.py` at its peer port. Version 0.4.0 does not."""
     is_url_guessed: bool = False
-    """Nobody has chosen `url`, so the cluster may put `address` into it."""
+    """Whether `url` is a guess and not from `--peer-url`. The cluster may then replace its host with `address`."""
 
 
 class JoinAnswer(Struct, rename="pascal", omit_defaults=True):
@@ -43,4 +43,4 @@ class JoinAnswer(Struct, rename="pascal", omit_defaults=True):
     files: dict[str, bytes] = {}
     """The content for each option that names a file."""
     notes: list[str] | None = None
-    """What the user should know about the members. None: from version 0.4.0, which does not try the way back."""
+    """What the user should know about the members. None: a 0.4.0 node answered, and has not checked the URL."""

@@ -212,7 +212,7 @@ class RaftProcess:
         )
         ask = partial(fetch, node_id=child.node_id, security=self._security)
         self._existing = ExistingCluster(opened.identity, ask)
-        self._second_chat = SecondChat(opened.identity, ask, child.settings.get("key_path", ""), self._is_unused)
+        self._second_chat = SecondChat(opened.identity, ask, self._is_unused)
         events = PeerEvents(
             self._received, self._broken, self._snapshot_asked, self._heard, removal.on_not_member, self._called
         )

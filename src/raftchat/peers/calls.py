@@ -85,7 +85,7 @@ class Calls:
 
 
 def lacks_key(call: Call, key_path: str) -> NodeFailed:
-    """Why a node without data ends after an unproved call. Its exit code keeps systemd from starting it again."""
+    """Return the error for an empty node that is called with another key. systemd does not restart after it."""
     place = f"to {key_path}" if key_path else "here, name it in --cluster-key-file"
     return NodeFailed(
         CORRUPT,
@@ -93,5 +93,6 @@ def lacks_key(call: Call, key_path: str) -> NodeFailed:
         "So it begins no second chat.\n"
         f"To get everything back, copy cluster.key from another of your nodes {place}, and start this node again. "
         "That file is in /etc/raft-chat, or in the node's data directory.\n"
-        "If you want a new chat, stop the nodes that call, or choose another port in --cluster",
+        "If you want a new chat, stop the nodes that call, or choose another port in --cluster. If you have no other "
+        "nodes, the caller is a stranger: close that port in your firewall",
     )

@@ -87,7 +87,8 @@ def wait_until_member(
         raise NodeFailed(
             CANNOT_START,
             f"--join needs at least one other node in --cluster, which names {own_url} alone; "
-            "without --join this node begins a cluster of its own",
+            "without --join this node begins a cluster of its own. If it had joined by a token and has lost its "
+            "directory, give it a new token from `raft-chat member invite --replace ID`",
         )
     began_s = clock_s()
     logged, logged_s = "", began_s

@@ -47,7 +47,7 @@ class Dialler:
         self.queue: list[Buffer] = []
         self.queued_bytes = 0
         self.differs_in = ""
-        """`HandshakeFailed.differs_in` of the last attempt."""
+        """`key` or `cluster`, if the peer refused the last attempt because it has another one. Otherwise empty."""
         self._peers = peers
         self._peer = peer
         self._addresses: Sequence[str] = ()

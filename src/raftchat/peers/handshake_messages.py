@@ -26,7 +26,7 @@ JOIN = "/raft/join"
 LOOKS_FOR_ITS_CLUSTER = "looks for its cluster"
 """A harmless `Refused.kind`: one of the two nodes is new and has not found its cluster yet."""
 OTHER_KEY, OTHER_CLUSTER = "This proves another key than this cluster's.", "This node is of cluster"
-"""How two refusals begin in all versions. The side that dials recognises them by that."""
+"""The first words of the refusals for a wrong key and a wrong cluster. Diallers match them, so they must not change."""
 REFUSAL_TEXT_MAX_BYTES = 1000
 UNPROVED_MAX_BYTES = 16 * 1024
 """The most that is read from a client before it proves the key."""

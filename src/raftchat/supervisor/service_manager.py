@@ -3,13 +3,17 @@
 from __future__ import annotations
 
 import asyncio
+import signal
 import socket
-from collections.abc import Callable, Mapping
+import threading
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import contextmanager
 
 from raftchat.config import Config
 
 WAITING = "Waiting for a majority of the nodes"
 """What `systemctl status` shows for a node that runs, but has found no leader since its start."""
+_STILL_WAITING = f"READY=1\nSTATUS={WAITING}"
 _LOOK_S = 0.25
 
 
@@ -39,5 +43,19 @@ async def end_start_without_leader(
         await asyncio.sleep(_LOOK_S)
         waited_s = 0.0 if makes_progress() else waited_s + _LOOK_S
         if waited_s * 1000 >= config.leader_wait_ms:
-            notify(f"READY=1\nSTATUS={WAITING}", environ)
+            notify(_STILL_WAITING, environ)
             return
+
+
+@contextmanager
+def waiting_to_join(leader_wait_ms: int, environ: Mapping[str, str]) -> Iterator[None]:
+    """Let `systemctl start` return if the block takes longer than `--leader-wait`. No supervisor runs yet."""
+    timer = threading.Timer(leader_wait_ms / 1000, notify, [_STILL_WAITING, environ])
+    if leader_wait_ms and "NOTIFY_SOCKET" in environ:
+        # `systemctl reload` becomes possible, and must not end the node. The supervisor sets its own handler.
+        signal.signal(signal.SIGHUP, signal.SIG_IGN)
+        timer.start()
+    try:
+        yield
+    finally:
+        timer.cancel()

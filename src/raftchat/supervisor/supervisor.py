@@ -257,7 +257,6 @@ class Supervisor:
         shared, key = self._settings.shared, {"cluster-key-file": peers["cluster_key"]} if peers["cluster_key"] else {}
         return {
             "peers": peers,
-            "key_path": files["cluster_key"],
             "shared": {**shared, "files": {**shared.get("files", {}), **key}},
             "progress_bar": self._settings.on_progress is not None,
             "cluster": self._settings.cluster,

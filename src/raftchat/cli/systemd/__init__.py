@@ -14,6 +14,7 @@ from pathlib import Path
 
 import click
 
+from raftchat.cli.settings import SECRET_OPTION
 from raftchat.supervisor.service_manager import WAITING
 
 USER = "raft-chat"
@@ -24,7 +25,6 @@ KEY = Path("/etc/raft-chat/cluster.key")
 DATA = Path("/var/lib/raft-chat")
 BACKUPS = Path("/var/backups/raft-chat")
 _NOBODY = 65534
-_SECRET_OPTION = re.compile(rb"ping[-_ ]?url|after[-_ ]?backup\W*=", re.IGNORECASE)
 
 
 def units(data_dir: str) -> dict[Path, str]:
@@ -95,7 +95,7 @@ def write(path: Path, data: bytes, only_for: pwd.struct_passwd | None = None) ->
     with tempfile.NamedTemporaryFile(dir=path.parent, prefix=f".{path.name}.", delete=False) as file:
         file.write(data)
         file.flush()
-        if only_for is None and _SECRET_OPTION.search(data):
+        if path.name.startswith(CONFIG.name) and SECRET_OPTION.search(data.decode(errors="replace")):
             os.fchown(file.fileno(), -1, account().pw_gid)
             os.fchmod(file.fileno(), 0o640)
         elif only_for is None:

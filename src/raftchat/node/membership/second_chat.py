@@ -1,7 +1,8 @@
 """Notices that a single node runs at the address of a member of another cluster.
 
 That happens if the node has lost its directory, and started while the others could not call it (`peers/calls.py`).
-If nobody has used its new chat, it gives that up. A chat in use goes on whoever calls, and its health says so.
+It gives up its new chat only if nobody has used that, and the caller proves the cluster key. Otherwise it keeps
+running, and the caller's cluster reports the health problem `second_chat`.
 """
 
 from __future__ import annotations
@@ -24,15 +25,15 @@ from raftchat.chat.schedule.clock import KIND_TICK
 from raftchat.console.logs import LogThrottle
 from raftchat.datadir.identity import Identity, joined_by
 from raftchat.datadir.ownership import Ask
-from raftchat.peers.calls import WAIT_S, lacks_key
+from raftchat.peers.calls import WAIT_S
 from raftchat.peers.handshake_messages import Call
 
 log = logging.getLogger(__name__)
 
 _LOG_INTERVAL_S = 3600.0
 _PAUSE_S = 0.2
-"""The shortest time between two calls that are examined, because anybody can send them."""
-_OWN_KINDS = (
+"""The shortest time between two calls that are examined."""
+OWN_KINDS = (
     KIND_NOOP,
     KIND_LEVEL,
     KIND_RETENTION,
@@ -43,7 +44,7 @@ _OWN_KINDS = (
     KIND_PUSH,
     KIND_TICK,
 )
-"""The kinds of entries that a new node writes by itself."""
+"""The kinds of entries that a new node writes by itself. Any other kind makes its chat count as used."""
 _OWN_ENTRIES_MAX = 1000
 """A longer log counts as used without being read."""
 
@@ -51,15 +52,14 @@ _OWN_ENTRIES_MAX = 1000
 def is_unused(entries: _log.Log) -> bool:
     """Whether this log has only what a node writes by itself: no message, account, room or second member."""
     count = entries.last_index
-    return count <= _OWN_ENTRIES_MAX and sum(len(entries.find_kind(kind, 1)) for kind in _OWN_KINDS) == count
+    return count <= _OWN_ENTRIES_MAX and sum(len(entries.find_kind(kind, 1)) for kind in OWN_KINDS) == count
 
 
 class SecondChat:
-    def __init__(self, identity: Identity, ask: Ask, key_path: str, is_unused: Callable[[], bool]) -> None:
+    def __init__(self, identity: Identity, ask: Ask, is_unused: Callable[[], bool]) -> None:
         """`is_unused()`: whether nothing would be lost with this node's data."""
         self._identity = identity
         self._ask = ask
-        self._key_path = key_path
         self._is_unused = is_unused
         self._calls: asyncio.Queue[Call] = asyncio.Queue(1)
         self._caller, self._called_s = "", -inf
@@ -67,23 +67,23 @@ class SecondChat:
 
     def called(self, call: Call) -> None:
         """Note a call that has arrived while this node is the only member of its cluster."""
-        if call.is_proved:
-            self._caller, self._called_s = call.url, time.monotonic()
+        if not call.is_proved:
+            self._warn(call)  # Anybody may have sent it, so it must neither stop this node nor displace a real call.
+            return
+        self._caller, self._called_s = call.url, time.monotonic()
         with contextlib.suppress(asyncio.QueueFull):
             self._calls.put_nowait(call)
 
     def as_member(self) -> dict[str, str]:
-        """The fields for this node's member in `GET /raft`. A stranger cannot cause any."""
+        """Return `CalledBy` for `GET /raft`, if a node with the cluster key has called recently."""
         return {"CalledBy": self._caller} if time.monotonic() < self._called_s + 2 * WAIT_S else {}
 
     async def watch(self, rejoin: Callable[[Identity], Awaitable[None]]) -> None:
-        """Examine the calls. `rejoin` must refuse requests before it first waits. Raises NodeFailed."""
+        """Call `rejoin` once the former cluster is found. It must refuse requests before its first `await`."""
         while True:
             call = await self._calls.get()
             if not self._is_unused():
                 self._warn(call)
-            elif not call.is_proved:
-                raise lacks_key(call, self._key_path)
             elif (former := await self._identity_at(call.url)) is not None and self._is_unused():
                 log.warning("This node gives up its new, unused chat: it is a member of the cluster at %s", call.url)
                 await rejoin(former)

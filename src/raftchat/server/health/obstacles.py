@@ -12,6 +12,8 @@ SEE_STATUS = "Run “raft-chat status” there."
 
 
 class Obstacle(NamedTuple):
+    """Why a node takes no posts, in the words of the push to the administrators."""
+
     title: str
     cause: str
     remedy: str

@@ -56,6 +56,7 @@ class Alarm:
         self._worked_ms = 0
         """The time of day at which this worker last saw the chat work, outside an outage."""
         self._good_checks = 0
+        """How many checks in a row have found the chat working since the alarm."""
         self._failures = 0
         """How many of this worker's rounds of pushes have left a device untold in this outage."""
         self._retry_s = 0.0
@@ -75,18 +76,17 @@ class Alarm:
                 await self._load()
                 is_loaded = True
             obstacle = await PostCheck.of(services).obstacle()
-            if obstacle is None:
-                await self._while_working()
-            elif not obstacle.others_tell:
+            if obstacle is None or obstacle.others_tell:
+                await self._while_working(can_post=obstacle is None)
+            else:
                 await self._while_stopped(obstacle)
-            elif self._outage is not None and not self._outage.summary:
-                self._outage = None
             await self._save()
 
     async def _while_stopped(self, obstacle: Obstacle) -> None:
         services = self._services
         now_s, now_ms = services.clock_s(), services.time_ms()
-        if self._outage is None:
+        # The last outage may be over although this node could not post that. Its devices must then ring again.
+        if self._outage is None or self._good_checks > MISSED_CHECKS_MAX:
             self._outage, self._began_s = Outage(now_ms, now_ms), now_s
             self._failures, self._retry_s = 0, 0
         outage = self._outage
@@ -98,6 +98,8 @@ class Alarm:
         if not outage.summary:
             outage.summary = f"{obstacle.title}. {obstacle.cause}"
             log.error("Raising the alarm: %s", outage.summary)
+            if not self._devices():
+                log.warning("The alarm reaches nobody: pushes are off, or no administrator has a logged-in device")
         due = [device for device in self._devices() if device.id not in outage.told]
         if due and now_s >= self._retry_s and self._has_turn():
             await self._ring(outage, due, obstacle)
@@ -113,12 +115,13 @@ class Alarm:
             self._retry_s = max(self._retry_s, self._services.clock_s() + pause_s)
             self._failures += 1
 
-    async def _while_working(self) -> None:
+    async def _while_working(self, *, can_post: bool) -> None:
+        """End the outage, since the chat works. The notice of that waits until this node `can_post` too."""
         outage = self._outage
-        if outage is not None and outage.summary:
+        if outage is not None and outage.summary and self._is_recent(outage):
             # A disk that fills up again at once is still the same outage.
             self._good_checks += 1
-            if self._good_checks <= MISSED_CHECKS_MAX:
+            if self._good_checks <= MISSED_CHECKS_MAX or not can_post:
                 return
             try:
                 await self._tell_end(outage)
@@ -126,6 +129,10 @@ class Alarm:
                 return  # The next check tries again.
             log.info("The outage is over, and the administrators were told")
         self._outage, self._worked_ms = None, self._services.time_ms()
+
+    def _is_recent(self, outage: Outage) -> bool:
+        """Whether its end may still be posted. After a day, the idempotency key no longer prevents a second notice."""
+        return self._services.time_ms() - outage.seen_ms < self._services.config.health_reminder_ms
 
     async def _tell_end(self, outage: Outage) -> None:
         """Tell the administrators that posts work again. Raises Problem, TimeoutError."""
@@ -200,8 +207,7 @@ class Alarm:
     async def _load(self) -> None:
         services = self._services
         stored = await asyncio.to_thread(outage_note.read, WorkerFiles.of(services).data_dir)
-        # After a day, the idempotency key no longer keeps the notice of the end from being repeated.
-        if stored is not None and services.time_ms() - stored.seen_ms < services.config.health_reminder_ms:
+        if stored is not None and self._is_recent(stored):
             self._outage, self._began_s = self._outage or stored, services.clock_s()
 
     async def _save(self) -> None:

@@ -373,7 +373,7 @@ def _member_shape() -> Json:
                 "type": "string",
                 "description": "A claim of the member that contradicts this node's state.",
             },
-            "DiffersIn": {"enum": ["cluster", "key"], "description": "The node at its URL has another one."},
+            "DiffersIn": {"enum": ["cluster", "key"], "description": "Why the node at its URL refuses this one."},
             "CalledBy": text | {"description": "A node of another cluster that takes this single node for its member."},
             "RemovalHeldBack": api.ref("RemovalHeldBack"),
             "Snapshot": {
