@@ -469,6 +469,7 @@ class FullStory(Story):
     def _domain_names(self):
         pick, name = self.random.choice, self.random.choice(("a.example", "b.example"))
         verdict = domain_names.DnsVerdict(name, (domain_names.DnsFault(0, TEXT),), ((name, "::1"),), (1, 2))
+        verdict = verdict._replace(urls=((1, URL),), ip_versions=(4,), checksum=1)
         uses = [
             domain_names.Use(name, "hook", pick([0, *self.state.hooks.by_id])),
             domain_names.Use(name, pick(("program", "browser")), pick([0, *self.state.accounts.by_id])),

@@ -250,6 +250,22 @@ def test_force_replaces_the_key_and_revoke_also_ends_all_older_certificates_and_
 
 
 @pytest.mark.deep
+def test_revoke_also_ends_the_certificate_of_a_dropped_domain():
+    with ProxiedInternet() as net:
+        net.install()
+        net.wait_for_https()
+        old = net.served()
+        assert net.first.node.stop() == 0
+        net.dns.records["talk.example.org"] = [net.first.address]
+        net.install("--domain", "talk.example.org")
+        problem_with(net.first, "is not finished")
+        net.first.run("domain", "drop", DOMAIN)
+        assert net.status_of(old) == "Valid"
+        net.first.run("certificate", "order", "--force", "--revoke")
+        assert (net.status_of(old), net.issued()) == ("Revoked", 3)
+
+
+@pytest.mark.deep
 def test_revocation_that_fails_is_told_by_the_command_and_by_health():
     with ProxiedInternet() as net:
         net.install()

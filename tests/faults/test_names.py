@@ -64,6 +64,18 @@ def hide_own_address(machine):
         socket.create_connection((machine.address, 80))
 
 
+def hide_all_addresses(machine):
+    """Keep a machine from reaching any port 80, as if all nodes were behind one NAT without hairpinning."""
+    hide_own_address(machine)
+    machine.ip("rule", "add", "pref", "0", "from", machine.address, "dport", "80", "prohibit")
+
+
+def change_address(machine, address):
+    machine.ip("addr", "del", f"{machine.address}/24", "dev", "eth0")
+    machine.ip("addr", "add", f"{address}/24", "dev", "eth0")
+    machine.address = address
+
+
 def start_one(net, program=None):
     first = net.machines[0]
     net.dns.records[DOMAIN] = net.dns.records[NEW] = [first.address]
@@ -172,9 +184,7 @@ def test_node_replaced_at_a_new_address_gives_one_notice_until_dns_is_mended():
         before = len(about_names(first))
         third.node.kill()
         first.run("member", "remove", 3)
-        third.ip("addr", "del", "10.0.0.3/24", "dev", "eth0")
-        third.ip("addr", "add", "10.0.0.4/24", "dev", "eth0")
-        third.address = "10.0.0.4"
+        change_address(third, "10.0.0.4")
         join(net, third, program, "--data-dir", net.directory / "new")
         first.run("status", "--wait")
         [told] = until("the notice", lambda: about_names(first)[before:])
@@ -194,6 +204,101 @@ def test_node_replaced_at_a_new_address_gives_one_notice_until_dns_is_mended():
         until("health", lambda: not any(machine.problems() for machine in net.machines))
         until("the last notice", lambda: "".join(notices(first)).count("lead to 10.0.0.3") == 2)
         assert (about_names(first)[before:], net.is_served(third, third.name)) == ([told], True)
+
+
+@pytest.mark.deep
+@pytest.mark.parametrize("is_hidden", [False, True], ids=["open", "hidden"])
+def test_node_replaced_by_token_is_never_healthy_while_dns_has_its_old_address(monkeypatch, is_hidden):
+    monkeypatch.setenv("PEBBLE_AUTHZREUSE", "100")  # Like Let's Encrypt, which remembers a challenge for 30 days.
+    program = telling_after(12_000)
+    with Internet(lifetime_s=18_000) as net:
+        for machine in net.machines if is_hidden else ():
+            hide_all_addresses(machine)
+        first, second, third = start_three(net, program)
+        until("health", lambda: not first.problems())
+        before = len(about_names(first))
+        third.node.kill()
+        change_address(third, "10.0.0.4")
+        if is_hidden:
+            third.ip("rule", "add", "pref", "0", "from", third.address, "dport", "80", "prohibit")
+        until("the loss", lambda: ("member_down", 3) in first.problems())
+        options = first.run("member", "invite", "--replace", 3).split()[3:]
+        third.serve(*options, "--data-dir", net.directory / "new", program=program)
+
+        def notice():
+            assert second.problems()
+            return about_names(first)[before:]
+
+        [told] = until("the notice", notice)
+        assert f"The A records of {DOMAIN} and {third.name} lead to 10.0.0.3" in told
+        net.dns.records[third.name] = [third.address]
+        net.put_first(first)
+        until("health", lambda: not any(machine.problems() for machine in net.machines))
+        assert net.is_served(third, third.name)
+        assert [each for each in about_names(first)[before:] if "lead to" in each] == [told]
+
+
+@pytest.mark.deep
+def test_single_server_at_a_new_address_gives_one_notice_until_dns_is_mended():
+    with Internet() as net:
+        first = start_one(net, telling_after(3000))
+        change_address(first, "10.0.0.4")
+        [told] = until("the notice", lambda: warnings(first))
+        assert f"The A record of {DOMAIN} leads to 10.0.0.1" in told
+        net.dns.records[DOMAIN] = [first.address]
+        until("the last notice", lambda: "healthy again" in notices(first)[-1])
+        assert (warnings(first), net.issued()) == ([told], 1)
+
+        hide_own_address(first)
+        wait_for_problem(first, "dns_wrong", "leads to 10.0.0.4")
+        first.run(*told.split("`")[-2].split()[1:])
+        until("the authority has shown that the address is right", lambda: not first.problems())
+
+
+@pytest.mark.deep
+def test_missing_record_behind_nat_gives_one_notice_and_the_certificate_follows_the_record():
+    with Internet() as net:
+        hide_own_address(net.machines[0])
+        first = start_one(net, telling_after(10_000))
+        del net.dns.records[NEW]
+        change_domain(first, NEW)
+        until("a failed order", lambda: any(each["Error"] for each in first.ask("/team/certificates")["Names"]))
+        [told] = until("the notice", lambda: warnings(first))
+        assert told.startswith(f"**Critical:** {NEW} has no DNS record")
+        net.dns.records[NEW] = [first.address]
+        until("HTTPS, without a command", lambda: net.is_served(first, NEW))
+
+
+@pytest.mark.deep
+def test_rolling_upgrade_from_the_last_release_sends_no_notice_and_orders_nothing():
+    with Internet() as net:
+        old, new = released.LATEST.command(), telling_after(15_000)
+        first, *_ = start_three(net, old)
+        orders = (net.directory / "pebble.log").read_text().count("Added order")
+        before, seen = expiries(first), set()
+
+        def codes():
+            found = {code for machine in net.machines for code, _ in machine.problems()}
+            seen.update(found)
+            return found - {"disk_low"}  # The old nodes judge the disk of the machine that runs the tests.
+
+        until("health", lambda: not codes())
+        seen.clear()
+        for machine in net.machines:
+            assert machine.node.stop() == 0
+            machine.node.command[len(machine.inside) : len(machine.inside) + len(old)] = new
+            machine.start()
+            net.wait_until_whole()
+            first.run("member", "transfer", machine.number)
+            until("only the versions differ", lambda: codes() <= {"versions_differ"})
+        until("health", lambda: not codes())
+        assert (notices(first), [code for code in seen if code.startswith(("dns", "cert", "former"))]) == ([], [])
+        # A fault that is noticed shows that the upgraded leader has looked at all names.
+        del net.dns.records[first.name]
+        [told] = until("the first notice", lambda: warnings(first))
+        assert f"{first.name} has no DNS record" in told
+        assert (expiries(first), net.issued()) == (before, 4)
+        assert (net.directory / "pebble.log").read_text().count("Added order") == orders >= 4
 
 
 @pytest.mark.deep

@@ -4,6 +4,8 @@ from copy import deepcopy
 
 import pytest
 
+from raftchat.chat.attention.push import AddDevice
+from raftchat.server.domain.former_users import users_of
 from tests.support.server.people import PASSWORD
 from tests.support.stand_ins.authenticator import PRESENT, Passkey
 
@@ -134,3 +136,15 @@ def test_a_thiefs_passkey_is_listed_after_a_reset_and_can_be_revoked(company):
     assert tried(company, company.signed(passkey)) == "passkey_invalid"
     own = company.add_passkey(company.ada)
     assert company.code_of("DELETE", f"/team/grants/passkey-{own.added['ID']}", company.ada) == "own_factors"
+
+
+@pytest.mark.parametrize("origin", [SHARED, N1])
+def test_passkeys_and_devices_are_listed_as_users_of_their_domain(new_company, origin):
+    company = new_company(public_urls=(origin,))
+    company.add_passkey(company.bob, origin=origin)
+    session = next(iter(company.state.accounts.named("ada").sessions.values()))
+    device = AddDevice(f"{company.origin}/push", "k", "s", f"{origin}/", session=(session.account.id, session.id))
+    company.office.commit(device.command())
+    listed = [user.text for user in users_of(company.state, "chat.example.org")]
+    assert listed == ["a passkey of bob", "notifications on a device of ada"]
+    assert users_of(company.state, "example.org") == []

@@ -27,7 +27,9 @@ def nothing(node, address, owner):
     return False
 
 
-def verdict(records=(), answers=(), *, sees=everything, up=ALL, members=ALL, certified=ALL, last=FIRST):
+def verdict(
+    records=(), answers=(), *, sees=everything, up=ALL, members=ALL, certified=ALL, last=FIRST, urls=(), checksum=0
+):
     """`records` and `answers` are what differs from a healthy cluster. `sees` says whether a node's probe arrives."""
     addresses = {
         name if name == "chat" else f"{name}.chat": None if each is None else each.split()
@@ -38,7 +40,7 @@ def verdict(records=(), answers=(), *, sees=everything, up=ALL, members=ALL, cer
         node: View("chat", {each: who if sees(node, each, who) else SILENT for each, who in owners.items()})
         for node in up
     }
-    return judge(Survey(addresses, views), Members(members, members, certified), last)
+    return judge(Survey(addresses, views), Members(members, members, certified, dict(urls)), last, checksum)
 
 
 HARMLESS = {
@@ -96,8 +98,10 @@ def test_stale_record_is_one_fault_from_the_removal_until_it_is_mended(sees):
     for step in ({"up": (1, 2)}, {}, {"up": (1, 3)}, {"records": {"n3": None}}, {"answers": {"c": STRANGER}}):
         last = verdict(**{"answers": REPLACED} | step, sees=sees, certified=(1, 2), last=last)
         assert last.faults == first.faults, step
-    assert verdict({"chat": "a b d", "n3": "d"}, REPLACED, sees=sees, last=last) == FIRST
-    assert verdict(sees=sees, last=last) == FIRST, "the old address was moved to the new server"
+    assert verdict({"chat": "a b d", "n3": "d"}, REPLACED, sees=sees, last=last)._replace(ip_versions=()) == FIRST
+    assert verdict(sees=sees, last=last)._replace(ip_versions=()) == FIRST, (
+        "the old address was moved to the new server"
+    )
 
 
 def test_dead_address_is_also_named_in_the_records_of_a_former_domain():
@@ -110,4 +114,27 @@ def test_name_of_a_removed_member_is_watched_until_its_record_is_deleted():
     two = {"answers": REPLACED, "members": (1, 2), "up": (1, 2)}
     last = verdict({"chat": "a b"}, **two)
     assert last.stale == (("n3.chat", "c"),)
-    assert verdict({"chat": "a b", "n3": ""}, **two, last=last) == DnsVerdict("chat", nodes=(1, 2))
+    assert verdict({"chat": "a b", "n3": ""}, **two, last=last) == DnsVerdict("chat", nodes=(1, 2), ip_versions=(4,))
+
+
+@pytest.mark.parametrize("sees", [everything, only_others, nothing])
+def test_records_of_a_member_on_another_host_are_judged_once_it_listens(sees):
+    moved = {"answers": REPLACED, "sees": sees, "certified": (1, 2), "urls": {3: "http://new:1"}}
+    last = verdict(**moved, up=(1, 2), last=verdict(sees=sees, urls={3: "http://old:1"}))
+    assert (last.faults, last.moved(moved["urls"]), last.moved({3: "https://old:2"})) == ((), [3], [])
+    last = verdict(**moved, last=last)
+    assert (last.stale, last.moved(moved["urls"])) == ((("chat", "c"), ("n3.chat", "c")), [])
+
+
+def single(addresses, last=None, **more):
+    return verdict({"chat": addresses}, REPLACED, members=(1,), up=(1,), last=last or DnsVerdict("chat"), **more)
+
+
+def test_silent_address_of_a_single_server_is_stale_only_if_it_has_reached_itself_by_that_version_of_ip():
+    assert single("c").stale == single("a :c").stale == ()
+    assert dict(single("a c").stale)["chat"] == dict(single("c", single("a")).stale)["chat"] == "c"
+
+
+def test_new_certificate_shows_that_a_single_server_is_only_hidden_from_itself():
+    last = single("c", single("c", single("a")), checksum=1)
+    assert last.faults == single("c", last, checksum=1).faults == ()

@@ -131,6 +131,22 @@ def test_theft_revokes_a_removed_nodes_certificate_and_replaces_one_that_was_bei
     assert ([each.name for each in part.revocations.values()], part.names["a"].forced) == (["n3"], "revoke")
 
 
+@pytest.mark.parametrize("order", [1, -1], ids=["dropped before the theft", "dropped after it"])
+def test_theft_revokes_the_certificate_of_a_dropped_domain(order):
+    part = applied(Issued("old", certificate()), *[domain.Forget("old"), domain.ReplaceStolen("new", URL)][::order])
+    assert ([each.chain for each in part.revocations.values()], part.names) == ([certificate().chain], {})
+
+
+@pytest.mark.parametrize(("cause", "minutes"), [("port", [0, 1, 2, 32, 62]), ("caa", [0, 15, 45])])
+def test_changing_record_is_tried_early_but_within_five_failures_an_hour(cause, minutes):
+    row, tried = Name(), []
+    for now_ms in range(0, 70 * 60_000, 60_000):
+        if schedule.is_due(row, URL, FIRST_MS, now_ms, is_reachable=False, changed_ms=now_ms):
+            row = failed(row, AuthorityFailed(cause, "raw", ends_order=True), now_ms)
+            tried.append(now_ms // 60_000)
+    assert tried == minutes
+
+
 def test_snapshot_at_feature_level_4_has_the_shape_of_version_0_4():
     part = applied(Issued("a", certificate(1)), Issued("a", certificate()), level=4)
     assert part.to_json() == ["", False, [["a", [list(certificate()), 0, 0, 30 * DAY_MS, True, None, False, ""]]]]
@@ -145,6 +161,7 @@ def test_health_tells_each_cause_once(monkeypatch, causes, nodes):
     for name, cause in zip("abcd", causes.split(), strict=True):
         part.names[name] = Name(certificate()) if cause == "-" else failed(Name(), AuthorityFailed(cause, "raw"))
     monkeypatch.setattr(certificates, "unexplained_names", lambda facts: list(enumerate("abcd")))
+    monkeypatch.setattr(certificates, "is_misdirected", lambda facts: False)
     facts = SimpleNamespace(config=SimpleNamespace(domain="a"), state=SimpleNamespace(domain=part), now_ms=0)
     found = list(certificates._domain(facts))
     text = " ".join(each.detail + each.remedy for each in found)

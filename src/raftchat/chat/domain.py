@@ -235,7 +235,7 @@ class Domain(Part):
         self.revocations: dict[int, Revocation] = {}
         """What is still to be revoked, by the index of the entry that took it out of use."""
         self.retired: dict[int, Revocation] = {}
-        """The other certificates that are out of use, likewise. A theft may be noticed only after a renewal."""
+        """Replaced certificates with their keys, by that index too. They are kept in case a theft is noticed later."""
 
     def __bool__(self) -> bool:
         return bool(self.account_key or self.names or self.is_paused or self.revocations or self.retired)

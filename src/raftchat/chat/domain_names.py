@@ -6,7 +6,9 @@ version has made needs no record of its own.
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, Literal, NamedTuple
+from urllib.parse import urlsplit
 
 import msgspec
 
@@ -50,7 +52,17 @@ class DnsVerdict(NamedTuple):
     nodes: tuple[Positive, ...] = ()
     """The nodes whose names are watched: the members, and removed ones while they have a record."""
     lost: tuple[tuple[str, str], ...] = ()
-    """Each former domain that no longer leads to this cluster, with a sentence that says why."""
+    """Each present or former domain that has no record or leads to somebody else, with a sentence that says so."""
+    urls: tuple[tuple[Positive, str], ...] = ()
+    """The peer URL that each member had when its records were judged."""
+    ip_versions: tuple[Positive, ...] = ()
+    """The versions of IP by which a node has reached itself at the domain. They show that no NAT hides its address."""
+    checksum: Natural = 0
+    """The checksum of the domain's certificate at that survey. 0: it had none."""
+
+    def moved(self, urls: Mapping[int, str]) -> list[int]:
+        """Return the members that are now on another host, so that this verdict says nothing about their records."""
+        return [node for node, url in self.urls if urlsplit(urls.get(node, url)).hostname != urlsplit(url).hostname]
 
 
 class Use(NamedTuple):
@@ -149,9 +161,10 @@ class DomainNames(Part):
         self.uses = {use: at for use, at in self.uses.items() if use.kind == "hook" or use.id != deleted.account}
 
     @on(Restored)
-    def _forget_all(self, state: ChatState, restored: Restored) -> None:
-        """The restored cluster has other servers, and may have another name."""
-        self.dns, self.present, self.present_since_ms, self.uses = DnsVerdict(), "", 0, {}
+    def _forget_servers(self, state: ChatState, restored: Restored) -> None:
+        """Keep only what it takes to notice that DNS still leads to the server from before the restore."""
+        self.dns = DnsVerdict(self.dns.domain, ip_versions=self.dns.ip_versions)
+        self.present, self.present_since_ms, self.uses = "", 0, {}
 
     def to_json(self) -> Any:
         stored = self.dns, self.present, self.present_since_ms, sorted(self.uses.items())

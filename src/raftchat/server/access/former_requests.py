@@ -118,6 +118,6 @@ def _wants_html(scope: Scope) -> bool:
 
 
 def _is_browser(scope: Scope) -> bool:
-    """PowerShell calls itself Mozilla too, and some libraries send an Origin, so it takes both signs."""
+    """Whether a browser sent the request. It takes two signs: PowerShell says Mozilla, and libraries send an Origin."""
     is_of_page = header_of(scope, b"sec-fetch-site") or header_of(scope, b"origin")
     return bool(is_of_page) and (header_of(scope, b"user-agent") or b"").startswith(b"Mozilla/")

@@ -86,12 +86,20 @@ class Authority:
                 raise
         return self
 
-    def order(self, name: str, key: str, old: Certificate | None) -> Order:
-        """Place an order for a certificate with this key, which is to follow `old`."""
+    def order(self, name: str, key: str, old: Certificate | None, *, needs_challenge: bool = False) -> Order:
+        """Place an order for a certificate with this key, which is to follow `old`.
+
+        An authority remembers a passed challenge for weeks. With `needs_challenge`, it is asked to forget that.
+        """
         with self._calling():
             self._placed = self._placed or self._place(name, old)
-            authorization = self._authorization(messages.Order.from_json(self._placed.json()))
+            authorization = self._authorization(body := messages.Order.from_json(self._placed.json()))
             is_proved = authorization.status == messages.STATUS_VALID
+            if is_proved and needs_challenge:
+                self._placed = None
+                self._post(body.authorizations[0], messages.UpdateAuthorization(status=messages.STATUS_DEACTIVATED))
+                # `calls.py` repeats this call, which then places a new order.
+                raise AuthorityFailed("lost", "it reuses an earlier challenge")
             challenge = "" if is_proved else _http_01(authorization).key_authorization(self._key)
             return Order(self._placed.headers["Location"], key, challenge, self._directory)
 
@@ -185,7 +193,7 @@ class Authority:
     def _authorization(self, body: messages.Order) -> Any:
         return messages.Authorization.from_json(self._post(body.authorizations[0]).json())
 
-    def _post(self, url: str, body: messages.Order | None = None) -> requests.Response:
+    def _post(self, url: str, body: messages.ResourceBody | None = None) -> requests.Response:
         return self._net.post(url, body, new_nonce_url=self._client.directory["newNonce"])
 
     def _certificate(self, chain: str, key: str) -> Certificate:

@@ -33,8 +33,12 @@ class User(NamedTuple):
 
 
 def users_of(state: ChatState, domain: str) -> list[User]:
-    """Hooks and programs come first, since they follow no redirect. Within a kind, the latest come first."""
+    """Return who depends on the domain: hooks and programs first, and within each kind the latest first."""
     return sorted(set(_users(state, domain)), key=lambda user: (get_args(Kind).index(user.kind), -user.seen_ms, user))
+
+
+def _belongs_to(domain: str, host: str) -> bool:
+    return host == domain or node_of(domain, host) > 0
 
 
 def _users(state: ChatState, domain: str) -> Iterator[User]:
@@ -48,9 +52,8 @@ def _users(state: ChatState, domain: str) -> Iterator[User]:
         elif hook := state.hooks.by_id.get(use.id):
             yield User("hook", hook.label or str(hook.id), seen_ms, hook.room)
     for owner, factors in state.factors.by_account.items():
-        if any(passkey.credential.site == domain for passkey in factors.passkeys):
+        if any(_belongs_to(domain, passkey.credential.site) for passkey in factors.passkeys):
             yield User("passkey", accounts[owner].name)
     for device in state.push.devices.values():
-        host = device.page.removeprefix("https://").partition("/")[0]
-        if host == domain or node_of(domain, host):
+        if _belongs_to(domain, device.page.removeprefix("https://").partition("/")[0]):
             yield User("push", accounts[device.account].name)

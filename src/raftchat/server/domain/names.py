@@ -62,6 +62,8 @@ class Names:
         """The members and names at the last survey. When they change, the next one is due at once."""
         self._probing: list[int] = []
         """The connected members that are new enough to take part in a survey."""
+        self._changed_ms: dict[str, int] = {}
+        """For each name, the time of day at which a survey last found new addresses for it."""
         self._former: set[str] = set()
         self._dropped: set[str] = set()
         """The former names that were dropped under this leader. An order under way must not bring one back."""
@@ -74,10 +76,16 @@ class Names:
         """Return the names that may be ordered now, and forget those that are no longer wanted. Call it each second."""
         services, state = self._services, self._services.replica.state
         rows = (await services.link.status(services.config.status_timeout_ms))["Members"]
+        urls = {row["ID"]: row["URL"] for row in rows} if state.level >= LEVEL and len(rows) > 1 else {}
+        # A replaced server has the key of its name. The new order also shows whether DNS leads to its successor.
+        moved = {node_name(self._domain, node) for node in state.domain_names.dns.moved(urls)}
+        for name in sorted(moved & state.domain.names.keys()):
+            await commit_change(services, Forget(name).command())
         members = Members(
             [row["ID"] for row in rows],
             [row["ID"] for row in rows if row["Role"] == "voter"],
             [row["ID"] for row in rows if state.domain.certificate(node_name(self._domain, row["ID"]))],
+            urls,
         )
         connected = [row["ID"] for row in rows if row.get("Connected", True)]
         self._probing = [node for node in connected if state.level >= LEVEL or node == services.link.node_id]
@@ -86,7 +94,7 @@ class Names:
         wanted = own | former
         for name in sorted(state.domain.names.keys() - wanted.keys()):
             await commit_change(services, Forget(name).command())
-        if self._surveyed_for != (situation := (members, connected, self._probing, wanted)):
+        if self._surveyed_for != (situation := (members, connected, self._probing, wanted, self._checksum())):
             self._surveyed_for, self._survey_s, self._survey_pause_s = situation, 0.0, _SURVEY_MIN_S
         if services.clock_s() >= self._survey_s:
             await self._take_survey(list(wanted), members)
@@ -98,18 +106,32 @@ class Names:
         return [
             name
             for name, node in wanted.items()
-            if node in listening and not (self._is_taken(name) if name in own else self._is_given_up(name))
+            if node in listening
+            and name not in moved
+            and not (self._is_taken(name) if name in own else self._is_given_up(name))
         ]
 
     def is_reachable(self, name: str) -> bool:
         """Whether all addresses of the name led to this cluster in the last survey."""
         return self._survey.is_reachable(name)
 
+    def changed_ms(self, name: str) -> int:
+        """When the name was last seen to get new addresses. 0: this node has not seen that."""
+        return self._changed_ms.get(name, 0)
+
+    def needs_challenge(self, name: str) -> bool:
+        """Whether the name looks stale, so that only a new challenge can show that it leads here after all."""
+        return name in dict(self._verdict.stale) and all(who <= 0 for who in self._survey.at(name).values())
+
     async def diagnosis(self, name: str) -> str:
         """Say why an authority might not reach the name. Empty if there is no visible reason."""
         # The last survey may be older than the record that the authority has seen.
         names = sorted({name, *(each for each, found in self._survey.addresses.items() if found)})
         return (await survey(Probes.of(self._services), names, self._probing)).diagnosis(name)
+
+    def _checksum(self) -> int:
+        certificate = self._services.replica.state.domain.certificate(self._domain)
+        return certificate.checksum if certificate else 0
 
     def _former_names(self, members: Members) -> dict[str, int]:
         """Return the names of former domains that are kept, each with its node, or with 0 if it is a shared name."""
@@ -125,18 +147,26 @@ class Names:
         last = state.domain_names.dns if state.domain_names.dns.domain == self._domain else self._verdict
         names = sorted({*wanted, *(node_name(self._domain, node) for node in last.nodes)})
         found = await survey(Probes.of(services), names, self._probing)
-        if set(judge(found, members, last).stale) - set(last.stale):
+        if set(judge(found, members, last, self._checksum()).stale) - set(last.stale):
             found = await survey(Probes.of(services), names, self._probing)  # A node may have stalled for a moment.
+        self._note_changes(found)
         self._survey = found
         reasons = {
             name: dict(last.lost).get(name, "") if found.addresses.get(name) is None else found.why_elsewhere(name)
-            for name in former_domains(state.domain, self._domain)
+            for name in (self._domain, *former_domains(state.domain, self._domain))
         }
         lost = tuple((name, why) for name, why in reasons.items() if why)
-        self._verdict = judge(found, members, last)._replace(lost=lost)
+        self._verdict = judge(found, members, last, self._checksum())._replace(lost=lost)
         self._survey_s = services.clock_s() + self._survey_pause_s
         longest_s = _SURVEY_MAX_S if found.views.keys() >= set(self._probing) else _SURVEY_WAITING_S
         self._survey_pause_s = min(longest_s, 1.2 * self._survey_pause_s)
+
+    def _note_changes(self, found: Survey) -> None:
+        for name, row in self._services.replica.state.domain.names.items():
+            # After a restart or an election, only the last failure tells that the record was missing.
+            before = self._survey.addresses.get(name, [] if row.cause == "dns" else None)
+            if before is not None and found.addresses.get(name) not in (None, before) and not found.why_elsewhere(name):
+                self._changed_ms[name] = self._services.time_ms()
 
     async def _publish(self) -> None:
         services, state = self._services, self._services.replica.state
@@ -153,7 +183,7 @@ class Names:
             await commit_change(services, SetPresent(self._domain).command())
 
     def _is_taken(self, name: str) -> bool:
-        """A first node that has lost its directory begins an empty cluster, which must not take over the name."""
+        """Whether another cluster serves a name that is new to this one, as after a first node lost its directory."""
         is_new = self._services.replica.state.domain.certificate(name) is None
         return is_new and OTHER_CLUSTER in self._survey.at(name).values()
 

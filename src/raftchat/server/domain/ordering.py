@@ -57,7 +57,7 @@ class Ordering:
         self._logging_in = asyncio.Lock()
 
     async def run(self) -> None:
-        """For one worker of each node."""
+        """Look for due work each second while this node leads. One worker of each node runs this."""
         services = self._services
         try:
             while self._domain:
@@ -116,8 +116,10 @@ class Ordering:
 
     def _is_due(self, name: str) -> bool:
         row, now_ms = self._row(name), self._services.time_ms()
-        is_reachable = self._names.is_reachable(name)
-        is_due = schedule.is_due(row, self._directory, self._first_pause_ms(), now_ms, is_reachable=is_reachable)
+        is_reachable, changed_ms = self._names.is_reachable(name), self._names.changed_ms(name)
+        is_due = schedule.is_due(
+            row, self._directory, self._first_pause_ms(), now_ms, is_reachable=is_reachable, changed_ms=changed_ms
+        )
         return is_due and self._services.clock_s() >= self._login_s
 
     async def _try(self, name: str) -> None:
@@ -167,11 +169,12 @@ class Ordering:
             await commit_account_change(self._services, None, attempt.command())
 
     async def _attempt(self, authority: Authority, name: str) -> None:
-        """Raises AuthorityFailed, Problem."""
+        """Place or continue the name's order, and commit its certificate. Raises AuthorityFailed, Problem."""
         services = self._services
         await self._begin(name)
         if (order := self._row(name).order) is None or order.directory != self._directory:
-            order = await call(partial(authority.order, name, new_key(), self._row(name).certificate))
+            old, needs_challenge = self._row(name).certificate, self._names.needs_challenge(name)
+            order = await call(partial(authority.order, name, new_key(), old, needs_challenge=needs_challenge))
             await commit_account_change(services, None, Ordered(name, order).command())
         pause_s, deadline_s = _POLL_MIN_S, services.clock_s() + _ORDER_TIMEOUT_S
         while not isinstance(outcome := await call(partial(authority.advance, name, order)), Certificate):

@@ -1,12 +1,12 @@
 """Decides from a survey what is wrong with the DNS records of `--domain`.
 
 Silence at an address is no fault by itself: its node may be down, or a NAT may hide it. It takes a second sign to call
-a record stale. Once it is, it stays so until it is changed or a member is found at its address.
+a record stale. Once it is, it stays so until it is changed, or a node or the authority finds a member at its address.
 """
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from raftchat.chat.domain import node_name
@@ -20,6 +20,8 @@ class Members(NamedTuple):
     voters: Collection[int]
     certified: Collection[int]
     """The members whose own names have a certificate."""
+    urls: Mapping[int, str]
+    """The peer URL of each member."""
 
     @property
     def named(self) -> Sequence[int]:
@@ -27,8 +29,11 @@ class Members(NamedTuple):
         return self.all if len(self.all) > 1 else []
 
 
-def judge(found: Survey, members: Members, last: DnsVerdict) -> DnsVerdict:
-    """Return the verdict that follows `last`. The survey has to cover the names of `last.nodes` too."""
+def judge(found: Survey, members: Members, last: DnsVerdict, checksum: int) -> DnsVerdict:
+    """Return the verdict that follows `last`. The survey has to cover the names of `last.nodes` too.
+
+    `checksum` is that of the domain's certificate.
+    """
     domain = last.domain
     removed = [
         node for node in last.nodes if node not in members.all and found.addresses[node_name(domain, node)] != []
@@ -37,14 +42,33 @@ def judge(found: Survey, members: Members, last: DnsVerdict) -> DnsVerdict:
     names = [domain, *(node_name(domain, node) for node in nodes)]
     if last.faults and (not found.views or any(found.addresses[name] is None for name in names)):
         return last._replace(nodes=nodes)  # A survey that fails has mended nothing.
-    records = _Records(found, domain, members, removed, {address for _, address in last.stale})
+    if not members.named and last.stale and checksum != last.checksum:
+        last = last._replace(stale=(), ip_versions=())  # The authority has reached the server, so a NAT hides it.
+    reached = [
+        each for each in found.at(domain) if any(view.answers[each] == node for node, view in found.views.items())
+    ]
+    last = last._replace(ip_versions=tuple(sorted({*last.ip_versions, *map(_ip_version, reached)})))
+    urls, suspects = dict(members.urls), {address for _, address in last.stale}
+    for node in last.moved(members.urls):
+        name = node_name(domain, node)
+        if node not in found.views or found.addresses[name] is None:
+            urls[node] = dict(last.urls)[node]  # The new server's records cannot be judged yet.
+        elif node not in found.at(name).values():
+            suspects |= found.at(name).keys()
+    records = _Records(found, last, members, removed, suspects)
     stale = tuple((name, address) for name in names for address in found.at(name) if address in records.dead)
     for former in sorted(found.addresses.keys() - names):
         stale += tuple((former, address) for address in records.dead_of_former(former))
     faults = list(records.own_faults())
     if shared := " ".join(filter(None, (*_stale_sentences(stale), records.shared_fault()))):
         faults.append(DnsFault(0, shared))
-    return last._replace(faults=tuple(faults), stale=stale, nodes=nodes)
+    return last._replace(
+        faults=tuple(faults), stale=stale, nodes=nodes, urls=tuple(sorted(urls.items())), checksum=checksum
+    )
+
+
+def _ip_version(address: str) -> int:
+    return 6 if ":" in address else 4
 
 
 def _stale_sentences(stale: Sequence[tuple[str, str]]) -> Iterator[str]:
@@ -55,7 +79,12 @@ def _stale_sentences(stale: Sequence[tuple[str, str]]) -> Iterator[str]:
 
 
 class _Records:
-    def __init__(self, found: Survey, domain: str, members: Members, removed: list[int], were_dead: set[str]) -> None:
+    """Judges the records of one survey. The addresses in `were_dead` count as dead unless there is a sign of life."""
+
+    def __init__(
+        self, found: Survey, last: DnsVerdict, members: Members, removed: list[int], were_dead: set[str]
+    ) -> None:
+        domain = last.domain
         self._found, self._domain, self._members = found, domain, members
         self._were_dead = were_dead
         self._shared = found.at(domain)
@@ -67,12 +96,15 @@ class _Records:
         """The addresses of servers that are gone."""
         self.dead |= set(self._dead_of_removed(removed))
         self.dead |= set(self._dead_of_shared())
+        if not members.named and found.views:
+            silent = (address for address, who in self._shared.items() if who == SILENT)
+            self.dead |= {address for address in silent if _ip_version(address) in last.ip_versions}
 
     def _dead_of_members(self) -> Iterator[str]:
         found = self._found
         all_listen = found.views.keys() >= self._own.keys()
         for node, answers in self._own.items():
-            # A cloud may give the old address to the new server. If no node can see that, the authority has.
+            # A cloud may give the old address to the new server. If no node can see that, a new certificate shows it.
             is_vouched_for = all_listen and node in self._members.certified and not any(answers.values())
             for address, who in answers.items():
                 is_missed = who == SILENT and node in found.views and found.has_witness(address, node)
@@ -93,7 +125,7 @@ class _Records:
             if who > 0 or address in self._owned:
                 continue
             # The address is nobody's if each node has another one of its kind here, or would have answered.
-            alike = {each for each in self._shared.keys() - self.dead if (":" in each) == (":" in address)}
+            alike = {each for each in self._shared.keys() - self.dead if _ip_version(each) == _ip_version(address)}
             is_spare = all(
                 alike & answers.keys() or (node in self._found.views and self._found.has_witness(address, node))
                 for node, answers in self._own.items()

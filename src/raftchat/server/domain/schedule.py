@@ -8,15 +8,17 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from raftchat.chat.domain import Advice, Certificate, Domain, Name, Postponed
-from raftchat.server.domain.failures import CAUSES, AuthorityFailed
+from raftchat.server.domain.failures import CAUSES, OF_ADDRESSES, AuthorityFailed
 
 _PAUSE_MS = 900_000
 _PAUSE_MAX_MS = 86_400_000
 _RENEWAL_ATTEMPTS = 120
 """While a node is down, most attempts for the shared name fail. So about this many fit into the last third."""
 _EARLY_FACTOR = 30
+_QUICK_CHANGES = 2
+"""After more failed attempts than these, a changed DNS record is tried only every half hour."""
 _QUICK_NEW_ORDERS = 2
-"""How many orders in a row that the authority itself has spoilt are followed by a new one without the usual pause."""
+"""How often in a row a new order is placed without the usual pause, after one failed by the authority's own fault."""
 _ADVICE_MIN_MS, _ADVICE_USUAL_MS, _ADVICE_MAX_MS = 60_000, 21_600_000, 86_400_000
 """The pauses between two requests for renewal information."""
 
@@ -52,8 +54,13 @@ def pause_end_ms(row: Name) -> int:
 
 
 def is_recalled(row: Name, now_ms: int) -> bool:
-    """Whether the authority wanted the certificate replaced early, and by now. It may be revoked then."""
+    """Whether the authority's deadline for an early replacement has passed, so that the certificate may be revoked."""
     return row.advice is not None and 0 < row.advice.deadline_ms <= now_ms
+
+
+def is_overdue(row: Name, now_ms: int) -> bool:
+    """Whether a renewal is so late that health tells of it. Single attempts fail whenever a node is down."""
+    return row.certificate is not None and now_ms > planned_ms(row) + row.certificate.lifetime_ms // 30
 
 
 def is_valid(certificate: Certificate | None, now_ms: int) -> bool:
@@ -73,12 +80,17 @@ def pause_ms(row: Name, first_ms: int, now_ms: int) -> int:
     return min(longest_ms, first_ms << min(row.attempts, 20))
 
 
-def is_due(row: Name, directory: str, first_ms: int, now_ms: int, *, is_reachable: bool) -> bool:
+def is_due(row: Name, directory: str, first_ms: int, now_ms: int, *, is_reachable: bool, changed_ms: int = 0) -> bool:
+    """Whether to make an attempt now. `changed_ms` is the time at which the name last got new addresses."""
     is_foreign = row.certificate is not None and row.certificate.directory != directory
     if not is_foreign and not row.is_under_way and row.order is None and now_ms < planned_ms(row):
         return False
     # Once the name's DNS or its port is mended, it need not wait for the whole pause.
     is_mended = is_reachable and not row.was_reachable and now_ms >= row.attempt_ms + first_ms // _EARLY_FACTOR
+    if changed_ms > row.attempt_ms and row.cause in OF_ADDRESSES:
+        # Behind some NATs no node can see that the name is mended, so new addresses are worth a try.
+        wait_ms = first_ms // _EARLY_FACTOR if row.attempts <= _QUICK_CHANGES else 2 * first_ms
+        is_mended |= now_ms >= row.attempt_ms + wait_ms
     was_clock_ahead = row.attempt_ms > now_ms + _PAUSE_MS
     is_time = now_ms >= pause_end_ms(row)
     return row.is_under_way or is_time or is_mended or was_clock_ahead or (is_foreign and not row.attempts)

@@ -60,7 +60,7 @@ class Survey(NamedTuple):
 
 
 async def survey(probes: Probes, names: Sequence[str], nodes: Collection[int]) -> Survey:
-    """`nodes`: those whose views are worth waiting for."""
+    """Resolve the names, and have all nodes probe their addresses. Wait a few seconds for the replies of `nodes`."""
     addresses = dict(zip(names, await asyncio.gather(*map(_resolve, names)), strict=True))
     unconfirmed = set()
     # Where the system's resolver has addresses, they count: under split DNS, only these may be reachable from here.

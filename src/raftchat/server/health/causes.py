@@ -23,7 +23,7 @@ _CAUSES = {
 
 def is_consequence(finding: Finding, findings: Sequence[Finding]) -> bool:
     """Whether one of `findings` explains `finding`. A member's problem is explained only by another of that member."""
-    causes = _CAUSES.get(finding.code, ())
+    causes = (finding.cause, *_CAUSES.get(finding.code, ()))
     return any(
         each.code in causes and finding.node in (0, each.node) and each.is_critical >= finding.is_critical
         for each in findings

@@ -32,6 +32,8 @@ class Finding(NamedTuple):
     remedy: str
     is_critical: bool = False
     """People cannot post, or soon cannot."""
+    cause: str = ""
+    """The code of another problem that explains this finding, beyond those that `causes.py` lists for its code."""
 
     @property
     def id(self) -> ProblemID:

@@ -7,8 +7,8 @@ from typing import NamedTuple
 
 from raftchat.chat.domain import Name
 from raftchat.server.domain.failures import OF_ADDRESSES, remedy_of
-from raftchat.server.domain.schedule import is_recalled, is_valid, pause_end_ms, planned_ms
-from raftchat.server.health.checks.dns import unexplained_names
+from raftchat.server.domain.schedule import is_overdue, is_recalled, is_valid, pause_end_ms
+from raftchat.server.health.checks.dns import is_misdirected, lacks_https, unexplained_names
 from raftchat.server.health.facts import Facts, Finding, format_time
 from raftchat.server.health.members import Member
 
@@ -51,8 +51,6 @@ def _domain(facts: Facts) -> Iterator[Finding]:
         remedy = "If this is the real chat and no drill, run `raft-chat certificate order`."
         yield Finding("certificates_paused", 0, detail, remedy, not is_served)
         return
-    shared = domain.names.get(name, Name())
-    is_critical = not is_served or is_recalled(shared, facts.now_ms)
     # A code and a node identify a problem, so all causes that concern no single node share one finding.
     by_node: dict[int, list[list[_Fault]]] = {}
     for cause, faults in _faults_by_cause(facts).items():
@@ -61,7 +59,11 @@ def _domain(facts: Facts) -> Iterator[Finding]:
     for node, groups in by_node.items():
         detail = " ".join(_described(faults, facts.now_ms) for faults in groups)
         remedy = " ".join(dict.fromkeys(_remedy(faults[0].row, facts.now_ms) for faults in groups))
-        yield Finding("certificate_failing", node, detail, remedy, not node and is_critical)
+        is_of_address = all(
+            not each.node and each.row.cause in (*OF_ADDRESSES, "") for faults in groups for each in faults
+        )
+        explained_by = "dns_wrong" if is_of_address and is_misdirected(facts) else ""
+        yield Finding("certificate_failing", node, detail, remedy, not node and lacks_https(facts), explained_by)
 
 
 def _faults_by_cause(facts: Facts) -> dict[str, list[_Fault]]:
@@ -82,8 +84,7 @@ def _certificate_fault(name: str, row: Name, now_ms: int) -> str:
             return f"The certificate of {name} is not replaced yet, although an administrator has asked for that."
         if is_recalled(row, now_ms):
             return f"The certificate of {name} may be revoked: the authority wanted it replaced by now, and it is not."
-        # While a node is down, single renewals fail. There is time for many more.
-        if now_ms <= planned_ms(row) + old.lifetime_ms // 30:
+        if not is_overdue(row, now_ms):
             return ""
     ends = f"{'expires' if is_valid(old, now_ms) else 'expired'} on {format_time(old.ends_ms)}"
     return f"The certificate of {name} {ends}, and is not renewed."

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator
 
 from raftchat.chat.domain_names import domain_of, former_domains
 from raftchat.server.domain.former_users import users_of
-from raftchat.server.domain.schedule import is_recalled, is_valid, planned_ms
+from raftchat.server.domain.schedule import is_overdue, is_recalled, is_valid
 from raftchat.server.health.facts import DAY_MS, Facts, Finding, format_time, listed
 
 _QUIET_MS = 7 * DAY_MS
@@ -46,7 +46,7 @@ def _failure(facts: Facts, domain: str) -> str:
         if domain_of(facts.state.domain, name) == domain and (row.forced or is_recalled(row, facts.now_ms)):
             return f"The certificate of {name} has to be replaced, and is not yet. {row.error}".strip()
     row = facts.state.domain.names[domain]
-    if (old := row.certificate) is None or facts.now_ms <= planned_ms(row) + old.lifetime_ms // 30:
+    if (old := row.certificate) is None or not is_overdue(row, facts.now_ms):
         return ""
     ends = f"{'expires' if is_valid(old, facts.now_ms) else 'expired'} on {format_time(old.ends_ms)}"
     return f"Its certificate {ends}, and is not renewed. {row.error}".strip()
