@@ -148,6 +148,19 @@ def test_three_servers_with_a_domain_and_tokens(tmp_path: Path, rented: Path) ->
         assert first.type(f"{login}raft-chat status --wait").count("voter") == 2
         servers[2].type("systemctl start raft-chat-backup\nls /var/backups/raft-chat/latest")
 
+        # A node without a majority holds up neither the boot nor a restart.
+        for server in servers:
+            server.shut_down()
+        first.boot()
+        first.type("timeout 120 systemctl start multi-user.target\ntimeout 120 systemctl restart raft-chat")
+        assert "raft-chat.service" not in first.type("systemctl show --property After multi-user.target")
+        assert "Waiting for a majority" in first.type("systemctl status raft-chat")
+        for server in servers[1:]:
+            server.boot()
+        wait_for(
+            "it is ready", lambda: "Serving" in first.type("systemctl show --property StatusText raft-chat"), 120, 1
+        )
+
 
 def test_the_manual_word_for_word(operator: Operator, figure: Callable[[str], None]) -> None:
     servers, visitor = operator.servers, operator.visitor

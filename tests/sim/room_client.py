@@ -8,7 +8,7 @@ from __future__ import annotations
 from random import Random
 from typing import TYPE_CHECKING
 
-from raftchat.chat import dismissals, domain, health, join_tokens
+from raftchat.chat import dismissals, domain, domain_names, health, join_tokens
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, SessionKind, begin_session, bind_to_session
 from raftchat.chat.accounts.profiles import set_profile
 from raftchat.chat.accounts.writing import SetWriting
@@ -108,6 +108,9 @@ class RoomClient(Client):
             domain.Postponed("name", "error", "down", True, 1, True),
             domain.Advised("name", checksum, domain.Advice(1, 2, 3)),
             domain.Replace(),
+            domain_names.SetPresent("name"),
+            domain_names.NoteUses([domain_names.Use("name", "program", 0)]),
+            domain_names.NoteDns(domain_names.DnsVerdict("name", stale=(("name", "::1"),))),
             domain.ReplaceStolen("key", "url"),
         )
         return self._random.choice(acts).command()
