@@ -558,7 +558,7 @@ export type DirectRoom = {
 };
 
 export type Dismissal = {
-  Code: "backups_on_same_disk" | "off_since_restore";
+  Code: "backups_on_same_disk" | "no_alarm" | "off_since_restore";
 };
 
 export type DryRun = {

@@ -46,7 +46,7 @@ const retentionPath = (room) => (room === undefined ? "retention" : `${roomPath(
  */
 export const refuseOldNode = (chat) => chat.sections().catch((problem) => {
   // Any other failure comes from a node that has this route, or will meet the actual request too.
-  if (problem.code === "not_found") throw new Problem("This node is too old to replace a member.", { status: 409, code: "upgrade_pending" });
+  if (problem.code === "not_found") throw new Problem("This node is too old for that.", { status: 409, code: "upgrade_pending" });
 });
 
 export class Calls {

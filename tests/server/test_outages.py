@@ -123,3 +123,20 @@ def test_second_outage_rings_although_this_node_could_not_post_between_the_two(t
     monkeypatch.setattr(PostCheck, "obstacle", obstacle)
     wait_for("all checks", lambda: not checks)
     assert [text.strip() for text in team.phone.texts] == ["First.", "Second."]
+
+
+@pytest.mark.parametrize("remedy", ["a phone", "pings", "dismissing"])
+def test_public_chat_whose_outage_would_ring_nobody_has_a_hint(tmp_path, remedy):
+    config = replace(FAST, public_urls=["https://chat.example.org"])
+    with PushService() as service, running(tmp_path, config=config) as worker:
+        admin, team = member(worker, "ada", Role="admin"), Away(worker)
+        team.commit(raise_level(5), SetPolicy(LOCAL_ADMIN, allowed=[service.url]).command())
+        team.subscribe(team.yan, service)
+        assert "no_alarm" in team.ask("GET", "/team/health", admin).text
+        if remedy == "a phone":
+            team.subscribe(admin, service)
+        elif remedy == "pings":
+            worker.raft.member |= {"Ping": {"Configured": True}}
+        else:
+            team.ask("POST", "/team/health/dismiss", admin, {"Code": "no_alarm"}).raise_for_status()
+        assert "no_alarm" not in team.ask("GET", "/team/health", admin).raise_for_status().text

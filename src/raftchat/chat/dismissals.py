@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 KIND_DISMISSAL = 74
 LEVEL = 5
 
-Dismissible = Literal["backups_on_same_disk", "off_since_restore"]
+Dismissible = Literal["backups_on_same_disk", "no_alarm", "off_since_restore"]
 DISMISSIBLE = get_args(Dismissible)
 """The codes of the hints and problems that can be dismissed."""
 

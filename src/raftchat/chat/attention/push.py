@@ -169,6 +169,16 @@ class Push(Part):
     def at(self, url: str) -> Device | None:
         return self._by_url.get(url)
 
+    def of_administrators(self, state: ChatState, now_ms: float) -> list[Device]:
+        """List the administrators' devices whose logins have not ended. There are none while pushes are off."""
+        return [
+            device
+            for account, devices in self.of.items()
+            if self.is_on and state.accounts.by_id[account].is_admin
+            for device in devices
+            if self.is_live(state, device, now_ms)
+        ]
+
     def is_live(self, state: ChatState, device: Device, time_ms: float) -> bool:
         is_ended = state.accounts.session_ended((device.account, device.session), int(time_ms))
         return not is_ended and self.devices.get(device.id) is device

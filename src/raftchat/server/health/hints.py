@@ -17,8 +17,8 @@ class HealthHint(Shape):
     code: Annotated[
         str,
         Rule(
-            "`no_backup`; `backups_on_same_disk`: a single server has no copy elsewhere; or `no_notices`: nobody can be"
-            " told of problems. Later versions may add more."
+            "`no_backup`; `backups_on_same_disk`: a single server has no copy elsewhere; `no_notices`: nobody can be"
+            " told of problems; `no_alarm`: nobody would be told of an outage. Later versions may add more."
         ),
     ]
     detail: str
@@ -42,12 +42,28 @@ def hints(facts: Facts, auth: str) -> Iterator[HealthHint]:
             "`raft-chat dismiss backups_on_same_disk`.",
             True,
         )
+    if _would_miss_outage(facts) and "no_alarm" not in facts.state.dismissals.hints:
+        yield HealthHint(
+            "no_alarm",
+            "If the chat stops, no administrator's device and no monitor is told.",
+            "Turn on notifications on your phone, and set `--ping-url`. If a monitor asks `/team/check`, run "
+            "`raft-chat dismiss no_alarm`.",
+            True,
+        )
     if not facts.state.accounts.admins:
         detail = "There is no administrator who could be told of problems."
         yield HealthHint("no_notices", detail, "Open the setup link in the node's log.", False)
     elif auth == "open":
         detail = "With --auth open there are no direct messages, so administrators are not told of problems."
         yield HealthHint("no_notices", detail, "Restart the nodes with `--auth optional` or `--auth required`.", False)
+
+
+def _would_miss_outage(facts: Facts) -> bool:
+    """Whether a chat with a public name has neither pings, nor a device of an administrator for the alarm."""
+    is_public = facts.config.domain or any(url.startswith("https://") for url in facts.config.public_urls)
+    if not (is_public and facts.state.accounts.admins) or any(each.ping.configured for each in facts.status.members):
+        return False
+    return not facts.state.push.of_administrators(facts.state, facts.now_ms)
 
 
 def _is_all_on_one_disk(facts: Facts) -> bool:

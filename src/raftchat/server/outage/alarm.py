@@ -131,7 +131,7 @@ class Alarm:
         self._outage, self._worked_ms = None, self._services.time_ms()
 
     def _is_recent(self, outage: Outage) -> bool:
-        """Whether its end may still be posted. After a day, the idempotency key no longer prevents a second notice."""
+        """Whether the outage's end may still be posted. After a day, no idempotency key prevents a second notice."""
         return self._services.time_ms() - outage.seen_ms < self._services.config.health_reminder_ms
 
     async def _tell_end(self, outage: Outage) -> None:
@@ -149,15 +149,8 @@ class Alarm:
     # Pushing
 
     def _devices(self) -> list[Device]:
-        """List the administrators' devices whose logins have not ended. There are none while pushes are off."""
-        state, now_ms = self._services.replica.state, self._services.replica.log_time_ms
-        return [
-            device
-            for account, devices in state.push.of.items()
-            if state.push.is_on and state.accounts.by_id[account].is_admin
-            for device in devices
-            if state.push.is_live(state, device, now_ms)
-        ]
+        replica = self._services.replica
+        return replica.state.push.of_administrators(replica.state, replica.log_time_ms)
 
     async def _push(self, outage: Outage, devices: list[Device], title: str, body: str) -> list[str]:
         """Push to all devices at once. Return an error for each, which is empty if no further attempt is needed."""
