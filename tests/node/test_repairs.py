@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import contextlib
+import errno
+import os
 import shutil
 from functools import partial
 from pathlib import Path
@@ -187,6 +189,31 @@ def test_a_member_that_may_have_lost_the_end_of_its_log_does_not_vote(three, zer
     overwrite(path, offset + 70, bytes(zeroed_bytes))
     assert three.repair()
     assert three.opened()[:2] == (expected[:last_committed], reason)
+
+
+def test_read_error_that_passes_during_the_repair_does_not_cost_the_end_of_the_log(three, monkeypatch, tmp_path):
+    """Shared storage fails for all members at once. If each kept its incomplete copy, all would lose these posts."""
+    three.own = own = Member(tmp_path / "own", 16384)
+    own.post("a", 40)
+    expected, path = own.entries(), own.place(40)[0]
+    own.close(commit=5)
+    three.down |= {2, 3}
+
+    def failing_at_second_page(read):
+        def failing(fd, wanted, offset):
+            size = wanted if isinstance(wanted, int) else len(wanted[0])
+            if os.fstat(fd).st_ino == path.stat().st_ino and offset < 8192 and offset + size > 4096:
+                raise OSError(errno.EIO, "Input/output error")
+            return read(fd, wanted, offset)
+
+        return failing
+
+    with monkeypatch.context() as storage:
+        for name in ("pread", "preadv"):
+            storage.setattr(os, name, failing_at_second_page(getattr(os, name)))
+        storage.setattr(os, "fsync", lambda copy: storage.undo())
+        assert not three.repair()
+    assert three.opened()[:2] == (expected, incarnation.NOT_RECOVERING)
 
 
 def test_a_post_that_the_others_have_blanked_is_not_written_into_a_plain_segment(three):

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import errno
 import itertools
 import json
 import logging
@@ -21,7 +22,7 @@ import uvloop
 
 from raftchat import _log
 from raftchat.config import KIB, Config
-from raftchat.datadir import files, incoming, table_files
+from raftchat.datadir import bad_sectors, files, incoming, table_files
 from raftchat.datadir import snapshot as snapshots
 from raftchat.datadir.snapshot import SegmentName, Snapshot
 from raftchat.node.catch_up import CatchUp
@@ -186,6 +187,29 @@ def test_everything_arrives_checked_and_becomes_the_log(leader: Leader, tmp_path
 
     run(scenario())
     check(leader, tmp_path / "2")
+
+
+@pytest.mark.parametrize("leader", ["open"], indirect=True)
+def test_sender_reports_a_file_that_its_disk_cannot_read(leader: Leader, tmp_path: Path, monkeypatch: Any) -> None:
+    """Otherwise nothing would repair it before the scrub, and the receiver would ask in vain for days."""
+    reported: list[str] = []
+    path, sendfile = leader.log.segments()[0].path, os.sendfile
+
+    def failing_once(target: int, source: int, offset: int, size: int) -> int:
+        if os.fstat(source).st_ino != os.stat(path).st_ino:
+            return sendfile(target, source, offset, size)
+        monkeypatch.setattr(os, "sendfile", sendfile)
+        raise OSError(errno.EIO, "Input/output error")
+
+    async def scenario() -> None:
+        peers = await leader.serve()
+        await gathered(leader, tmp_path / "2")
+        await peers.close()
+
+    monkeypatch.setattr(os, "sendfile", failing_once)
+    monkeypatch.setattr(bad_sectors, "listeners", [reported.append])
+    run(scenario())
+    assert reported == [path]
 
 
 def test_a_segment_that_was_sealed_early_takes_no_more_room_than_where_it_came_from(

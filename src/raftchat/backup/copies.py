@@ -309,7 +309,7 @@ class Copy:
     def _was_durable(self, end: _End, file: SegmentFile) -> bool:
         """Whether the unreadable record at `end` had been durable."""
         if end.fault is not None and end.fault.reason == UNREADABLE:
-            return True  # Nothing shows that it was not.
+            return True  # A bad sector may hide the proof, so assume the worst.
         with Records(file) as records:
             records.place = end.place
             if self.is_copy and records.copied_too_early():

@@ -20,6 +20,8 @@ _STEP_BYTES = 4 * 1024 * 1024
 
 listeners: list[Callable[[str], None]] = []
 """These are called with the file's path after each failed read of this process, in the reader's thread."""
+failed_paths: set[str] = set()
+"""The files of which a read has failed in this process, even if the error has passed since."""
 
 
 def is_read_failure(error: BaseException | None) -> bool:
@@ -34,6 +36,7 @@ def reading(path: str) -> Iterator[None]:
     except OSError as error:
         if is_read_failure(error):
             error.filename = path
+            failed_paths.add(path)
             for listener in listeners:
                 listener(path)
         raise
@@ -43,7 +46,7 @@ class TolerantFile:
     """A file open for reading, whose unreadable pages come as filler. All methods raise OSError for other errors."""
 
     def __init__(self, path: str, *, from_disk: bool = False) -> None:
-        """`from_disk`: read past the page cache, even the pages that some process has mapped."""
+        """Open the file. `from_disk`: read past the page cache, even the pages that some process has mapped."""
         self.path = path
         self.fd = os.open(path, os.O_RDONLY | os.O_CLOEXEC)
         self.bad_pages: set[int] = set()
@@ -79,7 +82,7 @@ class TolerantFile:
         return pages[skipped : skipped + max(0, end - offset)]
 
     def _page(self, offset: int) -> bytes:
-        # Past the cache, which reads many pages as one, and fails them all for one bad sector.
+        # Bypass the page cache, which reads many pages as one, and fails them all for one bad sector.
         if offset not in self.bad_pages and (data := self._try(offset, PAGE_BYTES, from_disk=True)) is not None:
             return data
         self.bad_pages.add(offset)
@@ -117,7 +120,7 @@ def read_intact(path: str, offset: int, end: int) -> Iterator[bytes]:
 
 
 def has_bad_sector(path: str) -> bool:
-    """Read a whole file from the disk to find out. Return False if it cannot be opened."""
+    """Return whether the disk fails to read some part of the file now. False if it cannot be opened."""
     with suppress(OSError), TolerantFile(path, from_disk=True) as file:
         return any(file.bad_pages for _ in file.pieces())
     return False

@@ -30,7 +30,7 @@ class FailedRead(Struct):
 
 
 _failed_here: dict[str, FailedRead] = {}
-"""The failed reads of this process, by path. They count even if the disk takes no note any more."""
+"""The failed reads of this process, by path. They are reported even if the note cannot be written."""
 
 
 def watch(data_dir: str) -> None:

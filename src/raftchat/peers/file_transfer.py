@@ -23,10 +23,11 @@ import logging
 import os
 import socket
 import threading
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import IO, Any, Protocol
 
 from raftchat.chat.files.attachments import DIGESTS_MAX, is_digest, is_size
+from raftchat.datadir.bad_sectors import is_read_failure
 from raftchat.ipc.file_requests import PIECE_MAX_BYTES, Holding
 from raftchat.peers.blocking_connection import READ_SIZE_BYTES, PeerStream
 from raftchat.peers.handshake import HandshakeFailed, Welcome
@@ -138,7 +139,7 @@ class FileServer:
                 if (file := self._holder.open(digest)) is None:
                     stream.sendall(frame({}, mac))
                     return
-                with file:
+                with file, self._checked_if_unreadable(digest):
                     if want == "file":
                         stream.sendall(frame({"Size": os.fstat(file.fileno()).st_size}, mac))
                         _send(stream, file)
@@ -148,6 +149,16 @@ class FileServer:
                 send_piece(stream, welcome, *self.answer_repair(request))
             case _:
                 raise BadTransfer("an unknown or malformed request")
+
+    @contextlib.contextmanager
+    def _checked_if_unreadable(self, digest: str) -> Iterator[None]:
+        """If the disk fails a read in this block, have the file repaired. The peer sees only a closed connection."""
+        try:
+            yield
+        except OSError as error:
+            if is_read_failure(error):
+                self._holder.check(digest)
+            raise
 
 
 def read_request(stream: socket.socket | TlsSocket, welcome: Welcome) -> dict[str, Any] | None:

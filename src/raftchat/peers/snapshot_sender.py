@@ -17,6 +17,7 @@ from collections.abc import Callable
 from typing import Protocol
 
 from raftchat.config import Config
+from raftchat.datadir.bad_sectors import reading
 from raftchat.ipc.event_loop import call_on_loop
 from raftchat.maintenance.io_throttle import IoThrottle
 from raftchat.peers.handshake import Welcome
@@ -158,8 +159,9 @@ class SnapshotSender:
             self._begin(manifest)
             stream.sendall(frame({**manifest.encode(), "Spared": spared}, self._mac))
             return
+        path = self._source.path(want.name)
         try:
-            fd = os.open(self._source.path(want.name), os.O_RDONLY | os.O_CLOEXEC)
+            fd = os.open(path, os.O_RDONLY | os.O_CLOEXEC)
         except FileNotFoundError:
             raise Refused(f"{want.name} is gone: it was compacted meanwhile") from None
         try:
@@ -168,7 +170,8 @@ class SnapshotSender:
                 raise Refused(f"{want.name} ends before byte {want.offset}")
             stream.sendall(frame({"Size": left}, self._mac))
             self.sent_bytes = self._offsets.get(want.name, 0) + want.offset
-            self._send(stream, fd, want.offset, left)
+            with reading(path):
+                self._send(stream, fd, want.offset, left)
         finally:
             os.close(fd)
 

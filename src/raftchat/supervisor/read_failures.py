@@ -26,8 +26,9 @@ def with_remedy(damage: Damaged, data_dir: str) -> Damaged:
     if not has_bad_sector(damage.path):
         return damage
     return Damaged(
-        f"{damage}. This disk is failing: replace it. In a cluster, start the other nodes, and then this one with an "
-        f"empty directory. A single node needs `raft-chat restore {data_dir} --data-dir NEW`, with NEW on the new "
-        "disk. If that refuses, restore a backup from another disk, or add --up-to-fault, which says what it loses",
+        f"{damage}. This disk is failing: replace it. With three or more voters, start the other nodes, and then this "
+        "one with an empty directory. With two, restore the cluster from the other's directory. A single node needs "
+        f"`raft-chat restore {data_dir} --data-dir NEW`, with its --cluster and with NEW on the new disk. If that "
+        "refuses, restore a backup from another disk, or add --up-to-fault, which says what it loses",
         damage.path,
     )

@@ -35,7 +35,7 @@ from raftchat.datadir import (
     snapshot,
     table_files,
 )
-from raftchat.datadir.bad_sectors import has_bad_sector
+from raftchat.datadir.bad_sectors import failed_paths, has_bad_sector
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.files import sync_directory
 from raftchat.datadir.hard_state import HardStateFile, OsFile
@@ -187,7 +187,8 @@ class _Repair:
     def _require_recovery_possible(self) -> None:
         if len(self._voters) < 3:
             raise Unrepaired("the end of the log is lost, and with fewer than three voters no member can recover")
-        if any(map(has_bad_sector, segment_files.paths(self._log_directory)[-1:])):
+        # An error that has just passed counts too: the caller has judged the end of the log by the failed read.
+        if any(path in failed_paths or has_bad_sector(path) for path in segment_files.paths(self._log_directory)[-1:]):
             # Storage that several members share may fail for a while. They must not all give up the same entries.
             whole = {offer.peer for offer in self._donors.snapshots(0, 0) if offer.has_whole_log}
             if len(whole & self._voters) < majority(len(self._voters)):

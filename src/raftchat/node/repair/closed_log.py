@@ -45,7 +45,7 @@ def committed(directory: str, commit_index: int) -> CommittedLog:
 
 
 def gaps_of_active(file: SegmentFile, commit_index: int, bad_pages: Iterable[int] = ()) -> list[Gap]:
-    """Those that keep a start from opening it. `bad_pages`: as for `Records`."""
+    """Return the gaps that keep a start from opening the active segment. `bad_pages`: as for `Records`."""
     with Records(file, bad_pages=bad_pages) as records:
         if check_tail(records, commit_index)[0] is None:
             return []  # At most a torn tail, which a start cuts off.

@@ -1,6 +1,7 @@
 """Moves the files of the log off bad sectors.
 
-Writing in place would not do: a partial write must read the sector first, and not every disk heals it at a whole one.
+Writing in place is not enough: writing a part of a sector needs a read first, and not every disk heals a sector that
+is overwritten whole.
 """
 
 from __future__ import annotations
@@ -52,7 +53,7 @@ def replace_segment(file: SegmentFile, complete: Callable[[SegmentFile, set[int]
 
 
 def remove_index_if_unreadable(path: str) -> bool:
-    """Return whether the index was removed. A node builds a missing one again."""
+    """Remove an index that has a bad sector, and return whether it did. A node rebuilds a missing index."""
     with suppress(OSError):
         if has_bad_sector(path):
             os.unlink(path)

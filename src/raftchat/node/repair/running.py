@@ -63,13 +63,13 @@ class RunningNode(NamedTuple):
     can_be_spared: Callable[[], bool]
     """Whether a majority of the voters is connected, without this node."""
     restart: Callable[[str], None]
-    """To repair this file, which needs a closed log. The supervisor ignores it if that has failed recently."""
+    """Restarts the node to repair this file while the log is closed. It is ignored if that has failed recently."""
     new_throttle: Callable[[], IoThrottle]
 
 
 class _Damage(Struct):
     is_unreadable: bool
-    """The disk has failed to read the file, which may pass."""
+    """Whether the disk has failed to read the file. Unlike other damage, such an error may pass."""
     retry_s: float = 0.0
     pause_s: float = RETRY_MIN_S
     logged: str = ""
