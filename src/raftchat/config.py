@@ -242,7 +242,7 @@ class Config:
     after_backup: str = ""
     """The shell command that copies each good backup off the machine. Empty: there is none."""
     after_backup_timeout_ms: int = 6 * 3_600_000
-    """That command is killed after this time."""
+    """The command of `--after-backup` is killed after this time."""
 
     # Files
     upload_max_bytes: int = 100 * MIB

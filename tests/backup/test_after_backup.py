@@ -113,9 +113,21 @@ def test_stale_backup_is_not_copied(monkeypatch):
 def test_failure_ends_when_the_option_is_removed_but_not_by_another_backup_or_a_restart():
     run(*BACKUP, "--after-backup", "false", code=1)
     run("backup", "by-hand", "--data-dir", "node")
-    last_offsite.note_node_option("node", is_set=False)
+    last_offsite.note_node_option("node", is_set=False, is_from_file=False)
     assert last_offsite.read("node").failed_ms
     run(*BACKUP)
+    assert last_offsite.read("node") == last_offsite.OffsiteOutcome()
+
+
+@pytest.mark.parametrize("is_from_file", [True, False])
+def test_backup_without_a_command_in_the_file_forgets_only_one_that_came_from_there(is_from_file):
+    """The nightly service cannot see a variable of the node's service, so health must say that nothing runs it."""
+    last_offsite.note_node_option("node", is_set=True, is_from_file=is_from_file)
+    run(*BACKUP, "--after-backup", "true")
+    Path("node.toml").touch()
+    run(*BACKUP, "--node-config", "node.toml")
+    assert bool(last_offsite.read("node").expected_ms) != is_from_file
+    last_offsite.note_node_option("node", is_set=False, is_from_file=False)
     assert last_offsite.read("node") == last_offsite.OffsiteOutcome()
 
 
@@ -150,4 +162,5 @@ def test_node_that_makes_no_backups_refuses_the_command():
 
 def test_join_neither_hands_out_nor_accepts_a_command():
     assert "after-backup" not in SHARED
-    assert JoinState("", options={"id": 2, "after-backup": "true"}).options_in(Path()) == {"id": 2}
+    for name in ("after-backup", "After_Backup"):  # A TOML file takes either spelling.
+        assert JoinState("", options={"id": 2, name: "true"}).options_in(Path()) == {"id": 2}

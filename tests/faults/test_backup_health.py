@@ -11,8 +11,9 @@ from typing import Any
 import pytest
 
 from tests import released
+from tests.support.nodes import bad_disk
 from tests.support.nodes.cluster import command, raft_chat, with_limits
-from tests.support.nodes.internet import DOMAIN, Internet, Machine, needs_internet
+from tests.support.nodes.internet import DOMAIN, LOCAL_URL, Internet, Machine, needs_internet
 from tests.support.nodes.people import asked, register, token_of
 from tests.support.nodes.small_disk import mounted
 from tests.support.waiting import wait_for
@@ -178,6 +179,44 @@ def test_replaced_server_does_not_show_the_backup_of_the_dead_one(net):
     assert [backup["Node"] for backup in first.health("Backups")] == [1]
 
 
+@pytest.mark.deep
+@pytest.mark.parametrize("count", [2, 3])
+def test_failing_disk_of_a_joined_server_is_replaced_as_its_one_notice_says(net, tmp_path, count):
+    first, *others = map(Server, net.machines[:count])
+    failing = others[-1]
+    first.start("--cluster", "http://10.0.0.1:12379", health_delay_ms=5000)
+    first.log_in()
+    with bad_disk.mounted(tmp_path) as disk:
+        (disk.directory / "node").mkdir()
+        failing.node.data_dir.symlink_to(disk.directory / "node")
+        for each in others:
+            each.start(*first.machine.run("member", "invite").split()[3:], health_delay_ms=5000)
+        first.machine.run("status", "--wait")
+        for room in ("ops", "later"):  # One of two voters could not repair the very end of its log.
+            first.send("POST", f"/rooms/{room}", Message="m" * 12_000)
+        wait_for("the posts", lambda: failing.machine.ask("/rooms/later"))
+        segment = min(failing.node.data_dir.glob("log/*.log"))
+        (disk.directory / "kept").hardlink_to(segment)  # So that no new file gets the bad block.
+        disk.spoil(segment, 8192)
+        with pytest.raises(AssertionError, match="the disk cannot read it"):
+            failing.back_up(net.directory / "backup")
+        wait_for("the repair", lambda: (disk.directory / "kept").stat().st_nlink == 1, 60)
+        first.machine.run("status", "--wait")
+        wait_for("a notice", lambda: "is failing" in str(first.notices()))
+        assert ("backup_failed", count) in first.machine.problems()
+        remedy = next(each["Remedy"] for each in first.health("Problems") if each["Code"] == "disk_failing")
+        if "stop this one" in remedy:
+            assert failing.node.stop() == 0
+        said = [first.machine.run(*step) for step in commands_in(remedy) if step[0] == "member"]
+        failing.node.kill()
+    failing.node.data_dir.unlink()
+    failing.start(*said[-1].split()[3:])
+    first.machine.run("status", "--wait")
+    wait_for("health", lambda: {code for code, _ in first.machine.problems()} <= {"two_voters"})
+    assert (len(failing.machine.ask("/rooms/ops")), len(first.machine.ask("/raft")["Members"])) == (1, count)
+    assert not re.search("The backup of node|has 1 damaged|keep crashing", str(first.notices()))
+
+
 def test_what_a_restore_turned_off_is_one_notice_and_a_problem_until_all_is_on(net, server):
     net.dns.records[DOMAIN] = [server.machine.address]
     server.start(*net.first_options(), health_delay_ms=300_000)
@@ -185,9 +224,11 @@ def test_what_a_restore_turned_off_is_one_notice_and_a_problem_until_all_is_on(n
     net.set_up()
     server.turn_things_on()
     server.send("PUT", "/team/link-previews", On=True)
-    server.restore(server.back_up(net.directory / "backup"), *net.first_options())
+    server.restore(server.back_up(net.directory / "backup"), *net.first_options(), "--ping-url", f"{LOCAL_URL}/readyz")
     (notice,) = wait_for("a notice", server.notices)
     assert re.search(r"(?s)renews no certificates.*hooks, pushes, link previews, bots \(deploybot\)", notice)
+    assert "delete the file `pings-paused`" in notice
+    (server.node.data_dir / "pings-paused").unlink()
     server.send("PUT", "/team/push", On=True)
     for step in commands_in(notice)[:-1]:  # The last would dismiss it.
         assert server.health("Verdict") == "warning"

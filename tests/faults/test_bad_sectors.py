@@ -162,6 +162,20 @@ def test_follower_catches_up_from_a_leader_with_a_bad_sector(disk, new_cluster, 
 
 
 @pytest.mark.deep
+def test_upload_that_cannot_be_read_for_another_member_is_repaired(disk, new_cluster):
+    cluster = new_cluster(3, *SMALL, within=disk.directory)
+    admin = Admin(cluster)
+    path = cluster[1].data_dir / "files" / admin.post_file()
+    assert admin.run("status", "--wait").returncode == 0
+    assert cluster[3].stop() == 0
+    shutil.rmtree(cluster[3].data_dir)
+    keep_blocks(disk, path)
+    disk.spoil(path, 0)
+    cluster[3].start()
+    wait_until_whole(cluster[1])
+
+
+@pytest.mark.deep
 @pytest.mark.parametrize("is_running", [False, True])
 @pytest.mark.parametrize("what", ["table", "header", "index", "snapshots", "active segment", "hard state"])
 def test_node_repairs_a_file_that_it_cannot_run_without(disk, new_cluster, what, is_running):
@@ -249,9 +263,10 @@ def test_single_node_serves_the_rest_and_keeps_a_file_whose_error_passes(disk, n
     disk.spoil(path, offset)
     assert node.get("/rooms/general", limit=1000).status_code == 503
     node.must_post("other", "meanwhile")
-    assert "raft-chat restore OLD --data-dir NEW" in admin.is_told("disk_failing", "is failing")["Remedy"]
+    remedy = admin.is_told("disk_failing", "is failing")["Remedy"]
+    assert f"`raft-chat restore OLD --data-dir NEW --cluster {cluster.peers[0]}`" in remedy
     wait_for("the reason", lambda: "there is no other member" in admin.problem("disk_failing")["Detail"])
-    assert [problem["Code"] for problem in admin.health()["Problems"]] == ["disk_failing"]
+    assert [problem["Code"] for problem in admin.health()["Problems"]] == ["damage", "disk_failing"]
     disk.recover()
     read_until_repaired(node, "general", expected)
     assert node.processes() == processes

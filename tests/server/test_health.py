@@ -44,6 +44,10 @@ def disk(free_percent, percent_per_day=0):
     return {"Disk": {"FreeBytes": free_percent << 30, "SizeBytes": 100 << 30, "BytesPerDay": percent_per_day << 30}}
 
 
+def failed_read(ago_ms=0):
+    return {"FailedRead": {"TimeMs": now_ms() - ago_ms, "File": "a", "UntilMs": now_ms() + DAY_MS}}
+
+
 class Watched(Office):
     """ada administers three healthy members. `reports` changes what they say; None: that member is down."""
 
@@ -109,12 +113,7 @@ def test_the_verdict_follows_the_reports(team):
         ({"Role": "learner"}, "two_voters", "warning", 0),
         ({"Damage": {"Files": 2, "Reason": "nobody has it"}}, "damage", "warning", 1),
         ({"Contradicts": "entry 5"}, "damage", "warning", 1),
-        (
-            {"FailedRead": {"TimeMs": 1, "File": "a", "UntilMs": 2}, "Damage": {"Files": 1}},
-            "disk_failing",
-            "warning",
-            1,
-        ),
+        (failed_read(), "disk_failing", "warning", 1),
         ({"Stuck": "the snapshot keeps failing"}, "maintenance_stuck", "warning", 1),
         ({"Stuck": "the vacuum waits", "DiskFull": True}, "disk_full", "critical", 0),
         ({"StalledThread": "repair"}, "maintenance_stuck", "warning", 1),
@@ -528,6 +527,48 @@ def test_restore_notes_outgoing_hooks_only_if_they_were_on_and_not_below_level_5
     assert noted() == {"hooks"}
     assert team.ask("PUT", "/hooks/outgoing", team.ada, {"Enabled": False}).is_success
     assert noted() == set()
+
+
+def test_bad_sector_gives_one_notice_for_its_damage_backup_and_maintenance(team):
+    team.reports[3] = failed_read() | {"Damage": {"Files": 1}, "Stuck": "it fails", "Backup": {"FailedMs": now_ms()}}
+    notice = team.announce()
+    assert (notice.count("**Warning"), "is failing" in notice, "last backup has failed" in notice) == (1, True, True)
+    assert ("damage", 3) in team.problems(), "alerts on this code must still fire"
+    del team.reports[3]["Damage"], team.reports[3]["Stuck"]
+    assert team.check(10 * MINUTE_S, times=5) == []
+
+
+def test_crash_loop_from_a_bad_sector_is_told_at_once_as_the_failing_disk(team):
+    team.reports[1] = failed_read() | {"Crashes": {"Count": 3, "Last": "worker 1 was killed by SIGBUS"}}
+    (notice,) = team.check()
+    assert ("is failing" in notice, "keep crashing" in notice) == (True, False)
+    assert team.check(10 * MINUTE_S) == []
+    assert not asyncio.run_coroutine_threadsafe(team.watch._has_untold_crash_loop(), team.worker._loop).result(30)
+
+
+def test_bad_sector_of_last_week_hides_no_new_problem(team):
+    team.reports[3] = failed_read(7 * DAY_MS)
+    team.announce()
+    team.reports[3] |= {"Stuck": "it fails", "Backup": {"FailedMs": now_ms()}}
+    assert team.announce().count("**Warning") == 2
+    team.reports[3] |= {"Crashes": {"Count": 3, "Last": "worker 1 was killed by SIGKILL"}}
+    assert "keep crashing" in team.check()[0]
+
+
+def test_damage_is_not_called_resolved_because_a_bad_sector_follows(team):
+    team.reports[3] = {"Damage": {"Files": 1}}
+    team.announce()
+    team.reports[3] |= failed_read()
+    assert team.check(times=5) == []
+
+
+def test_problems_of_one_restore_share_a_notice_even_if_one_is_seen_later(team):
+    team.worker.call(lambda: team.state.dismissals.features_off.add("pushes"))
+    team.check()
+    team.reports[3] = {"Ping": {"Configured": True, "Paused": True}}  # This node was started a minute later.
+    team.check(MINUTE_S)
+    (notice,) = team.check(4 * MINUTE_S) + team.check(5 * MINUTE_S)
+    assert ("wait for your decision" in notice, "gets no pings" in notice) == (True, True)
 
 
 def test_the_cluster_is_called_healthy_only_with_the_end_of_its_last_problem(team):

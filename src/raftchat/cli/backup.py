@@ -98,7 +98,7 @@ class _FilesMissing(NodeFailed):
     def __init__(self, path: str | None, message: str) -> None:
         super().__init__(CORRUPT, message)
         self.path = path
-        """Where it is. None: it is also stale."""
+        """The backup's path, or None if it is also stale and so must not be copied off the machine."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -33,7 +33,7 @@ def _without_bar(what: str) -> Iterator[OnProgress]:
 
 
 def is_due(config: Config, newest: datetime, last: BackupOutcome, now: datetime) -> bool:
-    """`newest`: of the good backups in the folder."""
+    """Return whether the next backup is due. `newest`: the time of the newest good backup in the folder."""
     # Hourly backups would push the older ones out. So there is no retry for a lost file, nor for an older failure.
     has_failed = last.failed_ms > newest.timestamp() * 1000 and not last.incomplete
     # Half a check early, or each backup would be an hour later than the one before.

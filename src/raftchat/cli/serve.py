@@ -20,6 +20,7 @@ from typing import TYPE_CHECKING, Any, TextIO
 from urllib.parse import urlsplit
 
 import click
+from click.core import ParameterSource
 
 from raftchat.certificates import BadCertificate, server_context
 from raftchat.cli import OWN_PROCESS, local_nodes
@@ -292,7 +293,9 @@ def _run(
             peer, http = _bind_and_initialize(
                 data_dir, node_id, cluster, hosts, port, security, peer_files.cluster_key, forks, config, join=join
             )
-            last_offsite.note_node_option(data_dir, is_set=bool(config.after_backup))
+            source = click.get_current_context().get_parameter_source("after_backup")
+            is_from_file = source is ParameterSource.DEFAULT_MAP
+            last_offsite.note_node_option(data_dir, is_set=bool(config.after_backup), is_from_file=is_from_file)
             scheme = "http" if tls is None else "https"
             settings = NodeSettings(
                 node_id=node_id,

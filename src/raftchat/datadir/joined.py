@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 from typing import Any
 
@@ -21,6 +22,11 @@ COPIES = {
 """The shared options that name a file, and what a newcomer calls its copy, which lies beside this file."""
 
 
+def _is_command(option: str) -> bool:
+    """Whether this is `after-backup`, in any spelling that a node's TOML file accepts."""
+    return re.sub("[^a-z]", "", option.lower()) == "afterbackup"
+
+
 class JoinState(msgspec.Struct, rename="pascal"):
     token: str
     """Its digest."""
@@ -32,7 +38,7 @@ class JoinState(msgspec.Struct, rename="pascal"):
     def options_in(self, directory: Path) -> dict[str, Any]:
         """With whole paths, so that the directory may have moved."""
         # Whoever made the token must not get to run commands on this server.
-        options = {name: value for name, value in self.options.items() if name != "after-backup"}
+        options = {name: value for name, value in self.options.items() if not _is_command(name)}
         return {name: str(directory / value) if name in COPIES else value for name, value in options.items()}
 
     def store(self, directory: Path) -> None:

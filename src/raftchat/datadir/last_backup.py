@@ -10,6 +10,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftchat.datadir import identity, lock, notes
+from raftchat.datadir.disks import share_a_disk
 
 log = logging.getLogger(__name__)
 
@@ -30,9 +31,9 @@ class BackupOutcome(Struct, rename="pascal"):
     incomplete: bool = False
     """That attempt made the last good backup, but without some uploaded files."""
     same_disk: bool = False
-    """The last good backup is on the file system of the data directory."""
+    """The last good backup is known to share a disk with the data directory."""
     other_disk_ms: int = 0
-    """When the last good backup to another file system ended. 0: there was none."""
+    """When the last good backup without `same_disk` ended. 0: there was none."""
 
 
 def read(data_dir: str) -> BackupOutcome:
@@ -40,7 +41,7 @@ def read(data_dir: str) -> BackupOutcome:
 
 
 def note_success(data_dir: str, index: int, destination: str) -> None:
-    now_ms, same_disk = time.time_ns() // 1_000_000, os.stat(data_dir).st_dev == os.stat(destination).st_dev
+    now_ms, same_disk = time.time_ns() // 1_000_000, share_a_disk(os.stat(data_dir).st_dev, os.stat(destination).st_dev)
     other_disk_ms = read(data_dir).other_disk_ms if same_disk else now_ms
     write_note(data_dir, FILE_NAME, BackupOutcome(now_ms, index, same_disk=same_disk, other_disk_ms=other_disk_ms))
 

@@ -22,22 +22,26 @@ OF_NODE = "node"
 
 
 class OffsiteOutcome(Struct, rename="pascal", frozen=True):
+    """How the command of --after-backup last went, and whether the node expects it to run."""
+
     origin: str = ""
     """`OF_NODE`, or a digest of the folder for which `raft-chat backup` was given the command."""
     expected_ms: int = 0
     """Since when the node's options have had a command. 0: they have none."""
+    is_outside_file: bool = False
+    """Whether the node has its command from a flag or a variable, which `raft-chat backup` cannot see."""
     started_ms: int = 0
-    """When the run began that is still going on. 0: none is."""
+    """When the command's current run began. 0: it is not running."""
     is_repeat: bool = False
-    """Whether that run follows one that was interrupted."""
+    """Whether the current run follows one that was interrupted."""
     time_ms: int = 0
     """When the command last succeeded. 0: never."""
     failed_ms: int = 0
-    """When a later run failed. 0: none did."""
+    """When the command last failed. 0: never, or it has succeeded since."""
     error: str = ""
     """How it failed, as words that follow "the command"."""
     output: str = ""
-    """The end of what that run printed."""
+    """The end of what the failed run printed."""
 
 
 def read(data_dir: str) -> OffsiteOutcome:
@@ -76,26 +80,32 @@ def running(data_dir: str, origin: str) -> Iterator[None]:
 
 
 def note_success(data_dir: str, origin: str) -> None:
-    _write(data_dir, OffsiteOutcome(expected_ms=_stored(data_dir).expected_ms, time_ms=_now_ms()), origin)
+    last = _stored(data_dir)
+    _write(data_dir, OffsiteOutcome(origin, last.expected_ms, last.is_outside_file, time_ms=_now_ms()), origin)
 
 
 def note_failure(data_dir: str, origin: str, error: str, output: str = "") -> None:
     _write(data_dir, replace(_stored(data_dir), started_ms=0, failed_ms=_now_ms(), error=error, output=output), origin)
 
 
-def note_node_option(data_dir: str, *, is_set: bool) -> None:
+def note_node_option(data_dir: str, *, is_set: bool, is_from_file: bool) -> None:
     """Note at a node's start whether it has a command, so that health can tell of one that never runs."""
-    if not is_set:
-        forget(data_dir, OF_NODE)
-    elif not (last := _stored(data_dir)).expected_ms:
-        _write(data_dir, last, OF_NODE)
+    last = _stored(data_dir)
+    if is_set and (not last.expected_ms or last.is_outside_file == is_from_file):
+        _write(data_dir, replace(last, is_outside_file=not is_from_file), OF_NODE)
+    elif not is_set and last.origin == OF_NODE:
+        _remove(data_dir)
 
 
 def forget(data_dir: str, origin: str) -> None:
     """Remove the outcome of a command that is no longer given. That of a command from elsewhere stays."""
-    if _stored(data_dir).origin == origin:
-        with contextlib.suppress(OSError):
-            os.unlink(os.path.join(data_dir, FILE_NAME))
+    if (last := _stored(data_dir)).origin == origin and not last.is_outside_file:
+        _remove(data_dir)
+
+
+def _remove(data_dir: str) -> None:
+    with contextlib.suppress(OSError):
+        os.unlink(os.path.join(data_dir, FILE_NAME))
 
 
 def _stored(data_dir: str) -> OffsiteOutcome:

@@ -99,7 +99,7 @@ class Vitals:
 
     def _offsite(self) -> dict[str, Any]:
         fields: dict[str, Any] = msgspec.to_builtins(last_offsite.read(self._data_dir))
-        del fields["Origin"], fields["IsRepeat"]
+        del fields["Origin"], fields["IsRepeat"], fields["IsOutsideFile"]
         return fields
 
 

@@ -19,6 +19,8 @@ _CAUSES = {
     "dns_wrong": ("port_closed",),
 }
 """By a problem's code, the codes of the problems that explain it."""
+AFTER_RESTORE = ("certificates_paused", "off_since_restore", "pings_paused")
+"""The problems that a restore causes. Each has its own remedy, so all go into the notice of the first."""
 
 
 def is_consequence(finding: Finding, findings: Sequence[Finding]) -> bool:

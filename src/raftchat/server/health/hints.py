@@ -29,9 +29,9 @@ class HealthHint(Shape):
 def hints(facts: Facts, auth: str) -> Iterator[HealthHint]:
     """Yield the hints that hold and were not dismissed. `auth`: the mode that is in force."""
     if not facts.kept_backups and facts.config.backup_overdue_ms:
-        detail = (
-            "No node of this cluster has a backup any more." if facts.backups else "This cluster has no backup yet."
-        )
+        detail = "This cluster has no backup yet."
+        if facts.backups:
+            detail = "The last backup may be lost: its node was removed or has a new directory."
         remedy = "The installed service makes one each night. Otherwise start a node with `--backup-dir FOLDER`."
         yield HealthHint("no_backup", detail, remedy, False)
     if _is_all_on_one_disk(facts) and "backups_on_same_disk" not in facts.state.dismissals.hints:

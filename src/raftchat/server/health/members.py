@@ -8,6 +8,8 @@ from msgspec import field
 
 from raftchat.server.http.shape import Rule, Shape
 
+_AFTER_FAILED_READ_MS = 3_600_000
+"""For how long after a failed read a failed backup is blamed on the disk."""
 _SILENT_ELECTIONS = 3
 """A member that is connected, but has not answered for this many election timeouts, hangs."""
 
@@ -38,8 +40,8 @@ class MemberBackup(Shape):
     error: str = ""
     stale: Annotated[bool, Rule("That attempt made a backup that may lack messages.")] = False
     incomplete: Annotated[bool, Rule("That attempt made a backup that lacks uploaded files.")] = False
-    same_disk: Annotated[bool, Rule("The last good backup is on the file system of the data directory.")] = False
-    other_disk_ms: Annotated[int, Rule("When the last good backup to another one ended; 0: there was none.")] = 0
+    same_disk: Annotated[bool, Rule("The last good backup is known to share a disk with the data directory.")] = False
+    other_disk_ms: Annotated[int, Rule("When the last good backup without `SameDisk` ended; 0: never.")] = 0
 
 
 class MemberOffsite(Shape):
@@ -115,6 +117,12 @@ class Member(Shape):
     backup: MemberBackup = field(default_factory=MemberBackup)
     offsite: MemberOffsite = field(default_factory=MemberOffsite)
     certificates: dict[str, int] = field(default_factory=dict)
+
+    @property
+    def backup_met_bad_sector(self) -> bool:
+        """Whether its last backup failed while its disk was failing reads. A later failure has another cause."""
+        read = self.failed_read
+        return read is not None and 0 < self.backup.failed_ms < read.time_ms + _AFTER_FAILED_READ_MS
 
     def is_silent(self, election_timeout_ms: int) -> bool:
         """Whether it answers neither the leader nor this node."""

@@ -11,13 +11,17 @@ from collections import Counter
 from http import HTTPStatus
 from itertools import chain, repeat
 
+import msgspec
+
 from raftchat.chat.health import LEVEL, Announce, Delivered, NoteBackup, OpenProblem, ProblemID
 from raftchat.chat.rooms.direct import NOTES_LEVEL
 from raftchat.config import CRASH_LOOP_MIN
 from raftchat.server.access.commits import commit_change
 from raftchat.server.health import notices
-from raftchat.server.health.causes import is_consequence
+from raftchat.server.health.causes import AFTER_RESTORE, is_consequence
+from raftchat.server.health.checks.background import cause_of_crashes
 from raftchat.server.health.facts import Finding
+from raftchat.server.health.members import Crashes
 from raftchat.server.health.onsets import MISSED_CHECKS_MAX, Onsets
 from raftchat.server.health.report import Assessment, assess
 from raftchat.server.http.problems import Problem
@@ -70,11 +74,12 @@ class HealthWatch:
 
     async def _has_untold_crash_loop(self) -> bool:
         services, health = self._services, self._services.replica.state.health
-        is_told = ("crash_loop", services.link.leader.node_id) in health.open and not health.notice.text
-        if is_told or not services.link.leads:
+        told = {code for code, node in health.open if node == services.link.leader.node_id and not health.notice.text}
+        if "crash_loop" in told or not services.link.leads:
             return False
         members = (await services.link.status(services.config.status_timeout_ms))["Members"]
-        return any(member.get("Crashes", {}).get("Count", 0) >= CRASH_LOOP_MIN for member in members)
+        crashes = (msgspec.convert(member.get("Crashes", {}), Crashes) for member in members)
+        return any(each.count >= CRASH_LOOP_MIN and cause_of_crashes(each) not in told for each in crashes)
 
     async def check(self) -> None:
         """Raises Problem, TimeoutError, ConnectionError."""
@@ -105,10 +110,14 @@ class HealthWatch:
 
         def has_lasted(finding: Finding) -> bool:
             lasted_ms = now_ms - max(assessment.onsets[finding.id], self._explained_ms[finding.id])
-            factor = _DELAY_FACTORS.get(finding.code, 1)
+            # A cause is told in place of its consequences, so it is as urgent as they are.
+            consequences = (each for each in found if is_consequence(each, [finding]))
+            factor = min(_DELAY_FACTORS.get(each.code, 1) for each in (finding, *consequences))
             return lasted_ms >= factor * self._services.config.health_delay_ms
 
-        return [each for each in found if has_lasted(each) and not is_consequence(each, found)]
+        due = [each for each in found if has_lasted(each) and not is_consequence(each, found)]
+        tells_of_restore = any(each.code in AFTER_RESTORE for each in due)
+        return [each for each in found if each in due or (tells_of_restore and each.code in AFTER_RESTORE)]
 
     def _ended(self, assessment: Assessment) -> list[OpenProblem]:
         """A problem does not end because the member that would report it is silent."""

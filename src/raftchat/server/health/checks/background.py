@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from raftchat._log import CorruptLog
 from raftchat.config import CRASH_LOOP_MIN
 from raftchat.server.health.facts import READ_LOG, Facts, Finding, format_time
-from raftchat.server.health.members import Member
+from raftchat.server.health.members import Crashes, Member
 from raftchat.server.services.setbacks import Work
 
 _OVERDUE_MS = 60_000
@@ -29,7 +29,13 @@ def _maintenance(facts: Facts, member: Member) -> Iterator[Finding]:
             member.id,
             f"On node {member.id}, {member.stuck}.",
             f"Check its disk and the owner of its data directory, and {READ_LOG}. The node tries again by itself.",
+            cause="disk_failing" if member.damage.files else "",
         )
+
+
+def cause_of_crashes(crashes: Crashes) -> str:
+    """Return the code of the problem that would explain these crashes, or "". A bad sector kills by SIGBUS."""
+    return "disk_failing" if "SIGBUS" in crashes.last else ""
 
 
 def _crashes(facts: Facts, member: Member) -> Iterator[Finding]:
@@ -41,6 +47,7 @@ def _crashes(facts: Facts, member: Member) -> Iterator[Finding]:
             f"The processes of node {member.id} keep crashing. The last time, {member.crashes.last}.",
             "If `journalctl -k` there says “Out of memory”, add memory or lower `--workers`. Otherwise "
             f"{READ_LOG}, and report the error as a bug. This ends after an hour without a crash.",
+            cause=cause_of_crashes(member.crashes),
         )
 
 

@@ -23,13 +23,14 @@ def _last_backup(facts: Facts, member: Member) -> Iterator[Finding]:
         detail = f"{name} may lack messages, because the node was not up to date."
         yield Finding("backup_stale", member.id, detail, f"Wait for `raft-chat status --wait`, then {again}")
     else:
-        yield Finding("backup_failed", member.id, f"{name} failed: {backup.error}.", f"Remove the cause, then {again}")
+        detail, cause = f"{name} failed: {backup.error}.", "disk_failing" if member.backup_met_bad_sector else ""
+        yield Finding("backup_failed", member.id, detail, f"Remove the cause, then {again}", cause=cause)
 
 
 def _backup_age(facts: Facts) -> Iterator[Finding]:
     """Report that the newest backup is too old. If all were lost, the next is due as if they were still there."""
     newest_ms = max((backup.time_ms for backup in (facts.kept_backups or facts.backups).values()), default=0)
-    lost = "" if facts.kept_backups else ", and its server was removed or replaced"
+    lost = "" if facts.kept_backups else ", and its node was removed or has a new directory"
     if newest_ms and 0 < facts.config.backup_overdue_ms < facts.now_ms - newest_ms:
         yield Finding(
             "backup_overdue",
@@ -73,9 +74,9 @@ def _offsite_age(facts: Facts, member: Member) -> Iterator[Finding]:
             member.id,
             f"No backup of node {member.id} was copied off its machine since {format_time(since_ms)}: nothing has run "
             "the command of --after-backup.",
-            "On that server, run `raft-chat service install`, `systemctl enable --now raft-chat-backup.timer` and "
-            "`systemctl start raft-chat-backup`. Without systemd, start the node with `--backup-dir`. To do without "
-            "these copies, remove the option, and restart the node.",
+            "On that server, run `raft-chat service install --after-backup COMMAND`, "
+            "`systemctl enable --now raft-chat-backup.timer` and `systemctl start raft-chat-backup`. Without systemd, "
+            "start the node with `--backup-dir`. To do without these copies, remove the option, and restart the node.",
         )
 
 

@@ -17,7 +17,7 @@ def _damage(facts: Facts, member: Member) -> Iterator[Finding]:
     if member.contradicts:
         detail = f"Node {member.id} contradicts node {facts.status.id}: {member.contradicts}."
         yield Finding("damage", member.id, detail, f"Find the node that lags in `raft-chat status`, and {replace}")
-    elif member.damage.files and member.failed_read is None:
+    elif member.damage.files:
         why = f"The repair fails: {member.damage.reason}." if member.damage.reason else "The repair is under way."
         remedy = f"Start all other nodes, which have the data for the repair. If the damage stays, {replace}"
         if len(facts.status.members) == 1:
@@ -26,11 +26,11 @@ def _damage(facts: Facts, member: Member) -> Iterator[Finding]:
                 "`raft-chat restore`. If that refuses, restore a backup."
             )
         detail = f"Node {member.id} has {counted(member.damage.files, 'damaged file')}. {why}"
-        yield Finding("damage", member.id, detail, remedy)
+        yield Finding("damage", member.id, detail, remedy, cause="disk_failing")
 
 
 def _failing_disk(facts: Facts, member: Member) -> Iterator[Finding]:
-    """Report a disk that has failed a read, together with the member's damage, so that one cause gives one message."""
+    """Report a disk that has failed a read. The text names its consequences, which get no notice of their own."""
     if (failed := member.failed_read) is None:
         return
     detail = (
@@ -39,11 +39,13 @@ def _failing_disk(facts: Facts, member: Member) -> Iterator[Finding]:
     if member.damage.files:
         why = f"fails: {member.damage.reason}" if member.damage.reason else "is under way"
         detail += f" The repair of {counted(member.damage.files, 'damaged file')} {why}."
+    if member.backup_met_bad_sector:
+        detail += " The node's last backup has failed."
     if facts.status.voters == [member]:
         steps = (
-            "Stop the node, copy its directory to a new disk with `raft-chat restore OLD --data-dir NEW`, and start it "
-            "on the copy. If the restore refuses, restore a backup from another disk, or add `--up-to-fault`, which "
-            "says what it loses."
+            "Stop the node, copy its directory to a new disk with `raft-chat restore OLD --data-dir NEW --cluster "
+            f"{member.url}`, and start it on the copy. If the restore refuses, restore a backup from another disk, or "
+            "add `--up-to-fault`, which says what it loses."
         )
     elif len(facts.status.voters) < 3:
         steps = (
@@ -53,12 +55,13 @@ def _failing_disk(facts: Facts, member: Member) -> Iterator[Finding]:
     else:
         steps = (
             "While all other nodes are up, stop this one, and start it with an empty directory on a new disk. If it "
-            f"then lacks its cluster key or a token, join it by `raft-chat member invite --replace {member.id}`. "
+            "had joined by `serve --join-token`, or its options or cluster key were on the old disk, start it instead "
+            f"with the command that `raft-chat member invite --replace {member.id}` prints once it is stopped. "
             "Replace no other disk until `raft-chat status --wait` returns."
         )
     remedy = (
-        f"Replace the disk. {steps} Backups on the failing disk share its bad sectors, so make a new one. If the disk "
-        f"stays and fails no other read, this warning ends at {format_time(failed.until_ms)}."
+        f"Replace the disk. {steps} Backups on the failing disk may share its bad sectors, so make a new one. If the "
+        f"disk stays and fails no other read, this warning ends at {format_time(failed.until_ms)}."
     )
     yield Finding("disk_failing", member.id, detail, remedy)
 

@@ -70,7 +70,7 @@ def _still_off(facts: Facts) -> Iterator[tuple[str, str]]:
 
 
 def _restore(facts: Facts) -> Iterator[Finding]:
-    """Report what is still off. It begins at the same moment as `certificates_paused`, so one notice has both."""
+    """Report the features and bots that a restore has turned off, and about which nobody has decided yet."""
     if steps := dict(_still_off(facts)):
         yield Finding(
             "off_since_restore",
