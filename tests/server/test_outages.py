@@ -2,6 +2,7 @@
 
 import asyncio
 import ssl
+import time
 from dataclasses import replace
 
 import msgspec
@@ -129,6 +130,7 @@ def test_second_outage_rings_although_this_node_could_not_post_between_the_two(t
 def test_public_chat_whose_outage_would_ring_nobody_has_a_hint(tmp_path, remedy):
     config = replace(FAST, public_urls=["https://chat.example.org"])
     with PushService() as service, running(tmp_path, config=config) as worker:
+        worker.raft.time_ms = time.time_ns() // 1_000_000  # Health judges logins by the real clock.
         admin, team = member(worker, "ada", Role="admin"), Away(worker)
         team.commit(raise_level(5), SetPolicy(LOCAL_ADMIN, allowed=[service.url]).command())
         team.subscribe(team.yan, service)
