@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import shutil
 import subprocess
 from pathlib import Path
 
@@ -14,8 +15,11 @@ from click.testing import CliRunner
 from raftchat.backup import shell_command
 from raftchat.cli import main
 from raftchat.cli.join_options import SHARED
+from raftchat.config import Config
 from raftchat.datadir import last_backup, last_offsite
 from raftchat.datadir.joined import JoinState
+from raftchat.maintenance.interfaces import Counters
+from raftchat.node.vitals import Vitals
 from tests.support.nodes.cluster import raft_chat
 from tests.support.storage.data_dir import DataDir
 from tests.support.waiting import wait_for
@@ -164,3 +168,15 @@ def test_join_neither_hands_out_nor_accepts_a_command():
     assert "after-backup" not in SHARED
     for name in ("after-backup", "After_Backup"):  # A TOML file takes either spelling.
         assert JoinState("", options={"id": 2, name: "true"}).options_in(Path()) == {"id": 2}
+
+
+@pytest.mark.parametrize(("command", "counts"), [("", False), ("true", True)])
+def test_deleted_backups_count_only_if_the_last_was_copied_away(command, counts):
+    def is_reported():
+        return Vitals(Config(), "node", (), {}, Counters()).fields()["Backup"]["Index"] > 0
+
+    run(*BACKUP, "--after-backup", command)
+    assert is_reported()
+    for path in Path("backups").glob("[!.]*"):
+        shutil.rmtree(path)
+    assert is_reported() == counts

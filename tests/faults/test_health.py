@@ -56,6 +56,7 @@ def test_a_member_that_is_down_reaches_inbox_and_phone_and_a_new_leader_repeats_
         node.kill()
     admin.problem("no_leader")
     assert (admin.health()["Verdict"], admin.health()["Survives"]) == ("critical", 0)
+    assert "critical: this node takes no posts" in admin.run("status").stdout
     assert "`raft-chat status` shows" in admin.run("member", "invite").stderr
 
 

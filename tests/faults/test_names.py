@@ -321,8 +321,11 @@ def test_former_domain_serves_programs_and_redirects_browsers_until_it_is_droppe
     with Internet() as net:
         first = start_one(net, telling_after(300_000))
         hook = urlsplit(net.request(first, "POST", "/rooms/general/hooks", json={"Label": "CI"}).json()["URL"]).path
+        log = min(first.node.data_dir.glob("log/*.log"))
+        until("the domain is recorded", lambda: b'"Act":"present"' in log.read_bytes())
         change_domain(first, "mistyped.example.org")
         assert redirect(net, first, DOMAIN) is None
+        assert first.ask("/team/health")["Verdict"] == "warning", "people still reach the chat"
         assert net.request(first, "DELETE", f"/team/former-domains/{DOMAIN}").status_code == 409
 
         change_domain(first, NEW)
@@ -346,7 +349,7 @@ def test_former_domain_serves_programs_and_redirects_browsers_until_it_is_droppe
         until("HTTPS", lambda: net.is_served(first, NEW))
         assert net.request(first, "DELETE", f"/team/former-domains/{NEW}", NEW).status_code == 409
 
-        first.run(*told.split("`")[-2].split()[1:])
+        assert "fails now: the hook “CI”" in first.run(*told.split("`")[-2].split()[1:])
         until("the last notice", lambda: "healthy again" in notices(first)[-1])
         assert (net.is_served(first), list(expiries(first)), warnings(first)) == (False, [NEW], [told])
         assert "drop domain" in str(first.ask("/audit"))

@@ -158,6 +158,7 @@ def test_only_administrators_may_ask_and_they_need_no_leader(team):
     assert [team.ask("GET", "/team/health", token).status_code for token in ("", team.zoe)] == [401, 403]
     team.leader, team.worker.raft.leaderless_reads, team.reports = 0, True, {1: {}, 2: None, 3: None}
     assert team.problems() == [("no_leader", None), ("member_down", 2), ("member_down", 3)]
+    assert "member invite" not in str(team.health()), "that command needs a leader"
 
 
 def test_a_problem_is_told_once_then_daily_then_at_its_end(team):

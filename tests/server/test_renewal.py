@@ -162,7 +162,11 @@ def test_health_tells_each_cause_once(monkeypatch, causes, nodes):
         part.names[name] = Name(certificate()) if cause == "-" else failed(Name(), AuthorityFailed(cause, "raw"))
     monkeypatch.setattr(certificates, "unexplained_names", lambda facts: list(enumerate("abcd")))
     monkeypatch.setattr(certificates, "is_misdirected", lambda facts: False)
-    facts = SimpleNamespace(config=SimpleNamespace(domain="a"), state=SimpleNamespace(domain=part), now_ms=0)
+    facts = SimpleNamespace(
+        config=SimpleNamespace(domain="a"),
+        state=SimpleNamespace(domain=part, domain_names=SimpleNamespace(present="a")),
+        now_ms=0,
+    )
     found = list(certificates._domain(facts))
     text = " ".join(each.detail + each.remedy for each in found)
     assert [each.node for each in found] == nodes

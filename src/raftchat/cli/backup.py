@@ -169,7 +169,7 @@ class BackupRun:
             now = datetime.now(UTC)
             path, removed = rotation.set_aside(new, now) if is_stale else rotation.rotate(new, keep, now, lacking)
             holding.enter_context(rotation.held(path))
-        self._report(str(path), made, is_stale=is_stale)
+        self._report(str(path), made, is_stale=is_stale, is_rotated=True)
         for old in removed:
             self.say(f"{old}: removed")
         if lacking:
@@ -202,9 +202,9 @@ class BackupRun:
             )
         return found
 
-    def _report(self, destination: str, made: Backup, *, is_stale: bool) -> None:
+    def _report(self, destination: str, made: Backup, *, is_stale: bool, is_rotated: bool = False) -> None:
         if not is_stale:
-            last_backup.note_success(self.source, made.last_index, destination)
+            last_backup.note_success(self.source, made.last_index, destination, is_rotated=is_rotated)
         self.say(
             f"{destination}: up to entry {made.last_index}; {made.linked} files linked, {made.copied} copied "
             f"({format_size(made.copied_bytes)})"

@@ -73,7 +73,7 @@ def main() -> None:
     try:
         _do_what_is_due(child.config, child.data_dir)
     except NodeFailed as failure:
-        log.error("The daily backup has failed: %s", failure)
+        log.error("The daily backup or its copy has failed: %s", failure)
 
 
 if __name__ == "__main__":

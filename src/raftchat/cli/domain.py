@@ -48,5 +48,9 @@ def drop(name: str, url: str) -> None:
     Hooks, programs and links that still use it fail from then on.
     """
     with api.exit_on_error():
+        before = api.require_objects(url, api.ask(url, "/team/former-domains"), "Name", "Users")
         api.send(url, f"/team/former-domains/{quote(name, safe='')}", "DELETE")
     output.echo(f"Dropped {name}. You can delete its DNS records now.")
+    for user in (user for each in before if each["Name"] == name.lower().removesuffix(".") for user in each["Users"]):
+        if user["Kind"] in ("hook", "bot", "program"):
+            output.echo(f"Unless it has the new name, this fails now: {user['Text']}")

@@ -22,6 +22,8 @@ def summary(health: dict[str, Any]) -> str:
     health = terminal.all_as_text(health)
     survives = health["Survives"]
     margin = f"{survives or 'no'} node{'s' * (survives > 1)} may fail"
+    if any(problem.get("Code") == "no_leader" for problem in health["Problems"]):
+        margin = "this node takes no posts"
     healthy = f"healthy: {margin}" if survives else "healthy, on a single server"
     lines = [healthy if health["Verdict"] == "ok" else output.red(f"{health['Verdict']}: {margin}")]
     for problem in health["Problems"]:

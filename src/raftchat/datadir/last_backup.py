@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import logging
 import os
 import time
@@ -34,16 +35,29 @@ class BackupOutcome(Struct, rename="pascal"):
     """The last good backup is known to share a disk with the data directory."""
     other_disk_ms: int = 0
     """When the last good backup without `same_disk` ended. 0: there was none."""
+    folder: tuple[bytes, int] | None = None
+    """The path and inode of the folder of `--keep`, if the last good backup went to one on the data's disk."""
+
+    def is_deleted(self) -> bool:
+        """Whether that folder has no backup any more. In another container, the path may name another folder."""
+        with contextlib.suppress(OSError):
+            if self.folder is not None and os.stat(self.folder[0]).st_ino == self.folder[1]:
+                return all(name.startswith(b".") for name in os.listdir(self.folder[0]))
+        return False
 
 
 def read(data_dir: str) -> BackupOutcome:
     return notes.read(data_dir, FILE_NAME, BackupOutcome) or BackupOutcome()
 
 
-def note_success(data_dir: str, index: int, destination: str) -> None:
+def note_success(data_dir: str, index: int, destination: str, *, is_rotated: bool) -> None:
     now_ms, same_disk = time.time_ns() // 1_000_000, share_a_disk(os.stat(data_dir).st_dev, os.stat(destination).st_dev)
     other_disk_ms = read(data_dir).other_disk_ms if same_disk else now_ms
-    write_note(data_dir, FILE_NAME, BackupOutcome(now_ms, index, same_disk=same_disk, other_disk_ms=other_disk_ms))
+    outcome = BackupOutcome(now_ms, index, same_disk=same_disk, other_disk_ms=other_disk_ms)
+    if is_rotated and same_disk:  # Any other backup may be moved away, and a network disk may hang.
+        folder = os.path.dirname(os.path.abspath(os.fsencode(destination)))
+        outcome = replace(outcome, folder=(folder, os.stat(folder).st_ino))
+    write_note(data_dir, FILE_NAME, outcome)
 
 
 def note_failure(data_dir: str, error: str, *, stale: bool = False, incomplete: bool = False) -> None:

@@ -70,7 +70,7 @@ class Vitals:
         fields: dict[str, Any] = {
             # Taken before the failed read, so that damage is never reported without that cause.
             "Damage": {"Files": self._store.damaged_files, "Reason": self._store.unrepaired},
-            "Backup": msgspec.to_builtins(last_backup.read(self._data_dir)),
+            "Backup": self._backup(),
             "Offsite": self._offsite(),
             "Certificates": {option: int(end.timestamp() * 1000) for option, end in expiries(self._certificates)},
         }
@@ -95,6 +95,15 @@ class Vitals:
                 "ReserveBytes": self._config.file_reserve_bytes,
                 "UploadMaxBytes": self._config.upload_max_bytes,
             }
+        return fields
+
+    def _backup(self) -> dict[str, Any]:
+        """Report the last backup. One that was deleted, as to free a full disk, counts only if it was copied away."""
+        last = last_backup.read(self._data_dir)
+        fields: dict[str, Any] = msgspec.to_builtins(last)
+        del fields["Folder"]
+        if last.is_deleted() and last_offsite.read(self._data_dir).time_ms < last.time_ms:
+            fields |= {"Index": 0, "SameDisk": False}
         return fields
 
     def _offsite(self) -> dict[str, Any]:

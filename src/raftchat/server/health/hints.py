@@ -31,7 +31,7 @@ def hints(facts: Facts, auth: str) -> Iterator[HealthHint]:
     if not facts.kept_backups and facts.config.backup_overdue_ms:
         detail = "This cluster has no backup yet."
         if facts.backups:
-            detail = "The last backup may be lost: its node was removed or has a new directory."
+            detail = "The last backup may be lost: it was deleted, or its node was removed or has a new directory."
         remedy = "The installed service makes one each night. Otherwise start a node with `--backup-dir FOLDER`."
         yield HealthHint("no_backup", detail, remedy, False)
     if _is_all_on_one_disk(facts) and "backups_on_same_disk" not in facts.state.dismissals.hints:

@@ -35,7 +35,7 @@ class FailedRead(Shape):
 
 class MemberBackup(Shape):
     time_ms: Annotated[int, Rule("When its last good backup ended; 0: there was none.")] = 0
-    index: Annotated[int, Rule("The last entry of that backup.")] = 0
+    index: Annotated[int, Rule("The last entry of that backup; 0: the backup was deleted.")] = 0
     failed_ms: Annotated[int, Rule("When a later attempt failed; 0: none did.")] = 0
     error: str = ""
     stale: Annotated[bool, Rule("That attempt made a backup that may lack messages.")] = False

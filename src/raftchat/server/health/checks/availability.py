@@ -39,12 +39,14 @@ def _availability(facts: Facts, member: Member) -> Iterator[Finding]:
             f"To keep this chat, stop that cluster's nodes. To return to that cluster, stop this node, {_START_EMPTY}",
         )
     elif facts.is_down(member):
+        # Without a leader no member can be replaced, and `no_leader` says what to do instead.
+        if_lost = f" If the server is lost, {_how_to_replace(facts, member)}." if facts.status.leader else ""
         yield Finding(
             "member_down",
             member.id,
             f"{name} is down: it does not answer at {member.url}.",
             f"Start it again (`systemctl restart raft-chat`, if it is a service). If it stays down, {READ_LOG} and "
-            f"check the network. If the server is lost, {_how_to_replace(facts, member)}.",
+            f"check the network.{if_lost}",
         )
     elif member.recovering:
         yield Finding(

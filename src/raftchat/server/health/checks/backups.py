@@ -30,7 +30,7 @@ def _last_backup(facts: Facts, member: Member) -> Iterator[Finding]:
 def _backup_age(facts: Facts) -> Iterator[Finding]:
     """Report that the newest backup is too old. If all were lost, the next is due as if they were still there."""
     newest_ms = max((backup.time_ms for backup in (facts.kept_backups or facts.backups).values()), default=0)
-    lost = "" if facts.kept_backups else ", and its node was removed or has a new directory"
+    lost = "" if facts.kept_backups else ", and it was deleted, or its node was removed or has a new directory"
     if newest_ms and 0 < facts.config.backup_overdue_ms < facts.now_ms - newest_ms:
         yield Finding(
             "backup_overdue",

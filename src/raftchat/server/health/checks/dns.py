@@ -22,8 +22,11 @@ _MOVED_REMEDY = "Give its records the address of the new server. They are checke
 
 def lacks_https(facts: Facts) -> bool:
     """Whether the certificate of the shared name is missing, has expired, or may be revoked."""
-    row = facts.state.domain.names.get(facts.config.domain, Name())
-    return not is_valid(row.certificate, facts.now_ms) or is_recalled(row, facts.now_ms)
+    # During a change of the domain, people still use the one that all nodes had.
+    rows = (
+        facts.state.domain.names.get(name, Name()) for name in (facts.config.domain, facts.state.domain_names.present)
+    )
+    return all(not is_valid(row.certificate, facts.now_ms) or is_recalled(row, facts.now_ms) for row in rows)
 
 
 def is_misdirected(facts: Facts) -> bool:

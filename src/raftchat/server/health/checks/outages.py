@@ -33,14 +33,15 @@ def _pings(facts: Facts) -> Iterator[Finding]:
             0,
             "Since the restore, the monitor of --ping-url gets no pings.",
             f"If this is the real chat, delete the file `{PAUSED}` in the data directory of {' and '.join(paused)} "
-            f"(`rm /var/lib/raft-chat/{PAUSED}`). If it is only a copy, start it without `--ping-url`.",
+            f"(for a service, usually `rm /var/lib/raft-chat/{PAUSED}`). If it is only a copy, start it without "
+            "`--ping-url`.",
         )
     elif failing := [f"node {member.id}: {member.ping.error}" for member in members if member.ping.error]:
         yield Finding(
             "ping_failing",
             0,
             f"Pings to the monitor fail on {listed(failing)}",
-            "Check that the monitor runs, and that the node reaches it. To change the URL, run "
+            "Check that the monitor runs, and that the node reaches it. To change a service's URL, run "
             "`raft-chat service install --ping-url URL` and `systemctl restart raft-chat` there.",
         )
 
