@@ -113,8 +113,10 @@ def test_client(run: Callable[..., None], url: str, plain: Certificate, monkeypa
 
 
 def test_transfers_between_peers() -> None:
-    with Receiver() as stranger, dropping_ipv6(stranger.server_port), pytest.raises(HandshakeFailed):
-        blocking_connection.ask(f"http://{NAME}:{stranger.server_port}", 3600, PeerFiles().load(), 1)
+    with Receiver() as stranger, dropping_ipv6(stranger.server_port):
+        stranger.status = 404
+        with pytest.raises(HandshakeFailed):
+            blocking_connection.ask(f"http://{NAME}:{stranger.server_port}", 3600, PeerFiles().load(), 1)
 
 
 def test_ca_file_adds_to_the_systems_authorities(

@@ -70,6 +70,8 @@ ARGUMENTS = {
     "room set": [HOSTILE, "--title", HOSTILE],
     "user reset-link": [HOSTILE],
     "user revoke": [HOSTILE],
+    "domain drop": [HOSTILE],
+    "dismiss": [HOSTILE],
     "user unlink": [HOSTILE],
     "user role": [HOSTILE, "admin"],
     **{key: [HOSTILE] for key in ["room private", "room public", "room restore", "room members", "token login"]},

@@ -40,7 +40,7 @@ def test_a_misspelt_dry_run_changes_nothing(shared: Worker, method: str, path: s
 
 @pytest.mark.parametrize(("method", "path"), CHANGES)
 def test_every_change_takes_the_parameters_that_are_documented(shared: Worker, method: str, path: str) -> None:
-    url = path.format(room="kept", user="zoe", id="2", emoji="👍", name="ours")
+    url = path.format(room="kept", user="zoe", id="2", emoji="👍", name="ours", domain="old.example")
     response = shared.client.request(method, f"{url}?wrong=1", content=b"{}")
     told = refused(response)
     known = parameters(method, path)

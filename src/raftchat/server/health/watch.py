@@ -34,8 +34,8 @@ _DELAY_FACTORS = {"two_voters": 6, "versions_differ": 6, "internal_error": 0, "c
 """How many times `health_delay_ms` a problem must last before it is announced; once, if it is not listed.
 Adding a server and upgrading take a while. An internal error is announced at once, because a restart clears it.
 So is a crash loop, because the worker that counts the minutes may be the one that crashes."""
-_FIRST_CHECK_S = 2.0
-"""The first check comes this soon after a worker's start, in case that worker does not live long."""
+_EARLY_SHARE = 1 / 8
+"""A new worker looks for a crash loop after this share of the interval, in case it does not live for a whole one."""
 _FROM_ALL_MEMBERS = (
     *("clocks_apart", "versions_differ", "auth_differs", "sign_on_differs", "domain_differs"),
     *("ping_failing", "pings_paused"),
@@ -56,10 +56,10 @@ class HealthWatch:
     async def run(self, *, is_deputy: bool = False) -> None:
         """Check periodically. All workers but the primary one are deputies, which only tell of their node's crashes."""
         failure, interval_s = "", self._services.config.health_interval_ms / 1000
-        for pause_s in chain([min(_FIRST_CHECK_S, interval_s)], repeat(interval_s)):
+        for pause_s, only_crashes in chain([(_EARLY_SHARE * interval_s, True)], repeat((interval_s, is_deputy))):
             await asyncio.sleep(pause_s)
             try:
-                if not is_deputy or await self._has_untold_crash_loop():
+                if not only_crashes or await self._has_untold_crash_loop():
                     await self.check()
                 failure = ""
             except (TimeoutError, ConnectionError):
@@ -75,7 +75,7 @@ class HealthWatch:
     async def _has_untold_crash_loop(self) -> bool:
         services, health = self._services, self._services.replica.state.health
         told = {code for code, node in health.open if node == services.link.leader.node_id and not health.notice.text}
-        if "crash_loop" in told or not services.link.leads:
+        if "crash_loop" in told or not (services.link.leads and services.replica.state.accounts.admins):
             return False
         members = (await services.link.status(services.config.status_timeout_ms))["Members"]
         crashes = (msgspec.convert(member.get("Crashes", {}), Crashes) for member in members)
