@@ -109,3 +109,9 @@ def test_command_without_a_known_format_says_what_the_file_is(tmp_path, monkeypa
     monkeypatch.setattr(output, "setup_logging", lambda name: None)
     result = CliRunner().invoke(import_, [*words, lines(tmp_path / "a.json", DISCORD)])
     assert (result.exit_code, "is an export of Discord" in result.output) == (2, True)
+
+
+def test_zip_in_a_folder_is_not_taken_for_a_table_whatever_its_bytes(tmp_path):
+    (tmp_path / "x").mkdir()
+    (tmp_path / "x/slack.zip").write_bytes(b"PK\3\4\x14\0,\n,\0")
+    assert_refused(tmp_path, tmp_path / "x", "holds slack.zip. Import that file")

@@ -171,7 +171,7 @@ def _is_of_slack(text: str) -> bool:
 def _kinds_of_file(beginning: bytes, text: str) -> Iterator[Found]:
     yield from (Found(what, advice) for pattern, what, advice in _FILES_BY_BYTES if re.match(pattern, beginning))
     lines = [line.strip() for line in text.split("\n") if line.strip()][:10]
-    if not lines or any(line.startswith('{"') and line.endswith("}") for line in lines):
+    if not lines or "\0" in text or any(line.startswith('{"') and line.endswith("}") for line in lines):
         return
     if lines[0].startswith("<"):
         yield Found("an HTML page" if re.search("(?i)<(?:!doctype )?html", text) else "an XML file", IMPORTABLE)
