@@ -20,7 +20,12 @@ def status_with(node: Node, store: Counters, sending: dict[int, tuple[int, int]]
     workers: Any = type("Workers", (), {"__len__": lambda self: 1, "counters": lambda self: {"posts": 7}})()
     workers.internal_error = dict
     traffic: Any = SimpleNamespace(
-        sent_bytes=5, dropped_frames=6, connected=lambda peer: True, sending=sending.get, level=lambda peer: 1, differs_in=lambda peer: ""
+        sent_bytes=5,
+        dropped_frames=6,
+        connected=lambda peer: True,
+        sending=sending.get,
+        level=lambda peer: 1,
+        differs_in=lambda peer: "",
     )
     recovery = SimpleNamespace(status=lambda status, connected: None, as_member=dict)
     return status_of(
