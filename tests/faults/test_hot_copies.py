@@ -141,6 +141,7 @@ def test_nodes_start_on_what_commands_restored(new_cluster: Callable[..., Cluste
             command(
                 "restore", source, "--data-dir", member.data_dir,
                 "--id", str(member.id), "--cluster", ",".join(cluster.peers), "--epoch", "77",
+                "--no-retention",  # A late copy has more messages than the policy keeps.
             )  # fmt: skip
         cluster.start()
         for member in cluster:
