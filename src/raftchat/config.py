@@ -27,7 +27,7 @@ time is for finding a leader."""
 
 FEATURE_LEVEL_FIRST = 1
 CRASH_LOOP_MIN = 3
-"""So many crashes within `crash_window_ms` are a crash loop."""
+"""The number of crashes within `crash_window_ms` that count as a crash loop."""
 FEATURE_LEVEL = 5
 """The highest feature level that this program understands.
 

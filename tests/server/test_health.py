@@ -585,3 +585,10 @@ def test_the_cluster_is_called_healthy_only_with_the_end_of_its_last_problem(tea
 def test_the_manual_has_every_code():
     manual = (ROOT / "docs" / "monitoring.md").read_text("utf-8")
     assert [code for code in CODES if f"`{code}`" not in manual] == []
+
+
+def test_a_setback_is_forgotten_when_its_worker_stops_repeating_it(team, monkeypatch):
+    team.worker.call(lambda: team.worker.server._signals.received(b'["setback","port 80",2,"it is taken"]'))
+    assert team.problems() == [("port_closed", 2)]
+    monkeypatch.setattr("raftchat.server.services.setbacks._HEARD_AGE_MAX_S", 0)
+    assert team.problems() == []

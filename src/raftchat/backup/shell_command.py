@@ -33,11 +33,11 @@ class Ended(NamedTuple):
     """How a command ended."""
 
     code: int | None
-    """Its exit code, or the negative number of a signal. None: it ran out of time."""
+    """The command's exit code, or the negative number of a signal. None: it ran out of time."""
     output: str
-    """The end of its stdout and stderr."""
+    """The end of the command's stdout and stderr."""
     left_processes: bool
-    """Whether it left processes running in the background, which were then killed."""
+    """Whether the command left processes running in the background, which were then killed."""
 
 
 def check(command: str) -> None:

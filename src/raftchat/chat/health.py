@@ -54,7 +54,7 @@ class Notice(NamedTuple):
 class GoodBackup(NamedTuple):
     time_ms: Natural
     last_index: Natural
-    """Its last entry. 0: the backup was lost with its server."""
+    """The index of the backup's last entry. 0: the backup was deleted, or lost with its server."""
 
     def lost(self) -> GoodBackup:
         return GoodBackup(self.time_ms, 0)

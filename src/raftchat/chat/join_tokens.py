@@ -51,7 +51,7 @@ class CreateToken(TokenAct, tag="create"):
     replaces: Natural = 0
     """The member whose place the newcomer takes; 0: none."""
     url: str = ""
-    """That member's URL, which tells it from a later member with the same id."""
+    """The replaced member's URL, which tells it from a later member with the same id."""
 
 
 class ClaimToken(TokenAct, tag="claim"):
@@ -72,7 +72,7 @@ class Token(NamedTuple):
     node: Natural = 0
     """The member that it has admitted."""
     url: str = ""
-    """That member's URL. Before the admission, the URL of the member that it replaces."""
+    """The admitted member's URL. Before the admission, the URL of the member that it replaces."""
     replaces: Natural = 0
 
 

@@ -19,7 +19,7 @@ _FILLER = b"\xff" * PAGE_BYTES
 _STEP_BYTES = 4 * 1024 * 1024
 
 listeners: list[Callable[[str], None]] = []
-"""These are called with the file's path after each failed read of this process, in the reader's thread."""
+"""Callbacks that get the file's path after each failed read of this process, in the reader's thread."""
 failed_paths: set[str] = set()
 """The files of which a read has failed in this process, even if the error has passed since."""
 

@@ -25,7 +25,7 @@ class OffsiteOutcome(Struct, rename="pascal", frozen=True):
     """How the command of --after-backup last went, and whether the node expects it to run."""
 
     origin: str = ""
-    """`OF_NODE`, or a digest of the folder for which `raft-chat backup` was given the command."""
+    """Where the command is set: `OF_NODE`, or a digest of the folder that `raft-chat backup` was given."""
     expected_ms: int = 0
     """Since when the node's options have had a command. 0: they have none."""
     is_outside_file: bool = False
@@ -39,7 +39,7 @@ class OffsiteOutcome(Struct, rename="pascal", frozen=True):
     failed_ms: int = 0
     """When the command last failed. 0: never, or it has succeeded since."""
     error: str = ""
-    """How it failed, as words that follow "the command"."""
+    """How the last run failed, as words that follow "the command"."""
     output: str = ""
     """The end of what the failed run printed."""
 

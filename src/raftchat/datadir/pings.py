@@ -16,7 +16,7 @@ _ERROR = "ping-error"
 
 
 def pause(data_dir: str) -> None:
-    """Raises OSError."""
+    """Stop the pings until the administrator deletes the note. Raises OSError."""
     notes.write(data_dir, PAUSED, "Delete this file to let the restored node request its --ping-url.")
 
 

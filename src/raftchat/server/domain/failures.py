@@ -14,7 +14,7 @@ class Cause(NamedTuple):
     words: str
     remedy: str
     is_passing: bool = False
-    """Whether it tends to end by itself and uses up none of the authority's limits, so that a retry comes soon."""
+    """Whether the cause tends to end by itself and uses up no rate limit, so that a retry comes soon."""
     patience: int = 0
     """The number of such failures in a row after which a kept order is given up. 0: it never is."""
 

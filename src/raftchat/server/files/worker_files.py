@@ -18,7 +18,7 @@ from raftchat.server.services.services import Services
 class WorkerFiles(Feature):
     data_dir: str
     store: FileStore
-    """These two are available after `open`."""
+    """`data_dir` and `store` are available after `open`."""
 
     def __init__(self, services: Services) -> None:
         super().__init__(services)

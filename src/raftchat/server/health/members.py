@@ -120,12 +120,12 @@ class Member(Shape):
 
     @property
     def backup_met_bad_sector(self) -> bool:
-        """Whether its last backup failed while its disk was failing reads. A later failure has another cause."""
+        """Whether the member's last backup failed while its disk failed reads. A later failure has another cause."""
         read = self.failed_read
         return read is not None and 0 < self.backup.failed_ms < read.time_ms + _AFTER_FAILED_READ_MS
 
     def is_silent(self, election_timeout_ms: int) -> bool:
-        """Whether it answers neither the leader nor this node."""
+        """Whether the member answers neither the leader nor this node."""
         silent_ms = self.last_contact_ms
         return not self.version and (silent_ms is None or silent_ms > _SILENT_ELECTIONS * election_timeout_ms)
 

@@ -65,7 +65,7 @@ CODES = {
     "sign_on_differs": "The members' options for single sign-on differ.",
     "domain_differs": "The members' `--domain` or `--acme-directory` differ.",
 }
-"""With their meanings, for the reference."""
+"""The codes of all problems with their meanings, for the reference."""
 
 _SUBJECTS = (
     availability,

@@ -13,7 +13,7 @@ _LOG_AHEAD_MAX_MS = 600_000
 
 
 def _clocks(facts: Facts) -> Iterator[Finding]:
-    """The clock in the middle counts as right. Of two, that is the earlier one."""
+    """Report clocks that differ from the median one. Of two clocks, the earlier counts as right."""
     members = facts.status.reporting
     right_ms = median_low([member.time_ms for member in members] or [0])
     for member in members:

@@ -103,7 +103,7 @@ def _internal_error(facts: Facts, member: Member) -> Iterator[Finding]:
 
 
 def _schedule(facts: Facts) -> Iterator[Finding]:
-    """By the time of the last entry, so that a member which is cut off does not blame the timer."""
+    """Report overdue scheduled items. This goes by the last entry's time, so a cut-off member blames no timer."""
     try:
         due_ms = facts.state.schedule.rows.next_time_ms
     except CorruptLog:

@@ -18,7 +18,7 @@ _DELIVERY_AGE_MAX_MS = 600_000
 
 
 def _pushes(facts: Facts) -> Iterator[Finding]:
-    """A few phones always fail, so only the majority of a service's latest attempts counts."""
+    """Report push services at which most of the latest attempts failed. A few phones always fail."""
     push = facts.state.push
     by_origin: dict[str, list[Device]] = defaultdict(list)
     for device in push.devices.values() if push.is_on else ():
