@@ -167,6 +167,7 @@ def test_upload_that_cannot_be_read_for_another_member_is_repaired(disk, new_clu
     admin = Admin(cluster)
     path = cluster[1].data_dir / "files" / admin.post_file()
     assert admin.run("status", "--wait").returncode == 0
+    assert admin.run("member", "transfer", 2).returncode == 0, "files are fetched from a follower first"
     assert cluster[3].stop() == 0
     shutil.rmtree(cluster[3].data_dir)
     keep_blocks(disk, path)

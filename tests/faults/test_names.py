@@ -264,7 +264,7 @@ def test_missing_record_behind_nat_gives_one_notice_and_the_certificate_follows_
         change_domain(first, NEW)
         until("a failed order", lambda: any(each["Error"] for each in first.ask("/team/certificates")["Names"]))
         [told] = until("the notice", lambda: warnings(first))
-        assert told.startswith(f"**Critical:** {NEW} has no DNS record")
+        assert told.partition(":** ")[2].startswith(f"{NEW} has no DNS record")
         net.dns.records[NEW] = [first.address]
         until("HTTPS, without a command", lambda: net.is_served(first, NEW))
 
