@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { mountCluster } from "../../web/cluster/index.js";
-import { beforeEach, test } from "node:test";
+import { beforeEach, mock, test } from "node:test";
 
 import { matchRank } from "../../web/frame/rooms.js";
 import { firstStop } from "../../web/room/walk.js";
@@ -71,7 +71,9 @@ test("addresses name rooms and messages", () => {
   assert.deepEqual(parseRoute("#ops", "home"), { page: "room", room: "ops", id: 0 });
   assert.deepEqual(parseRoute("#/ops/x", "home"), { page: "room", room: "ops", id: 0 });
   assert.deepEqual(parseRoute("#/%E0%A4%A", "home"), { page: "room", room: "%E0%A4%A", id: 0 });
+  mock.timers.enable({ apis: ["setInterval"] }); // its watch for outages would keep this process alive
   mountCluster({});
+  mock.timers.reset();
   assert.deepEqual(parseRoute("#//cluster", "home"), { page: "cluster", room: "", id: 0 });
 });
 
