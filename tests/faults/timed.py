@@ -177,7 +177,7 @@ def grow_to_five_and_shrink(cluster: Cluster) -> list[Span]:
                     "added",
                     lambda n=node, u=url: httpx2.post(f"{first.url}/raft/{n.id}", content=u, timeout=30, verify=NO_TLS),
                 )
-                node.start()
+                await asyncio.to_thread(node.start)  # A new fork server takes seconds, and would stop the posters.
                 await asyncio.to_thread(node.wait_ready)
                 await growing.role(first, node, "voter")
                 load.nodes.append(node)
