@@ -24,7 +24,7 @@ HINT = "backups_on_same_disk"
 
 
 class Server:
-    """A machine, as its administrator uses it."""
+    """Starts, backs up and restores the node of a test machine, and reads its health as an administrator."""
 
     def __init__(self, machine: Machine) -> None:
         self.machine, self.node = machine, machine.node

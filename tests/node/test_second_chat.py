@@ -1,4 +1,4 @@
-"""When a single node gives up its chat for the cluster that calls it. tests/faults/ has real nodes."""
+"""Tests when a node that lost its directory drops its new, empty chat and rejoins its former cluster."""
 
 import asyncio
 

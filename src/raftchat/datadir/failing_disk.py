@@ -50,7 +50,7 @@ def retry_mapped_pages() -> bool:
 
 
 def last_failed_read(data_dir: str) -> FailedRead | None:
-    """Return None if no read has failed in this directory. Raises OSError."""
+    """Return the last read that the disk failed in this data directory, or None. Raises OSError."""
     known = filter(None, [notes.read(data_dir, FILE_NAME, FailedRead), *_failed_here.values()])
     here = (each for each in known if not is_different_file(each.directory, fingerprint_of(data_dir)))
     return max(here, key=lambda each: each.time_ms, default=None)

@@ -20,7 +20,7 @@ _QUICK_CHANGES = 2
 _QUICK_NEW_ORDERS = 2
 """How often in a row a new order is placed without the usual pause, after one failed by the authority's own fault."""
 _ADVICE_MIN_MS, _ADVICE_USUAL_MS, _ADVICE_MAX_MS = 60_000, 21_600_000, 86_400_000
-"""The pauses between two requests for renewal information."""
+"""The shortest, default and longest pause between two requests for a certificate's renewal window (ARI)."""
 
 
 class Window(NamedTuple):

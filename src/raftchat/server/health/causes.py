@@ -20,7 +20,7 @@ _CAUSES = {
 }
 """By a problem's code, the codes of the problems that explain it."""
 AFTER_RESTORE = ("certificates_paused", "off_since_restore", "pings_paused")
-"""The problems that a restore causes. Each has its own remedy, so all go into the notice of the first."""
+"""The health problems that a restore causes. When one is due for a notice, all are announced with it."""
 
 
 def is_consequence(finding: Finding, findings: Sequence[Finding]) -> bool:

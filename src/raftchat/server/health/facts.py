@@ -53,7 +53,7 @@ class Facts(Struct, frozen=True):
     setbacks: Sequence[Setback] = ()
 
     def setback(self, work: Work, node: int = 0) -> str:
-        """Why that work keeps failing on that node, or an empty string. Node 0 stands for the leader's work."""
+        """Return why `work` keeps failing on `node`, or an empty string. Node 0 stands for the leader."""
         return next((each.reason for each in self.setbacks if (each.work, each.node) == (work, node)), "")
 
     def is_down(self, member: Member) -> bool:

@@ -11,7 +11,7 @@ from raftchat.server.http.shape import Rule, Shape
 _AFTER_FAILED_READ_MS = 3_600_000
 """For how long after a failed read a failed backup is blamed on the disk."""
 _SILENT_ELECTIONS = 3
-"""A member that is connected, but has not answered for this many election timeouts, hangs."""
+"""The number of election timeouts without an answer after which a connected member counts as down."""
 
 
 class MemberDisk(Shape):

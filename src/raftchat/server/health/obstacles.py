@@ -18,7 +18,7 @@ class Obstacle(NamedTuple):
     cause: str
     remedy: str
     others_tell: bool = False
-    """The rest of the cluster is known to work, so its leader posts a notice about this node."""
+    """Whether the rest of the cluster is known to work. Its leader then tells the administrators of this node."""
 
 
 def only_here(node: int) -> str:
