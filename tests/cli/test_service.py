@@ -51,7 +51,7 @@ def test_the_node_gets_the_options_and_its_own_copy_of_the_key(tmp_path: Path) -
     invoke("key new k")
     given = "--id 2 --cluster http://a:1,http://b:1 --join --max-age 30d --post-rate 0.5 --registrations 0"
     invoke(f"service install {given} --cluster-key-file k --data-dir here")
-    direct = f"{given} --cluster-key-file {systemd.KEY} --data-dir {tmp_path}/here"
+    direct = f"{given} --cluster-key-file {systemd.KEY} --data-dir {tmp_path}/here --leader-wait 15s"
     assert options_of_the_node() == serve.make_context("serve", direct.split()).params
     assert systemd.KEY.read_text() == Path("k").read_text()
     assert systemd.KEY.stat().st_mode & 0o777 == 0o600
@@ -69,6 +69,14 @@ def test_installing_again_keeps_what_the_operator_changed(commands: list[tuple[s
     assert options_of_the_node().items() >= {"port": 1, "log_level": "error", "hosts": ["::1", "127.0.0.1"]}.items()
     assert Path(f"{systemd.CONFIG}.old").read_text() == edited
     assert commands == [("systemctl", "enable", systemd.NODE, systemd.TIMER)]
+
+
+def test_an_existing_installation_gets_leader_wait_only_on_request() -> None:
+    """Its scripts may take the end of `systemctl restart` as proof that the node is ready."""
+    systemd.write(systemd.CONFIG, b"port = 1\n")
+    assert "leader-wait" not in invoke("service install --dry-run").output.lower().replace("_", "-")
+    invoke("service install --leader-wait 15s")
+    assert options_of_the_node()["leader_wait_ms"] == 15_000
 
 
 def test_an_install_that_was_killed_before_it_enabled_the_units_is_completed(commands: list[tuple[str, ...]]) -> None:

@@ -37,7 +37,7 @@ from raftchat.cli.join_options import (
 )
 from raftchat.cli.node_options import DEFAULT_CLUSTER, DEFAULT_PORT, data_dir_of, require_no_gaps
 from raftchat.cli.outgoing_options import check_outgoing, outgoing_options
-from raftchat.cli.param_types import Duration, GivenPath, Hosts, Networks, Number, PeerUrls, PublicUrls
+from raftchat.cli.param_types import Age, Duration, GivenPath, Hosts, Networks, Number, PeerUrls, PublicUrls
 from raftchat.cli.serve_options import (
     PEER_EPILOG,
     STORE_EPILOG,
@@ -202,6 +202,14 @@ taken, another node's directory, a newer format, a permission), 4 corrupt data, 
     type=Duration(),
     help="Posts and reads that take longer get 503. At least four election timeouts.  [default: 10s, or six election "
     "timeouts if that is longer]",
+)
+@option(
+    "--leader-wait",
+    "leader_wait_ms",
+    type=Age(),
+    default="0",
+    help="Without a leader for this long after the start, let `systemctl start` return. 0: it returns only when the "
+    "node is ready. A newly installed service has 15s.",
 )
 @store_options
 @backup_options

@@ -69,14 +69,6 @@ def store_options(function: F) -> F:
                 f"[default: {format_duration(EMPTY_ROOM_AGE_DEFAULT_MS)}] {first_policy_only}",
             ),
             option(
-                "--leader-wait",
-                "leader_wait_ms",
-                type=Age(),
-                default="0",
-                help="Without a leader for this long after the start, let `systemctl start` return. 0: it returns only "
-                "when the node is ready. The installed service has 15s.",
-            ),
-            option(
                 "--max-upload",
                 "upload_max_bytes",
                 type=PositiveSize(),

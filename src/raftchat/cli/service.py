@@ -46,6 +46,8 @@ NODE_OPTIONS = {
     for option in serve.params
     if isinstance(option, click.Option) and option.expose_value
 }
+ONLY_IF_NEW = {"leader-wait": "15s"}
+"""The options that a new installation gets. Scripts around an older one may rely on their absence."""
 CONFIG_HEAD = "# `raft-chat serve --help` explains the options. After a change: systemctl restart raft-chat\n"
 EPILOG = f"""
 \b
@@ -92,7 +94,7 @@ def install(dry_run: bool, **given: str | bool | None) -> None:
     with _as_click_error():
         stored, named = _stored(), _named(given)
         token, peer_url = token_of(*(named.pop(name, None) for name in JOIN_OPTIONS))
-        options = {"data-dir": str(systemd.DATA)} | stored | named
+        options = {"data-dir": str(systemd.DATA)} | (stored if systemd.CONFIG.exists() else ONLY_IF_NEW) | named
         _check(options)
         secrets, join = {}, None
         if token is not None:
