@@ -14,7 +14,7 @@ from raftchat.config import Config
 from raftchat.datadir import outage_note
 from raftchat.server.outage.ping import request_ping
 from tests import released
-from tests.support.nodes import namespaces
+from tests.support.nodes import aged, namespaces
 from tests.support.nodes.cluster import Cluster, command, raft_chat, with_limits
 from tests.support.nodes.internet import Internet, Place, needs_internet
 from tests.support.nodes.people import asked, register, token_of
@@ -366,3 +366,23 @@ def test_node_with_a_domain_rings_once_while_its_https_port_is_closed():
         others[0].start()
         wait_for("the end", lambda: "The outage is over" in first.node.said(), 60)
         assert [text[:13] for text in site.notices()] == ["**Resolved.**"]
+
+
+@pytest.mark.deep
+def test_outage_of_an_aged_cluster_rings_once_from_a_node_with_a_new_disk():
+    with contextlib.ExitStack() as cleanup:
+        site = Site(cleanup)
+        cluster = aged.age(cleanup.enter_context(Cluster(1, "--ping-url", site.monitor.url + SECRET)))
+        site.cluster, site.node = cluster, cluster[2]
+        cluster.replace_disk(site.node)
+        for node in cluster:
+            assert node.stop() == 0
+            site.prepare(node)
+        site.start()
+        for node in (dead := (cluster[1], cluster[3])):
+            node.kill()
+        assert site.wait_for_alarm()["body"].startswith("It cannot reach server 1 or 3.")
+        assert check(site.node) == 503
+        for node in dead:
+            node.start()
+        site.expect_one_alarm_and_one_end()

@@ -10,9 +10,7 @@ from raftchat.chat.health import OpenProblem
 from raftchat.chat.messages.message import encode_post
 from raftchat.server.actions.telling import SENDER, post_once, sender_account
 from raftchat.server.health.facts import Finding, format_time
-from raftchat.server.health.obstacles import lacks_working_disks
 from raftchat.server.health.report import Assessment
-from raftchat.server.http.problems import Problem
 from raftchat.server.services.services import Services
 
 _TEXT_MAX_BYTES = 16_000
@@ -22,14 +20,7 @@ _MORE = "Team settings › Cluster and `raft-chat status` show the rest."
 def notice_text(
     assessment: Assessment, new: Sequence[Finding], lasting: Sequence[Finding], ended: Sequence[OpenProblem]
 ) -> str:
-    """Write a notice, whose beginning is what a phone shows. Details are escaped: they may quote names and errors.
-
-    Raises Problem while full disks stop all posts. The notice would arrive only when it is no longer true, so
-    `outage/alarm.py` tells the administrators instead.
-    """
-    facts = assessment.facts
-    if any(each.disk_full for each in facts.status.voters) and lacks_working_disks(facts.config, facts.status):
-        raise Problem("disk_full", "No notice can be posted.")
+    """Write a notice, whose beginning is what a phone shows. Details are escaped: they may quote names and errors."""
 
     def described(label: str, finding: Finding) -> str:
         return f"**{label}:** {as_sentence(finding.detail)}\n{finding.remedy}"

@@ -20,8 +20,9 @@ from raftchat.server.access.commits import commit_change
 from raftchat.server.health import notices
 from raftchat.server.health.causes import AFTER_RESTORE, is_consequence
 from raftchat.server.health.checks.background import cause_of_crashes
-from raftchat.server.health.facts import Finding
+from raftchat.server.health.facts import Facts, Finding
 from raftchat.server.health.members import Crashes
+from raftchat.server.health.obstacles import lacks_working_disks
 from raftchat.server.health.onsets import MISSED_CHECKS_MAX, Onsets
 from raftchat.server.health.report import Assessment, assess
 from raftchat.server.http.problems import Problem
@@ -41,6 +42,15 @@ _FROM_ALL_MEMBERS = (
     *("ping_failing", "pings_paused"),
 )
 """The problems that depend on the reports of all members, and so do not end while one is silent."""
+
+
+def _require_disk_space(facts: Facts) -> None:
+    """Raise Problem while full disks stop all posts.
+
+    A notice would arrive only when it is no longer true, so `outage/alarm.py` tells the administrators instead.
+    """
+    if any(each.disk_full for each in facts.status.voters) and lacks_working_disks(facts.config, facts.status):
+        raise Problem("disk_full", "No notice can be posted.")
 
 
 class HealthWatch:
@@ -150,6 +160,7 @@ class HealthWatch:
             each.id: OpenProblem(*each.id, assessment.onsets[each.id], each.detail, each.is_critical) for each in new
         }
         older = [problem for id, problem in health.open.items() if problem not in ended and id not in told]
+        _require_disk_space(assessment.facts)
         text = notices.notice_text(assessment, new, reminded, ended)
         announcement = Announce(health.notice.id, text, [*older, *told.values()], reminds=bool(reminded) or not older)
         await commit_change(services, announcement.command())
@@ -174,5 +185,6 @@ class HealthWatch:
         """The log cannot hold what was told. Idempotency keys last a day, so they limit each problem to one notice a
         day, whichever nodes send it. No notice tells of its end."""
         for finding in self._lasting(assessment):
+            _require_disk_space(assessment.facts)
             text = notices.notice_text(assessment, [finding], [], [])
             await notices.deliver_without_sender(self._services, text, f"{finding.code}/{finding.node}")
