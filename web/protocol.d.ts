@@ -1190,6 +1190,7 @@ export type NewJoinToken = {
   LocalOnly: boolean;
   Replaces: number;
   Down: number[];
+  Voters: number;
 };
 
 export type NewToken = {

@@ -22,6 +22,14 @@ def test_it_says_that_removal_by_age_is_held_back_and_how_far_a_snapshot_is() ->
     assert table(told).endswith("removal by age is held back: a clock is in doubt")
 
 
+def test_long_lines_are_broken_only_on_a_terminal(monkeypatch) -> None:
+    told = {"ID": 1, "Leader": 1, "Term": 2, "Role": "leader", "CommitIndex": 3, "Members": [], "FeatureLevel": 5}
+    monkeypatch.setenv("COLUMNS", "80")
+    assert table(told).splitlines()[0].endswith("feature level 5")
+    monkeypatch.setattr("sys.stdout.isatty", lambda: True)
+    assert max(map(len, table(told).splitlines())) <= 80
+
+
 def test_it_says_which_feature_level_holds_and_who_keeps_it_low() -> None:
     members = [{"ID": node, "Role": "voter", "FeatureLevel": 2} for node in (1, 2)]
     told = {"ID": 1, "Leader": 1, "Term": 2, "Role": "leader", "CommitIndex": 3, "Members": members}

@@ -179,6 +179,7 @@ def test_dead_server_is_replaced_as_its_notice_says_and_stops_when_it_returns(gr
             with SyncClient(LOCAL_URL, token=first.token) as chat, pytest.raises(Refused) as refused:
                 chat.create_join_token(replace=node)
             assert refused.value.problem.code == code
+    assert "two servers" not in typed(first, "member", "invite").stderr
     dead.node.kill()
     (notice,) = wait_for("a notice", lambda: notices(first, "Node 3 is down"), 60)
     (remedy,) = re.findall("`raft-chat (member invite.*?)`", notice)

@@ -113,7 +113,7 @@ def invite(url: str, as_json: bool, replace: int | None) -> None:
     click.echo(LOCAL_ONLY if made["LocalOnly"] else INVITED, err=True)
     if replace:
         click.echo(REPLACES.format(node=replace), err=True)
-    elif not (made["LocalOnly"] or made.get("Down")):
+    elif made.get("Voters", 1) == 1 and not made["LocalOnly"]:
         click.echo(NOT_TWO, err=True)
     for node in () if replace else made.get("Down", ()):
         click.echo(DOWN.format(node=int(node)), err=True)

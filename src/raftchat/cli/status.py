@@ -6,7 +6,9 @@ The data comes from `GET /raft`. The node gets the members' progress from the le
 from __future__ import annotations
 
 import contextlib
+import shutil
 import sys
+import textwrap
 import time
 from typing import Any
 
@@ -132,18 +134,29 @@ def table(info: dict[str, Any]) -> str:
     recovery = info.get("Recovery")
     if recovery:
         head += "\n" + output.red(f"node {info['ID']} is recovering ({recovery['Reason']}): {recovery['Waiting']}")
-    lines = [head, f"{'ID':>4}  {'ROLE':<10}  {'MATCH':>12}  {'LAG':>8}  {'LAST CONTACT':>12}  {'LINK':<5}  URL"]
+    lines = [
+        _fitted(head),
+        f"{'ID':>4}  {'ROLE':<10}  {'MATCH':>12}  {'LAG':>8}  {'LAST CONTACT':>12}  {'LINK':<5}  URL",
+    ]
     lines += [_line(member, info.get("LeaderContactMs"), info["ID"]) for member in info["Members"]]
     for member in info["Members"]:
         if held := member.get("RemovalHeldBack"):
             until = f" until {held['Until']}" if held["Until"] else ""
-            lines.append(f"removal by age is held back{until}: {held['Reason']}")
+            lines.append(_fitted(f"removal by age is held back{until}: {held['Reason']}"))
     lines += _file_notes(info) + _auth_notes(info)
     if note := _feature_level_note(info):
         lines.append(note)
     if info["Leader"] and info.get("ProgressFrom", info["Leader"]) is None:
         lines.append(f"(node {info['Leader']}, who knows how far the members are, could not be asked)")
     return "\n".join(lines)
+
+
+def _fitted(text: str) -> str:
+    """Break long lines between words on a terminal. A script that reads the output gets them whole."""
+    if not sys.stdout.isatty():
+        return text
+    width = shutil.get_terminal_size().columns
+    return "\n".join(textwrap.fill(line, width, subsequent_indent="  ") for line in text.splitlines())
 
 
 def _file_notes(info: dict[str, Any]) -> list[str]:

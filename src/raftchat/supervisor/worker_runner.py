@@ -75,7 +75,7 @@ class WorkerRunner:
             code: int | None = None
             try:
                 code = await self._run_once()
-                what, why = "ended", str(code)
+                what, why = "ended", describe_exit(code)
             except RaftGone:
                 return  # The supervisor handles that.
             except OSError as error:
@@ -84,7 +84,7 @@ class WorkerRunner:
             # systemd stops the whole service when the kernel has killed one of its processes for lack of memory.
             is_expected = self._stopping.is_set() and code != -signal.SIGKILL
             if not (is_expected or self._has_hung or code in (CANNOT_START, CORRUPT)):
-                self._crashed(f"worker {self.number} {f'{what}: {why}' if code is None else describe_exit(code)}")
+                self._crashed(f"worker {self.number} {f'{what}: {why}' if code is None else why}")
             if self._stopping.is_set():
                 return
             if code in (CANNOT_START, CORRUPT):

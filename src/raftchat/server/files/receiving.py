@@ -172,11 +172,11 @@ async def receiving(services: Services, scope: Scope, receive: Receive, max_byte
             raise refused_body(refused) from None
         except OSError as error:
             if error.errno in DISK_FULL:
-                detail = "The disk of this node has no space for this file. Try another node."
+                detail = "The disk of this node has no space for this file. Tell an administrator."
                 raise Problem("disk_full", detail, headers=closing_headers(scope)) from None
             log.error("An upload cannot be written: %s", error)
             Setbacks.of(services).failed(Work.UPLOADS, str(error))
-            raise Problem("file_not_stored", "This node cannot write the file. Try another node.") from None
+            raise Problem("file_not_stored", "This node cannot write the file. Tell an administrator.") from None
         finally:
             for file in upload.files:
                 await file.close()

@@ -34,6 +34,7 @@ class NewJoinToken(Shape):
     local_only: Annotated[bool, Rule("The members listen on loopback, so only a node on their machine can join.")]
     replaces: Annotated[int, Rule("The member whose place the server takes; 0: none. Missing before version 0.5.")]
     down: Annotated[list[int], Rule("The other voters that are down. If one is lost, replace it instead of adding.")]
+    voters: Annotated[int, Rule("The number of other voters that the server will find.")]
 
 
 @api.Route(
@@ -79,8 +80,9 @@ async def _create_join_token(services: Services, request: Request) -> Response:
     await commit_change(services, CreateToken(token.digest, manager.by.account, replaces or 0, replaced_url).command())
     is_local = not port["HasKey"] or any(_is_loopback(url) for url in urls)
     ends_ms = services.replica.state.join_tokens.tokens[token.digest].created_ms + VALID_MS
+    voters = sum(member.role == "voter" for member in members.values())
     made = NewJoinToken(
-        token.text(), rfc3339(ends_ms).decode(), is_local, replaces or 0, voters_down(services, members)
+        token.text(), rfc3339(ends_ms).decode(), is_local, replaces or 0, voters_down(services, members), voters
     )
     return json_response(services, made, 201)
 
