@@ -190,16 +190,6 @@ tests:
         expr: count by (instance, member) (ALERTS{alertname="RaftChatPushesFailing", alertstate="firing"})
         exp_samples: [{labels: '{}', value: 1}]
 
-  - name: a second chat alerts after five minutes
-    interval: 1m
-    input_series:
-      - series: raftchat_health_problems{job="raft-chat", instance="a", code="second_chat"}
-        values: 1x10
-    promql_expr_test:
-      - eval_time: 6m
-        expr: count(ALERTS{alertname="RaftChatSecondChat", alertstate="firing"})
-        exp_samples: [{labels: "{}", value: 1}]
-
   - name: a failed backup alerts, a short upgrade and a problem with its own rule do not
     interval: 1m
     input_series:

@@ -23,20 +23,13 @@ groups:
         expr: |
           max by (job, code) (
             raftchat_health_problems{
-              code!~"no_leader|member_(down|behind)|disk_(low|full|failing)|certificate_ending|pushes_failing|second_chat"
+              code!~"no_leader|member_(down|behind)|disk_(low|full)|certificate_ending|pushes_failing"
             }
           ) > 0
         for: 30m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job }} has the problem {{ $labels.code }}. `raft-chat status` has the remedy."
-
-      - alert: RaftChatSecondChat
-        expr: max by (job) (raftchat_health_problems{code="second_chat"}) > 0
-        for: 5m
-        labels: {severity: warning}
-        annotations:
-          summary: "A node of {{ $labels.job }} may be running a second chat. `raft-chat status` has the remedy."
 
       - alert: RaftChatDiskFilling
         expr: |
@@ -79,13 +72,6 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} cannot read or write some files. Its log names them."
-
-      - alert: RaftChatDiskFailing
-        expr: max by (job) (raftchat_health_problems{code="disk_failing"}) > 0
-        for: 5m
-        labels: {severity: warning}
-        annotations:
-          summary: "A disk has failed to read a file, and should be replaced. `raft-chat status` names its node."
 
       # Most damage is repaired from the other members within seconds.
       - alert: RaftChatFilesDamaged
