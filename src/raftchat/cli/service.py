@@ -9,7 +9,6 @@ import re
 import shutil
 import textwrap
 import time
-import tomllib
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -18,7 +17,8 @@ from urllib.parse import urlsplit
 import click
 
 from raftchat import text_files
-from raftchat.cli import output, systemd
+from raftchat.cli import installed, output, systemd
+from raftchat.cli.installed import NODE_OPTIONS
 from raftchat.cli.join_options import (
     JOIN_OPTIONS,
     needs_new_key,
@@ -30,8 +30,8 @@ from raftchat.cli.join_options import (
 )
 from raftchat.cli.joining import Join
 from raftchat.cli.param_types import GivenPath
-from raftchat.cli.serve import check_id, serve
-from raftchat.cli.settings import SECRET_OPTION, normalized_name
+from raftchat.cli.serve import check_id
+from raftchat.cli.settings import SECRET_OPTION
 from raftchat.console.exits import NodeFailed
 from raftchat.datadir import identity, joined
 from raftchat.datadir.ownership import as_node_failure
@@ -41,11 +41,6 @@ from raftchat.peers import key_file, nat, peer_port
 
 START_WAIT_S = 12.0
 """A node that cannot start ends sooner. One that waits for the other members may take any time."""
-NODE_OPTIONS = {
-    option.opts[0].removeprefix("--"): option
-    for option in serve.params
-    if isinstance(option, click.Option) and option.expose_value
-}
 ONLY_IF_NEW = {"leader-wait": "15s"}
 """The options that a new installation gets. Scripts around an older one may rely on their absence."""
 CONFIG_HEAD = "# `raft-chat serve --help` explains the options. After a change: systemctl restart raft-chat\n"
@@ -92,7 +87,7 @@ def install(dry_run: bool, **given: str | bool | None) -> None:
     does not restart a running node.
     """
     with _as_click_error():
-        stored, named = _stored(), _named(given)
+        stored, named = installed.options(), _named(given)
         token, peer_url = token_of(*(named.pop(name, None) for name in JOIN_OPTIONS))
         options = {"data-dir": str(systemd.DATA)} | (stored if systemd.CONFIG.exists() else ONLY_IF_NEW) | named
         _check(options)
@@ -126,15 +121,15 @@ def install(dry_run: bool, **given: str | bool | None) -> None:
 def uninstall() -> None:
     """Stop the node and remove the units. Data, backups, configuration and account stay. Needs root."""
     _require_root_and_systemd()
-    installed = [name for name in systemd.UNITS if (systemd.UNIT_DIRECTORY / name).exists()]
-    if not installed:
+    present = [name for name in systemd.UNITS if (systemd.UNIT_DIRECTORY / name).exists()]
+    if not present:
         output.echo("The service is not installed.")
         return
     with _as_click_error():
         if systemd.is_running():
-            systemd.run("systemctl", "stop", *installed)
-        systemd.run("systemctl", "disable", *installed)
-        for name in installed:
+            systemd.run("systemctl", "stop", *present)
+        systemd.run("systemctl", "disable", *present)
+        for name in present:
             (systemd.UNIT_DIRECTORY / name).unlink()
         if systemd.is_running():
             systemd.run("systemctl", "daemon-reload")
@@ -156,20 +151,6 @@ def _config_text(options: dict[str, Any], *, hides_secrets: bool) -> str:
         is_hidden = hides_secrets and value and SECRET_OPTION.match(name)
         text += f"{name} = {'(hidden)' if is_hidden else json.dumps(value, ensure_ascii=False)}\n"
     return text
-
-
-def _stored() -> dict[str, Any]:
-    """The options of an earlier installation."""
-    if not systemd.CONFIG.exists():
-        return {}
-    try:
-        written = tomllib.loads(text_files.read(str(systemd.CONFIG)))
-    except (text_files.Unreadable, tomllib.TOMLDecodeError) as error:
-        raise click.ClickException(f"{systemd.CONFIG}: {error}") from None
-    spelled = {normalized_name(name): name for name in NODE_OPTIONS}
-    if unknown := [name for name in written if normalized_name(name) not in spelled]:
-        raise click.ClickException(f"{systemd.CONFIG}: there is no option {unknown[0]!r}")
-    return {spelled[normalized_name(name)]: value for name, value in written.items()}
 
 
 def _named(given: dict[str, str | bool | None]) -> dict[str, Any]:

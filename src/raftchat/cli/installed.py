@@ -1,0 +1,59 @@
+"""Reads the configuration of the node that `raft-chat service install` has set up on this machine."""
+
+from __future__ import annotations
+
+import tomllib
+from typing import Any, NamedTuple
+
+import click
+
+from raftchat import text_files
+from raftchat.cli import systemd
+from raftchat.cli.node_options import data_dir_of
+from raftchat.cli.serve import serve
+from raftchat.cli.settings import normalized_name
+
+NODE_OPTIONS = {
+    option.opts[0].removeprefix("--"): option
+    for option in serve.params
+    if isinstance(option, click.Option) and option.expose_value
+}
+"""The options of `raft-chat serve`, by their names in the configuration file."""
+
+
+class InstalledNode(NamedTuple):
+    id: int
+    cluster: list[str]
+    """The peer URLs in the file. They lack the members that joined later."""
+    data_dir: str
+    options: dict[str, Any]
+    """All options as the file has them, without defaults."""
+
+
+def options() -> dict[str, Any]:
+    """Return the options as the file has them, or none without a file. Raises ClickException if it is invalid."""
+    if not systemd.CONFIG.exists():
+        return {}
+    try:
+        written = tomllib.loads(text_files.read(str(systemd.CONFIG)))
+    except (text_files.Unreadable, tomllib.TOMLDecodeError) as error:
+        raise click.ClickException(f"{systemd.CONFIG}: {error}") from None
+    spelled = {normalized_name(name): name for name in NODE_OPTIONS}
+    if unknown := [name for name in written if normalized_name(name) not in spelled]:
+        raise click.ClickException(f"{systemd.CONFIG}: there is no option {unknown[0]!r}")
+    return {spelled[normalized_name(name)]: value for name, value in written.items()}
+
+
+def node() -> InstalledNode | None:
+    """Return the installed node, or None if there is none. Raises ClickException if its file is invalid."""
+    if not systemd.CONFIG.exists():
+        return None
+    written, context = options(), click.Context(serve)
+    try:
+        node_id, cluster = (
+            NODE_OPTIONS[name].type_cast_value(context, written.get(name, NODE_OPTIONS[name].default))
+            for name in ("id", "cluster")
+        )
+    except click.BadParameter as error:
+        raise click.ClickException(f"{systemd.CONFIG}: {error.format_message()}") from None
+    return InstalledNode(node_id, cluster, data_dir_of(written.get("data-dir"), node_id), written)
