@@ -48,6 +48,11 @@ class Server:
 
     def shut_down(self) -> None:
         self._cleanup.close()
+        self._init = 0
+
+    @property
+    def is_up(self) -> bool:
+        return self._init != 0
 
     def on_network(self, script: str) -> str:
         """Run it with this machine's programs, at the server's address."""

@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import contextlib
 import json
-import platform
 import re
 import shutil
 import time
@@ -15,128 +13,34 @@ from pathlib import Path
 
 import pytest
 
-from tests.packaging.installing import released_wheel, run
-from tests.packaging.roots import Visitor, debian, inside, network
-from tests.packaging.servers import Server
-from tests.support.certificates import Authority
-from tests.support.nodes.internet import HUB, Internet
-from tests.support.nodes.third_party import DEPLOY, require
-from tests.support.repository import ROOT
+from tests.packaging.manual import (
+    NODES,
+    PROXY,
+    URL,
+    Operator,
+    behind_a_proxy,
+    blocks,
+    grow,
+    on_the_internet,
+    start_team,
+)
 from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.packaging, pytest.mark.wheels, pytest.mark.timeout(3600)]
 
-NODES, PROXY = (1, 2, 3), 9
-NAME = "chat.example.org"
-URL = f"https://{NAME}"
-AS_RENTED = """
-printf '#!/bin/sh\\nexit 101\\n' >/usr/sbin/policy-rc.d; chmod +x /usr/sbin/policy-rc.d
-apt-get update
-apt-get install -y --no-install-recommends systemd-sysv dbus openssh-server
-rm /usr/sbin/policy-rc.d
-ssh-keygen -q -t ed25519 -N '' -f ~/.ssh/id_ed25519
-cp ~/.ssh/id_ed25519.pub ~/.ssh/authorized_keys
-echo "* $(cat /etc/ssh/ssh_host_ed25519_key.pub)" >~/.ssh/known_hosts
-"""
-"""What a server has when its operator first logs in."""
-
-
-def section(heading: str) -> str:
-    """The text up to the next heading, from the one page that has this heading."""
-    (text,) = filter(None, (page.read_text().partition(f"# {heading}\n")[2] for page in ROOT.glob("docs/*.md")))
-    return text.split("\n##")[0]
-
-
-def blocks(heading: str) -> list[str]:
-    return re.findall(r"```sh\n(.*?)```", section(heading).replace("\\\n", ""), re.S)
-
-
-class Operator:
-    def __init__(self, servers: dict[int, Server], visitor: Visitor) -> None:
-        self.servers = servers
-        self.visitor = visitor
-        self._posted: list[str] = []
-
-    def follow(self, *some: str) -> str:
-        """Type blocks where their comments say. Returns the last output."""
-        for where, script in re.findall(r"# on (.*)\n([^#]*)", "".join(some)):
-            for number in NODES if "each server" in where else [int(where.split(",")[0].rpartition(".")[2])]:
-                began_s = time.monotonic()
-                said = self.servers[number].type(script.replace("--id 1", f"--id {number}"))
-                print(f"10.0.0.{number}, {time.monotonic() - began_s:.0f} s:\n{script}{said[-700:]}")
-        return said
-
-    def check_chat(self, after: str) -> None:
-        self.visitor.post(URL, after)
-        self._posted.append(after)
-        wait_for("all messages are there", lambda: self.visitor.texts(URL) == self._posted, 60, 0.5)
-
-    def wait_ready(self) -> None:
-        for number in NODES:
-            self.servers[number].type("timeout 90 sh -c 'until systemctl is-active raft-chat; do sleep 0.5; done'")
-
 
 @pytest.fixture
-def rented(tmp_path: Path) -> Path:
-    """A new server's root directory, to which the operator has copied `dist` and `deploy`."""
-    require("systemd-nspawn")
-    dist = released_wheel("cp311", platform.machine()).parent
-    rented = debian("bookworm", tmp_path / "rented")
-    run(*inside(rented), "sh", "-ec", AS_RENTED)
-    run("cp", "-r", dist, DEPLOY, rented / "root")
-    return rented
+def operator(tmp_path: Path) -> Iterator[Operator]:
+    with behind_a_proxy(tmp_path) as operator:
+        yield operator
 
 
-@pytest.fixture
-def operator(tmp_path: Path, rented: Path) -> Iterator[Operator]:
-    authority = Authority(tmp_path)
-    with network() as hosts, contextlib.ExitStack() as running:
-        visitor = Visitor(hosts, "--cacert", str(authority.path), "--resolve", f"{NAME}:443:10.0.0.{PROXY}")
-        servers = {}
-        for number in (*NODES, PROXY):
-            hosts.add(number)
-            server = servers[number] = Server(tmp_path / f"server{number}", hosts.on(number))
-            run("cp", "-a", rented, server.root)
-            running.callback(server.shut_down)
-            server.boot()
-            running.callback(lambda server=server: print(server.type("journalctl -n 25 -u 'raft-chat*' || true")))
-        certificate, place = authority.issue("proxy", NAME), servers[PROXY].root / "etc/ssl/chat"
-        place.mkdir(parents=True)
-        shutil.copy(certificate.cert, place / "fullchain.pem")
-        shutil.copy(certificate.key, place / "privkey.pem")
-        yield Operator(servers, visitor)
-
-
-def test_three_servers_with_a_domain_and_tokens(tmp_path: Path, rented: Path) -> None:
-    require("pebble")
-    with Internet() as net, contextlib.ExitStack() as running:
-        servers = []
-        for machine in net.machines:
-            servers.append(server := Server(tmp_path / machine.name, ["nsenter", f"--net=/run/netns/{machine.space}"]))
-            run("cp", "-a", rented, server.root)
-            running.callback(server.shut_down)
-            server.boot()
-            running.callback(lambda server=server: print(server.type("journalctl -n 25 -u 'raft-chat*' || true")))
-            server.type(blocks("Install the program")[0].partition("\n")[2])
-            (server.root / "etc/resolv.conf").write_text(f"nameserver {HUB}\n")
-        first = servers[0]
-        shutil.copy(net.directory / "acme-ca.pem", first.root / "etc")
-        authority = "--acme-directory https://acme.test:14000/dir --ca-file /etc/acme-ca.pem"
-        net.dns.records[NAME] = [net.machines[0].address]
-        said = first.type(blocks("One server")[0].partition("\n")[2].replace("--domain", f"{authority} --domain"))
-        url, code = said.split()[-1].split("/#//setup/")
-        assert url == URL
-        wait_for("HTTPS", lambda: net.is_served(net.machines[0]), 60)
-        assert net.request(net.machines[0], "POST", "/users", json={**Visitor.ACCOUNT, "Setup": code}).is_success
-        net.token = net.request(net.machines[0], "POST", "/login", json=Visitor.ACCOUNT).json()["Token"]
+def test_three_servers_with_a_domain_and_tokens(tmp_path: Path) -> None:
+    with on_the_internet(tmp_path) as (net, servers):
+        start_team(net, first := servers[0])
         assert net.request(net.machines[0], "POST", "/rooms/ops", json={"Message": "on one"}).is_success
-
-        net.put_first(net.machines[0])
+        grow(net, servers)
         login = f"export RAFTCHAT_TOKEN={net.token}\n"
-        (invite,) = (block.partition("\n")[2] for block in blocks("Three servers"))
-        for server in servers[1:]:
-            assert "setup link" not in server.type(re.findall("^raft-chat .*", first.type(login + invite), re.M)[0])
-        first.type(f"{login}raft-chat status --wait")
         first.type(blocks("A lost or damaged directory")[0].partition("\n")[2].partition("# on")[0])
         assert first.type(f"{login}raft-chat status --wait").count("voter") == 2
         for server, machine in zip(servers, net.machines, strict=True):

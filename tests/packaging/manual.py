@@ -1,0 +1,158 @@
+"""Rented Debian 12 servers with systemd, and an operator who types the manual's lines on them."""
+
+from __future__ import annotations
+
+import contextlib
+import fcntl
+import platform
+import re
+import shutil
+import time
+import zlib
+from collections.abc import Iterator
+from pathlib import Path
+
+from tests.packaging.installing import released_wheel, run
+from tests.packaging.roots import KEPT, Visitor, connect, debian, inside, network, require_root
+from tests.packaging.servers import Server
+from tests.support.certificates import Authority
+from tests.support.nodes.internet import HUB, Internet
+from tests.support.nodes.third_party import DEPLOY, require
+from tests.support.repository import ROOT
+from tests.support.waiting import wait_for
+
+NODES, PROXY = (1, 2, 3), 9
+NAME = "chat.example.org"
+URL = f"https://{NAME}"
+AS_RENTED = """
+printf '#!/bin/sh\\nexit 101\\n' >/usr/sbin/policy-rc.d; chmod +x /usr/sbin/policy-rc.d
+apt-get update
+apt-get install -y --no-install-recommends systemd-sysv dbus openssh-server python3
+rm /usr/sbin/policy-rc.d
+ssh-keygen -q -t ed25519 -N '' -f ~/.ssh/id_ed25519
+cp ~/.ssh/id_ed25519.pub ~/.ssh/authorized_keys
+echo "* $(cat /etc/ssh/ssh_host_ed25519_key.pub)" >~/.ssh/known_hosts
+"""
+"""What a server has when its operator first logs in."""
+
+
+def section(heading: str) -> str:
+    """The text up to the next heading, from the one page that has this heading."""
+    (text,) = filter(None, (page.read_text().partition(f"# {heading}\n")[2] for page in ROOT.glob("docs/*.md")))
+    return text.split("\n##")[0]
+
+
+def blocks(heading: str) -> list[str]:
+    return re.findall(r"```sh\n(.*?)```", section(heading).replace("\\\n", ""), re.S)
+
+
+class Operator:
+    def __init__(self, servers: dict[int, Server], visitor: Visitor) -> None:
+        self.servers = servers
+        self.visitor = visitor
+        self._posted: list[str] = []
+
+    def follow(self, *some: str) -> str:
+        """Type blocks where their comments say. Returns the last output."""
+        for where, script in re.findall(r"# on (.*)\n([^#]*)", "".join(some)):
+            for number in NODES if "each server" in where else [int(where.split(",")[0].rpartition(".")[2])]:
+                began_s = time.monotonic()
+                said = self.servers[number].type(script.replace("--id 1", f"--id {number}"))
+                print(f"10.0.0.{number}, {time.monotonic() - began_s:.0f} s:\n{script}{said[-700:]}")
+        return said
+
+    def check_chat(self, after: str) -> None:
+        self.visitor.post(URL, after)
+        self._posted.append(after)
+        wait_for("all messages are there", lambda: self.visitor.texts(URL) == self._posted, 60, 0.5)
+
+    def wait_ready(self) -> None:
+        for number in NODES:
+            self.servers[number].type("timeout 90 sh -c 'until systemctl is-active raft-chat; do sleep 0.5; done'")
+
+
+def _rented_root() -> Path:
+    """Return the root directory of which each server gets a copy. It is kept until `make clean`."""
+    require_root()
+    require("systemd-nspawn")
+    kept = KEPT / f"rented-{zlib.crc32(AS_RENTED.encode()):08x}"
+    KEPT.mkdir(parents=True, exist_ok=True)
+    with kept.with_suffix(".lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not kept.exists():
+            shutil.rmtree(made := kept.with_suffix(".incomplete"), ignore_errors=True)
+            run(*inside(debian("bookworm", made)), "sh", "-ec", AS_RENTED)
+            made.rename(kept)
+    return kept
+
+
+@contextlib.contextmanager
+def rented(root: Path, on_network: list[str]) -> Iterator[Server]:
+    """Boot a new server, to which the operator has copied what the manual names."""
+    server = Server(root, on_network)
+    run("cp", "-a", _rented_root(), root)
+    connect(root)
+    run("cp", "-r", released_wheel("cp311", platform.machine()).parent, DEPLOY, server.home)
+    with contextlib.ExitStack() as running:
+        running.callback(server.shut_down)
+        server.boot()
+        running.callback(lambda: server.is_up and print(server.type("journalctl -n 40 -u 'raft-chat*' || true")))
+        yield server
+
+
+@contextlib.contextmanager
+def behind_a_proxy(directory: Path) -> Iterator[Operator]:
+    """Boot three empty servers, and a fourth that has the certificate for a proxy."""
+    authority = Authority(directory)
+    with network() as hosts, contextlib.ExitStack() as running:
+        visitor = Visitor(hosts, "--cacert", str(authority.path), "--resolve", f"{NAME}:443:10.0.0.{PROXY}")
+        servers = {}
+        for number in (*NODES, PROXY):
+            hosts.add(number)
+            servers[number] = running.enter_context(rented(directory / f"server{number}", hosts.on(number)))
+        certificate, place = authority.issue("proxy", NAME), servers[PROXY].root / "etc/ssl/chat"
+        place.mkdir(parents=True)
+        shutil.copy(certificate.cert, place / "fullchain.pem")
+        shutil.copy(certificate.key, place / "privkey.pem")
+        yield Operator(servers, visitor)
+
+
+def lines(heading: str, number: int = 0) -> str:
+    """Return the commands of one of a section's blocks, without the comments that say where to type them."""
+    return re.sub(r"(?m)^#.*\n", "", blocks(heading)[number])
+
+
+@contextlib.contextmanager
+def on_the_internet(directory: Path, install: str = "", count: int = 3) -> Iterator[tuple[Internet, list[Server]]]:
+    """Boot servers beside a DNS and an authority, and install the program by the manual, or by `install`."""
+    require("pebble")
+    with Internet() as net, contextlib.ExitStack() as running:
+        servers = []
+        for machine in net.machines[:count]:
+            on_network = ["nsenter", f"--net=/run/netns/{machine.space}"]
+            servers.append(server := running.enter_context(rented(directory / machine.name, on_network)))
+            server.type(install or lines("Install the program"))
+            (server.root / "etc/resolv.conf").write_text(f"nameserver {HUB}\n")
+        yield net, servers
+
+
+def start_team(net: Internet, first: Server, commands: str = "") -> None:
+    """Follow "One server", or type `commands`, and open the setup link. `net.token` is then the administrator's."""
+    shutil.copy(net.directory / "acme-ca.pem", first.root / "etc")
+    authority = "--acme-directory https://acme.test:14000/dir --ca-file /etc/acme-ca.pem"
+    net.dns.records[NAME] = [net.machines[0].address]
+    said = first.type((commands or lines("One server")).replace("--domain", f"{authority} --domain"))
+    code = re.findall(rf"{URL}/#//setup/(\S+)", said)[-1]
+    wait_for("HTTPS", lambda: net.is_served(net.machines[0]), 60)
+    assert net.request(net.machines[0], "POST", "/users", json={**Visitor.ACCOUNT, "Setup": code}).is_success
+    net.token = net.request(net.machines[0], "POST", "/login", json=Visitor.ACCOUNT).json()["Token"]
+
+
+def grow(net: Internet, servers: list[Server]) -> None:
+    """Follow "Three servers"."""
+    net.put_first(net.machines[0])
+    login = f"export RAFTCHAT_TOKEN={net.token}\n"
+    for server in servers[1:]:
+        join = re.findall("^raft-chat .*", servers[0].type(login + lines("Three servers")), re.M)[0]
+        assert "setup link" not in server.type(join)
+    servers[0].type(f"{login}raft-chat status --wait")
