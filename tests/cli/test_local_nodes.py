@@ -111,8 +111,12 @@ def test_a_node_is_found_however_often_it_was_asked_for(run: Callable[..., str])
 @pytest.fixture
 def strange(monkeypatch: pytest.MonkeyPatch) -> None:
     """The nodes of OTHER are another user's."""
-    listener = local_nodes._listener
-    monkeypatch.setattr(local_nodes, "_listener", lambda name: STRANGER if OTHER in name else listener(name))
+    listeners = local_nodes._listeners
+    monkeypatch.setattr(
+        local_nodes,
+        "_listeners",
+        lambda names: {name: STRANGER if OTHER in name else uid for name, uid in listeners(names).items()},
+    )
 
 
 @pytest.mark.usefixtures("strange")

@@ -6,6 +6,7 @@ import http.client
 import json
 import os
 import re
+import socket
 import ssl
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -17,11 +18,12 @@ from urllib.request import HTTPRedirectHandler, ProxyHandler, Request, build_ope
 import click
 
 from raftchat import __version__, text_files
-from raftchat.cli import local_nodes, output
+from raftchat.cli import admin_sockets, local_nodes, output
 from raftchat.cli.node_options import DEFAULT_PORT
 from raftchat.cli.param_types import expand_home
 from raftchat.cli.settings import Setting
 from raftchat.console.exits import RUNTIME
+from raftchat.datadir.admin_handshake import NotAdmitted
 from raftchat.url_handler import UrlHandler
 
 DEFAULT_URL = f"http://127.0.0.1:{DEFAULT_PORT}"
@@ -33,6 +35,11 @@ ANSWER_SIZE_MAX = 1000
 SHOWN_MAX = 3
 CHANGE_TIMEOUT_S = 180.0
 """For membership changes. It is long because the node has its own limit, which depends on its election timeout."""
+_LOG_IN = "`raft-chat token login NAME --out FILE`, then `export RAFTCHAT_TOKEN_FILE=FILE`"
+_NEEDS_RIGHTS = ("login_required", "token_invalid", "loopback_only", "admin_only", "api_token", "factor_required")
+"""The refusals that a request through the admin socket would not get."""
+_OF_A_PERSON = re.compile(r"/(me|login|logout|search)\b")
+"""The paths at which root is nobody without a token."""
 
 
 class RequestFailed(Exception):
@@ -55,6 +62,17 @@ class _DiscoveredUrl(str):
 
     notice = ""
     """Printed once, before the first request."""
+    allows_socket = True
+    """Whether requests without a token go by the node's admin socket."""
+
+
+def over_http(url: str) -> str:
+    """`url` for a command that acts as a guest if it has no token, even for root."""
+    if not isinstance(url, _DiscoveredUrl):
+        return url
+    copy = _DiscoveredUrl(url)
+    copy.notice, copy.allows_socket = url.notice, False
+    return copy
 
 
 def example(*lines: str) -> str:
@@ -73,7 +91,7 @@ def url_option(function: Any) -> Any:
         metavar="URL",
         callback=lambda ctx, param, url: _discover() if url is None else checked_url(ctx, param, url),
         help=f"HTTP API of any node. By default, the command tries port {DEFAULT_PORT} of this machine. If no node "
-        "answers there, it uses and names a node on a loopback address that is run by root, a system account or you.  "
+        "answers there, it uses and names a node of this machine that is run by root, a system account or you.  "
         "[default: RAFTCHAT_URL, else the node on this machine]",
     )(function)
 
@@ -94,9 +112,11 @@ def _discover() -> _DiscoveredUrl:
     """Choose a node on this machine. Raises ClickException.
 
     The default port wins if a node is there. Otherwise the first trusted node is used, if all trusted nodes belong to
-    one cluster.
+    one cluster. Nodes that serve no loopback address count only if there is no other.
     """
     nodes = local_nodes.running()
+    if not any(node.is_trusted for node in nodes):
+        nodes += [node for node in admin_sockets.running() if node.is_trusted]
     trusted = [node for node in nodes if node.is_trusted]
     if not nodes or any(node.url == DEFAULT_URL for node in trusted) or _is_node(DEFAULT_URL):
         return _DiscoveredUrl(DEFAULT_URL)
@@ -237,23 +257,78 @@ def _answer(url: str, request: Request, timeout_s: float = TIMEOUT_S, *, as_gues
     if isinstance(url, _DiscoveredUrl) and url.notice:
         output.echo(url.notice, err=True)
         url.notice = ""
-    # Ignore the environment's proxy: a proxy for the web cannot reach a node.
-    opener = build_opener(ProxyHandler({}), _NoRedirects(), UrlHandler(tls_context(url)))
     # The User-Agent becomes the label of a login session.
     headers = {"User-Agent": f"raft-chat {__version__}"} | ({} if as_guest else token_headers())
     for name, value in headers.items():
         request.add_header(name, value)
     try:
-        with opener.open(request, timeout=timeout_s) as response:
+        if isinstance(url, _DiscoveredUrl) and url.allows_socket and not as_guest and token() is None:
+            return _exchange_without_token(url, request, timeout_s)
+        return _exchange(url, request, timeout_s)
+    except (URLError, OSError, http.client.HTTPException, ValueError) as error:
+        raise RequestFailed(_no_answer(url, error)) from None
+
+
+def _exchange_without_token(url: str, request: Request, timeout_s: float) -> tuple[Any, str]:
+    """Use the node's admin socket. If it has none or does not admit this process, ask as a guest over HTTP."""
+    sock, refusal = _admin_connection(url, timeout_s)
+    if sock is None:
+        try:
+            return _exchange(url, request, timeout_s, refusal=refusal)
+        except RequestFailed as error:
+            # A starting node opens its port before its admin socket.
+            if error.code not in _NEEDS_RIGHTS or (sock := _admin_connection(url, timeout_s)[0]) is None:
+                raise
+    with sock:
+        return _exchange(url, request, timeout_s, sock)
+
+
+def _admin_connection(url: str, timeout_s: float) -> tuple[socket.socket | None, str]:
+    """A connection to the admin socket or None, and the reason if its handshake failed. Raises OSError."""
+    try:
+        return admin_sockets.connect(url, timeout_s), ""
+    except NotAdmitted as error:
+        return None, str(error)
+
+
+def _exchange(
+    url: str, request: Request, timeout_s: float, sock: socket.socket | None = None, *, refusal: str = ""
+) -> tuple[Any, str]:
+    """Send the request over the admin socket `sock`, or else to `url`. Return the JSON and the Link header."""
+    handler = UrlHandler(tls_context(url)) if sock is None else admin_sockets.SocketHandler(sock)
+    try:
+        # Ignore the environment's proxy: a proxy for the web cannot reach a node.
+        with build_opener(ProxyHandler({}), _NoRedirects(), handler).open(request, timeout=timeout_s) as response:
             data = response.read()
             return json.loads(data) if data else None, response.headers.get("Link", "")
     except HTTPError as error:
         if error.code // 100 == 3 and (place := error.headers.get("Location")):
             raise RequestFailed(f"{url} answers {error.code}: it redirects to {place}; use that as --url") from None
         detail, code = _problem(error)
+        if code == "login_required" and sock is not None:
+            raise RequestFailed(f"this command acts as a person, so root must log in too: {_LOG_IN}", code) from None
+        if code in _NEEDS_RIGHTS and sock is None and (advice := _way_without_token(url, request, refusal)):
+            detail = f"{detail.rstrip('.')}. {advice}"
         raise RequestFailed(f"{url} answers {error.code}: {detail}", code) from None
-    except (URLError, OSError, http.client.HTTPException, ValueError) as error:
-        raise RequestFailed(_no_answer(url, error)) from None
+
+
+def _way_without_token(url: str, request: Request, refusal: str) -> str:
+    """Advice on how to reach the admin socket. Empty if that would not help, or this machine has none."""
+    if refusal:
+        return f"Or run this where the node runs, such as in its container. The admin socket failed here: {refusal}."
+    if _OF_A_PERSON.match(request.selector):
+        return ""
+    is_discovered = isinstance(url, _DiscoveredUrl)
+    nodes = [node for node in admin_sockets.running() if node.url == url or (node.is_trusted and not is_discovered)]
+    if not nodes:
+        return ""
+    steps = [] if any(map(admin_sockets.may_use, nodes)) else ["with sudo"]
+    context = click.get_current_context(silent=True)
+    if context is not None and context.get_parameter_source("url") is click.core.ParameterSource.COMMANDLINE:
+        steps.append("without --url")
+    if names := [name for name in ("RAFTCHAT_URL", "RAFTCHAT_TOKEN", "RAFTCHAT_TOKEN_FILE") if os.environ.get(name)]:
+        steps.append(f"after `unset {' '.join(names)}`")
+    return f"Or administer this machine's node without a token: run this {', '.join(steps)}." if steps else ""
 
 
 def _no_answer(url: str, error: Exception) -> str:
@@ -300,8 +375,7 @@ def _problem(error: HTTPError) -> tuple[str, str]:
 def with_remedy(detail: str, code: str, *, retryable: bool = False) -> str:
     """A problem's detail, with advice for the command line in place of that for programs."""
     if code in ("login_required", "token_invalid"):
-        remedy = "`raft-chat token login NAME --out FILE`, then `export RAFTCHAT_TOKEN_FILE=FILE`"
-        return f"{detail.partition(':')[0].rstrip('.')}: {remedy}"
+        return f"{detail.partition(':')[0].rstrip('.')}: {_LOG_IN}"
     if code == "code_required":
         return "This account has a second factor: give --code. With only a passkey, get a code in the web client."
     if code == "factor_required":

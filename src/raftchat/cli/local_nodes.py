@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import contextlib
 import ipaddress
+import math
 import os
 import re
 import socket
@@ -19,6 +20,8 @@ import threading
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
+from raftchat.datadir.admin_handshake import credentials_of_peer
+
 _PREFIX = "raft-chat"
 _NAME = re.compile(rf" @({_PREFIX}/([0-9a-f]+)/([0-9]+)/(https?)/([46])/([0-9]+)/[0-9a-f]+)$", re.MULTILINE)
 _LOOPBACK = {"4": "127.0.0.1", "6": "[::1]"}
@@ -26,8 +29,8 @@ _LISTING = "/proc/net/unix"
 _LOGIN_DEFS = "/etc/login.defs"
 _FIRST_ORDINARY_UID = 1000
 """The default if login.defs has no UID_MIN."""
-_CREDENTIALS = struct.Struct("iII")
-"""Process, user and group, as SO_PEERCRED gives them."""
+_BUSY_WAIT_S = 2.0
+"""How long a command waits, in all, for sockets whose backlog is full."""
 _RETRY_S = 0.1
 
 
@@ -47,11 +50,12 @@ class LocalNode(NamedTuple):
 @contextlib.contextmanager
 def announced(cluster_id: str, node_id: int, scheme: str, http: Iterable[socket.socket]) -> Iterator[None]:
     """Make the node discoverable during this block, if one of its `http` sockets serves a loopback address."""
-    place = _place(http)
+    sock = on_loopback(http)
     with contextlib.ExitStack() as stack:
         # The node also runs where abstract sockets are unavailable.
         with contextlib.suppress(OSError):
-            if place is not None:
+            if sock is not None:
+                place = f"{4 if sock.family == socket.AF_INET else 6}/{sock.getsockname()[1]}"
                 # The end is random, so that nobody can take the name first.
                 name = f"{_PREFIX}/{cluster_id}/{node_id}/{scheme}/{place}/{os.urandom(8).hex()}"
                 stack.enter_context(_listening(name))
@@ -76,17 +80,54 @@ def _listening(name: str) -> Iterator[None]:
 
 def running() -> list[LocalNode]:
     """The nodes of all users, sorted by cluster and id."""
+    found = listed(_NAME)
+    users = _listeners(name for name, *_ in found)
+    return sorted(
+        LocalNode(cluster, int(id), f"{scheme}://{_LOOPBACK[version]}:{port}", users[name])
+        for name, cluster, id, scheme, version, port in found
+        if name in users
+    )
+
+
+def listed(name: re.Pattern[str]) -> set[tuple[str, ...]]:
+    """The groups of each match of `name` in the kernel's list of Unix sockets."""
     try:
         with open(_LISTING, encoding="utf-8", errors="replace") as file:
             # A socket's connections are listed under its name, too.
-            found = set(_NAME.findall(file.read()))
+            return set(name.findall(file.read()))
     except OSError:
-        return []
-    return sorted(
-        LocalNode(cluster, int(id), f"{scheme}://{_LOOPBACK[version]}:{port}", uid)
-        for name, cluster, id, scheme, version, port in found
-        if (uid := _listener(name)) is not None
-    )
+        return set()
+
+
+def connections(names: Iterable[str]) -> Iterator[tuple[str, socket.socket]]:
+    """Connect to each of these abstract sockets that accepts. A connection is closed when the next is asked for.
+
+    Any user can fill a node's backlog, so busy sockets are waited for. They come last and share one time limit, because
+    any user can also create sockets that never accept.
+    """
+    busy = []
+    for name in names:
+        with socket.socket(socket.AF_UNIX) as sock:
+            sock.setblocking(False)
+            if not (error := _connect(sock, name)):
+                yield name, sock
+            elif isinstance(error, BlockingIOError):
+                busy.append(name)
+    for name in busy:
+        with socket.socket(socket.AF_UNIX) as sock:
+            # With `settimeout`, a Unix socket would not wait for a place in the backlog.
+            wait = struct.pack("ll", *divmod(math.ceil(_BUSY_WAIT_S * 1e6 / len(busy)), 10**6))
+            sock.setsockopt(socket.SOL_SOCKET, socket.SO_SNDTIMEO, wait)
+            if not _connect(sock, name):
+                yield name, sock
+
+
+def _connect(sock: socket.socket, name: str) -> OSError | None:
+    try:
+        sock.connect(f"\0{name}")
+    except OSError as error:
+        return error
+    return None
 
 
 def _accept(sock: socket.socket, ended: threading.Event) -> None:
@@ -98,16 +139,9 @@ def _accept(sock: socket.socket, ended: threading.Event) -> None:
             ended.wait(_RETRY_S)
 
 
-def _listener(name: str) -> int | None:
-    """The user id of the socket's listener, or None if connecting fails."""
-    with socket.socket(socket.AF_UNIX) as sock:
-        sock.setblocking(False)
-        try:
-            sock.connect(f"\0{name}")
-        except OSError:
-            return None
-        _, uid, _ = _CREDENTIALS.unpack(sock.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, _CREDENTIALS.size))
-        return int(uid)
+def _listeners(names: Iterable[str]) -> dict[str, int]:
+    """The user id of the listener of each socket that accepts a connection."""
+    return {name: credentials_of_peer(sock).uid for name, sock in connections(names)}
 
 
 def _first_ordinary_uid() -> int:
@@ -120,14 +154,13 @@ def _first_ordinary_uid() -> int:
     return int(found[1]) if found else _FIRST_ORDINARY_UID
 
 
-def _place(http: Iterable[socket.socket]) -> str | None:
-    """IP version and port of the first socket that serves 127.0.0.1 or ::1.
+def on_loopback(http: Iterable[socket.socket]) -> socket.socket | None:
+    """The first socket that serves 127.0.0.1 or ::1.
 
     If a socket is bound to another address, the same port on loopback may belong to another program.
     """
     for sock in http:
-        host, port = sock.getsockname()[:2]
-        address = ipaddress.ip_address(host)
+        address = ipaddress.ip_address(sock.getsockname()[0])
         if address.is_unspecified or str(address) in ("127.0.0.1", "::1"):
-            return f"{address.version}/{port}"
+            return sock
     return None

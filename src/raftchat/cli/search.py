@@ -61,7 +61,7 @@ def search(url: str, query: tuple[str, ...], limit: int, as_json: bool) -> None:
 
 def _results(url: str, query: str, limit: int) -> Iterator[dict[str, Any]]:
     given = {"q": query, "limit": limit, "utc_offset": time.localtime().tm_gmtoff // 60, "time_zone": _time_zone()}
-    for page in api.ask_pages(url, f"/search?{urlencode(given, errors='replace')}"):
+    for page in api.ask_pages(api.over_http(url), f"/search?{urlencode(given, errors='replace')}"):
         yield from api.require_objects(url, page, "RoomName", "Post", "Marks")
 
 

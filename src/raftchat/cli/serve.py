@@ -23,7 +23,7 @@ import click
 from click.core import ParameterSource
 
 from raftchat.certificates import BadCertificate, server_context
-from raftchat.cli import OWN_PROCESS, local_nodes
+from raftchat.cli import OWN_PROCESS, admin_sockets, local_nodes
 from raftchat.cli.after_backup_options import after_backup_options
 from raftchat.cli.domain_options import check_ports, domain_options, with_domain
 from raftchat.cli.help import NodeCommand
@@ -364,11 +364,12 @@ def _bind_and_initialize(
     return peer, http
 
 
-def _announced(
-    data_dir: str, node_id: int, scheme: str, http: list[socket.socket]
-) -> contextlib.AbstractContextManager[None]:
+@contextlib.contextmanager
+def _announced(data_dir: str, node_id: int, scheme: str, http: list[socket.socket]) -> Iterator[list[int]]:
     stored = identity.load(data_dir)
-    return local_nodes.announced("" if stored is None else stored.cluster_id, node_id, scheme, http)
+    node = "" if stored is None else stored.cluster_id, node_id, scheme, http
+    with admin_sockets.listening(*node) as admin_fds, local_nodes.announced(*node):
+        yield admin_fds
 
 
 def check_id(node_id: int, cluster: list[str]) -> None:

@@ -44,10 +44,10 @@ class ChildConfig:
     data_dir: str
     parent_pid: int
     fds: dict[str, Any]
-    """worker: `{"http": [listening sockets], "ipc": fd, "counted": memory that all workers map}`; raft: `{"peer":
-    [listening sockets], "control": fd}`.
+    """worker: `{"http": [listening sockets], "admin": [the admin socket, if any], "ipc": fd, "counted": memory that all
+    workers map}`; raft: `{"peer": [listening sockets], "control": fd}`.
 
-    Both have `lock`, which is never used: while it is open, the data directory is locked.
+    Both have `lock`: while it is open, the data directory is locked.
     """
     log_format: str
     """`text` or `json`: decided by the supervisor, who knows whether stderr is a terminal."""

@@ -24,6 +24,7 @@ from raftchat.console import logs
 from raftchat.datadir import failing_disk, snapshot
 from raftchat.ipc.child import ChildConfig, read_child_config
 from raftchat.ipc.pulse import TRACEBACK_SIGNAL, Pulse
+from raftchat.server.admin_listener import AdminListener
 from raftchat.server.monitoring.counters import Sums
 from raftchat.server.monitoring.resource_gauges import read_vitals
 from raftchat.server.routes.static import web_directory
@@ -57,11 +58,14 @@ async def _run(child: ChildConfig) -> int:
     ipc = socket.socket(fileno=child.fds["ipc"])
     for sock in (*http, ipc):
         sock.setblocking(False)
+    admin = None
+    if fds := child.fds.get("admin"):
+        admin = AdminListener(socket.socket(fileno=fds[0]), child.node_id, child.data_dir, child.fds["lock"])
     # All objects so far are permanent, so the garbage collector need not scan them again.
     gc.freeze()
     faulthandler.register(TRACEBACK_SIGNAL)
     beating = asyncio.create_task(Pulse(child.fds["counted"], child.number).beat())
-    await server.serve(http, ipc, child.settings.get("url", "") if child.number == 1 else "")
+    await server.serve(http, ipc, child.settings.get("url", "") if child.number == 1 else "", admin)
     beating.cancel()
     error = server.error
     if error is None:

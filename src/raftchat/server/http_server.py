@@ -14,6 +14,7 @@ from functools import partial
 import uvicorn
 
 from raftchat.ipc.child import REMOVED_SIGNAL
+from raftchat.server.access.caller import SocketClient
 from raftchat.server.app import App
 from raftchat.server.fast_path._fast_reads import resolve_reads
 from raftchat.server.fast_path.http_protocol import HttpProtocol
@@ -65,11 +66,24 @@ class HttpServer(uvicorn.Server):
             if isinstance(connection, HttpProtocol | SocketProtocol) and (connection.server or ("", 0))[1] == port:
                 connection.shutdown()
 
-    async def _listen(self, sockets: list[socket.socket], tls: ssl.SSLContext | None) -> list[asyncio.Server]:
+    async def serve_admin(self, sock: socket.socket, client: SocketClient) -> None:
+        """Serve a connection that the admin socket has admitted."""
+        if self.should_exit:
+            sock.close()
+            return
+        protocol = self._protocol_factory()()
+        # Links in answers must have the scheme of the node's port.
+        protocol.admitted = client, "http" if self._tls is None else "https"
+        await asyncio.get_running_loop().connect_accepted_socket(lambda: protocol, sock)
+
+    def _protocol_factory(self) -> Callable[[], HttpProtocol]:
         loop, config = asyncio.get_running_loop(), self.config
         assert isinstance(config.http, type)
         assert issubclass(config.http, HttpProtocol)
-        protocol = partial(config.http, config=config, server_state=self.server_state, app_state={}, _loop=loop)
+        return partial(config.http, config=config, server_state=self.server_state, app_state={}, _loop=loop)
+
+    async def _listen(self, sockets: list[socket.socket], tls: ssl.SSLContext | None) -> list[asyncio.Server]:
+        loop, config, protocol = asyncio.get_running_loop(), self.config, self._protocol_factory()
         return [
             await loop.create_server(
                 protocol,

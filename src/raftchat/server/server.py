@@ -28,6 +28,7 @@ from raftchat.datadir.snapshot import newest_tables
 from raftchat.ipc import heap
 from raftchat.ipc.event_loop import serve_socket
 from raftchat.ipc.frames import Hello
+from raftchat.server.admin_listener import AdminListener
 from raftchat.server.admission import Admissions
 from raftchat.server.app import App
 from raftchat.server.domain.http_port import HttpPort
@@ -198,7 +199,9 @@ class WorkerServer:
             join=lambda context, request: Admissions.of(self._services).answer(context, request),
         )
 
-    async def serve(self, http: list[socket.socket], ipc: socket.socket, url: str = "") -> None:
+    async def serve(
+        self, http: list[socket.socket], ipc: socket.socket, url: str = "", admin: AdminListener | None = None
+    ) -> None:
         """Serve until SIGTERM, or until the Raft process ends or the log is unreadable. The last two set `error`.
 
         `url`: the node's address, given to the one worker that logs the setup link.
@@ -218,6 +221,8 @@ class WorkerServer:
                     jobs[doing] = partial(self._once_stamps_are_safe, doing, jobs[doing])
         else:
             jobs[_OF_ONE_WORKER[HealthWatch]] = partial(HealthWatch(self._services).run, is_deputy=True)
+        if admin is not None:
+            jobs["serving the admin socket"] = partial(admin.run, self._server.serve_admin)
         if url:
             jobs["logging the setup link"] = partial(announce_setup, self._services, url)
         tasks = [self._loop.create_task(self._keep_running(doing, job)) for doing, job in jobs.items()]

@@ -80,8 +80,9 @@ class NodeSettings:
     log_level: str
     environ: Mapping[str, str]
     worker_module: str = WORKER_MODULE
-    announced: Callable[[], AbstractContextManager[None]] = contextlib.nullcontext
-    """Announces the running node on this machine. Entered again at each restart, as the identity may have changed."""
+    announced: Callable[[], AbstractContextManager[Sequence[int]]] = lambda: contextlib.nullcontext(())
+    """Announces the running node on this machine, and yields the descriptor of its admin socket, if any. Entered
+    again at each restart, as the identity may have changed."""
     cluster: Sequence[str] = ()
     """The peer URLs of --cluster in id order; "" for a removed node. Empty: not compared."""
     peer_files: PeerFiles = field(default_factory=PeerFiles)
@@ -97,11 +98,16 @@ class NodeSettings:
 
 class Supervisor:
     def __init__(
-        self, settings: NodeSettings, copies: CredentialCopies | None = None, damage: Damaged | None = None
+        self,
+        settings: NodeSettings,
+        copies: CredentialCopies | None = None,
+        damage: Damaged | None = None,
+        admin_fds: Sequence[int] = (),
     ) -> None:
         """`copies`: every file that `settings` names for children; None: there are none. `damage`: what ended the
         last run. The Raft process tries to repair it before it opens the directory."""
         self._settings = settings
+        self._admin_fds = list(admin_fds)
         self._repair = None if damage is None else RepairAttempt(damage, time.monotonic())
         self._copies = copies or CredentialCopies([])
         self._loop = asyncio.get_running_loop()
@@ -278,6 +284,7 @@ class Supervisor:
 
     async def _start_worker(self, number: int, ipc: int) -> Process:
         fds = {"http": [sock.fileno() for sock in self._settings.http], "ipc": ipc, "counted": self._counted}
+        fds["admin"] = self._admin_fds
         return await self._start(self._settings.worker_module, role="worker", number=number, fds=fds)
 
     async def _connect_worker(self, number: int, ipc: int) -> None:
@@ -490,8 +497,8 @@ def run_node(settings: NodeSettings) -> int:
     async def run() -> int:
         damage = None
         while True:
-            with settings.announced():
-                node = Supervisor(settings, copies, damage)
+            with settings.announced() as admin_fds:
+                node = Supervisor(settings, copies, damage, admin_fds)
                 try:
                     code, damage = await node.run(), None
                 except Damaged as failure:

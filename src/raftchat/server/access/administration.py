@@ -57,6 +57,8 @@ def administers_as_guest(services: Services, caller: Caller, path: bytes) -> boo
 
     Until there is an administrator, this lets the operator set up members and accounts. Rooms still need a login.
     """
+    if caller.place is Place.ADMIN_SOCKET:
+        return True
     if services.replica.state.accounts.admins:
         return path.startswith(_ACCOUNTS) and _is_local_admin(services, caller)
     return (
@@ -74,7 +76,7 @@ def administrator(services: Services, caller: Caller) -> By:
         return caller.acting_as(LOOPBACK)
     session = caller.session
     if session is None:
-        if _is_local_admin(services, caller):
+        if caller.place is Place.ADMIN_SOCKET or _is_local_admin(services, caller):
             return caller.acting_as(LOCAL_ADMIN)
         raise login_required()
     if not session.account.is_admin or session.rooms is not None:

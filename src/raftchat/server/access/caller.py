@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from enum import Enum, auto
+from typing import NamedTuple
 
 from msgspec import Struct
 
@@ -18,6 +19,16 @@ class Place(Enum):
     """The operator, who administers until there is an administrator."""
     LOCAL_BY_NAME = auto()
     """The operator, who also called the node by a loopback name. `Config.local_admin` requires that."""
+    ADMIN_SOCKET = auto()
+    """The operator, who has proved to the admin socket that they can read the data directory. Always administers."""
+
+
+class SocketClient(NamedTuple):
+    """ASGI's `client` for a connection that the admin socket has admitted. The type gives the right, not the text."""
+
+    host: str
+    """What the audit log shows in place of an address, such as `root on server 2`."""
+    port: int = 0
 
 
 class Caller(Struct, frozen=True):

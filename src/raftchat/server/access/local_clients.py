@@ -16,7 +16,7 @@ from urllib.parse import urlsplit
 
 from starlette.types import Scope
 
-from raftchat.server.access.caller import Place
+from raftchat.server.access.caller import Place, SocketClient
 from raftchat.server.http.host_and_tls import is_tls
 from raftchat.server.http.socket_owner import PEER
 
@@ -31,6 +31,8 @@ _ALL_USERS_MAPPED = ["0", "0", "4294967295"]
 
 def place_of(scope: Scope) -> Place:
     """Host is examined even over TLS. That detects a proxy which passes on its client's Host and adds no header."""
+    if isinstance(scope.get("client"), SocketClient):
+        return Place.ADMIN_SOCKET
     if not is_local_client(scope):
         return Place.ELSEWHERE
     hosts = [value for name, value in scope["headers"] if name == b"host"]

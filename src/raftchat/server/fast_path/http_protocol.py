@@ -9,7 +9,7 @@ from __future__ import annotations
 import asyncio
 import logging
 from collections import deque
-from typing import Any, ClassVar, cast
+from typing import Any, ClassVar, Literal, cast
 
 import httptools
 from uvicorn.protocols.http.flow_control import FlowControl
@@ -58,6 +58,8 @@ class HttpProtocol(FastConnection, HttpToolsProtocol):
     proxies: ClassVar[TrustedProxies]
     parser: Any
     is_half_closed = False
+    admitted: tuple[tuple[str, int], Literal["http", "https"]] | None = None
+    """The client and scheme of a connection from the admin socket, which has neither an address nor TLS."""
 
     def __init__(self, *arguments: Any, **keywords: Any) -> None:
         super().__init__(*arguments, **keywords)
@@ -88,6 +90,9 @@ class HttpProtocol(FastConnection, HttpToolsProtocol):
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         super().connection_made(transport)  # type: ignore[arg-type]
+        if self.admitted is not None:
+            self.client, self.scheme = self.admitted
+            self.server = ("localhost", 0)
         self.flow = _Flow(self.transport, self.pipeline)
         self.arriving_since_s = self.loop.time()
         self._peer = Peer(transport)

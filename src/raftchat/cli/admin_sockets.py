@@ -1,0 +1,135 @@
+"""Names, finds and connects to the admin sockets of the nodes on this machine (`datadir/admin_handshake.py`).
+
+A socket's name contains the address of its node's HTTP port. Any user can create such a name, so a socket counts only
+if its user also listens on that port. A command thus tells it nothing that it would not have sent there by HTTP.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import re
+import socket
+import struct
+from collections.abc import Iterator, Sequence
+from http.client import HTTPConnection, HTTPResponse
+from ipaddress import ip_address
+from typing import Any, NamedTuple
+from urllib.request import AbstractHTTPHandler, HTTPHandler, HTTPSHandler, Request
+
+from raftchat.cli import local_nodes
+from raftchat.cli.local_nodes import LocalNode
+from raftchat.datadir.admin_handshake import NotAdmitted, credentials_of_peer, prove_access
+
+_PREFIX = "raft-chat-admin"
+_NAME = re.compile(
+    rf" @({_PREFIX}/([0-9a-f]+)/([0-9]+)/(https?)/((?:[0-9A-F]{{8}}|[0-9A-F]{{32}}):[0-9A-F]{{4}})/[0-9a-f]+)$",
+    re.MULTILINE,
+)
+_CLUSTER_DIGITS = 16
+"""How much of the cluster's ID a name holds. A name has at most 107 bytes."""
+_TCP_TABLES = ("/proc/net/tcp", "/proc/net/tcp6")
+_LISTEN_STATE = "0A"
+
+
+class AdminSocket(NamedTuple):
+    node: LocalNode
+    name: str
+
+
+@contextlib.contextmanager
+def listening(cluster_id: str, node_id: int, scheme: str, http: Sequence[socket.socket]) -> Iterator[list[int]]:
+    """Open a node's admin socket, and yield its descriptor. The list is empty where Unix sockets are forbidden."""
+    host, port = (local_nodes.on_loopback(http) or http[0]).getsockname()[:2]
+    address = "".join(f"{word:08X}" for (word,) in struct.iter_unpack("=I", ip_address(host).packed))
+    # The end is random, so that nobody can take the name first.
+    name = f"{_PREFIX}/{cluster_id[:_CLUSTER_DIGITS]}/{node_id}/{scheme}/{address}:{port:04X}/{os.urandom(8).hex()}"
+    with contextlib.ExitStack() as stack:
+        fds = []
+        with contextlib.suppress(OSError):
+            sock = stack.enter_context(socket.socket(socket.AF_UNIX))
+            sock.bind(f"\0{name}")
+            sock.listen()
+            fds.append(sock.fileno())
+        yield fds
+
+
+def find() -> list[AdminSocket]:
+    """The admin sockets of all users, by cluster and node. `connect` checks that the port's user really listens."""
+    names = local_nodes.listed(_NAME)
+    users = dict(_tcp_listeners()) if names else {}
+    return sorted(
+        AdminSocket(LocalNode(cluster, int(id), _url(scheme, address), users[address]), name)
+        for name, cluster, id, scheme, address in names
+        if address in users
+    )
+
+
+def running() -> list[LocalNode]:
+    """The nodes that have an admin socket, including those that serve no loopback address."""
+    return [node for node, _ in _connections(find())]
+
+
+def connect(url: str, timeout_s: float) -> socket.socket | None:
+    """Connect to the admin socket of the node at `url`, ready for HTTP. Return None if it has none for this user.
+
+    Raises NotAdmitted, or OSError if the node does not answer.
+    """
+    refusal = None
+    for _, sock in _connections([each for each in find() if each.node.url == url and may_use(each.node)]):
+        sock.settimeout(timeout_s)
+        try:
+            prove_access(sock)
+            return sock.dup()
+        except NotAdmitted as error:
+            refusal = error
+    if refusal is not None:
+        raise refusal
+    return None
+
+
+def may_use(node: LocalNode) -> bool:
+    """Whether this process runs as root or as the node's user."""
+    return os.geteuid() in (0, node.uid)
+
+
+def _connections(sockets: list[AdminSocket]) -> Iterator[tuple[LocalNode, socket.socket]]:
+    nodes = {name: node for node, name in sockets}
+    for name, sock in local_nodes.connections(nodes):
+        if credentials_of_peer(sock).uid == nodes[name].uid:
+            yield nodes[name], sock
+
+
+def _tcp_listeners() -> Iterator[tuple[str, int]]:
+    """The address of each listening TCP socket, as the kernel writes it, and its user."""
+    for path in _TCP_TABLES:
+        with contextlib.suppress(OSError), open(path, encoding="ascii") as table:
+            for fields in map(str.split, table):
+                if fields[3] == _LISTEN_STATE:
+                    yield fields[1], int(fields[7])
+
+
+def _url(scheme: str, listed: str) -> str:
+    digits, _, port = listed.partition(":")
+    address = ip_address(b"".join(struct.pack("=I", int(word, 16)) for word in re.findall(".{8}", digits)))
+    if address.is_unspecified:
+        address = ip_address("127.0.0.1" if address.version == 4 else "::1")
+    return f"{scheme}://{address if address.version == 4 else f'[{address}]'}:{int(port, 16)}"
+
+
+class SocketHandler(HTTPHandler, HTTPSHandler):
+    """Makes urllib send one request over a connection from `connect`, without TLS."""
+
+    def __init__(self, sock: socket.socket) -> None:
+        AbstractHTTPHandler.__init__(self)
+        self._sock = sock
+
+    def http_open(self, req: Request) -> HTTPResponse:
+        return self.do_open(self._connection, req)
+
+    https_open = http_open
+
+    def _connection(self, *arguments: Any, **named: Any) -> HTTPConnection:
+        connection = HTTPConnection(*arguments, **named)
+        connection.sock = self._sock
+        return connection
