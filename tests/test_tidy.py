@@ -42,6 +42,7 @@ MAY_IMPORT = {
     "spreadsheet": set(),
     "join_token": set(),
     "way_back": set(),
+    "dns_steps": {"chat", "dialling"},
     "public_ports": set(),
     "retry_after": set(),
     "watched_threads": set(),
@@ -138,12 +139,14 @@ MAY_IMPORT = {
     "server.domain": {"chat", "certificates", "text_files", "server.http", "server.services", "server.access"},
     "server.fast_path": BELOW_DRIVERS | {"log"},
     "server": {
+        "dns_steps",
         *("chat", "datadir", "ipc", "certificates", "_log", "console", "server.http", "server.services"),
         *("server.access", "server.routes", "server.websocket", "server.fast_path", "server.hooks"),
         *("server.slack", "server.monitoring", "server.outgoing", "server.push", "server.oidc", "search"),
         *("server.files", "server.health", "server.domain", "server.timer", "server.outage"),
     },
     "cli": {
+        "dns_steps",
         *("node", "supervisor", "backup", "datadir", "peers", "ipc", "chat", "certificates", "_log", "console"),
         *("import_export", "text_files", "client", "table"),
     },

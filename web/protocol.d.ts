@@ -189,6 +189,7 @@ export type Answers = {
     "team/calls": CallService;
     "team/certificates": Certificates;
     "team/check": Record<string, unknown>;
+    "team/dns": DnsReport;
     "team/emoji": Emoji[];
     "team/factors": FactorRuleStatus;
     "team/former-domains": FormerDomain[];
@@ -559,6 +560,24 @@ export type DirectRoom = {
 
 export type Dismissal = {
   Code: "backups_on_same_disk" | "no_alarm" | "off_since_restore";
+};
+
+export type DnsRecord = {
+  Name: string;
+  Type: "A" | "AAAA" | null;
+  Action: "add" | "change" | "check" | "delete" | "keep";
+  Address: string | null;
+  NewAddress: string | null;
+  Node: number | null;
+  Note: string;
+};
+
+export type DnsReport = {
+  Domain: string | null;
+  Verdict: "ok" | "unknown" | "wrong";
+  Records: DnsRecord[];
+  Problems: string[];
+  Notes: string[];
 };
 
 export type DryRun = {
@@ -1191,6 +1210,8 @@ export type NewJoinToken = {
   Replaces: number;
   Down: number[];
   Voters: number;
+  Node: number;
+  DnsSteps: string[];
 };
 
 export type NewToken = {

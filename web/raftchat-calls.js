@@ -781,6 +781,11 @@ export class Calls {
     return this.#call("POST", "team/certificates/replace", { Revoke: revoke });
   }
 
+  /** Checks the DNS records of --domain, and tells which to add, change or delete. */
+  dns() {
+    return this.#call("GET", "team/dns");
+  }
+
   /** The former values of --domain that are still served, and who uses them. */
   formerDomains() {
     return this.#call("GET", "team/former-domains");

@@ -42,6 +42,8 @@ def test_cached_page_is_redirected_can_stay_and_the_administrator_drops_its_doma
         expect(page).to_have_url(f"https://{DOMAIN}/#/general")
 
         page.goto(f"https://{NEW}/#//cluster")
+        page.click("#invite-server")
+        expect(page.locator("#dns-steps")).to_contain_text(f"Add n2.{NEW}, with the public address of the new server.")
         section = page.locator(".former-domain")
         expect(section).to_contain_text("a browser of ada, last seen", timeout=30_000)
         section.get_by_role("button").click()

@@ -31,7 +31,8 @@ def test_a_change_of_the_members_is_one_request(
     node.status, node.answer = 204, None
     result = invoke("member", *command.split())
     assert result.exit_code == 0, result.output
-    assert node.asked == [(method, path, body)]
+    reads = [("GET", "/raft", b"")] if command == "remove 3" else []  # For its advice on DNS.
+    assert node.asked == [*reads, (method, path, body)]
 
 
 @pytest.mark.parametrize(

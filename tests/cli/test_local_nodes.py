@@ -228,7 +228,7 @@ def test_a_node_of_an_older_version_at_that_port_is_asked_first(
 
     node.do_GET = node.do_DELETE = keep_token  # type: ignore[method-assign]
     node.answer = {"Live": True}
-    result = invoke("member", "remove", "3")
+    result = invoke("member", "remove", "3", "--json")
     assert (result.exit_code, result.stderr) == (0, "")
     assert tokens == [None, "Bearer rct_secret"]
     assert [(method, path) for method, path, _ in node.asked] == [("GET", "/livez"), ("DELETE", "/raft/3")]

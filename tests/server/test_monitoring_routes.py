@@ -220,6 +220,7 @@ def test_what_routes_answer_is_documented(shared: Worker) -> None:
         ("/team/setup", "post"): [("/team/setup", b'{"Setup":"a"}', 401)],
         ("/team/check", "get"): [("/team/check", b"", 200)],
         ("/team/nodes", "get"): [("/team/nodes", b"", 200)],
+        ("/team/dns", "get"): [("/team/dns", b"", 200)],
         ("/team/former-domains", "get"): [("/team/former-domains", b"", 200)],
         ("/team/former-domains/{domain}", "delete"): [("/team/former-domains/old.example", b"", 404)],
         ("/team/certificates", "get"): [("/team/certificates", b"", 200)],

@@ -57,9 +57,14 @@ export class AddingSection {
           Then restart it, and create a new command.</p>`}
         <pre>raft-chat service install --join-token ${made.Token}</pre>
         ${made.Replaces > 0 && html`<p class="help">The new server takes the place of server ${made.Replaces}, unless that is up
-          again by then. If it has another address, correct your DNS records or your proxy afterwards.</p>`}
-        <p class="help">It works once, until ${momentText(new Date(made.ExpiresAt))}. Keep it secret: whoever uses it
-          first gets all messages.</p>`}
+          again by then.
+          ${!made.DnsSteps?.length && "If it has another address, correct your DNS records or your proxy afterwards."}</p>`}
+        ${!made.Replaces && made.Node > 0 && html`<p class="help">It becomes server ${made.Node}, unless another joins first.</p>`}
+        <p class="help">The command works once, until ${momentText(new Date(made.ExpiresAt))}. Keep it secret: whoever uses it
+          first gets all messages.</p>
+        ${made.DnsSteps?.length > 0 && html`<p class="help">At your DNS provider:</p>
+          <ul class="help" id="dns-steps">${made.DnsSteps.map((step) => html`<li>${step}</li>`)}</ul>
+          <p class="help">Afterwards, <code>raft-chat dns</code> on any server checks the records.</p>`}`}
       <button type="button" id="invite-server" @click=${() => this.#invite()}>
         ${made ? "Create another join command" : "Create a join command"}
       </button>

@@ -24,6 +24,7 @@ COMMANDS = {
     "bot": "raftchat.cli.bot",
     "certificate": "raftchat.cli.certificate",
     "dismiss": "raftchat.cli.dismiss",
+    "dns": "raftchat.cli.dns",
     "domain": "raftchat.cli.domain",
     "import": "raftchat.cli.import_",
     "invite": "raftchat.cli.invite",
@@ -53,7 +54,7 @@ COMMANDS = {
 COMMAND_GROUPS = {
     "Chat": ("post", "tail", "search", "room", "emoji", "previews", "rights"),
     "People and programs": ("invite", "user", "factor", "token", "hook", "bot"),
-    "Nodes": ("serve", "status", "dismiss", "member", "service", "certificate", "domain", "key", "version"),
+    "Nodes": ("serve", "status", "dismiss", "member", "service", "certificate", "dns", "domain", "key", "version"),
     "Data": ("backup", "restore", "verify", "trust", "import", "export"),
 }
 EPILOG = """

@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 from typing import Any
 
 import click
 
+from raftchat import dns_steps
 from raftchat.cli import api
 from raftchat.cli.api import example
+from raftchat.cli.dns import echo_steps
 from raftchat.cli.param_types import Number
 from raftchat.cli.status import STATUS_FIELDS, table
 from raftchat.console import terminal
@@ -34,9 +37,14 @@ INVITED = """
 Run this on the new server, within an hour. Without systemd, write `serve` for
 `service install`. Keep it secret: whoever uses it first gets all messages."""
 NOT_TWO = "Do not stay at two servers: the chat stops if either fails."
+ADDS = """
+The new server becomes node {node}, unless another joins first. It copies all
+messages and files, and then votes."""
 REPLACES = """
 The new server takes the place of node {node}, unless that is up again by then.
-If it has another address, correct your DNS records or your proxy afterwards."""
+The old one is removed at that moment. The new one copies all messages and
+files, and then votes."""
+NEW_ADDRESS = "If it has another address, correct your DNS records or your proxy afterwards."
 DOWN = """
 Node {node} is down. It still counts as a voter, so adding a server does not make
 up for it. If it is lost, replace it instead:
@@ -47,7 +55,7 @@ This cluster listens only on loopback, so the token works only on this machine:
 For other machines, a single node first needs a URL that they reach. Put this
 machine's address in place of 10.0.0.1, restart the node, and invite again:
   raft-chat service install --cluster http://10.0.0.1:12379
-  systemctl restart raft-chat
+  raft-chat restart
 Without systemd, start it with that --cluster."""
 NODE = Number(1, 2**62 - 1)
 
@@ -113,10 +121,15 @@ def invite(url: str, as_json: bool, replace: int | None) -> None:
     click.echo(LOCAL_ONLY if made["LocalOnly"] else INVITED, err=True)
     if replace:
         click.echo(REPLACES.format(node=replace), err=True)
-    elif made.get("Voters", 1) == 1 and not made["LocalOnly"]:
+        if not made.get("DnsSteps"):
+            click.echo(NEW_ADDRESS, err=True)
+    elif "Node" in made:
+        click.echo(ADDS.format(node=int(made["Node"])), err=True)
+    if not replace and made.get("Voters", 1) == 1 and not made["LocalOnly"]:
         click.echo(NOT_TWO, err=True)
     for node in () if replace else made.get("Down", ()):
         click.echo(DOWN.format(node=int(node)), err=True)
+    echo_steps(made.get("DnsSteps", ()))
 
 
 @member.command(
@@ -154,8 +167,21 @@ def add(url: str, node: int, peer_url: str, learner: bool, as_json: bool) -> Non
 @click.argument("node", metavar="ID", type=NODE)
 def remove(url: str, node: int, force: bool, as_json: bool) -> None:
     """Remove node ID. The node stops, and cannot start again as that member."""
+    # Asked first, because the node that answers may be the one that stops.
+    domain, members = ("", set()) if as_json else _domain_and_members(url)
     _change(url, f"/raft/{node}" + ("?force=true" if force else ""), "DELETE")
     _report(as_json, f"Node {node} is no member any more.", {"Change": "remove", "ID": node})
+    echo_steps(dns_steps.for_leaving(domain, [node], members - {node}))
+
+
+def _domain_and_members(url: str) -> tuple[str, set[int]]:
+    """Return the cluster's --domain and its members' ids. Both are empty if the node does not tell them."""
+    with contextlib.suppress(api.RequestFailed):
+        members = api.require_objects(url, api.require_object(url, api.ask(url, "/raft"), "Members")["Members"], "ID")
+        # The URL of the certificate authority may follow the name.
+        domains = ((each.get("Options") or {}).get("Domain", "").partition(" ")[0] for each in members)
+        return next(filter(None, domains), ""), {each["ID"] for each in members}
+    return "", set()
 
 
 @member.command(epilog=example("raft-chat member promote 5"))

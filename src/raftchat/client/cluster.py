@@ -59,6 +59,10 @@ class ClusterCalls(Connection):
         """
         await self._request("POST", "/team/certificates/replace", json={"Revoke": revoke})
 
+    async def dns(self) -> Mapping[str, Any]:
+        """Check the DNS records of `--domain`, and return which to add, change or delete."""
+        return dict(await self._get("/team/dns"))
+
     async def former_domains(self) -> list[Mapping[str, Any]]:
         """The former values of `--domain` that are still served, and who uses them."""
         return list(await self._get("/team/former-domains"))

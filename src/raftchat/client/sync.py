@@ -380,6 +380,7 @@ class SyncClient:
     certificates = _call(Client.certificates)
     order_certificates = _call(Client.order_certificates)
     replace_certificates = _call(Client.replace_certificates)
+    dns = _call(Client.dns)
     former_domains = _call(Client.former_domains)
     drop_former_domain = _call(Client.drop_former_domain)
     remove_node = _call(Client.remove_node)

@@ -4,12 +4,11 @@ from __future__ import annotations
 
 import asyncio
 import logging
-from itertools import count
 from urllib.parse import urlsplit
 
 import msgspec
 
-from raftchat import way_back
+from raftchat import dns_steps, way_back
 from raftchat.chat.join_tokens import Admit, ClaimToken, Token
 from raftchat.ipc.join_requests import JoinAnswer, JoinRequest
 from raftchat.ipc.membership_requests import IN_PROGRESS, Action, Change
@@ -19,7 +18,7 @@ from raftchat.server.files.storing import require_copied
 from raftchat.server.health.members import Member
 from raftchat.server.http.problems import Problem
 from raftchat.server.routes.cluster import change_members
-from raftchat.server.routes.join_tokens import current_members, require_down, voters_down
+from raftchat.server.routes.join_tokens import current_members, free_id, require_down, voters_down
 from raftchat.server.services.feature import Feature
 from raftchat.server.services.services import Services
 from raftchat.units import parse_peer_url
@@ -85,6 +84,9 @@ async def _admit(services: Services, request: JoinRequest) -> JoinAnswer:
         for node in voters_down(services, members)
         if node != token.node
     ]
+    others, host = urls.keys() - {token.node}, str(urlsplit(token.url).hostname)
+    if steps := await asyncio.to_thread(dns_steps.for_joining, services.config.domain, token.node, others, host):
+        notes.append(f"At your DNS provider: {' '.join(steps)} Afterwards, `raft-chat dns` checks the records.")
     return JoinAnswer(node=token.node, members=urls, notes=notes)
 
 
@@ -115,7 +117,7 @@ def _id_for(url: str, token: Token, members: dict[int, Member]) -> int:
     # A member at this URL has lost its directory, or is this newcomer after an interrupted attempt.
     at_url = next((node for node, member in members.items() if member.url == url), 0)
     if not (node := token.replaces):
-        return at_url or next(node for node in count(1) if node not in members)
+        return at_url or free_id(members)
     if at_url not in (0, node):
         raise Problem("member_not_replaceable", f"Its token replaces node {node}, but {url} is node {at_url}.")
     if node in members and members[node].url not in (url, token.url):

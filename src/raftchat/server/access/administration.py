@@ -25,6 +25,7 @@ _ADMINISTRATIVE = frozenset(
         b"/audit",
         b"/raft",
         b"/retention",
+        b"/team/dns",
         b"/team/health",
         b"/team/health/dismiss",
         b"/team/trash",

@@ -12,6 +12,7 @@ advice      on the leader: asks the authority when to renew
 revoking    on the leader: revokes what belongs to stolen keys
 survey      where the names lead, with the help of `name_servers` and of all nodes' `probes`
 records     what is wrong with that
+corrections which records to add, change or delete, for `raft-chat dns`
 
 `access/former_requests.py` serves the domains that the chat had before, and `former_users` lists who still needs them.
 """

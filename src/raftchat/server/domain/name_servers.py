@@ -39,6 +39,14 @@ async def lookup(host: str) -> list[str] | None:
     return None
 
 
+async def alias_of(host: str) -> str:
+    """Return the target of the CNAME record of `host`. Empty if it has none, or if the resolver fails."""
+    with suppress(*_FAILURES):
+        answer = await dns.asyncresolver.Resolver().resolve(dns.name.from_text(host), CNAME, lifetime=_TIMEOUT_S)
+        return str(answer[0].target.to_text(omit_final_dot=True))
+    return ""
+
+
 async def _servers_of(name: dns.name.Name) -> list[dns.name.Name]:
     """Return the name servers of the closest zone around `name` that the system's resolver knows."""
     resolver = dns.asyncresolver.Resolver()

@@ -14,6 +14,7 @@ from raftchat.chat.domain_names import (
     former_domain_of,
     former_domains,
 )
+from raftchat.chat.state import ChatState
 from raftchat.server.access.commits import commit_change
 from raftchat.server.domain import schedule
 from raftchat.server.domain.probes import OTHER_CLUSTER, Probes
@@ -51,6 +52,30 @@ class DnsFaults(Feature):
         self._signalled = [DnsFault(*each) for each in found]
 
 
+def members_of(state: ChatState, domain: str, rows: list[dict[str, Any]]) -> Members:
+    """Convert the members of the Raft process's status. The certificate of a replaced server does not count."""
+    urls = {row["ID"]: row["URL"] for row in rows} if state.level >= LEVEL and len(rows) > 1 else {}
+    nodes, moved = [row["ID"] for row in rows], state.domain_names.dns.moved(urls)
+    certified = [node for node in nodes if node not in moved and state.domain.certificate(node_name(domain, node))]
+    return Members(nodes, [row["ID"] for row in rows if row["Role"] == "voter"], certified, urls)
+
+
+async def judged_survey(
+    services: Services, wanted: list[str], members: Members, probing: list[int], last: DnsVerdict
+) -> tuple[Survey, DnsVerdict]:
+    """Survey the wanted names and those that `last` watches. Return that with the verdict that follows `last`."""
+    names = sorted({*wanted, *(node_name(last.domain, node) for node in last.nodes)})
+    found = await survey(Probes.of(services), names, probing)
+    if set(judge(found, members, last, _checksum(services)).stale) - set(last.stale):
+        found = await survey(Probes.of(services), names, probing)  # A node may have stalled for a moment.
+    return found, judge(found, members, last, _checksum(services))
+
+
+def _checksum(services: Services) -> int:
+    certificate = services.replica.state.domain.certificate(services.config.domain)
+    return certificate.checksum if certificate else 0
+
+
 class Names:
     def __init__(self, services: Services) -> None:
         self._services = services
@@ -76,17 +101,11 @@ class Names:
         """Return the names that may be ordered now, and forget those that are no longer wanted. Call it each second."""
         services, state = self._services, self._services.replica.state
         rows = (await services.link.status(services.config.status_timeout_ms))["Members"]
-        urls = {row["ID"]: row["URL"] for row in rows} if state.level >= LEVEL and len(rows) > 1 else {}
+        members = members_of(state, self._domain, rows)
         # A replaced server has the key of its name. The new order also shows whether DNS leads to its successor.
-        moved = {node_name(self._domain, node) for node in state.domain_names.dns.moved(urls)}
+        moved = {node_name(self._domain, node) for node in state.domain_names.dns.moved(members.urls)}
         for name in sorted(moved & state.domain.names.keys()):
             await commit_change(services, Forget(name).command())
-        members = Members(
-            [row["ID"] for row in rows],
-            [row["ID"] for row in rows if row["Role"] == "voter"],
-            [row["ID"] for row in rows if state.domain.certificate(node_name(self._domain, row["ID"]))],
-            urls,
-        )
         connected = [row["ID"] for row in rows if row.get("Connected", True)]
         self._probing = [node for node in connected if state.level >= LEVEL or node == services.link.node_id]
         own = {self._domain: 0} | {node_name(self._domain, node): node for node in members.named}
@@ -94,7 +113,7 @@ class Names:
         wanted = own | former
         for name in sorted(state.domain.names.keys() - wanted.keys()):
             await commit_change(services, Forget(name).command())
-        if self._surveyed_for != (situation := (members, connected, self._probing, wanted, self._checksum())):
+        if self._surveyed_for != (situation := (members, connected, self._probing, wanted, _checksum(services))):
             self._surveyed_for, self._survey_s, self._survey_pause_s = situation, 0.0, _SURVEY_MIN_S
         if services.clock_s() >= self._survey_s:
             await self._take_survey(list(wanted), members)
@@ -129,10 +148,6 @@ class Names:
         names = sorted({name, *(each for each, found in self._survey.addresses.items() if found)})
         return (await survey(Probes.of(self._services), names, self._probing)).diagnosis(name)
 
-    def _checksum(self) -> int:
-        certificate = self._services.replica.state.domain.certificate(self._domain)
-        return certificate.checksum if certificate else 0
-
     def _former_names(self, members: Members) -> dict[str, int]:
         """Return the names of former domains that are kept, each with its node, or with 0 if it is a shared name."""
         certificates = self._services.replica.state.domain
@@ -145,10 +160,7 @@ class Names:
     async def _take_survey(self, wanted: list[str], members: Members) -> None:
         services, state = self._services, self._services.replica.state
         last = state.domain_names.dns if state.domain_names.dns.domain == self._domain else self._verdict
-        names = sorted({*wanted, *(node_name(self._domain, node) for node in last.nodes)})
-        found = await survey(Probes.of(services), names, self._probing)
-        if set(judge(found, members, last, self._checksum()).stale) - set(last.stale):
-            found = await survey(Probes.of(services), names, self._probing)  # A node may have stalled for a moment.
+        found, verdict = await judged_survey(services, wanted, members, self._probing, last)
         self._note_changes(found)
         self._survey = found
         reasons = {
@@ -156,7 +168,7 @@ class Names:
             for name in (self._domain, *former_domains(state.domain, self._domain))
         }
         lost = tuple((name, why) for name, why in reasons.items() if why)
-        self._verdict = judge(found, members, last, self._checksum())._replace(lost=lost)
+        self._verdict = verdict._replace(lost=lost)
         self._survey_s = services.clock_s() + self._survey_pause_s
         longest_s = _SURVEY_MAX_S if found.views.keys() >= set(self._probing) else _SURVEY_WAITING_S
         self._survey_pause_s = min(longest_s, 1.2 * self._survey_pause_s)

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import asyncio
 from ipaddress import ip_address
+from itertools import count
 from typing import Annotated
 from urllib.parse import urlsplit
 
@@ -10,6 +12,7 @@ import msgspec
 from starlette.requests import Request
 from starlette.responses import Response
 
+from raftchat import dns_steps
 from raftchat.chat.join_tokens import LEVEL, REPLACE_LEVEL, VALID_MS, CreateToken
 from raftchat.join_token import SECRET_SIZE_BYTES, JoinToken
 from raftchat.server.access.administration import cluster_manager, require_password_login
@@ -35,6 +38,8 @@ class NewJoinToken(Shape):
     replaces: Annotated[int, Rule("The member whose place the server takes; 0: none. Missing before version 0.5.")]
     down: Annotated[list[int], Rule("The other voters that are down. If one is lost, replace it instead of adding.")]
     voters: Annotated[int, Rule("The number of other voters that the server will find.")]
+    node: Annotated[int, Rule("The id that a server at a new address gets, unless another one joins first.")]
+    dns_steps: Annotated[list[str], Rule("What to add or change in DNS, as sentences. Empty without `--domain`.")]
 
 
 @api.Route(
@@ -81,9 +86,9 @@ async def _create_join_token(services: Services, request: Request) -> Response:
     is_local = not port["HasKey"] or any(_is_loopback(url) for url in urls)
     ends_ms = services.replica.state.join_tokens.tokens[token.digest].created_ms + VALID_MS
     voters = sum(member.role == "voter" for member in members.values())
-    made = NewJoinToken(
-        token.text(), rfc3339(ends_ms).decode(), is_local, replaces or 0, voters_down(services, members), voters
-    )
+    node, down = replaces or free_id(members), voters_down(services, members)
+    steps = await asyncio.to_thread(dns_steps.for_joining, services.config.domain, node, members.keys())
+    made = NewJoinToken(token.text(), rfc3339(ends_ms).decode(), is_local, replaces or 0, down, voters, node, steps)
     return json_response(services, made, 201)
 
 
@@ -91,6 +96,10 @@ async def current_members(services: Services) -> dict[int, Member]:
     """The members by id, with what the leader knows of them. Raises Problem."""
     status = await raft_status(services, services.config.status_timeout_ms, "raft_process_silent", view=True)
     return {member.id: member for member in msgspec.convert(status, ClusterStatus).members}
+
+
+def free_id(members: dict[int, Member]) -> int:
+    return next(node for node in count(1) if node not in members)
 
 
 def voters_down(services: Services, members: dict[int, Member]) -> list[int]:

@@ -1,0 +1,106 @@
+"""`raft-chat dns`: shows the DNS records of `--domain`, and which to add, change or delete."""
+
+from __future__ import annotations
+
+import textwrap
+from collections.abc import Sequence
+from itertools import groupby
+from typing import Any
+
+import click
+
+from raftchat.cli import api, output
+from raftchat.console import terminal
+from raftchat.console.exits import RUNTIME
+
+EPILOG = """
+\b
+Examples:
+  raft-chat dns
+  raft-chat dns --json | jq '.Records[] | select(.Action != "keep")'
+
+Exit codes: 0 no record is known to be wrong, 1 one is wrong or the check has failed, 2 wrong usage.
+"""
+_TIMEOUT_S = 90.0
+_NO_DOMAIN = "This node has no --domain, so it knows of no DNS records. Behind a proxy, point your name at the proxy."
+_UNKNOWN_ADDRESS = (
+    "The nodes cannot know the addresses in <…>: a peer URL may be private, and NAT or a floating address may be in "
+    "between. Your hosting provider shows them. IPv4 takes an A record, and IPv6 an AAAA record."
+)
+_VERDICTS = {
+    "ok": "No record needs a change.",
+    "wrong": "Correct this at your DNS provider, and run `raft-chat dns` again.",
+    "unknown": "Not all records could be checked. Try again later.",
+}
+
+
+@click.command(epilog=EPILOG, short_help="Show which DNS records to add, change or delete.")
+@api.url_option
+@click.option("--json", "as_json", is_flag=True, help="Print the node's answer as JSON.")
+def dns(url: str, as_json: bool) -> None:
+    """Show the DNS records that --domain needs, and those that exist. It changes nothing, and needs no leader."""
+    if not as_json:
+        output.echo("Looking up the names, and asking each address which node it is.", err=True)
+    with api.exit_on_error():
+        report = api.require_object(url, _fetch(url), "Domain", "Verdict", "Records", "Problems", "Notes")
+    if as_json:
+        click.echo(terminal.as_json(report))
+    elif report["Domain"] is None:
+        _echo_wrapped(_NO_DOMAIN)
+    else:
+        _show(report)
+    if report["Verdict"] != "ok":
+        raise SystemExit(RUNTIME)
+
+
+def echo_steps(steps: Sequence[str], *, err: bool = True) -> None:
+    """Print the sentences of `dns_steps.py` as a list, if there are any."""
+    if steps:
+        click.echo("\nAt your DNS provider:", err=err)
+        for step in steps:
+            _echo_wrapped(step, "- ", err=err)
+        click.echo("Afterwards, `raft-chat dns` checks the records.", err=err)
+
+
+def _fetch(url: str) -> Any:
+    try:
+        return api.ask(url, "/team/dns", timeout_s=_TIMEOUT_S)
+    except api.RequestFailed as error:
+        if error.code != "not_found":
+            raise
+        raise api.RequestFailed(
+            f"`dns` needs a node of version 0.5.0 or later, and {url} is older. `raft-chat status` names wrong records"
+        ) from None
+
+
+def _show(report: dict[str, Any]) -> None:
+    records = report["Records"]
+    for name, group in groupby(records, lambda record: record["Name"]):
+        output.echo(name)
+        for record in group:
+            line = f"  {record['Action']:8}{record['Type'] or '':6}{_addresses(record)}"
+            output.echo(line.rstrip(), is_bad=record["Action"] != "keep")
+            _echo_wrapped(record["Note"], " " * 10)
+    to_write = [record for record in records if record["Action"] in ("add", "change")]
+    # Where records are marked, the problems would only repeat them.
+    paragraphs = [] if to_write or any(record["Action"] == "delete" for record in records) else report["Problems"]
+    if not all(record["NewAddress"] for record in to_write):
+        paragraphs = [_UNKNOWN_ADDRESS]
+    for text in (*paragraphs, *report["Notes"], _VERDICTS.get(report["Verdict"], "")):
+        output.echo("")
+        _echo_wrapped(text)
+
+
+def _addresses(record: dict[str, Any]) -> str:
+    """Format the address that a record has, the one that it should get, and whose that is."""
+    old, node = record["Address"] or "", record["Node"]
+    if record["Action"] not in ("add", "change"):
+        return f"{old} (node {node})" if old and node else old
+    new = f"{record['NewAddress']} (node {node})" if record["NewAddress"] else f"<public address of node {node}>"
+    return f"{old} to {new}" if old else new
+
+
+def _echo_wrapped(text: str, prefix: str = "", *, err: bool = False) -> None:
+    lines = textwrap.wrap(terminal.as_text(text), 79 - len(prefix), break_long_words=False, break_on_hyphens=False)
+    for number, line in enumerate(lines):
+        click.echo((" " * len(prefix) if number else prefix) + line, err=err)
