@@ -87,6 +87,7 @@ MAY_IMPORT = {
     "server.actions": BELOW_DRIVERS | {"server.files", "server.factors"},
     "server.views": {"_log", "chat", "ipc", "log", "search", "server.http", "server.services"},
     "server.routes": {
+        "dns_steps",
         "server.mcp",
         "server.links",
         "server.health",

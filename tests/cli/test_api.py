@@ -77,7 +77,7 @@ def test_what_answers_may_be_something_else(node: type[Recording], command: str)
 
 
 @pytest.mark.parametrize("status", [301, 302, 303, 307, 308])
-@pytest.mark.parametrize("command", ["member remove 3", "member transfer 2", "status"])
+@pytest.mark.parametrize("command", ["member remove 3 --json", "member transfer 2", "status"])
 def test_a_proxy_that_sends_elsewhere_is_no_success(node: type[Recording], command: str, status: int) -> None:
     """A POST that is followed as a GET finds what was there anyway."""
     node.status, node.answer, node.location = status, None, "https://chat.example/"

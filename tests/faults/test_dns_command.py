@@ -9,6 +9,7 @@ import subprocess
 
 import pytest
 
+from tests import released
 from tests.support.nodes.cluster import raft_chat
 from tests.support.nodes.internet import DOMAIN, HUB, Internet, Machine, needs_internet
 from tests.support.stand_ins.dns import Dns
@@ -71,6 +72,16 @@ def test_first_server_is_advised_before_it_has_a_certificate() -> None:
             origin.records[DOMAIN] = [first.address]
             net.dns.records |= {"ns.example.org": [second.address], DOMAIN: [first.address, HUB]}
             assert "wait until its TTL has passed" in first.ask("/team/dns")["Notes"][0]
+
+
+@pytest.mark.deep
+def test_released_node_is_called_too_old() -> None:
+    with Internet() as net:
+        net.dns.records[DOMAIN] = [net.machines[0].address]
+        net.machines[0].serve(*net.first_options(), program=released.LATEST.command())
+        wait_for("HTTPS", lambda: net.is_served(net.machines[0]), 60)
+        net.set_up()
+        assert "needs a node of version 0.5.0" in typed(net.machines[0], "dns", 1).stderr
 
 
 @pytest.mark.deep

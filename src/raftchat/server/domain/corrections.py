@@ -93,9 +93,11 @@ class Corrections:
     def _present(self, name: str, node: int, address: str, who: int, *, is_required: bool) -> DnsRecord:
         """Judge a record that exists. `node` is the one in its name, and `who` has answered at its address."""
         is_stale = who <= 0 and (name, address) in self._verdict.stale
+        peer = next((each for each, own in self._peers.items() if own == address), 0)
+        if self._verdict.faults and is_required and node and who == SILENT and peer not in (0, node):
+            return _record(name, "delete", address, note=f"That is the address in the peer URL of node {peer}.")
         if is_stale or (is_required and (who < 0 or (node and who not in (node, SILENT)))):
             why = f"{who_is(who).capitalize() if who else 'No node'} answers there."
-            peer = next((each for each, own in self._peers.items() if own == address), 0)
             if who <= 0 and peer and node in (0, peer):
                 remedy = f"If node {peer} still has this address, let port 80 through to it. If not, change the record."
                 return _record(name, "check", address, node=peer, note=f"{why} {remedy}")
