@@ -46,7 +46,7 @@ def follow_advice(net: Internet, machine: Machine) -> None:
             addresses.remove(record["Address"])
         if record["Action"] in ("change", "add"):
             addresses.append(record["NewAddress"])
-    assert "No record needs a change" in typed(machine, "dns").stdout
+    assert "No wrong or missing record" in typed(machine, "dns").stdout
     wait_for("health is content", lambda: not of_health(), 90, 0.3)
 
 
@@ -72,6 +72,16 @@ def test_first_server_is_advised_before_it_has_a_certificate() -> None:
             origin.records[DOMAIN] = [first.address]
             net.dns.records |= {"ns.example.org": [second.address], DOMAIN: [first.address, HUB]}
             assert "wait until its TTL has passed" in first.ask("/team/dns")["Notes"][0]
+
+
+@pytest.mark.deep
+def test_mistyped_first_record_is_not_taken_for_nat_once_the_authority_has_failed() -> None:
+    with Internet() as net:
+        first, second, _ = net.machines
+        net.dns.records[DOMAIN] = [second.address]
+        first.serve(*net.first_options())
+        wait_for("a failed order", lambda: any(each["Error"] for each in first.ask("/team/certificates")["Names"]), 60)
+        assert f"check A {second.address} Neither a node" in unwrapped(typed(first, "dns", 1).stdout)
 
 
 @pytest.mark.deep

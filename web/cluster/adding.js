@@ -63,7 +63,7 @@ export class AddingSection {
         <p class="help">The command works once, until ${momentText(new Date(made.ExpiresAt))}. Keep it secret: whoever uses it
           first gets all messages.</p>
         ${made.DnsSteps?.length > 0 && html`<p class="help">At your DNS provider:</p>
-          <ul class="help" id="dns-steps">${made.DnsSteps.map((step) => html`<li>${step}</li>`)}</ul>
+          <ul id="dns-steps">${made.DnsSteps.map((step) => html`<li>${step}</li>`)}</ul>
           <p class="help">Afterwards, <code>raft-chat dns</code> on any server checks the records.</p>`}`}
       <button type="button" id="invite-server" @click=${() => this.#invite()}>
         ${made ? "Create another join command" : "Create a join command"}

@@ -28,9 +28,9 @@ _UNKNOWN_ADDRESS = (
     "between. Your hosting provider shows them. IPv4 takes an A record, and IPv6 an AAAA record."
 )
 _VERDICTS = {
-    "ok": "No record needs a change.",
+    "ok": "No wrong or missing record was found.",
     "wrong": "Correct this at your DNS provider, and run `raft-chat dns` again.",
-    "unknown": "Not all records could be checked. Try again later.",
+    "unknown": "Not all records could be checked.",
 }
 
 

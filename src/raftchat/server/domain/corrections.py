@@ -104,7 +104,7 @@ class Corrections:
             if node and node not in self._members.all:
                 why = f"Node {node} is no member any more."
             elif who <= 0:
-                why += " If the address is right, open its port 80 instead."
+                why += " If one should, open its port 80 instead."
             return _record(name, "delete", address, note=why)
         if node and node not in self._members.all:
             return _record(name, "keep", address, note=f"It is not needed: node {node} is no member any more.")

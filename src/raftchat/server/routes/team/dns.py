@@ -15,6 +15,7 @@ from raftchat.server.access.administration import administrator
 from raftchat.server.access.identity import caller_of
 from raftchat.server.access.respond import json_response
 from raftchat.server.domain.corrections import Corrections, DnsRecord
+from raftchat.server.domain.failures import OF_ADDRESSES
 from raftchat.server.domain.names import judged_survey, members_of
 from raftchat.server.domain.survey import Survey
 from raftchat.server.http import api
@@ -63,6 +64,15 @@ async def _report(services: Services) -> DnsReport:
     found, verdict = await judged_survey(services, names, members, probing, last)
     corrections = Corrections(found, members, verdict, {row["ID"]: row["URL"] for row in rows})
     records = [record for each in (domain, *formers) for record in corrections.of_domain(each)]
+    for record in records:
+        # Where NAT hides the addresses from the nodes, only the authority can tell that one is wrong.
+        row, is_silent = state.domain.names.get(record.name), not any(found.at(record.name).values())
+        if record.action == "keep" and is_silent and row and row.error and row.cause in OF_ADDRESSES:
+            record.action = "check"
+            record.note = (
+                "Neither a node nor the certificate authority has reached this name. Check the address and its port "
+                "80, and run `raft-chat certificate order`."
+            )
     problems = [fault.detail for fault in verdict.faults]
     problems += [
         f"The former domain {each} is failing. {why}" for each in formers if (why := found.why_elsewhere(each))
