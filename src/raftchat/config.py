@@ -323,7 +323,7 @@ class Config:
     """`open`: anybody may use any name. `optional`: an account's name needs its login. `required`: reading and writing
     need a token."""
     local_admin: bool = False
-    """Root and the node's user may administer without a token. For when no administrator can log in."""
+    """Root and the node's user may administer without a token over HTTP too, not only by the admin socket."""
     password_memory_kib: int = 19 * KIB
     """Memory of one argon2id hash. At least 8. Memory and passes are OWASP's minimum (Password Storage Cheat Sheet)."""
     password_passes: int = 2

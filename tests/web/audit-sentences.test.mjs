@@ -14,6 +14,7 @@ test("a record is a sentence that keeps its names apart", () => {
     [said("remove from room", "a b c"), "[ada] removed somebody from a room: [a b c]."],
     [said("delete message", "a b 7"), "[ada] asked to delete message [7] in the room [a b]."],
     [said("set retention", "", { By: "" }), "Somebody on the server asked to set retention limits for all rooms."],
+    [said("set retention", "", { By: "", From: "root on server 2" }), "The system user root on server 2 asked to set retention limits for all rooms."],
     [said("register by invite 3", "bob"), "[bob] joined with invite [3] from [ada]."],
     [said("name and close team", "Acme"), "[ada] named the team [Acme] and closed the team to guests."],
     [

@@ -46,7 +46,7 @@ const valuesView = (values) => html`<dl class="audit-values">${Object.entries(va
 
 /** Draws one record. That of a room's member lists no values, because its sentence has them. @param {Act} act */
 const actView = ({ At, By, From, What, Of, Detail, Values }) => html`<li><div>
-  ${sentenceOf({ By, What, Of, Values }).map((part) => (typeof part === "string" ? part : html`<bdi class="label">${part.name}</bdi>`))}
+  ${sentenceOf({ By, From, What, Of, Values }).map((part) => (typeof part === "string" ? part : html`<bdi class="label">${part.name}</bdi>`))}
   ${Values && !(Values.RoomName && Values.User) && valuesView(Values)}
   <small><time datetime=${At}>${momentText(new Date(At))}</time>${From && ` · from ${From}`}${Detail && html` · <bdi>${Detail}</bdi>`}</small>
 </div></li>`;

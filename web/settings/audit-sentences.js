@@ -1,6 +1,6 @@
 // Words a record of the audit log as a sentence. Does not know the document.
 
-/** @typedef {Pick<import("../protocol.js").Act, "By" | "What" | "Of" | "Values">} Act */
+/** @typedef {Pick<import("../protocol.js").Act, "By" | "What" | "Of" | "Values"> & { From?: string }} Act */
 
 /** @type {Record<string, string>} */
 const ROLES = { admin: "an administrator", member: "a member", external: "an external person", bot: "a bot" };
@@ -152,12 +152,17 @@ function actionsIn(all) {
 
 const beginsWithVerb = (/** @type {unknown[]} */ clause) => /^[a-z]/.test(String(clause[0]));
 
+/** Whether a command on a server did this without a token. `From` is then like "root on server 2". @param {Pick<Act, "By" | "From">} act */
+const isByOperator = ({ By, From = "" }) => !By && / on server \d+$/.test(From);
+
 /** Returns the sentence as a list of texts and names. Names stay separate, so that none can pose as part of the wording. @param {Act} act */
 export function sentenceOf(act) {
   const parts = actionsIn(act.What).flatMap((what, at) => {
     const clause = clauseOf(what, act);
     return at ? [beginsWithVerb(clause) ? " and " : ". ", ...clause] : clause;
   });
-  const actor = beginsWithVerb(parts) ? [act.By ? { name: act.By } : "Somebody on the server", " "] : [];
+  // Not drawn as a name, since an account could be called "root on server 2".
+  const withoutAccount = isByOperator(act) ? `The system user ${act.From}` : "Somebody on the server";
+  const actor = beginsWithVerb(parts) ? [act.By ? { name: act.By } : withoutAccount, " "] : [];
   return [...actor, ...parts, "."];
 }

@@ -19,7 +19,7 @@ from urllib.request import AbstractHTTPHandler, HTTPHandler, HTTPSHandler, Reque
 
 from raftchat.cli import local_nodes
 from raftchat.cli.local_nodes import LocalNode
-from raftchat.datadir.admin_handshake import NotAdmitted, credentials_of_peer, prove_access
+from raftchat.datadir.admin_handshake import NotAdmitted, credentials_of_peer, open_lock, prove_access
 
 _PREFIX = "raft-chat-admin"
 _NAME = re.compile(
@@ -57,7 +57,7 @@ def listening(cluster_id: str, node_id: int, scheme: str, http: Sequence[socket.
 def find() -> list[AdminSocket]:
     """The admin sockets of all users, by cluster and node. `connect` checks that the port's user really listens."""
     names = local_nodes.listed(_NAME)
-    users = dict(_tcp_listeners()) if names else {}
+    users = _users_listening_at({address for *_, address in names})
     return sorted(
         AdminSocket(LocalNode(cluster, int(id), _url(scheme, address), users[address]), name)
         for name, cluster, id, scheme, address in names
@@ -68,6 +68,15 @@ def find() -> list[AdminSocket]:
 def running() -> list[LocalNode]:
     """The nodes that have an admin socket, including those that serve no loopback address."""
     return [node for node, _ in _connections(find())]
+
+
+def node_of(data_dir: str) -> LocalNode | None:
+    """The node that runs on this data directory. None if it has no admin socket, or the directory cannot be read."""
+    for node, sock in _connections(find()):
+        with contextlib.suppress(NotAdmitted):
+            os.close(open_lock(data_dir, credentials_of_peer(sock)))
+            return node
+    return None
 
 
 def connect(url: str, timeout_s: float) -> socket.socket | None:
@@ -100,13 +109,16 @@ def _connections(sockets: list[AdminSocket]) -> Iterator[tuple[LocalNode, socket
             yield nodes[name], sock
 
 
-def _tcp_listeners() -> Iterator[tuple[str, int]]:
-    """The address of each listening TCP socket, as the kernel writes it, and its user."""
+def _users_listening_at(addresses: set[str]) -> dict[str, int]:
+    """The user who listens at each of these TCP addresses, which are written as the kernel lists them."""
+    users: dict[str, int] = {}
     for path in _TCP_TABLES:
         with contextlib.suppress(OSError), open(path, encoding="ascii") as table:
-            for fields in map(str.split, table):
-                if fields[3] == _LISTEN_STATE:
-                    yield fields[1], int(fields[7])
+            # Listeners come first, and a busy server has many thousands of further lines.
+            while len(users) < len(addresses) and (fields := table.readline().split()):
+                if fields[3] == _LISTEN_STATE and fields[1] in addresses:
+                    users[fields[1]] = int(fields[7])
+    return users
 
 
 def _url(scheme: str, listed: str) -> str:
@@ -115,6 +127,13 @@ def _url(scheme: str, listed: str) -> str:
     if address.is_unspecified:
         address = ip_address("127.0.0.1" if address.version == 4 else "::1")
     return f"{scheme}://{address if address.version == 4 else f'[{address}]'}:{int(port, 16)}"
+
+
+class _Connection(HTTPConnection):
+    def send(self, data: Any) -> None:
+        # The node may refuse a request and close before its body is sent. The refusal can still be read.
+        with contextlib.suppress(BrokenPipeError, ConnectionResetError):
+            super().send(data)
 
 
 class SocketHandler(HTTPHandler, HTTPSHandler):
@@ -130,6 +149,6 @@ class SocketHandler(HTTPHandler, HTTPSHandler):
     https_open = http_open
 
     def _connection(self, *arguments: Any, **named: Any) -> HTTPConnection:
-        connection = HTTPConnection(*arguments, **named)
+        connection = _Connection(*arguments, **named)
         connection.sock = self._sock
         return connection

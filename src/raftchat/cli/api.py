@@ -23,7 +23,7 @@ from raftchat.cli.node_options import DEFAULT_PORT
 from raftchat.cli.param_types import expand_home
 from raftchat.cli.settings import Setting
 from raftchat.console.exits import RUNTIME
-from raftchat.datadir.admin_handshake import NotAdmitted
+from raftchat.datadir.admin_handshake import CLOSED, NotAdmitted
 from raftchat.url_handler import UrlHandler
 
 DEFAULT_URL = f"http://127.0.0.1:{DEFAULT_PORT}"
@@ -35,8 +35,21 @@ ANSWER_SIZE_MAX = 1000
 SHOWN_MAX = 3
 CHANGE_TIMEOUT_S = 180.0
 """For membership changes. It is long because the node has its own limit, which depends on its election timeout."""
+WHO_ADMINISTERS = (
+    "Root on a server needs no token. Elsewhere, and with --url, RAFTCHAT_TOKEN_FILE names the file of an "
+    "administrator's token (`raft-chat token login`)."
+)
+"""A paragraph for the help of administrative commands."""
 _LOG_IN = "`raft-chat token login NAME --out FILE`, then `export RAFTCHAT_TOKEN_FILE=FILE`"
-_NEEDS_RIGHTS = ("login_required", "token_invalid", "loopback_only", "admin_only", "api_token", "factor_required")
+_NEEDS_RIGHTS = (
+    "login_required",
+    "token_invalid",
+    "loopback_only",
+    "admin_only",
+    "api_token",
+    "factor_required",
+    "registration_closed",
+)
 """The refusals that a request through the admin socket would not get."""
 _OF_A_PERSON = re.compile(r"/(me|login|logout|search)\b")
 """The paths at which root is nobody without a token."""
@@ -64,6 +77,20 @@ class _DiscoveredUrl(str):
     """Printed once, before the first request."""
     allows_socket = True
     """Whether requests without a token go by the node's admin socket."""
+    ignores_token = False
+    """Whether requests go by the admin socket even if the environment has a token."""
+
+
+def node_of(data_dir: str) -> str | None:
+    """The URL of the node that runs on this directory. Requests to it use the admin socket, and never a token.
+
+    None if that node is stopped, has not opened its socket yet, or is older than 0.5.0.
+    """
+    if (node := admin_sockets.node_of(data_dir)) is None:
+        return None
+    url = _DiscoveredUrl(node.url)
+    url.ignores_token = True
+    return url
 
 
 def over_http(url: str) -> str:
@@ -176,7 +203,7 @@ def token() -> str | None:
         return None
     token = token.strip().lstrip("\ufeff")
     if not token:
-        raise RequestFailed(f"{source} is empty; get a token with `raft-chat token login NAME`")
+        raise RequestFailed(f"{source} is empty; get a token with `raft-chat token login NAME`, or unset it")
     if not token.isascii() or not token.isprintable():
         raise RequestFailed(f"{source} contains no token; a token is one word: rct_…")
     return token
@@ -257,12 +284,13 @@ def _answer(url: str, request: Request, timeout_s: float = TIMEOUT_S, *, as_gues
     if isinstance(url, _DiscoveredUrl) and url.notice:
         output.echo(url.notice, err=True)
         url.notice = ""
+    sends_token = not as_guest and not (isinstance(url, _DiscoveredUrl) and url.ignores_token)
     # The User-Agent becomes the label of a login session.
-    headers = {"User-Agent": f"raft-chat {__version__}"} | ({} if as_guest else token_headers())
+    headers = {"User-Agent": f"raft-chat {__version__}"} | (token_headers() if sends_token else {})
     for name, value in headers.items():
         request.add_header(name, value)
     try:
-        if isinstance(url, _DiscoveredUrl) and url.allows_socket and not as_guest and token() is None:
+        if isinstance(url, _DiscoveredUrl) and url.allows_socket and not as_guest and "Authorization" not in headers:
             return _exchange_without_token(url, request, timeout_s)
         return _exchange(url, request, timeout_s)
     except (URLError, OSError, http.client.HTTPException, ValueError) as error:
@@ -279,8 +307,11 @@ def _exchange_without_token(url: str, request: Request, timeout_s: float) -> tup
             # A starting node opens its port before its admin socket.
             if error.code not in _NEEDS_RIGHTS or (sock := _admin_connection(url, timeout_s)[0]) is None:
                 raise
-    with sock:
-        return _exchange(url, request, timeout_s, sock)
+    try:
+        with sock:
+            return _exchange(url, request, timeout_s, sock)
+    except ConnectionResetError:  # Over TCP, this would be taken for a port that expects TLS.
+        raise ConnectionAbortedError(CLOSED) from None
 
 
 def _admin_connection(url: str, timeout_s: float) -> tuple[socket.socket | None, str]:
@@ -289,6 +320,8 @@ def _admin_connection(url: str, timeout_s: float) -> tuple[socket.socket | None,
         return admin_sockets.connect(url, timeout_s), ""
     except NotAdmitted as error:
         return None, str(error)
+    except ConnectionResetError:
+        raise ConnectionAbortedError(CLOSED) from None
 
 
 def _exchange(
@@ -306,10 +339,20 @@ def _exchange(
             raise RequestFailed(f"{url} answers {error.code}: it redirects to {place}; use that as --url") from None
         detail, code = _problem(error)
         if code == "login_required" and sock is not None:
-            raise RequestFailed(f"this command acts as a person, so root must log in too: {_LOG_IN}", code) from None
-        if code in _NEEDS_RIGHTS and sock is None and (advice := _way_without_token(url, request, refusal)):
+            raise RequestFailed(_needs_a_person(request.selector), code) from None
+        # Only a leader can tell that a token has expired, so without one `status` would recommend itself.
+        lacks_rights = code in _NEEDS_RIGHTS or (code == "no_leader" and request.selector == "/raft")
+        if lacks_rights and sock is None and (advice := _way_without_token(url, request, refusal)):
             detail = f"{detail.rstrip('.')}. {advice}"
         raise RequestFailed(f"{url} answers {error.code}: {detail}", code) from None
+
+
+def _needs_a_person(path: str) -> str:
+    """The error for root, who has no account, at a path that needs one."""
+    if path.startswith(("/me/tokens", "/me/sessions", "/me/grants")):
+        how = "as an argument" if path.startswith("/me/grants") else "with --user"
+        return f"root has no account here. Name one {how}, or log in: {_LOG_IN}"
+    return f"root has no account here, and only a person can do this. Log in: {_LOG_IN}"
 
 
 def _way_without_token(url: str, request: Request, refusal: str) -> str:
@@ -318,8 +361,10 @@ def _way_without_token(url: str, request: Request, refusal: str) -> str:
         return f"Or run this where the node runs, such as in its container. The admin socket failed here: {refusal}."
     if _OF_A_PERSON.match(request.selector):
         return ""
-    is_discovered = isinstance(url, _DiscoveredUrl)
-    nodes = [node for node in admin_sockets.running() if node.url == url or (node.is_trusted and not is_discovered)]
+    nodes = [node for node, _ in admin_sockets.find() if node.is_trusted or node.url == DEFAULT_URL]
+    # A public name may lead to this machine's node. Another port of this machine does not.
+    if (asked := urlsplit(url)).hostname in ("localhost", "127.0.0.1", "::1"):
+        nodes = [node for node in nodes if urlsplit(node.url).port == asked.port]
     if not nodes:
         return ""
     steps = [] if any(map(admin_sockets.may_use, nodes)) else ["with sudo"]

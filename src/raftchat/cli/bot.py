@@ -17,7 +17,7 @@ from raftchat.cli.param_types import GivenPath
 from raftchat.cli.secrets import check_out, write_token
 from raftchat.console import terminal
 
-EPILOG = """
+EPILOG = f"""
 \b
 Examples:
   raft-chat bot create deploybot --command /deploy --out deploybot.env
@@ -25,8 +25,9 @@ Examples:
   raft-chat bot list
   raft-chat bot disable deploybot
 
-All commands need an administrator's token from `raft-chat token login`: RAFTCHAT_TOKEN_FILE names its file. A bot reads
-public rooms. Add it to a private one with `raft-chat room add-member`.
+{api.WHO_ADMINISTERS}
+
+A bot reads public rooms. Add it to a private one with `raft-chat room add-member`.
 
 Exit codes: 0 done, 1 refused, or no node answered, 2 wrong usage.
 """

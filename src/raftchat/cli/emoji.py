@@ -16,14 +16,14 @@ from raftchat.cli.param_types import GivenPath
 from raftchat.config import Config
 from raftchat.units import format_size
 
-EPILOG = """
+EPILOG = f"""
 \b
 Examples:
   raft-chat emoji add ./emoji
   raft-chat emoji list
   raft-chat emoji remove party-parrot
 
-`add` and `remove` need an administrator's token from `raft-chat token login`: RAFTCHAT_TOKEN_FILE names its file.
+`add` and `remove` are for administrators. {api.WHO_ADMINISTERS}
 
 Exit codes: 0 done, 1 something was refused, or no node answered, 2 wrong usage.
 """

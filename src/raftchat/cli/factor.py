@@ -12,7 +12,7 @@ from raftchat.cli.api import example
 from raftchat.cli.secrets import password_option, read_password
 from raftchat.console import terminal
 
-EPILOG = """
+EPILOG = f"""
 \b
 Examples:
   raft-chat factor add-app
@@ -20,8 +20,9 @@ Examples:
   raft-chat factor require administrators
   raft-chat factor remove bob
 
-The commands need a token from `raft-chat token login`: RAFTCHAT_TOKEN_FILE names its file. Passkeys are added in the
-web client.
+`add-app` and `list` are about your own account, and need its token. Passkeys are added in the web client.
+
+`remove` and `require` are for administrators. {api.WHO_ADMINISTERS}
 
 Exit codes: 0 done, 1 refused, or no node answered, 2 wrong usage.
 """

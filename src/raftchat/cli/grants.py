@@ -30,7 +30,9 @@ def line(grant: dict[str, Any]) -> str:
 
 
 @contextlib.contextmanager
-def reported(url: str, name: str | None, change: str, heading: str = "Stopped:") -> Iterator[None]:
+def reported(
+    url: str, name: str | None, change: str, heading: str = "Stopped:", *, without_passkeys: bool = False
+) -> Iterator[None]:
     """Report after the change that the block makes. A list that fails must not keep anybody from locking an account."""
     try:
         before = fetch(url, name)
@@ -47,6 +49,8 @@ def reported(url: str, name: str | None, change: str, heading: str = "Stopped:")
         grants = [*now.values(), *(grant for grant in before if grant["ID"] not in now)]
     if change in ("disable", "delete"):  # These commands list the hooks themselves.
         grants = [grant for grant in grants if grant["Kind"] != "hook"]
+    if without_passkeys:  # The block has removed them, which the change alone would not.
+        grants = [grant for grant in grants if grant["Kind"] != "passkey"]
     _show(heading, [grant for grant in grants if change in grant["StoppedBy"]])
     left = [grant for grant in grants if change not in grant["StoppedBy"]]
     accounts = [grant for grant in left if grant["Kind"] == "account"]

@@ -21,7 +21,8 @@ Examples:
   raft-chat hook create ops --to https://bot.example.org/chat --word deploy
   raft-chat hook log ops 4711
 
-Once there is an administrator, these commands need a token from `raft-chat token login`.
+Root on a server needs no token for the hooks of public rooms. Otherwise RAFTCHAT_TOKEN_FILE names the file of a token
+from `raft-chat token login`.
 
 Exit codes: 0 done, 1 refused, or no node answered, 2 wrong usage.
 """

@@ -15,7 +15,7 @@ from raftchat.cli.until import end_text, until_option
 from raftchat.console import terminal
 from raftchat.peers.listen import is_loopback
 
-EPILOG = """
+EPILOG = f"""
 \b
 Examples:
   raft-chat invite create --uses 10 --room ops --qr
@@ -23,7 +23,7 @@ Examples:
   raft-chat invite list
   raft-chat invite revoke 4711
 
-All commands need an administrator's token from `raft-chat token login`: RAFTCHAT_TOKEN_FILE names its file.
+{api.WHO_ADMINISTERS}
 If the team lets members invite, a member's token works for their own invites.
 
 Exit codes: 0 done, 1 refused, or no node answered, 2 wrong usage.

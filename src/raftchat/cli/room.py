@@ -40,8 +40,8 @@ Exit codes: 0 done, 1 refused, or no node answered, 2 wrong usage.
         "raft-chat room remove-member board bob",
         "raft-chat room deleted",
     )
-    + "\n\nAll commands except `list` need an owner's or administrator's token: RAFTCHAT_TOKEN_FILE names its file "
-    "(`raft-chat token login`), or RAFTCHAT_TOKEN holds it.",
+    + f"\n\n{api.WHO_ADMINISTERS} An owner's token works for their room. Even root needs a person's token for "
+    "`private`, and for `add-person` and `remove-person` unless USER is external.",
 )
 def room() -> None:
     """List rooms, change their settings, and manage private rooms."""

@@ -130,8 +130,7 @@ taken, another node's directory, a newer format, a permission), 4 corrupt data, 
     "hosts",
     type=Hosts(),
     default="127.0.0.1",
-    help="Addresses of the HTTP API, separated by commas; :: for all, 0.0.0.0 for all of IPv4. Commands that "
-    "administer without a token need a loopback address among them: 10.0.0.1,127.0.0.1.",
+    help="Addresses of the HTTP API, separated by commas; :: for all, 0.0.0.0 for all of IPv4.",
 )
 @domain_options
 @option(
@@ -178,8 +177,8 @@ taken, another node's directory, a newer format, a permission), 4 corrupt data, 
 @option(
     "--local-admin",
     is_flag=True,
-    help="Let root and the node's user administer from this machine without a token, for example with `raft-chat user "
-    "reset NAME`. Use it when no administrator can log in, then restart without it. The log warns while it is on.",
+    help="Let root and the node's user also administer over HTTP at a loopback address without a token, for example "
+    "with curl. Commands on this machine do not need it. The log warns while it is on.",
 )
 @sign_on_options
 @outgoing_options

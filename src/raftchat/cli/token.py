@@ -24,9 +24,9 @@ Examples:
   raft-chat token revoke 4711
   raft-chat token logout
 
-All commands except `login` need a token: RAFTCHAT_TOKEN_FILE names its file, or RAFTCHAT_TOKEN holds it. An
-administrator may act for others with --user. Creating tokens and revoking your own needs a token from `login`, not one
-from `create`.
+Commands about your own account need its token: RAFTCHAT_TOKEN_FILE names its file, or RAFTCHAT_TOKEN holds it. An
+administrator may act for others with --user, and so may root on a server, without a token. A token from `create` can
+neither create tokens nor revoke those of its own account.
 
 Exit codes: 0 done, 1 refused, or no node answered, 2 wrong usage.
 """

@@ -26,7 +26,7 @@ _REVOKED = {
     "sign-on": "revoked. If a thief could use it until now, reset once more.",
 }
 
-EPILOG = """
+EPILOG = f"""
 \b
 Examples:
   raft-chat user add alice --admin
@@ -37,14 +37,15 @@ Examples:
   raft-chat user disable bob
   raft-chat user reset-link bob
   raft-chat user reset bob
+  raft-chat user reset alice --factors
   raft-chat user grants bob
   raft-chat user revoke hook-4711
   raft-chat user delete bob
   raft-chat user password
 
-Create the first administrator on a node's machine. After that, commands about others need an administrator's
-token: RAFTCHAT_TOKEN_FILE names its file (`raft-chat token login`), or RAFTCHAT_TOKEN holds it. Passwords come from a
-prompt or a file.
+{api.WHO_ADMINISTERS}
+
+Create the first administrator on a server. Passwords come from a prompt or a file.
 
 Exit codes: 0 done, 1 refused, or no node answered, 2 wrong usage.
 """
@@ -244,7 +245,7 @@ def list_grants(url: str, name: str | None, as_json: bool) -> None:
 def revoke(url: str, ids: tuple[str, ...]) -> None:
     """End what `user grants` lists. A bot loses its tokens, and an account is disabled.
 
-    It needs a token from `token login`. If one ID fails, the others are still revoked.
+    An API token may not do this. If one ID fails, the others are still revoked.
     """
     has_failed = False
     for id in ids:
@@ -276,19 +277,59 @@ def role(url: str, name: str, role: str, until: str | None) -> None:
         output.echo(f"{name} is {_ROLES[role]}{end}.")
 
 
-@user.command(epilog=example("raft-chat user reset bob", "raft-chat user reset bob --password-file new.txt"))
+@user.command(
+    epilog=example("raft-chat user reset bob --password-file new.txt", "raft-chat user reset alice --factors")
+)
 @api.url_option
 @click.argument("name")
 @password_option()
-def reset(url: str, name: str, password_file: str | None) -> None:
+@click.option("--factors", is_flag=True, help="Also remove its authenticator app, passkeys and recovery codes.")
+def reset(url: str, name: str, password_file: str | None, factors: bool) -> None:
     """Set a new password for NAME, and end all its sessions.
 
-    The command lists what else stops, and what goes on working.
+    The command lists what else stops, and what goes on working. If no administrator can log in, run it as root on any
+    server.
     """
-    password = read_password(password_file, prompt="New password", confirm=True)
-    with api.exit_on_error(), lookalikes.hints(url, user=name), grants.reported(url, name, "reset"):
-        api.send(url, f"{api.user_path(name)}/password", "PUT", {"Password": password})
-        output.echo(f"{name} has another password.")
+    with api.exit_on_error(), lookalikes.hints(url, user=name):
+        if factors:
+            _require_other_account(url, name)
+            output.echo(f"{name} will get a new password, and lose all second factors and sessions.", err=True)
+        password = read_password(password_file, prompt="New password", confirm=True)
+        with grants.reported(url, name, "reset", without_passkeys=factors):
+            # The password comes first: if only one step succeeds, the old one alone must not open the account.
+            api.send(url, f"{api.user_path(name)}/password", "PUT", {"Password": password})
+            output.echo(f"{name} has another password.")
+            if factors:
+                _remove_factors(url, name)
+            elif _has_factor(url, name):
+                output.echo("A login still needs the second factor. If that is lost too, add --factors.", err=True)
+
+
+def _require_other_account(url: str, name: str) -> None:
+    """Raise RequestFailed if the account is missing, or is the token's own. Its reset would end the token halfway."""
+    account = api.require_object(url, api.ask(url, api.user_path(name)), "User")
+    if api.token() is not None and api.require_object(url, api.ask(url, "/me"), "User")["User"] == account["User"]:
+        raise api.RequestFailed(
+            "a token cannot remove its own account's factors. Run this as root on a server, without --url, after "
+            "`unset RAFTCHAT_URL RAFTCHAT_TOKEN RAFTCHAT_TOKEN_FILE`"
+        )
+
+
+def _remove_factors(url: str, name: str) -> None:
+    try:
+        api.send(url, f"{api.user_path(name)}/factors", "DELETE")
+    except api.RequestFailed as error:
+        raise api.RequestFailed(f"the second factors are not removed yet: {error}", error.code) from None
+    output.echo(f"{name} has no second factor any more.")
+    output.echo("Next: log in, and set up a new one under Settings › Two-step login.", err=True)
+
+
+def _has_factor(url: str, name: str) -> bool:
+    """Whether the account has a second factor. False if that cannot be asked, as after a reset of one's own."""
+    try:
+        return bool(api.require_object(url, api.ask(url, api.user_path(name))).get("SecondFactor"))
+    except api.RequestFailed:
+        return False
 
 
 @user.command(

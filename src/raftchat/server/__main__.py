@@ -10,6 +10,7 @@ import asyncio
 import faulthandler
 import gc
 import logging
+import os
 import signal
 import socket
 import sys
@@ -36,6 +37,13 @@ def load_state(path: str) -> ChatState:
     return ChatState.decode(*snapshot.load_state(path))
 
 
+def _admin_listener(child: ChildConfig) -> AdminListener | None:
+    if not (fds := child.fds.get("admin")):
+        return None
+    data_dir = os.path.realpath(child.data_dir)
+    return AdminListener(socket.socket(fileno=fds[0]), child.node_id, data_dir, child.fds["lock"])
+
+
 async def _run(child: ChildConfig) -> int:
     try:
         server = WorkerServer(
@@ -58,14 +66,11 @@ async def _run(child: ChildConfig) -> int:
     ipc = socket.socket(fileno=child.fds["ipc"])
     for sock in (*http, ipc):
         sock.setblocking(False)
-    admin = None
-    if fds := child.fds.get("admin"):
-        admin = AdminListener(socket.socket(fileno=fds[0]), child.node_id, child.data_dir, child.fds["lock"])
     # All objects so far are permanent, so the garbage collector need not scan them again.
     gc.freeze()
     faulthandler.register(TRACEBACK_SIGNAL)
     beating = asyncio.create_task(Pulse(child.fds["counted"], child.number).beat())
-    await server.serve(http, ipc, child.settings.get("url", "") if child.number == 1 else "", admin)
+    await server.serve(http, ipc, child.settings.get("url", "") if child.number == 1 else "", _admin_listener(child))
     beating.cancel()
     error = server.error
     if error is None:

@@ -14,7 +14,7 @@ import socket
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 
-from raftchat.datadir.admin_handshake import ADMITTED, END, credentials_of_peer, receive_proof
+from raftchat.datadir.admin_handshake import ADMITTED, END, credentials_of_peer, receive_greeting, receive_proof
 from raftchat.server.access.caller import SocketClient
 
 HANDSHAKES_MAX = 64
@@ -32,6 +32,7 @@ class AdminListener:
     sock: socket.socket
     node_id: int
     data_dir: str
+    """An absolute path, since the command has another working directory."""
     lock_fd: int
 
     async def run(self, serve: Serve) -> None:
@@ -65,8 +66,11 @@ class AdminListener:
 
     async def _admit(self, connection: socket.socket, uid: int, serve: Serve) -> None:
         with connection, contextlib.suppress(OSError):
-            connection.sendall(os.fsencode(os.path.abspath(self.data_dir)) + END)  # noqa: ASYNC240 (reads no file)
             async with asyncio.timeout(_HANDSHAKE_TIMEOUT_S):
+                await _readable(connection)
+                if not receive_greeting(connection):
+                    return
+                connection.sendall(os.fsencode(self.data_dir) + END)
                 await _readable(connection)
             if receive_proof(connection, self.lock_fd):
                 connection.sendall(ADMITTED + END)
@@ -88,4 +92,4 @@ def _user_name(uid: int) -> str:
     try:
         return pwd.getpwuid(uid).pw_name if uid else "root"
     except KeyError:  # A container's user may have no name.
-        return f"user {uid}"
+        return str(uid)

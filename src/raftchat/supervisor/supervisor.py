@@ -480,8 +480,8 @@ async def warn_of_local_admin(config: Config, sleep: Callable[[float], Awaitable
     """Warn periodically, until cancelled, if the emergency option --local-admin is on."""
     while config.local_admin:
         log.warning(
-            "Root and this node's user can administer the cluster without a login: start this node again without "
-            "--local-admin as soon as an administrator can log in"
+            "Root and this node's user can administer over HTTP without a login: start this node again without "
+            "--local-admin. Commands on this machine do not need it"
         )
         await sleep(LOCAL_ADMIN_WARNING_INTERVAL_S)
 

@@ -53,6 +53,11 @@ def _is_local_admin(services: Services, caller: Caller) -> bool:
     return services.config.local_admin and caller.session is None and caller.place is Place.LOCAL_BY_NAME
 
 
+def administers_by_socket(services: Services, caller: Caller) -> bool:
+    """Whether this is root or the node's user on the admin socket, without a token, in a team with administrators."""
+    return caller.place is Place.ADMIN_SOCKET and caller.session is None and services.replica.state.accounts.admins > 0
+
+
 def administers_as_guest(services: Services, caller: Caller, path: bytes) -> bool:
     """Whether this request is exempt from `--auth required`, because `administrator` accepts it as a local guest.
 
@@ -77,7 +82,7 @@ def administrator(services: Services, caller: Caller) -> By:
         return caller.acting_as(LOOPBACK)
     session = caller.session
     if session is None:
-        if caller.place is Place.ADMIN_SOCKET or _is_local_admin(services, caller):
+        if administers_by_socket(services, caller) or _is_local_admin(services, caller):
             return caller.acting_as(LOCAL_ADMIN)
         raise login_required()
     if not session.account.is_admin or session.rooms is not None:

@@ -47,7 +47,7 @@ class Act(Shape):
     id: int
     at: api.Time
     by: Annotated[str, Rule("Empty: a client on a node's own machine, or the cluster itself.")]
-    from_: Annotated[str, Rule("The client's address.")]
+    from_: Annotated[str, Rule("The client's address, or `root on server 2` for a command there without a token.")]
     what: str
     of: Annotated[str, Rule("The account, room or member that it is about.")]
     detail: Annotated[str | UnsetType, Rule("A human-readable explanation, if `What` needs one.")] = UNSET

@@ -16,7 +16,7 @@ from raftchat.chat.hooks.commands import LEVEL, create_hook, remove_hook, retry_
 from raftchat.chat.hooks.registry import DELIVERIES_MAX, HOOKS_MAX, OUTGOING_MAX, OWN_HOOKS_MAX, ROOM_HOOKS_MAX, Hook
 from raftchat.chat.text import check_label
 from raftchat.config import Config
-from raftchat.server.access.administration import administrator, room_manager
+from raftchat.server.access.administration import administers_by_socket, administrator, room_manager
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import TOKEN_SIZE_BYTES, caller_of, digest_of, session_of
 from raftchat.server.access.respond import json_response, no_content
@@ -193,6 +193,8 @@ def _base_url(services: Services, request: Request) -> str:
 def _key(services: Services, request: Request) -> bytes:
     key = room_of(services, request)
     require_room(session_of(request.scope), key)
+    if services.visibility.is_hidden(None, key) and administers_by_socket(services, caller_of(request.scope)):
+        raise login_required()  # A private room's hooks are its members'. An empty list would mislead root.
     return key
 
 

@@ -18,7 +18,7 @@ from raftchat.chat.accounts.accounts import SESSIONS_MAX, Session
 from raftchat.chat.accounts.names import check_account_name
 from raftchat.chat.errors import Refused
 from raftchat.config import Config
-from raftchat.server.access.administration import administrator, require_password_login
+from raftchat.server.access.administration import administers_by_socket, administrator, require_password_login
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import (
     caller_of,
@@ -152,7 +152,7 @@ def _registrar(services: Services, request: Request, role: Role) -> By | None:
     """The administrator who creates the account; None if the client registers itself. Raises Problem."""
     session = session_of(request.scope)
     is_admin = session is not None and session.account.is_admin and session.rooms is None
-    if role is not Role.MEMBER or is_admin:
+    if role is not Role.MEMBER or is_admin or administers_by_socket(services, caller_of(request.scope)):
         by = administrator(services, caller_of(request.scope))
         if role is Role.ADMIN:
             require_password_login(by, caller_of(request.scope))

@@ -22,7 +22,7 @@ from raftchat.chat.rooms import my_rooms
 from raftchat.chat.rooms.access import MADE_MAX, Member
 from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.rooms.trash import CHANGES_LEVEL
-from raftchat.server.access.administration import administrator, owner_only
+from raftchat.server.access.administration import administers_by_socket, administrator, owner_only
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import caller_of, session_of
 from raftchat.server.access.respond import json_response, no_content
@@ -164,7 +164,7 @@ async def _make_public(services: Services, scope: Scope, key: bytes, session: Se
     if key in services.replica.state.access.rooms:
         by = _owner_or_admin(services, scope, key, session, refusal=Problem("room_private"))
         await commit_account_change(services, session, commands.open_to_all(key, by))
-    elif session is None:
+    elif session is None and not administers_by_socket(services, caller_of(scope)):
         raise login_required()
     return _room_response(services, key, private=False)
 

@@ -15,7 +15,7 @@ from raftchat.chat.rooms.my_rooms import ADDING_LEVEL
 from raftchat.chat.rooms.settings import LEVEL, TITLE_MAX_CHARACTERS, ChangeSettings, audited_change, checked_title
 from raftchat.chat.rooms.trash import CHANGES_LEVEL
 from raftchat.chat.team.member_rights import ChangeOwnRoom
-from raftchat.server.access.administration import administrator, room_manager
+from raftchat.server.access.administration import administers_by_socket, administrator, room_manager
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import caller_of, require_current
 from raftchat.server.access.respond import json_response, no_content
@@ -176,12 +176,12 @@ async def _add_person(services: Services, request: Request) -> Response:
     session, key, account = await _person_and_public_room(services, request)
     require_unarchived(services, key)
     if account.is_external:
-        if not session.account.is_admin:
+        if session is not None and not session.account.is_admin:
             raise Problem("admin_only", "Only administrators add an external person to a public room.")
         by = administrator(services, caller_of(request.scope))
         await commit_account_change(services, session, AddToRoom(account.id, *by).command(key))
     else:
-        await add_colleague(services, session, key, account)
+        await add_colleague(services, own_session(request), key, account)
     return no_content(services)
 
 
@@ -199,7 +199,7 @@ async def _remove_person(services: Services, request: Request) -> Response:
     by = administrator(services, caller_of(request.scope))
     session, key, account = await _person_and_public_room(services, request, in_trash_too=True)
     if account.id in services.replica.state.bots.by_id:
-        await remove_bot(services, session, key, account)
+        await remove_bot(services, own_session(request), key, account)
     else:
         await commit_account_change(services, session, RemoveFromRoom(account.id, *by).command(key))
     return no_content(services)
@@ -207,9 +207,11 @@ async def _remove_person(services: Services, request: Request) -> Response:
 
 async def _person_and_public_room(
     services: Services, request: Request, *, in_trash_too: bool = False
-) -> tuple[Session, bytes, Account]:
+) -> tuple[Session | None, bytes, Account]:
     """Return the session, and the path's room and account. `in_trash_too` is for administrators. Raises Problem."""
-    session, caller, key = own_session(request), caller_of(request.scope), room_of(services, request)
+    caller = caller_of(request.scope)
+    session = None if administers_by_socket(services, caller) else own_session(request)
+    key = room_of(services, request)
     admit(services, caller)
     state = services.replica.state
     if await find_room(services, caller, key, level=ADDING_LEVEL) is None:
