@@ -85,7 +85,7 @@ def test_every_command_works_for_root_or_says_that_it_needs_a_person() -> None:
         assert not root.untried, "add these commands to this test"
         acts = [act for act in root.as_alice("GET", "/audit?limit=1000") if not act["By"]]
         by_others = {act["What"].split()[0] for act in acts if act["From"] != "root on server 1"}
-        assert by_others == {"register", "admit"}, "only those who used root's invite and join token"
+        assert by_others == {"register", "log", "admit"}, "only those who used root's invite, reset link and join token"
         assert (acts[1]["Of"], acts[1]["From"]) == ("bob", "root on server 1")
 
 
@@ -204,7 +204,7 @@ def members(root: Root, cluster: Cluster) -> None:
     second.start()
     second.wait_ready()
     root("status --wait")
-    for line in ("promote 2", "transfer 2", "transfer 1", "demote 2", "remove 2", f"add 3 {cluster.new_peer_url()}"):
+    for line in ("transfer 2", "transfer 1", "demote 2", "promote 2", "remove 2", f"add 3 {cluster.new_peer_url()}"):
         root(f"member {line}")
     assert cluster.peers[0] in root("member list")
 

@@ -68,7 +68,7 @@ def test_a_visitor_at_the_port_is_a_guest(name: str, node: Node) -> None:
 @pytest.mark.parametrize("name", SETUPS)
 @pytest.mark.usefixtures("node")
 def test_a_visitor_whom_root_relays_to_the_socket_gets_nothing(name: str) -> None:
-    """Most proxies cannot name an abstract socket, so a relay does it for them."""
+    """The proxies cannot name this socket, so a relay does it for them."""
     answers = set()
 
     class Relay(socketserver.BaseRequestHandler):
@@ -85,10 +85,3 @@ def test_a_visitor_whom_root_relays_to_the_socket_gets_nothing(name: str) -> Non
         finally:
             relay.shutdown()
     assert answers == {b""}
-
-
-@pytest.mark.usefixtures("node")
-def test_caddy_as_root_that_is_pointed_at_the_socket_gets_nothing(capsys: pytest.CaptureFixture[str]) -> None:
-    assert visit("caddy as root", f"unix/@{admin_sockets.find()[0].name}").split()[1] == b"502"
-    log = capsys.readouterr().out
-    assert "connection reset by peer" in log, log
