@@ -41,6 +41,7 @@ from raftchat.chat.schedule.clock import Tick
 from raftchat.chat.schedule.repeat import Repeat
 from raftchat.chat.schedule.rows import Item
 from raftchat.chat.state import COMMANDS
+from raftchat.chat.takeovers import TakeOver
 from raftchat.chat.team import commands as team
 from raftchat.chat.team import member_rights
 from raftchat.chat.team.calls import SetCalls
@@ -363,6 +364,7 @@ class FullStory(Story):
         return [
             health.CreateSender(name, names.guards(name)).command(),
             health.Announce(notice, TEXT, problems, pick((True, False))).command(),
+            *[TakeOver(1, pick((1, 2)), 3, self.log.last_index, now_ms).command()] * (state.level >= 5),
             health.Delivered(notice or 1).command(),
             health.NoteBackup(pick((1, 2)), health.GoodBackup(now_ms, self.log.last_index)).command(),
             *[dismissals.Dismiss(self.by.account, pick(dismissals.DISMISSIBLE)).command()] * (state.level >= 5),

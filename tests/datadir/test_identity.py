@@ -42,7 +42,7 @@ def test_damage_anywhere_is_detected(tmp_path: Path) -> None:
 
 
 def test_a_newer_format_says_so(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(identity, "FORMAT", 2)
+    monkeypatch.setattr(identity, "FORMAT", 3)
     data = identity.encode(identity.bootstrap(1, URLS))
     monkeypatch.undo()
     with pytest.raises(StorageError, match="newer version") as caught:

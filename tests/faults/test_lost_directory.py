@@ -75,5 +75,5 @@ def test_first_of_two_voters_says_that_it_cannot_recover(new_cluster):
     cluster[1].kill()
     shutil.rmtree(cluster[1].data_dir)
     cluster[1].start()
-    wait_for("its advice", lambda: "`raft-chat restore`" in cluster[1].said(), 60)
+    wait_for("its advice", lambda: "`raft-chat recover`" in cluster[1].said(), 60)
     assert cluster[1].post("general", "lost").status_code == 503

@@ -88,7 +88,10 @@ def test_one_directory_of_before_among_empty_ones_is_told_with_both_ways_out(tmp
     node.recovery.heard(2, True)
     node.recovery.heard(3, False)
     assert "2 of the 2 other voters must be up and not recovering, and node 2 started empty as well" in node.waits_for()
-    assert "`raft-chat restore`; to begin anew, start all nodes with an empty --data-dir" in node.waits_for()
+    assert (
+        "`raft-chat recover` on one of them; to begin anew, start all nodes with an empty --data-dir"
+        in node.waits_for()
+    )
 
 
 def test_who_lacks_something_for_certain_is_not_told_to_trust_it(tmp_path: Path) -> None:

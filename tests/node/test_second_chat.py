@@ -31,6 +31,7 @@ KINDS_OF_A_USED_CHAT = {
     *range(63, 76),
     77,
     78,
+    81,
 }
 
 

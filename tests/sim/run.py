@@ -102,10 +102,11 @@ def run_seed(
     tell: Callable[[str], None] | None = None,
     checkers: tuple[type[Checker], ...] = CHECKERS,
     faults: tuple[type[Fault], ...] = FAULTS,
+    kind: type[Simulation] = Simulation,
 ) -> Result:
     """`tell` receives the lines of the readable trace. The same seed gives the same `Result`."""
     with _undisturbed(), remembered_checks(), merges_at_random(seed):
-        return Simulation(seed, tell).run((*checkers, Coverage), faults)
+        return kind(seed, tell).run((*checkers, Coverage), faults)
 
 
 @contextmanager

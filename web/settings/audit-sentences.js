@@ -114,6 +114,7 @@ const WORDINGS = Object.entries({
   "drop domain": "asked to drop the former domain {of}",
   "create join token": "asked to create a join command for a new server",
   "admit member": "let server {start} join at {last}",
+  "recover cluster": "The chat was recovered on server {of}, without its other servers",
   "add member": "asked to add server {start} at {last}",
   "remove member": "asked to remove server {of}",
   "promote member": "asked to let server {of} vote",

@@ -73,7 +73,7 @@ def _keys_of(reader: _log.LogReader, first_index: int, last_index: int) -> list[
     return keys.encode(last_index)
 
 
-def _segment_size_bytes(log_directory: str) -> int:
+def segment_size_of(log_directory: str) -> int:
     """The size of the newest plain segment, or the default."""
     for path in reversed(segment_files.paths(log_directory)):
         with contextlib.suppress(_log.LogError, OSError):
@@ -120,7 +120,7 @@ class DirectoryWriter:
         """What the restore ended, turned off or found in the trash, for the user."""
         self.missing = 0
         """The number of the state's messages that the log lacks."""
-        self._segment_size_bytes = cluster.segment_size_bytes or _segment_size_bytes(copy.log_directory)
+        self._segment_size_bytes = cluster.segment_size_bytes or segment_size_of(copy.log_directory)
         self._keys: list[Buffer] = []
         """Idempotency keys, so that a post from before the backup is not duplicated by a retry."""
 

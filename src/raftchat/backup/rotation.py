@@ -123,7 +123,7 @@ def newest_time(source: str, folder: Path, now_utc: datetime) -> datetime | None
     One that a wrong clock dated in the future does not count: it would make a backup due at every check.
     """
     try:
-        names = [path.name for path in _of_cluster(folder, _DATED, _origin(Path(source)))]
+        names = [path.name for path in _of_cluster(folder, _DATED, _origins(Path(source))[:1])]
         times = [datetime.strptime(name, _TIME_FORMAT).replace(tzinfo=UTC) for name in names]
     except (OSError, ValueError):
         return None
@@ -134,13 +134,13 @@ def _others(new: Path, name: re.Pattern[str]) -> list[Path]:
     """The backups that the new one may replace, newest first."""
     # The new one is not among them, so it stays even if the clock was set back. Backups of another cluster stay, too:
     # a single node that lost its directory begins an empty one, and must not rotate the real history away.
-    return _of_cluster(new.parent, name, _origin(new))
+    return _of_cluster(new.parent, name, _origins(new))
 
 
-def _of_cluster(folder: Path, name: re.Pattern[str], origin: tuple[str, int] | None) -> list[Path]:
+def _of_cluster(folder: Path, name: re.Pattern[str], origins: list[tuple[str, int] | None]) -> list[Path]:
     dated = [path for path in folder.iterdir() if name.fullmatch(path.name) and not path.is_symlink()]
     # By content first: backups that a wrong clock dated in the future would otherwise hold their places for good.
-    own = [path for path in dated if _origin(path) == origin]
+    own = [path for path in dated if _origins(path)[0] in origins]
     return sorted(own, key=lambda path: (_commit_index(path), path), reverse=True)
 
 
@@ -173,10 +173,10 @@ def _has_intact(backup: Path, digest: str) -> bool:
         return False
 
 
-def _origin(backup: Path) -> tuple[str, int] | None:
-    """Cluster and epoch; None if they cannot be read."""
+def _origins(backup: Path) -> list[tuple[str, int] | None]:
+    """Return cluster and epoch, followed by those that `raft-chat recover` has ended. [None]: they are unreadable."""
     try:
         stored = identity.load(str(backup))
     except (OSError, StorageError):
-        return None
-    return None if stored is None else (stored.cluster_id, stored.epoch)
+        stored = None
+    return [None] if stored is None else [(stored.cluster_id, each) for each in (stored.epoch, *stored.ended_epochs)]

@@ -142,6 +142,17 @@ class Restored(NamedTuple):
     """The log was just written by an import, so nothing in it was revoked since."""
 
 
+class TakenOver(NamedTuple):
+    """`raft-chat recover` has made one node the cluster's only member. Unlike a restore, that ends no access."""
+
+    node: int
+    ended_epoch: int
+    epoch: int
+    entry_index: int
+    notice: str
+    """What the administrators are told."""
+
+
 class Exported(Struct, frozen=True):
     """A line of an export (docs/import.md), to which each part adds its members. Parts get one of the subclasses."""
 

@@ -21,6 +21,7 @@ from raftchat.chat.events import (
     ReadersChanged,
     Restored,
     RoomRemoved,
+    TakenOver,
 )
 from raftchat.chat.journal import Journal
 from raftchat.chat.part import Part, command, on
@@ -143,6 +144,14 @@ class Health(Part):
     @on(Restored)
     def _forget_members(self, state: ChatState, restored: Restored) -> None:
         self.notice, self.reminded_ms, self.open, self.backups = Notice(0, ""), 0, {}, {}
+
+    @on(TakenOver)
+    def _tell_of_takeover(self, state: ChatState, taken: TakenOver) -> None:
+        # The problems of the lost members must not be announced as resolved. Those of an undelivered notice are
+        # announced again if they last.
+        told = [] if self.notice.text else self.open.values()
+        self.open = _by_id([each for each in told if each.node in (0, taken.node) and each.code != "two_voters"])
+        self.notice = Notice(taken.entry_index, taken.notice)
 
     @on(AccountExported)
     def _export(self, state: ChatState, exported: AccountExported) -> None:

@@ -21,6 +21,7 @@ from raftchat.chat.events import (
     ReadersChanged,
     Restored,
     RoomRemoved,
+    TakenOver,
 )
 from raftchat.chat.journal import Journal
 from raftchat.chat.part import Part, command, on
@@ -125,6 +126,10 @@ class JoinTokens(Part):
     @on(Restored)
     def _forget_all(self, state: ChatState, restored: Restored) -> None:
         self.tokens = {}
+
+    @on(TakenOver)
+    def _forget_possibly_used(self, state: ChatState, taken: TakenOver) -> None:
+        self.tokens = {}  # A lost entry may have claimed any of them.
 
     def to_json(self) -> Any:
         # Snapshots below `REPLACE_LEVEL` lack the last field.

@@ -70,6 +70,7 @@ from raftchat.chat.rooms.topics import Topics
 from raftchat.chat.rooms.trash import Trash
 from raftchat.chat.schedule.clock import Clock
 from raftchat.chat.schedule.schedule import Schedule
+from raftchat.chat.takeovers import Takeovers
 from raftchat.chat.team.calls import Calls
 from raftchat.chat.team.emoji import TeamEmoji
 from raftchat.chat.team.groups import Groups
@@ -143,6 +144,7 @@ class ChatState:
     link_previews: LinkPreviews
     member_rights: MemberRights
     writing: Writing
+    takeovers: Takeovers
     dismissals: Dismissals
 
     def __init__(self) -> None:

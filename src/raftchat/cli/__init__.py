@@ -35,6 +35,7 @@ COMMANDS = {
     "member": "raftchat.cli.member",
     "post": "raftchat.cli.post",
     "previews": "raftchat.cli.previews",
+    "recover": "raftchat.cli.recover",
     "rights": "raftchat.cli.rights",
     "restore": "raftchat.cli.restore",
     "room": "raftchat.cli.room",
@@ -55,7 +56,7 @@ COMMAND_GROUPS = {
     "Chat": ("post", "tail", "search", "room", "emoji", "previews", "rights"),
     "People and programs": ("invite", "user", "factor", "token", "hook", "bot"),
     "Nodes": ("serve", "status", "dismiss", "member", "service", "certificate", "dns", "domain", "key", "version"),
-    "Data": ("backup", "restore", "verify", "trust", "import", "export"),
+    "Data": ("backup", "restore", "recover", "verify", "trust", "import", "export"),
 }
 EPILOG = """
 \b

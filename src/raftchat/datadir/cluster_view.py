@@ -4,6 +4,21 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
+from typing import NamedTuple
+
+
+class Standing(NamedTuple):
+    """What `raft-chat recover` must know of a node: how far its log goes, and whether it could help to elect."""
+
+    last_term: int
+    last_index: int
+    is_recovering: bool = False
+    has_leader: bool = False
+
+    @property
+    def log_end(self) -> tuple[int, int]:
+        """Greater for a more recent log, as in an election."""
+        return self.last_term, self.last_index
 
 
 @dataclass(frozen=True, slots=True)
@@ -20,6 +35,10 @@ class ClusterView:
     """The node has taken part in nothing: its cluster has not started. None: an older version, which does not say."""
     founders: dict[int, str] = field(default_factory=dict)
     """The initial members. Empty: the node does not know them, or is of an older version."""
+    ended_epochs: tuple[int, ...] = ()
+    """The cluster's earlier epochs that `raft-chat recover` has ended."""
+    standing: Standing | None = None
+    """None: the node is of an older version."""
 
     @property
     def has_begun(self) -> bool:

@@ -16,6 +16,9 @@ snapshot names the later ones. A member whose URL has changed also has these two
 
 A restored directory belongs to a new cluster with a new epoch. During the restore it has the file `restoring` and no
 identity, so no node starts on it.
+
+After `raft-chat recover`, all members have `"EndedEpochs":[1]`. The survivor also has `"Takeover":[…]` until its log
+has the new epoch's first entries. Meanwhile the header has format 2, so that no older version starts on it.
 """
 
 from __future__ import annotations
@@ -23,6 +26,7 @@ from __future__ import annotations
 import os
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
+from typing import NamedTuple
 
 import orjson
 import xxhash
@@ -36,7 +40,21 @@ FILE_NAME = "identity"
 RESTORING = "restoring"
 IMPORTING = "importing"
 FORMAT = 1
+_TAKEOVER_FORMAT = 2
 _MAGIC = b"raft-chat identity "
+
+
+class Takeover(NamedTuple):
+    """The plan of `raft-chat recover`, by which anybody who opens the directory can finish it."""
+
+    kept_index: int
+    """The survivor's last entry of the ended epoch."""
+    complete_time_ms: int
+    """The time up to which the survivor has everything that was acknowledged."""
+    term: int
+    """The term of the new epoch's first entries."""
+    time_ms: int
+    skipped_ids: int
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,13 +63,17 @@ class Identity:
     """16 hex digits, the same on every member."""
     member_id: int
     epoch: int
-    """The cluster's generation, raised by a restore. Message IDs are not comparable across epochs."""
+    """The cluster's generation, raised by a restore or takeover. Message IDs are not comparable across epochs."""
     members: dict[int, str]
     """id → peer URL, as the cluster began. Empty: this node joined later."""
     url: str = ""
     """This node's peer URL, if it joined later or its URL has changed."""
     joined_at: int = 0
     """An index at which this node was a member at `url`. Older entries about its id mean an earlier member."""
+    ended_epochs: tuple[int, ...] = ()
+    """The earlier epochs that `raft-chat recover` has ended, oldest first. A node that is still in one must stop."""
+    takeover: Takeover | None = None
+    """A takeover that is decided, but whose entries the log may still lack."""
 
     @property
     def own_url(self) -> str:
@@ -84,7 +106,7 @@ def restored(
     assert epoch > old.epoch
     origin = f"{old.cluster_id} {old.epoch} {epoch} {last_index} {last_term}{'' if retention else ' none'}"
     digest = xxhash.xxh3_64_hexdigest("\n".join([*urls, origin]).encode())
-    return Identity(digest, member_id, epoch, dict(enumerate(urls, start=1)))
+    return Identity(digest, member_id, epoch, {node: url for node, url in enumerate(urls, start=1) if url})
 
 
 def joined(member_id: int, url: str, cluster_id: str, epoch: int, joined_at: int) -> Identity:
@@ -96,6 +118,7 @@ def joined(member_id: int, url: str, cluster_id: str, epoch: int, joined_at: int
 def joined_by(view: ClusterView, member_id: int) -> Identity:
     """The identity of a member with an empty directory, from another node's view that lists it."""
     own = joined(member_id, view.members[member_id], view.cluster_id, view.epoch, view.members_at)
+    own = replace(own, ended_epochs=view.ended_epochs)
     # If the members have never changed, no entry of the log names them. Otherwise it must not start from the founders:
     # the only founder of a grown cluster would be a majority of them.
     return replace(own, members=dict(view.founders)) if view.founders == view.members else own
@@ -112,6 +135,13 @@ def for_copy(original: Identity, epoch: int) -> Identity:
     return replace(original, epoch=epoch)
 
 
+def taking_over(before: Identity, epoch: int, takeover: Takeover) -> Identity:
+    """The identity of a survivor that goes on as its cluster's only member."""
+    assert epoch > before.epoch
+    ended, joined_at = (*before.ended_epochs, before.epoch), min(before.joined_at, takeover.kept_index)
+    return replace(before, epoch=epoch, joined_at=joined_at, ended_epochs=ended, takeover=takeover)
+
+
 def encode(identity: Identity) -> bytes:
     fields: dict[str, object] = {
         "ClusterID": identity.cluster_id,
@@ -121,8 +151,12 @@ def encode(identity: Identity) -> bytes:
     }
     if identity.url:
         fields |= {"URL": identity.url, "JoinedAt": identity.joined_at}
-    body = orjson.dumps(fields)
-    return b"%s%d %s\n%s\n" % (_MAGIC, FORMAT, _checksum(FORMAT, body), body)
+    if identity.ended_epochs:
+        fields["EndedEpochs"] = identity.ended_epochs
+    if identity.takeover:
+        fields["Takeover"] = tuple(identity.takeover)
+    body, version = orjson.dumps(fields), _TAKEOVER_FORMAT if identity.takeover else FORMAT
+    return b"%s%d %s\n%s\n" % (_MAGIC, version, _checksum(version, body), body)
 
 
 def decode(data: bytes, path: str) -> Identity:
@@ -134,12 +168,19 @@ def decode(data: bytes, path: str) -> Identity:
     version, body = int(fields[0]), rest.removesuffix(b"\n")
     if not rest.endswith(b"\n") or _checksum(version, body) != fields[1]:
         raise CorruptFile(path, "checksum does not match; put this file back from a backup of this node")
-    if version != FORMAT:
+    if version not in (FORMAT, _TAKEOVER_FORMAT):
         raise NewerFormat(path, version)
     value = orjson.loads(body)
     members = {int(member): url for member, url in value["Members"].items()}
     return Identity(
-        value["ClusterID"], value["ID"], value["Epoch"], members, value.get("URL", ""), value.get("JoinedAt", 0)
+        value["ClusterID"],
+        value["ID"],
+        value["Epoch"],
+        members,
+        value.get("URL", ""),
+        value.get("JoinedAt", 0),
+        tuple(value.get("EndedEpochs", ())),
+        Takeover(*value["Takeover"]) if "Takeover" in value else None,
     )
 
 

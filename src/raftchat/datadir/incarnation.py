@@ -91,6 +91,17 @@ def is_copy(data_dir: str) -> bool | None:
         return None
 
 
+def why_recovering(data_dir: str) -> str:
+    """Return the reason for a recovery that the next start would find, without changing anything. Raises OSError."""
+    try:
+        stored = _load(data_dir)
+    except FileNotFoundError:
+        return NOT_RECOVERING
+    except ValueError:
+        return UNREADABLE
+    return COPIED if _shows_copy(data_dir, stored) else stored.recovering
+
+
 def is_refilling(data_dir: str) -> bool:
     """Whether the member has dropped or never had its log, and has not recovered yet. Raises OSError."""
     try:

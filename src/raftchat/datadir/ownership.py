@@ -134,6 +134,8 @@ def _finish_discarding(data_dir: str) -> None:
 
 
 def _refuse_removed(data_dir: str, node_id: int, urls: Sequence[str]) -> None:
+    if url := removed.recovered_at(data_dir):
+        raise removed.left_behind(data_dir, url)
     index = removed.load(data_dir)
     if index is not None:
         raise NodeFailed(

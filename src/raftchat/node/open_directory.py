@@ -11,6 +11,7 @@ import logging
 import os
 import time
 from collections.abc import Iterator
+from dataclasses import replace
 
 from msgspec import Struct
 
@@ -33,6 +34,7 @@ from raftchat.datadir.reconcile import drop_cut_off, last_membership, reconcile
 from raftchat.datadir.segment_files import INDEX_MAX, new_segment_id
 from raftchat.maintenance.interfaces import InitialState, StoredSnapshot
 from raftchat.node.missing_segments import first_message, require_oldest
+from raftchat.node.takeover import entries as takeover_entries
 from raftchat.raft import HardState, Membership
 
 log = logging.getLogger(__name__)
@@ -133,7 +135,11 @@ def _open(config: Config, data_dir: str) -> OpenDirectory:
             )
             start, bad = _load_snapshot(config, data_dir, own_identity)
         taken = start.snapshots[-1] if start.snapshots else None
-        opened = _open_log(config, data_dir, max(0 if catches_up else file.commit, taken.index if taken else 0))
+        kept_index = own_identity.takeover.kept_index if own_identity.takeover else 0
+        durable_index = max(0 if catches_up else file.commit, taken.index if taken else 0, kept_index)
+        opened = _open_log(config, data_dir, durable_index)
+        if own_identity.takeover is not None:
+            own_identity, own = _finish_takeover(data_dir, opened, file, own_identity, own)
         start.log_time_ms = opened.last_time_ms
         _require_contiguous(data_dir, opened, taken, bad)
         # A received snapshot may be older than the one by which the sender dropped segments. The log follows.
@@ -184,6 +190,17 @@ def _open_log(config: Config, data_dir: str, durable_hint: int) -> _log.Log:
             extra={"path": tail.path, "offset": tail.offset, "dropped_bytes": tail.dropped_bytes},
         )
     return opened
+
+
+def _finish_takeover(
+    data_dir: str, opened: _log.Log, file: HardStateFile, own_identity: Identity, own: Incarnation
+) -> tuple[Identity, Incarnation]:
+    """Carry out what `raft-chat recover` has decided. Each step can be repeated after a crash."""
+    takeover_entries.append(opened, file, own_identity)
+    incoming.drop_stale(data_dir, INDEX_MAX)
+    own = incarnation.end_recovery(data_dir, own)
+    identity.store(data_dir, finished := replace(own_identity, takeover=None))
+    return finished, own
 
 
 def _continue_as_sole_voter(data_dir: str, own_identity: Identity, own: Incarnation) -> tuple[Identity, Incarnation]:

@@ -26,7 +26,8 @@ from raftchat import __version__, _log
 from raftchat.chat.feature_level import KNOWN
 from raftchat.console import logs
 from raftchat.console.exits import CORRUPT, RUNTIME, NodeFailed
-from raftchat.datadir import failing_disk
+from raftchat.datadir import failing_disk, removed
+from raftchat.datadir.cluster_view import Standing
 from raftchat.datadir.identity import Identity
 from raftchat.datadir.ownership import discard_log, join, join_instead, log_directory, snapshots_directory
 from raftchat.ipc import control, heap
@@ -63,6 +64,7 @@ from raftchat.node.repair.donors import Donors
 from raftchat.node.repair.running import Repairer, RunningNode
 from raftchat.node.status import status_of
 from raftchat.node.step_down import ShutdownTransfer, StepDownReason
+from raftchat.node.takeover.former_members import FormerMembers
 from raftchat.node.turn_scheduler import TurnScheduler
 from raftchat.node.vitals import Vitals
 from raftchat.node.workers import Workers
@@ -206,15 +208,23 @@ class RaftProcess:
             url=opened.identity.own_url,
             epoch=opened.identity.epoch,
             members_at=removal.members_at,
-            describe=removal.describe,
+            describe=lambda: removal.describe(self._standing()),
             is_new=lambda: self._raft.is_new,
             joined_at=opened.identity.joined_at,
+            ended_epochs=opened.identity.ended_epochs,
         )
         ask = partial(fetch, node_id=child.node_id, security=self._security)
         self._existing = ExistingCluster(opened.identity, ask)
         self._second_chat = SecondChat(opened.identity, ask, self._is_unused)
         events = PeerEvents(
-            self._received, self._broken, self._snapshot_asked, self._heard, removal.on_not_member, self._called
+            self._received,
+            self._broken,
+            self._snapshot_asked,
+            self._heard,
+            removal.on_not_member,
+            self._called,
+            self._epoch_ended,
+            FormerMembers(opened.identity, self._security).called,
         )
         new_throttle = partial(transfer_throttle, self._config, self._flushes)
         self._peers = Peers(
@@ -423,6 +433,19 @@ class RaftProcess:
             self._second_chat.called(call)
         elif call.is_proved and self._raft.is_new:
             self._existing.also_ask(call.url)
+
+    def _standing(self) -> Standing:
+        entries = self._opened.log
+        return Standing(entries.last_term, entries.last_index, self._raft.recovering, bool(self._raft.leader))
+
+    def _epoch_ended(self, url: str) -> None:
+        """Exit at once. During a graceful stop, this node and another former member could still acknowledge posts."""
+        try:
+            removed.store_recovered(self._child.data_dir, url)
+        except OSError as error:  # After another start, the peer tells it again.
+            log.error("This node is no longer a member, but cannot record that on disk", extra={"error": str(error)})
+        failure = removed.left_behind(self._child.data_dir, url)
+        control.fail(self._channel, failure.code, str(failure))
 
     def _is_unused(self) -> bool:
         return self._log_owner.taken is None and is_unused(self._opened.log)

@@ -23,7 +23,7 @@ log = logging.getLogger(__name__)
 ELECTION_S = 1.5
 """Advice is logged only after this long without a leader."""
 NO_MAJORITY_S = 10.0
-"""A member with an empty directory that hears from no leader for this long says that it may need a restore."""
+"""A member with an empty directory that hears from no leader for this long says that it may need a takeover."""
 LACKS_FILES = "files are missing"
 """The reason of a member that votes again."""
 
@@ -162,8 +162,8 @@ class Recovery:
         voters = status.membership.voters
         if not voters:
             advice = (
-                ". If the others are no majority without it, as in a cluster of two, it cannot recover: restore the "
-                "cluster from another node's directory with `raft-chat restore`"
+                ". If the others are no majority without it, as in a cluster of two, it cannot recover: run "
+                "`raft-chat recover` on a server that has the data"
             )
             has_waited = self._clock_s() - self._leader_s > NO_MAJORITY_S
             return f"it has to hear from a member who belongs to the cluster{advice * has_waited}"
@@ -177,8 +177,8 @@ class Recovery:
         empty = [voter for voter in others if self._new.get(voter)]
         if empty and len(others) - len(empty) < majority(len(voters)):
             return (
-                f"{need}, and {_nodes(empty)} started empty as well. To keep what the others hold, make a new "
-                "cluster of the best directory with `raft-chat restore`; to begin anew, start all nodes with an empty "
+                f"{need}, and {_nodes(empty)} started empty as well. To keep what the others hold, run "
+                "`raft-chat recover` on one of them; to begin anew, start all nodes with an empty "
                 "--data-dir"
             )
         trust = (
@@ -189,7 +189,7 @@ class Recovery:
         return (
             f"{need}, and they choose a leader now. Only if there is none for minutes, too many directories were "
             f"emptied or are copies. {trust if self._incarnation.recovering in incarnation.LOOKS_COPIED else 'Then '}"
-            "restore the cluster from the best copy with `raft-chat restore`"
+            "run `raft-chat recover` on the server with the best copy"
         )
 
 

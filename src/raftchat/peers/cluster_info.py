@@ -10,10 +10,11 @@ import logging
 from collections.abc import Callable, Sequence
 from urllib.parse import urlsplit
 
+import msgspec
 import orjson
 
 from raftchat.console.exits import CANNOT_START, NodeFailed
-from raftchat.datadir.cluster_view import ClusterView, latest
+from raftchat.datadir.cluster_view import ClusterView, Standing, latest
 from raftchat.peers import blocking_connection
 from raftchat.peers.handshake import HandshakeFailed
 from raftchat.peers.listen import is_loopback
@@ -36,6 +37,8 @@ def encode(view: ClusterView) -> bytes:
             "API": view.api,
             "New": view.is_new,
             "Founders": {str(node): url for node, url in view.founders.items()},
+            "EndedEpochs": view.ended_epochs,
+            "Standing": view.standing and tuple(view.standing),
         }
     )
 
@@ -55,6 +58,8 @@ def decode(data: bytes) -> ClusterView:
             api,
             is_new if isinstance(is_new, bool) else None,
             {int(node): str(url) for node, url in fields.get("Founders", {}).items()},
+            ended_epochs=tuple(map(int, fields.get("EndedEpochs", ()))),
+            standing=msgspec.convert(fields.get("Standing"), Standing | None),
         )
     except (KeyError, TypeError, AttributeError, ValueError) as error:
         raise ValueError(f"not the answer of a node: {error!r}") from None

@@ -37,6 +37,7 @@ class Connector(Protocol):
 
     def broken(self, peer: int) -> None: ...
     def not_member(self, peer: int, index: int) -> None: ...
+    def epoch_ended(self, url: str) -> None: ...
     def redial_delay_s(self, attempt: int) -> float: ...
 
 
@@ -75,7 +76,9 @@ class Dialler:
                 connection = await self._peers.dial(self._peer, self.url, self._found)
             except Exception as error:
                 # Catch everything: if this task ended, the member would silently never be dialled again.
-                if isinstance(error, handshake.HandshakeFailed) and error.not_member_at is not None:
+                if isinstance(error, handshake.HandshakeFailed) and error.has_epoch_ended:
+                    self._peers.epoch_ended(self.url)
+                elif isinstance(error, handshake.HandshakeFailed) and error.not_member_at is not None:
                     self._peers.not_member(self._peer, error.not_member_at)
                 self.differs_in = error.differs_in if isinstance(error, handshake.HandshakeFailed) else ""
                 self._log_failure(error, throttle, loop.time() - began_s >= ADVICE_AFTER_S)

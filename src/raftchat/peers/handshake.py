@@ -33,6 +33,9 @@ A node that is in no configuration that may be in force here is refused. `Raft-C
 the membership entry. But if it knows a later configuration, this node is behind or new, and accepts it as a *guest*
 until its own log has caught up. Until then, the URL in the request also overrides the log's (`address_book.py`).
 
+A node of an epoch that `raft-chat recover` has ended is refused with `Raft-Chat-Epoch-Ended`, whoever has its id or the
+dialled address by now. It then stops for good.
+
 `GET /raft/cluster` without an upgrade returns the cluster's id and members (`cluster_info.py`). If the cluster has a
 key, this requires the proof too.
 
@@ -49,8 +52,10 @@ import h11
 
 from raftchat.peers.address_book import Announcement
 from raftchat.peers.handshake_messages import (
+    AFTER_ALL_ENTRIES,
     CHALLENGE,
     CLUSTER,
+    EPOCH_ENDED,
     FILES,
     JOIN,
     LOOKS_FOR_ITS_CLUSTER,
@@ -191,7 +196,12 @@ class Dialled:
         # Anybody could claim that this node was removed. Believe it only with a proof of the key.
         at = number(fields(answer).get(NOT_MEMBER_AT)) if proved else None
         text = text or answer.reason.decode("ascii", "replace")
-        raise HandshakeFailed(f"{answer.status_code} {text}", closed=answer.status_code == 503, not_member_at=at)
+        raise HandshakeFailed(
+            f"{answer.status_code} {text}",
+            closed=answer.status_code == 503,
+            not_member_at=at,
+            has_epoch_ended=proved and EPOCH_ENDED in fields(answer),
+        )
 
     def _prove(self, key: ClusterKey, challenge: bytes) -> Continue:
         try:
@@ -253,11 +263,16 @@ class Accepted:
         for_newcomers: Callable[[], ssl.SSLContext] | None = None,
         on_call: Callable[[Call], None] = lambda call: None,
         url_of: Callable[[int], str | None] = lambda node: None,
+        ended_epochs: Container[int] = (),
+        on_former_member: Callable[[Call, int], None] = lambda call, level: None,
     ) -> None:
         """`members()`: the nodes of every configuration that may be in force. `describe()`: the answer to `GET
         /raft/cluster`. `process_at(node, announcement)`: the process that answers at that member's URL, 0 if unknown.
         `for_newcomers()`: the context for servers with a join token. `on_call` is told of a call from another cluster.
-        `url_of(node)`: that member's URL in the log. The other arguments are as in `Dialled`."""
+        `url_of(node)`: that member's URL in the log. `on_former_member` is told of a call from one of the
+        `ended_epochs`, and of the caller's feature level. The other arguments are as in `Dialled`."""
+        self._ended_epochs = ended_epochs
+        self._on_former_member = on_former_member
         self._on_call = on_call
         self._url_of = url_of
         self._for_newcomers = for_newcomers
@@ -403,6 +418,8 @@ class Accepted:
         if cluster != self._cluster_id:
             self._report_call(headers, is_proved=True)
             return self._refuse(*self._other_cluster(cluster[:64], headers.get(b"raft-chat-new") == b"1"))
+        if number(headers.get(b"raft-chat-epoch")) in self._ended_epochs:
+            return self._refuse_former_member(sender, headers)
         if (problem := other_epoch(self._epoch, headers)) is not None:
             return self._refuse(403, problem, "epoch")
         if to != self._node_id:
@@ -428,6 +445,16 @@ class Accepted:
             text = "This cluster encrypts its traffic, which your version cannot: upgrade your node."
             return self._refuse(403, text, "not encrypted")
         return None
+
+    def _refuse_former_member(self, sender: int, headers: dict[bytes, bytes]) -> Refused:
+        text = f"This cluster was recovered without node {sender}, which can join again by `raft-chat member invite`."
+        if b"raft-chat-new" in headers:  # It has nothing of that epoch, and joins this one if it is added.
+            return self._refuse(503, text, LOOKS_FOR_ITS_CLUSTER)
+        if is_peer_url(url := headers.get(b"raft-chat-url", b"").decode("ascii", "replace")):
+            self._on_former_member(Call(sender, url, True), level_of(headers))
+        # Version 0.4.0 understands only the second header.
+        ended = [(EPOCH_ENDED.decode(), "1"), (NOT_MEMBER_AT.decode(), str(AFTER_ALL_ENTRIES))]
+        return self._refuse(403, text, "former member", ended)
 
     def _welcome(self, headers: dict[bytes, bytes], target: str) -> Welcome:
         tls = self._tls.accepts if self._tls is not None and TLS in headers else None

@@ -33,6 +33,9 @@ UNPROVED_MAX_BYTES = 16 * 1024
 
 NONCE, CHALLENGE, PROOF = b"raft-chat-nonce", b"raft-chat-challenge", b"raft-chat-proof"
 NOT_MEMBER_AT = b"raft-chat-not-member-at"
+EPOCH_ENDED = b"raft-chat-epoch-ended"
+AFTER_ALL_ENTRIES = 10**17
+"""An index that no log reaches. A former member's log may be longer than that of the cluster which left it behind."""
 LEVEL = b"raft-chat-level"
 TLS = b"raft-chat-tls"
 
@@ -42,12 +45,16 @@ Headers = list[tuple[bytes, bytes]]
 class HandshakeFailed(Exception):
     """The peer refused, or is not a node. The message includes the peer's reason, if it gave one."""
 
-    def __init__(self, reason: str, *, closed: bool = False, not_member_at: int | None = None) -> None:
+    def __init__(
+        self, reason: str, *, closed: bool = False, not_member_at: int | None = None, has_epoch_ended: bool = False
+    ) -> None:
         """`closed`: the failure is temporary, as when the peer is stopping. `not_member_at`: index of a committed
-        membership without this node, according to the peer. With a cluster key, the peer must have proved it."""
+        membership without this node, according to the peer. `has_epoch_ended`: the peer says that the cluster was
+        recovered without this node. With a cluster key, the peer must have proved both."""
         super().__init__(reason)
         self.closed = closed
         self.not_member_at = not_member_at
+        self.has_epoch_ended = has_epoch_ended
 
     @property
     def differs_in(self) -> str:

@@ -59,6 +59,8 @@ class LocalNode(Struct):
     """Whether it has no term and no entry."""
     joined_at: int = 0
     """An index at which it is a member at `url`. Its own log may not reach that far yet."""
+    ended_epochs: tuple[int, ...] = ()
+    """The epochs that `raft-chat recover` has ended."""
 
 
 class PeerEvents(Struct):
@@ -74,6 +76,10 @@ class PeerEvents(Struct):
     """The peer says that this node is not a member as of that entry."""
     on_call: Callable[[Call], None] = lambda call: None
     """A node of another cluster expects its member here."""
+    on_epoch_ended: Callable[[str], None] = lambda url: None
+    """The node at this URL says that the cluster was recovered without this node."""
+    on_former_member: Callable[[Call, int], None] = lambda call, level: None
+    """A node of an ended epoch has called, which understands this feature level."""
 
 
 class Peers:
@@ -262,6 +268,8 @@ class Peers:
             None if self.join_port is None else self.join_port.context,
             self._events.on_call,
             lambda peer: self._node.members().get(peer),
+            self._node.ended_epochs,
+            self._events.on_former_member,
         )
         connection = Incoming(
             self._config,
@@ -412,6 +420,9 @@ class Peers:
         others = [dialler for other, dialler in self._diallers.items() if other != peer]
         if all(dialler.connection is None for dialler in others):
             self._events.on_not_member(peer, index)
+
+    def epoch_ended(self, url: str) -> None:
+        self._events.on_epoch_ended(url)
 
     def redial_delay_s(self, attempt: int) -> float:
         """Doubles with each attempt, up to the maximum; the jitter keeps nodes from dialling in step."""

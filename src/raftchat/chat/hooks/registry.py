@@ -25,6 +25,7 @@ from raftchat.chat.events import (
     ReadersChanged,
     Restored,
     RoomRemoved,
+    TakenOver,
     TurnedOn,
 )
 from raftchat.chat.hooks.commands import (
@@ -201,6 +202,11 @@ class Hooks(Part):
                 hook.cursor = report.cursor
                 hook.stopped |= report.stopped and report.started_at == hook.started_at
                 hook.deliveries = with_deliveries(hook.deliveries, report.deliveries)
+
+    @on(TakenOver)
+    def _keep_sending(self, state: ChatState, taken: TakenOver) -> None:
+        if self.epoch == taken.ended_epoch:
+            self.epoch = taken.epoch
 
     @on(Restored)
     def _stop_incoming(self, state: ChatState, restored: Restored) -> None:

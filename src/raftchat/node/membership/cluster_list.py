@@ -36,7 +36,9 @@ class ClusterList:
         if not given:
             return identity
         url = given[node]
-        if not recovering and membership.members.keys() == {node} and len(given) > 1 and given != identity.members:
+        # The list of a node that has taken over still names the lost members.
+        names_more = len(given) > 1 and given != identity.members and not identity.ended_epochs
+        if not recovering and membership.members.keys() == {node} and names_more:
             raise NodeFailed(CANNOT_START, _growth_advice(identity, url, given, self._data_dir))
         if url == identity.own_url:
             return identity

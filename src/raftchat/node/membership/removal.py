@@ -8,9 +8,10 @@ from __future__ import annotations
 
 import logging
 from collections.abc import Callable
+from dataclasses import replace
 
 from raftchat.datadir import removed
-from raftchat.datadir.cluster_view import ClusterView
+from raftchat.datadir.cluster_view import ClusterView, Standing
 from raftchat.datadir.identity import Identity
 from raftchat.peers import cluster_info
 from raftchat.raft import Membership
@@ -41,14 +42,14 @@ class RemovalDetector:
     def members_at(self) -> int:
         return self._committed()[0]
 
-    def describe(self) -> bytes:
+    def describe(self, standing: Standing | None = None) -> bytes:
         """The answer to `GET /raft/cluster`."""
         index, membership = self._committed()
         identity = self._identity
         view = ClusterView(
             identity.cluster_id, identity.epoch, index, membership.members, self._api, self._is_new(), identity.members
         )
-        return cluster_info.encode(view)
+        return cluster_info.encode(replace(view, ended_epochs=identity.ended_epochs, standing=standing))
 
     def on_not_member(self, peer: int, index: int) -> None:
         """A peer says that this node is not a member as of entry `index`. A peer that lags behind is ignored.

@@ -98,8 +98,9 @@ class OutgoingHooks(Kind[Hook]):
     def request(self, hook: Hook, message: int, time_ms: int) -> tuple[Headers, bytes]:
         replica = self._replica
         body = b'{"RoomName":%b,"Post":%b}' % (orjson.dumps(hook.room), replica.messages(hook.key, [message])[1:-1])
+        epoch = replica.state.takeovers.epoch_of(message, replica.epoch)
         # With the secret, because clusters that were started with the same flags have the same IDs.
-        unique = sha256(f"{hook.secret} {replica.epoch} {message}".encode()).hexdigest()
+        unique = sha256(f"{hook.secret} {epoch} {message}".encode()).hexdigest()
         signature = _signed(hook.secret, f"msg_{unique[:32]}", time_ms // 1000, body)
         return [("Content-Type", "application/json"), *signature], body
 

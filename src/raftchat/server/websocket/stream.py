@@ -130,6 +130,9 @@ class Stream:
         services = self._services
         socket: SocketProtocol = scope["extensions"][EXTENSION]
         since = options.since if options.since is not None and reset is None else services.replica.applied_index
+        kept_index = services.replica.state.takeovers.kept.get(options.epoch or 0)
+        if options.since is not None and kept_index is not None:
+            since = min(options.since, kept_index)  # Up to there, both epochs have the same entries.
         posts = SocketPosts(services, socket, login, scope.get("client"), self._waiting_bytes)
         with ExitStack() as cleanup:
             cleanup.callback(self._sockets.audience.unsubscribe, socket)

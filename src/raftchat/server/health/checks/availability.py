@@ -82,9 +82,8 @@ def _quorum(facts: Facts) -> Iterator[Finding]:
             0,
             f"Node {facts.status.id} has no leader, so nobody can post there. It reaches {up} of "
             f"{counted(len(voters), 'voter')}, and needs {facts.majority}.",
-            "Start the missing nodes, and check the network. If they are lost, stop all nodes, and run "
-            "`raft-chat verify` on each directory and backup. Restore all nodes with `raft-chat restore` from the one "
-            "with the highest term, and among those the highest entry. Messages after that entry are lost.",
+            "Start the missing nodes, and check the network. If they are lost for good, run `raft-chat recover` as "
+            "root on a server that is left. It says what may be lost, and asks before it changes anything.",
             True,
         )
     if len(voters) == 2:

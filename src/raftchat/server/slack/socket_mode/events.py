@@ -40,6 +40,7 @@ _LATER = ("Reactions", "Pinned", "Replies")
 def callback(shapes: Shapes, event: Json, number: int, time_ms: int) -> Json:
     """The payload around an event."""
     bot, installation = shapes.session.account.id, {"enterprise_id": None, "is_enterprise_install": False}
+    epoch = shapes.services.replica.state.takeovers.epoch_of(number // SLOTS, shapes.services.replica.epoch)
     return {
         "type": "event_callback",
         "token": "",
@@ -48,7 +49,7 @@ def callback(shapes: Shapes, event: Json, number: int, time_ms: int) -> Json:
         "api_app_id": ids.app_id(bot),
         "event": event,
         # After a restore, indexes are used again.
-        "event_id": ids.encoded("Ev", shapes.services.replica.epoch << 80 | number),
+        "event_id": ids.encoded("Ev", epoch << 80 | number),
         "event_time": time_ms // 1000,
         "authorizations": [{"team_id": shapes.team, "user_id": ids.user_id(bot), "is_bot": True, **installation}],
         "is_ext_shared_channel": False,

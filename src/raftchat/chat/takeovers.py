@@ -1,0 +1,75 @@
+"""Where `raft-chat recover` has ended an epoch of the cluster (kind 81). `node/takeover/` writes that entry."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+import msgspec
+
+from raftchat.chat.audit.record import AuditRecord, time_value
+from raftchat.chat.entries import Entry
+from raftchat.chat.events import OF_EVERY_PART, Restored, TakenOver
+from raftchat.chat.journal import Journal
+from raftchat.chat.part import Part, command, on
+from raftchat.chat.values import Natural, Positive, Value
+from raftchat.units import rfc3339
+
+if TYPE_CHECKING:
+    from raftchat.chat.state import ChatState
+
+KIND_TAKEOVER = 81
+LEVEL = 5
+_NOTICE = (
+    "**Recovered:** The chat goes on with node {node} alone, because `raft-chat recover` was run there. It has "
+    "everything up to {time} UTC.\nWhat the other nodes accepted after that may be lost. If you have since deleted a "
+    "message, changed a password, or ended somebody's access, do that again.\nAdd two servers with "
+    "`raft-chat member invite`, and take the lost ones out of your DNS records or your proxy."
+)
+"""The administrators' notice. It becomes part of the state, so another wording needs a new feature level."""
+
+
+class TakeOver(Value):
+    kind = KIND_TAKEOVER
+    node: Positive
+    ended_epoch: Positive
+    epoch: Positive
+    kept_index: Natural
+    """The survivor's last entry of the ended epoch."""
+    complete_time_ms: Natural
+    """The time up to which the survivor has everything that was acknowledged."""
+
+
+class Takeovers(Part):
+    member = "Takeovers"
+    unaffected_by = tuple(event for event in OF_EVERY_PART if event is not Restored)
+
+    def __init__(self, journal: Journal) -> None:
+        super().__init__(journal)
+        self.kept: dict[int, int] = {}
+        """For each ended epoch, oldest first, the last of its entries that the cluster still has."""
+
+    def __len__(self) -> int:
+        return len(self.kept)
+
+    def epoch_of(self, index: int, present_epoch: int) -> int:
+        """Return the epoch in which an entry was written, so that a repeated delivery of it keeps its ID."""
+        return next((epoch for epoch, kept_index in self.kept.items() if index <= kept_index), present_epoch)
+
+    @command(KIND_TAKEOVER, since_level=LEVEL, may_change_rights=False)
+    def _apply(self, state: ChatState, entry: Entry) -> None:
+        given = TakeOver.parse(entry)
+        self.kept[given.ended_epoch] = given.kept_index
+        values = {"KeptIndex": given.kept_index, "CompleteUntil": time_value(given.complete_time_ms)}
+        state.audit.append(AuditRecord(entry.index, entry.time_ms, "", "", "recover cluster", str(given.node), values))
+        notice = _NOTICE.format(node=given.node, time=rfc3339(given.complete_time_ms)[:19].decode().replace("T", " "))
+        state.tell(TakenOver(given.node, given.ended_epoch, given.epoch, entry.index, notice))
+
+    @on(Restored)
+    def _forget_all(self, state: ChatState, restored: Restored) -> None:
+        self.kept = {}
+
+    def to_json(self) -> Any:
+        return [list(each) for each in self.kept.items()]
+
+    def load(self, value: Any, state: ChatState) -> None:
+        self.kept = dict(msgspec.convert(value, list[tuple[Positive, Natural]]))

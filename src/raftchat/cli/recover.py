@@ -1,0 +1,256 @@
+"""`raft-chat recover`: goes on with this node alone after the majority is lost. See `node/takeover/`."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import re
+import sys
+import textwrap
+import time
+from collections.abc import Callable
+from math import ceil
+from pathlib import Path
+from typing import Any
+
+import click
+
+from raftchat.backup.directory_writer import segment_size_of
+from raftchat.backup.recency import Recency, recency_of
+from raftchat.cli import installed, output, stopped_node, systemd
+from raftchat.cli.param_types import Age, GivenPath, Number
+from raftchat.cli.serve_options import peer_files_of
+from raftchat.cli.settings import option
+from raftchat.config import Config
+from raftchat.console.exits import NodeFailed
+from raftchat.datadir import joined
+from raftchat.datadir.cluster_view import Standing
+from raftchat.datadir.ownership import log_directory
+from raftchat.node.takeover import survivor
+from raftchat.node.takeover.survey import survey
+from raftchat.node.takeover.survivor import Survivor
+from raftchat.node.takeover.verdict import Place, Verdict
+from raftchat.peers import key_file
+from raftchat.peers.security import PeerSecurity
+from raftchat.units import format_duration, rfc3339
+
+_ROUND_S = 1.0
+_PROGRESS_S = 15.0
+_WIDTH = 79
+EPILOG = """
+\b
+Examples:
+  raft-chat recover                           the installed service, as root
+  raft-chat recover --data-dir raft-chat-2    any other node; stop it first
+
+The node keeps its id, options and certificates. Logins, tokens, hooks and pushes go on. The command refuses if it finds
+a majority, a node with a more recent copy, or one that may only be slow. If it is interrupted, repeat it.
+
+It cannot tell lost servers from a broken network. Make sure that they are off: two that still run keep taking posts
+until they reach this node, and these posts are lost.
+
+Exit codes: 0 done, 1 refused, 2 wrong usage, 3 the directory is in use or not a member's, 4 corrupt data.
+"""
+
+
+@click.command(epilog=EPILOG, short_help="Go on with this node after the majority is lost.")
+@option(
+    "--data-dir", type=GivenPath(file_okay=False), help="The node's data directory.  [default: the installed node's]"
+)
+@click.option("--yes", is_flag=True, help="Do not ask.")
+@click.option(
+    "--wait",
+    "wait_ms",
+    type=Age(),
+    default="2m",
+    show_default=True,
+    metavar="DURATION",
+    help="How long to wait for the other nodes, which may only be restarting.",
+)
+@click.option(
+    "--lost",
+    type=Number(1),
+    multiple=True,
+    metavar="ID",
+    help="Count this node as lost, although its port is open and stays silent, or has another key. Can be repeated.",
+)
+@option(
+    "--cluster-key-file",
+    type=GivenPath(dir_okay=False),
+    help="The node's cluster key.  [default: the installed node's, or the one in the data directory]",
+)
+@option("--peer-cert", type=GivenPath(dir_okay=False), help="The node's certificate, for https:// peer URLs.")
+@option("--peer-key", type=GivenPath(dir_okay=False), help="The key of --peer-cert.")
+@option("--peer-ca", type=GivenPath(dir_okay=False), help="The authority of the peers' certificates.")
+def recover(data_dir: str | None, yes: bool, wait_ms: int, lost: tuple[int, ...], **files: str | None) -> None:
+    """Make this node the only member of its cluster, because the majority of the servers is lost for good."""
+    output.setup_logging("recover")
+    data_dir, node = _chosen(data_dir)
+    is_service = node is not None and systemd.is_running() and (systemd.UNIT_DIRECTORY / systemd.NODE).exists()
+    if is_service and os.geteuid() != 0:
+        raise click.ClickException("Only root can stop and start the node: run this command with sudo.")
+    try:
+        with output.as_failure():
+            found = survivor.read(data_dir)
+            options = _options(data_dir, node, files)
+            if not found.is_alone:
+                _recover(data_dir, found, options, wait_ms, lost, yes=yes, is_service=is_service)
+            elif found.own.ended_epochs:
+                _say(f"Node {found.own.member_id} was recovered already.")
+            else:
+                _say(f"Nothing to do: node {found.own.member_id} is its cluster's only voter, and needs no other.")
+                return
+            if is_service:
+                stopped_node.start_service()
+    except NodeFailed as failure:
+        _say(f"Error: {failure}.", err=True)
+        raise SystemExit(failure.code) from None
+    _say_what_is_left(found.own.member_id, options.get("domain"), is_service=is_service)
+
+
+def _chosen(data_dir: str | None) -> tuple[str, installed.InstalledNode | None]:
+    """Return the data directory, and the installed node if the directory is that node's."""
+    node = installed.node() if data_dir is None or os.access(systemd.CONFIG, os.R_OK) else None
+    if node is not None and (data_dir is None or os.path.realpath(data_dir) == os.path.realpath(node.data_dir)):
+        return node.data_dir, node
+    if data_dir is None:
+        raise click.UsageError("no service is installed here: stop the node, and name its directory with --data-dir")
+    return os.path.abspath(data_dir), None
+
+
+def _options(data_dir: str, node: installed.InstalledNode | None, files: dict[str, str | None]) -> dict[str, Any]:
+    """Return the node's options as far as they are known, with `cluster` as a list."""
+    key, state = Path(data_dir, joined.KEY_NAME), joined.load(Path(data_dir))
+    options: dict[str, Any] = {"cluster-key-file": str(key)} if key.exists() else {}
+    options |= state.options_in(Path(data_dir)) if state else {}
+    options["cluster"] = options.get("cluster", "").split(",")
+    options |= node.options | {"cluster": node.cluster} if node else {}
+    return options | {name.replace("_", "-"): path for name, path in files.items() if path}
+
+
+def _security(url: str, options: dict[str, Any]) -> PeerSecurity:
+    certificates = peer_files_of([url], None, options.get("peer-cert"), options.get("peer-key"), options.get("peer-ca"))
+    if not (path := options.get("cluster-key-file")):
+        return certificates.load()
+    with open(path, "rb") as file:  # `key_file.load` would refuse root a file that belongs to the node's user.
+        keys = key_file.parse(file.read(key_file.FILE_SIZE_MAX_BYTES + 1), path)
+    return PeerSecurity(keys, tls=certificates.load().tls)
+
+
+def _recover(
+    data_dir: str,
+    found: Survivor,
+    options: dict[str, Any],
+    wait_ms: int,
+    lost: tuple[int, ...],
+    *,
+    yes: bool,
+    is_service: bool,
+) -> None:
+    own, security = found.own, _security(found.own.own_url, options)
+    # The options may name members that a node which is still catching up has not met in its log.
+    urls = {url: node for node, url in (*enumerate(options["cluster"], 1), *found.membership.members.items())}
+    places = [Place(node, url) for url, node in urls.items() if url and url != own.own_url and node != own.member_id]
+    answers = survey(places, own.member_id, security)
+    # The files of a working cluster change while they are read, so its majority is looked for first.
+    verdict = Verdict(own, found.membership, Standing(sys.maxsize, 0, bool(found.recovering)))
+    verdict.note(answers)
+    _refuse(verdict.early_refusal())
+    if not is_service:
+        with stopped_node.locked(data_dir):
+            pass  # A running node is refused now, and not after the wait.
+
+    _say(f"Reading {data_dir}.")
+    recency = recency_of(data_dir)
+    if not recency.last_index:
+        _refuse("This node has no data. Run this command on another server, or `raft-chat restore` a backup.")
+    standing = Standing(recency.last_term, recency.last_index, bool(found.recovering))
+    verdict = Verdict(own, found.membership, standing, lost)
+    verdict.note(answers)
+    _say_how_recent(found, recency)
+    _watch(verdict, lambda: verdict.note(survey(places, own.member_id, security)), wait_ms)
+    _say(
+        "",
+        f"Node {own.member_id} will become the only member. The other nodes stop for good when they reach it. Make "
+        "sure that they are lost, and not just cut off from this server.",
+    )
+    if not (yes or click.confirm("Go on with this node alone?")):
+        _refuse("The answer was no.")
+
+    with stopped_node.service_stopped() if is_service else contextlib.nullcontext():
+        verdict.note(survey(places, own.member_id, security))  # The question may have been open for long.
+        _refuse(verdict.refusal())
+        _say("Recovering.")
+        with stopped_node.locked(data_dir):
+            config = Config(segment_size_bytes=segment_size_of(log_directory(data_dir)))
+            survivor.take_over(config, data_dir, standing.log_end, recency.complete_time_ms)
+
+
+def _watch(verdict: Verdict, ask_again: Callable[[], None], wait_ms: int) -> None:
+    """Keep asking the other nodes for that long, and print what changes. Ends the command if they forbid it."""
+    _say("", f"Waiting {format_duration(wait_ms) if wait_ms else '0s'} for the other nodes, in case they only restart.")
+    end_s, due_s, said = time.monotonic() + wait_ms / 1000, time.monotonic() + _PROGRESS_S, set[str]()
+    while True:
+        _say(*(f"- {line}" for line in verdict.described() if line not in said))
+        said.update(verdict.described())
+        _refuse(verdict.early_refusal())
+        if (now_s := time.monotonic()) >= end_s:
+            return _refuse(verdict.refusal())
+        if now_s >= due_s:
+            _say(f"{ceil(end_s - now_s)} s left.")
+            due_s += _PROGRESS_S
+        time.sleep(min(_ROUND_S, end_s - now_s))
+        ask_again()
+
+
+def _refuse(reason: str) -> None:
+    """End the command if there is a reason."""
+    if reason:
+        _say("", f"Refused, and nothing was changed. {reason}", err=True)
+        raise SystemExit(1)
+
+
+def _say_how_recent(found: Survivor, recency: Recency) -> None:
+    minutes = max(0, int(time.time() - recency.complete_time_ms / 1000) // 60)
+    age = f"{minutes} min" if minutes < 120 else f"{minutes // 60} h" if minutes < 2880 else f"{minutes // 1440} days"
+    when = rfc3339(recency.complete_time_ms)[:19].decode().replace("T", " ")
+    _say(
+        f"Node {found.own.member_id} has everything up to {when} UTC, {age} ago (entry {recency.complete_index}). "
+        f"It keeps its whole log, which ends with entry {recency.last_index} of term {recency.last_term}.",
+        "What the other nodes accepted after that time may be lost: messages, but also deletions, new passwords, and "
+        "the end of somebody's access.",
+    )
+    if found.recovering:
+        _say(
+            f"Warning: this node had not caught up yet ({found.recovering}). A backup may have more: "
+            "`raft-chat verify` prints its term and entry."
+        )
+    if recency.missing_files:
+        _say(
+            f"Warning: this node lacks {recency.missing_files} of the uploaded files. Their messages stay, and "
+            "`raft-chat status` will say how to put the files back from a backup."
+        )
+
+
+def _say_what_is_left(node_id: int, domain: str | None, *, is_service: bool) -> None:
+    where = f"the DNS records of {domain}: `raft-chat dns` shows them" if domain else "your DNS records or your proxy"
+    _say(
+        "",
+        f"The chat is back on node {node_id}." if is_service else f"Node {node_id} can now run alone.",
+        "What is left for you:",
+        *([] if is_service else ["- Start the node with the same options as before."]),
+        f"- Take the lost servers out of {where}.",
+        "- Repeat any deletion or end of access that may have been lost.",
+        "- Add two servers. For each, run `raft-chat member invite` here, and its command there. On a former member, "
+        "first stop the node and move its data directory away.",
+    )
+
+
+def _say(*paragraphs: str, err: bool = False) -> None:
+    """Print paragraphs for a terminal of 80 columns. A command between backticks stays on one line."""
+    for text in paragraphs:
+        glued = re.sub("`.*?`", lambda command: command[0].replace(" ", "\0"), text)
+        indent = "  " * text.startswith("- ")
+        lines = textwrap.wrap(glued, _WIDTH, subsequent_indent=indent, break_on_hyphens=False, break_long_words=False)
+        for line in lines or [""]:
+            output.echo(line.replace("\0", " "), err=err)

@@ -1,0 +1,44 @@
+"""Plans a takeover, and appends the entries with which its epoch begins.
+
+The survivor keeps its whole log, because the others may have committed entries beyond its own commit index.
+"""
+
+from __future__ import annotations
+
+from raftchat import _log
+from raftchat.chat.feature_level import raise_level
+from raftchat.chat.takeovers import LEVEL, TakeOver
+from raftchat.datadir.hard_state import HardStateFile
+from raftchat.datadir.identity import Identity, Takeover
+from raftchat.raft import Membership
+
+SKIPPED_IDS = 100_000
+"""The number of empty entries that follow a takeover, so that the IDs of lost messages are not used again.
+
+Only streams know of epochs. Without this gap, a program that polls with `after` would skip new messages, and a reply,
+edit or read mark that waits in a client could meet another message than it meant."""
+
+
+def plan(log: _log.Log, hard: HardStateFile, complete_time_ms: int, now_ms: int) -> Takeover:
+    return Takeover(log.last_index, complete_time_ms, max(hard.term, log.last_term) + 1, now_ms, SKIPPED_IDS)
+
+
+def append(log: _log.Log, hard: HardStateFile, own: Identity) -> None:
+    """Append and commit the entries of `own.takeover` that the log still lacks. Durable on return. Raises OSError."""
+    takeover = own.takeover
+    assert takeover is not None
+    assert log.last_index >= takeover.kept_index
+    command = TakeOver(own.member_id, own.ended_epochs[-1], own.epoch, takeover.kept_index, takeover.complete_time_ms)
+    records = [
+        _log.pack(_log.KIND_MEMBERSHIP, b"", Membership({own.member_id: own.own_url}).encode()),
+        # No older member is left that could hold the level back.
+        _log.pack(*raise_level(LEVEL)),
+        _log.pack(*command.command()),
+        *[_log.pack(_log.KIND_NOOP, b"", b"")] * takeover.skipped_ids,
+    ]
+    for record in records[log.last_index - takeover.kept_index :]:
+        log.append(record, takeover.term, takeover.time_ms)
+    point = log.begin_sync()
+    point.wait()
+    log.end_sync(point)
+    hard.write(takeover.term, own.member_id, log.last_index)

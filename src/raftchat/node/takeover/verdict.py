@@ -1,0 +1,110 @@
+"""Decides whether a node may take over its cluster, from what the other nodes have answered. No I/O, no clock."""
+
+from __future__ import annotations
+
+from collections.abc import Container, Mapping
+from enum import Enum
+from typing import NamedTuple
+
+from raftchat.datadir.cluster_view import ClusterView, Standing
+from raftchat.datadir.identity import Identity
+from raftchat.raft import Membership
+from raftchat.raft.quorum import majority
+
+
+class Place(NamedTuple):
+    """Another node, and the peer URL at which it is expected."""
+
+    node: int
+    url: str
+
+    def __str__(self) -> str:
+        return f"Node {self.node} at {self.url}"
+
+
+class NoView(Enum):
+    """Why a node has not described itself. Each value completes a sentence that begins with the node."""
+
+    DARK = "cannot be reached"
+    STOPPED = "does not run, although its machine answers"
+    BROKEN = "does not answer as a working node"
+    HANGS = "accepts connections, but does not answer"
+    LOCKED = "has another cluster key or certificate"
+
+
+Answer = ClusterView | NoView
+_MAY_BE_ALIVE = (NoView.HANGS, NoView.LOCKED)
+
+
+class Verdict:
+    """Collects the answers of several rounds. A sign of life counts until that node itself says something else."""
+
+    def __init__(self, own: Identity, membership: Membership, standing: Standing, lost: Container[int] = ()) -> None:
+        """`lost`: the nodes that the operator declares lost, although something silent or foreign has their port."""
+        self._own = own
+        self._voters = membership.voters.keys()
+        self._standing = standing
+        self._lost = lost
+        self._answers: dict[Place, Answer] = {}
+
+    def note(self, answers: Mapping[Place, Answer]) -> None:
+        for place, answer in answers.items():
+            before = self._answers.get(place, NoView.DARK)
+            if isinstance(answer, ClusterView) or not (place in self.members() or before in _MAY_BE_ALIVE):
+                self._answers[place] = answer
+
+    def _views(self) -> dict[Place, ClusterView]:
+        return {
+            place: answer
+            for place, answer in self._answers.items()
+            if isinstance(answer, ClusterView) and answer.cluster_id == self._own.cluster_id and not answer.is_new
+        }
+
+    def members(self) -> dict[Place, ClusterView]:
+        """Return the nodes that have answered with data of this cluster and epoch."""
+        return {place: view for place, view in self._views().items() if view.epoch == self._own.epoch}
+
+    def described(self) -> list[str]:
+        """Return one sentence for each node."""
+        return [f"{place} {self._state_of(place)}." for place in sorted(self._answers)]
+
+    def _state_of(self, place: Place) -> str:
+        if isinstance(answer := self._answers[place], NoView):
+            return answer.value
+        return "runs" if place in self.members() else "runs, but without this chat's data"
+
+    def early_refusal(self) -> str:
+        """Return a reason against the takeover that more waiting would not remove, or an empty string."""
+        for place, view in self._views().items():
+            if self._own.epoch in view.ended_epochs:
+                return f"{place} has the chat, which was recovered already. Start this node: its log says how to join."
+        members = self.members()
+        able = {place.node for place, view in members.items() if not (view.standing and view.standing.is_recovering)}
+        able |= set() if self._standing.is_recovering else {self._own.member_id}
+        if (count := len(able & self._voters)) >= majority(len(self._voters)):
+            return (
+                f"The majority is not lost: {count} of {len(self._voters)} voters are there. Start this node if it is "
+                "stopped. `raft-chat status` then says what else is needed."
+            )
+        ends = [(view.standing.log_end, place) for place, view in members.items() if view.standing]
+        if ends and max(ends)[0] > self._standing.log_end:
+            return f"{max(ends)[1]} has a more recent copy. Run `raft-chat recover` there, unless it has a leader."
+        return ""
+
+    def refusal(self) -> str:
+        """Return the reason against the takeover once the waiting is over, or an empty string."""
+        if reason := self.early_refusal():
+            return reason
+        for place, view in self.members().items():
+            if view.standing is None:
+                return f"{place} runs an older version, which does not say how recent its copy is. Upgrade it first."
+            if view.standing.has_leader:
+                return f"The majority is not lost. {place} has a leader, so check this server's network."
+        for place, answer in self._answers.items():
+            if answer in _MAY_BE_ALIVE and place.node not in self._lost:
+                cure = "It may only be slow, or starting" if answer is NoView.HANGS else "Compare those of both nodes"
+                return (
+                    f"{place} {self._state_of(place)}. {cure}. If it is lost for good, switch it off, or repeat this "
+                    f"command with --lost {place.node}."
+                )
+        return ""

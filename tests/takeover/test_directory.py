@@ -1,0 +1,133 @@
+"""What `raft-chat recover` does to a data directory, also if it is killed at any step."""
+
+from __future__ import annotations
+
+import os
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+from collections.abc import Iterator
+from contextlib import closing
+from itertools import count
+from pathlib import Path
+
+import pytest
+
+from raftchat import _log
+from raftchat.chat.takeovers import KIND_TAKEOVER
+from raftchat.config import Config
+from raftchat.datadir import identity, incarnation, ownership
+from raftchat.node.open_directory import open_directory
+from raftchat.node.takeover.entries import SKIPPED_IDS
+from raftchat.raft import Membership
+from tests.support.command_line import invoke
+from tests.support.nodes.rot import flip
+from tests.support.nodes.third_party import require
+
+pytestmark = pytest.mark.usefixtures("inside")
+URLS = {node: f"http://127.0.0.1:{node}2379" for node in (1, 2, 3)}
+VOTERS = Membership(URLS)
+CONFIG = Config(segment_size_bytes=4 << 20)
+NOBODY = 65534
+
+
+@pytest.fixture
+def directory() -> Iterator[Path]:
+    """A place that another user can reach, unlike `tmp_path`."""
+    with tempfile.TemporaryDirectory(prefix="raft-chat-test-") as name:
+        os.chmod(name, 0o755)
+        yield Path(name, "data")
+
+
+def make_node_2(directory: Path, membership: Membership = VOTERS, recovering: str = "") -> None:
+    """Write a log of four entries, of which the node knows only two to be committed."""
+    shutil.rmtree(directory, ignore_errors=True)
+    ownership.bootstrap(str(directory), 2, list(URLS.values()))
+    incarnation.begin(str(directory), recovering)
+    opened = open_directory(CONFIG, str(directory))
+    with closing(opened.log) as log:
+        for second in (1, 2, 3):
+            log.append(_log.pack(_log.KIND_POST, b"ops", b'"User":"u","Message":"hi"'), 7, second * 1000)
+        log.append(_log.pack(_log.KIND_MEMBERSHIP, b"", membership.encode()), 7, 4000)
+    opened.hard_state_file.write(9, 3, 2)
+
+
+def arguments(directory: Path) -> list[str]:
+    return ["recover", "--data-dir", str(directory), "--wait", "0", "--yes"]
+
+
+def recover(directory: Path, code: int = 0) -> str:
+    result = invoke(*arguments(directory))
+    assert result.exit_code == code, result.output
+    return " ".join(result.output.split())
+
+
+def starts_recovered(directory: Path) -> bool:
+    """Open it as a node does. Fails unless it is wholly the old member, or wholly recovered."""
+    opened = open_directory(CONFIG, str(directory))
+    with closing(opened.log) as log:
+        assert len(log.find_kind(_log.KIND_POST)) == 3
+        if opened.identity.epoch == 1:
+            assert (log.last_index, opened.hard_state.term, opened.hard_state.commit) == (4, 9, 2)
+            return False
+        assert (opened.identity.ended_epochs, opened.identity.takeover, opened.life.recovering) == ((1,), None, "")
+        assert opened.history[-1] == (5, Membership({2: URLS[2]}))
+        assert opened.hard_state.commit == log.last_index == 7 + SKIPPED_IDS
+        assert len(log.find_kind(KIND_TAKEOVER)) == 1
+        return True
+
+
+@pytest.mark.parametrize("membership", [VOTERS, VOTERS.demote(2), VOTERS.remove(2)], ids=["voter", "learner", "leaving"])
+def test_keeps_uncommitted_entries_and_a_repeat_changes_nothing(directory: Path, membership: Membership) -> None:
+    make_node_2(directory, membership)
+    assert "has everything up to 1970-01-01 00:00:02 UTC" in recover(directory)
+    own = identity.load(str(directory))
+    assert "recovered already" in recover(directory)
+    assert identity.load(str(directory)) == own
+    assert starts_recovered(directory)
+
+
+def test_node_that_was_catching_up_takes_over_with_a_warning(directory: Path) -> None:
+    make_node_2(directory, recovering=incarnation.JOINED)
+    assert "had not caught up yet" in recover(directory)
+    assert starts_recovered(directory)
+
+
+def test_empty_or_damaged_directory_and_backup_are_refused(directory: Path, tmp_path: Path) -> None:
+    assert "not the data directory of a node" in recover(directory, 3)
+    ownership.bootstrap(str(directory), 2, list(URLS.values()))
+    assert "has no data" in recover(directory, 1)
+    make_node_2(directory)
+    assert invoke("backup", str(tmp_path / "copy"), "--data-dir", str(directory)).exit_code == 0
+    assert "is a backup" in recover(tmp_path / "copy", 3)
+    flip(next(directory.glob("log/*.log")), 120)
+    assert "--up-to-fault" in recover(directory, 4)
+    assert identity.load(str(directory)).epoch == 1
+
+
+def test_root_leaves_all_files_to_their_owner(directory: Path) -> None:
+    make_node_2(directory)
+    subprocess.run(["chown", "-R", f"{NOBODY}:{NOBODY}", directory], check=True)
+    recover(directory)
+    assert {(path.stat().st_uid, path.stat().st_gid) for path in directory.rglob("*")} == {(NOBODY, NOBODY)}
+
+
+@pytest.mark.deep
+@pytest.mark.parametrize("call", ["/^rename", "fsync", "fdatasync", "pwrite64", "fallocate"])
+def test_killed_at_any_write_it_can_be_repeated_and_no_node_sees_half_of_it(directory: Path, call: str) -> None:
+    require("strace")
+    for step in count(1):
+        for starts_first in (True, False):
+            make_node_2(directory)
+            killer = ["strace", "-o", os.devnull, f"--trace={call}", f"--inject={call}:signal=KILL:when={step}"]
+            done = subprocess.run([*killer, sys.executable, "-B", "-m", "raftchat", *arguments(directory)])
+            if done.returncode == 0:
+                assert step > 1
+                return
+            assert done.returncode == -signal.SIGKILL
+            if starts_first:
+                starts_recovered(directory)
+            recover(directory)
+            assert starts_recovered(directory)
