@@ -77,7 +77,7 @@ def test_what_it_waits_for_is_told(tmp_path: Path) -> None:
     node = Node(tmp_path, life.COPIED)
     assert node.waits_for(connected=(2,)).endswith("and node 3 cannot be reached")
     assert f"raft-chat trust {tmp_path}`" in node.waits_for()
-    assert "raft-chat restore" in node.waits_for()
+    assert "raft-chat recover" in node.waits_for()
     assert "node 2 without it" in node.waits_for(replace(STATUS, leader=2))
     assert "up to 17 from node 2" in node.waits_for(replace(STATUS, leader=2, barrier_index=17))
 
@@ -96,7 +96,7 @@ def test_one_directory_of_before_among_empty_ones_is_told_with_both_ways_out(tmp
 
 def test_who_lacks_something_for_certain_is_not_told_to_trust_it(tmp_path: Path) -> None:
     node = Node(tmp_path, life.ROLLED_BACK)
-    assert "raft-chat restore" in node.waits_for()
+    assert "raft-chat recover" in node.waits_for()
     assert "trust" not in node.waits_for()
 
 
@@ -117,7 +117,7 @@ def test_what_to_do_is_said_once_an_election_would_be_over(tmp_path: Path, caplo
     node.now_s = 4.6
     node.recovery.log_progress(lambda: STATUS, lambda peer: True)
     assert "raft-chat trust" in caplog.text
-    assert "raft-chat restore" in caplog.text
+    assert "raft-chat recover" in caplog.text
 
 
 def test_another_life_begins_where_the_disk_was_put_back(tmp_path: Path, caplog: pytest.LogCaptureFixture) -> None:

@@ -53,6 +53,7 @@ from raftchat.chat.rooms.topics import set_topic
 from raftchat.chat.rooms.trash import Trashed, TrashRoom
 from raftchat.chat.schedule.commands import Add, Content
 from raftchat.chat.state import ChatState
+from raftchat.chat.takeovers import TakeOver
 from raftchat.chat.team import commands as team
 from raftchat.chat.team.calls import set_calls
 from raftchat.chat.team.emoji import SetEmoji
@@ -137,6 +138,7 @@ COMMANDS += (AddSection(9, "Projects").command(),)
 COMMANDS += (Dismiss(9, "backups_on_same_disk").command(),)
 COMMANDS += (SetSwitches(9, rooms=True).command(), SetWriting(9, "slack").command())
 COMMANDS += (SetPresent("chat.example").command(),)
+COMMANDS += (TakeOver(1, 1, 2, 100, 1000).command(), CreateToken("b" * 64, 10).command())
 ONLY_ROWS = ["saved", "threads"]
 STATELESS = ["clock"]
 NO_BOTS = dict.fromkeys(("Bots", "BotPasses", "BotPlaces"))
@@ -231,6 +233,7 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
         ({"LinkPreviews": None}, ["link_previews"]),
         ({"MemberRights": None, "Writing": None}, ["member_rights", "writing"]),
         ({"Dismissals": None}, ["dismissals"]),
+        ({"Takeovers": None}, ["takeovers"]),
         ({"Hooks": None}, ["hooks"]),
         ({"Schedule": None}, ["schedule"]),
         ({"Groups": None}, ["accounts", "groups"]),

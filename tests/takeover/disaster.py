@@ -14,7 +14,9 @@ def recover(node: Node, *flags: str, code: int = 0, answer: str = "y") -> str:
     """Run the command on the node's directory, and return its output as one line."""
     key = node.command[node.command.index("--cluster-key-file") :][:2] if "--cluster-key-file" in node.command else []
     command = [*raft_chat(), "recover", "--data-dir", str(node.data_dir), "--wait", "0", *key, *flags]
-    done = subprocess.run(command, input=answer, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=90)
+    done = subprocess.run(
+        command, input=answer, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=90
+    )
     assert done.returncode == code, done.stdout
     return " ".join(done.stdout.split())
 

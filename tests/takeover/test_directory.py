@@ -79,7 +79,9 @@ def starts_recovered(directory: Path) -> bool:
         return True
 
 
-@pytest.mark.parametrize("membership", [VOTERS, VOTERS.demote(2), VOTERS.remove(2)], ids=["voter", "learner", "leaving"])
+@pytest.mark.parametrize(
+    "membership", [VOTERS, VOTERS.demote(2), VOTERS.remove(2)], ids=["voter", "learner", "leaving"]
+)
 def test_keeps_uncommitted_entries_and_a_repeat_changes_nothing(directory: Path, membership: Membership) -> None:
     make_node_2(directory, membership)
     assert "has everything up to 1970-01-01 00:00:02 UTC" in recover(directory)

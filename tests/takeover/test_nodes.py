@@ -13,6 +13,7 @@ import pytest
 from raftchat.client import Arrival, Reset, SyncClient
 from raftchat.datadir import identity
 from tests import released
+from tests.support.certificates import Authority
 from tests.support.nodes import aged
 from tests.support.nodes.administrator import Admin
 from tests.support.nodes.cluster import Cluster, Node, command, new_key, raft_chat, tell_the_same
@@ -171,7 +172,7 @@ def test_former_members_that_have_a_leader_stop_when_they_reach_the_survivor(clu
         wait_for(f"node {node.id} stops", lambda node=node: not node.running(), 30)
         assert "recovered without" in node.said()
         assert (node.data_dir / "removed").exists()
-        command("export", node.data_dir, exported := cluster.directory / f"export-{node.id}.jsonl")
+        command("export", "--data-dir", node.data_dir, exported := cluster.directory / f"export-{node.id}.jsonl")
         assert "kept" in exported.read_text()
     survivor.wait_ready()
     assert survivor.texts("ops") == ["kept"]
@@ -195,3 +196,34 @@ def test_aged_cluster_is_recovered_backed_up_restored_and_grown(new_cluster: New
         node.wait_ready()
     command("status", "--wait", "--url", survivor.url)
     tell_the_same(cluster.nodes)
+
+
+@deep
+def test_upload_that_only_the_lost_nodes_had_is_announced_and_blocks_no_new_member(cluster: Cluster) -> None:
+    admin, survivor = Admin(cluster), cluster[1]
+    digest = admin.post_file()
+    for node in cluster:
+        node.kill()
+    (survivor.data_dir / "files" / digest).unlink()
+    assert "lacks 1 of the uploaded files" in recover(survivor)
+    survivor.start()
+    survivor.wait_ready()
+    assert "backup" in admin.problem("files_gone")["Remedy"]
+    cluster[2].start()
+    require_left_behind(cluster[2])
+    join_again(cluster, admin, cluster[2])
+
+
+@deep
+def test_nodes_with_peer_certificates_are_asked_and_stopped(new_cluster: NewCluster, tmp_path: Path) -> None:
+    own = (authority := Authority(tmp_path)).issue("node", "127.0.0.1")
+    flags = ["--peer-cert", str(own.cert), "--peer-key", str(own.key), "--peer-ca", str(authority.path)]
+    survivor, former = new_cluster(2, *flags, scheme="https").start()
+    assert "--peer-cert" in recover(survivor, code=2)
+    assert "The majority is not lost" in recover(survivor, *flags, code=1)
+    survivor.kill()
+    former.kill()
+    recover(survivor, *flags)
+    survivor.start()
+    former.start()
+    require_left_behind(former)

@@ -15,9 +15,11 @@ from typing import Any
 
 import click
 
+from raftchat import dns_steps
 from raftchat.backup.directory_writer import segment_size_of
 from raftchat.backup.recency import Recency, recency_of
 from raftchat.cli import installed, output, stopped_node, systemd
+from raftchat.cli.dns import echo_steps
 from raftchat.cli.param_types import Age, GivenPath, Number
 from raftchat.cli.serve_options import peer_files_of
 from raftchat.cli.settings import option
@@ -105,7 +107,7 @@ def recover(data_dir: str | None, yes: bool, wait_ms: int, lost: tuple[int, ...]
     except NodeFailed as failure:
         _say(f"Error: {failure}.", err=True)
         raise SystemExit(failure.code) from None
-    _say_what_is_left(found.own.member_id, options.get("domain"), is_service=is_service)
+    _say_what_is_left(found, options.get("domain", ""), is_service=is_service)
 
 
 def _chosen(data_dir: str | None) -> tuple[str, installed.InstalledNode | None]:
@@ -232,18 +234,21 @@ def _say_how_recent(found: Survivor, recency: Recency) -> None:
         )
 
 
-def _say_what_is_left(node_id: int, domain: str | None, *, is_service: bool) -> None:
+def _say_what_is_left(found: Survivor, domain: str, *, is_service: bool) -> None:
+    node_id = found.own.member_id
+    steps = dns_steps.for_leaving(domain, found.membership.members.keys() - {node_id}, [node_id])
     where = f"the DNS records of {domain}: `raft-chat dns` shows them" if domain else "your DNS records or your proxy"
     _say(
         "",
         f"The chat is back on node {node_id}." if is_service else f"Node {node_id} can now run alone.",
         "What is left for you:",
         *([] if is_service else ["- Start the node with the same options as before."]),
-        f"- Take the lost servers out of {where}.",
+        *([] if steps else [f"- Take the lost servers out of {where}."]),
         "- Repeat any deletion or end of access that may have been lost.",
         "- Add two servers. For each, run `raft-chat member invite` here, and its command there. On a former member, "
         "first stop the node and move its data directory away.",
     )
+    echo_steps(steps, err=False)
 
 
 def _say(*paragraphs: str, err: bool = False) -> None:

@@ -413,7 +413,7 @@ def _status_shape() -> Json:
             "LastIndex": number | {"description": "Last entry of this node's log."},
             "DurableIndex": number | {"description": "Last entry that is synced to this node's disk."},
             "MembersAt": number | {"description": "The entry that last changed the members; 0: none has."},
-            "Epoch": number | {"description": "The cluster's generation, which a restore raises."},
+            "Epoch": number | {"description": "The cluster's generation, which `restore` and `recover` raise."},
             "FeatureLevel": number | {"description": "The feature level that the cluster has reached."},
             "LeaderContactMs": (
                 maybe | {"description": "Time since this node heard from its leader; null: it leads, or knows none."}
