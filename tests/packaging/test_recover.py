@@ -10,7 +10,7 @@ import pytest
 from tests.packaging.manual import NAME, grow, lines, on_the_internet, start_team
 from tests.support.waiting import wait_for
 
-pytestmark = [pytest.mark.wheels, pytest.mark.timeout(1800)]
+pytestmark = [pytest.mark.packaging, pytest.mark.wheels, pytest.mark.timeout(1800)]
 
 
 def test_each_server_in_turn_brings_the_chat_back_and_the_others_join_again(tmp_path: Path) -> None:

@@ -377,7 +377,7 @@ class RaftProcess:
         self._repair_thread.start()
         self._vitals.start(self._log_owner.stopping, [*self._maintenance.threads, self._repair_thread])
         self._spawn(self._second_chat.watch(self._rejoin))
-        self._spawn(self._existing.find(lambda: self._raft.is_new and self._recovery.may_be_new, self._restart))
+        self._spawn(self._existing.find(lambda: self._raft.is_new and self._recovery.may_join_instead, self._restart))
         self._spawn(answer_backups(self._child.data_dir, self._raft, self._driver, self._turns.wake))
         await self._stopped.wait()
 

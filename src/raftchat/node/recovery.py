@@ -73,6 +73,11 @@ class Recovery:
         """Whether this node and all peers heard so far have no history."""
         return self._incarnation.recovering == incarnation.NEW and all(self._new.values())
 
+    @property
+    def may_join_instead(self) -> bool:
+        """Whether this node has only assumed its cluster and epoch. A peer that agreed may have taken over since."""
+        return self._incarnation.recovering == incarnation.NEW
+
     def is_new_cluster(self) -> bool:
         return self._incarnation.recovering == incarnation.NEW and all(self._new.get(other) for other in self._others)
 
