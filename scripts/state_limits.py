@@ -23,6 +23,7 @@ REFUSING = {
     "bots.layout.SIZE_MAX_BYTES": "bytes of one layout as JSON",
     "bots.layout.VALUES_MAX": "values that are chosen in one control",
     "bots.layout.INPUT_MAX_CHARACTERS": "characters in one field of a form",
+    "restart_turns.FAILURES_MAX": "versions that did not get ready; a further one allows the oldest again",
     "join_tokens.TOKENS_MAX": "join tokens of the last day; a further one ends the oldest",
     "domain.RETIRED_MAX": "replaced certificates that can still be revoked; a further one displaces the oldest",
     "team.invite.INVITES_MAX": "invites that are valid at a time",

@@ -208,6 +208,8 @@ class Config:
     """A node that cannot run with a damaged file tries for this long to repair it from the others. Then it ends."""
 
     # Health (server/health/)
+    restart_turn_ms: int = 90_000
+    """A node that is not ready this long after it took the turn to restart loses the turn."""
     health_interval_ms: int = 15_000
     """The leader checks the cluster's health this often."""
     health_delay_ms: int = 300_000

@@ -9,7 +9,7 @@ from collections import defaultdict
 
 import orjson
 
-from raftchat.chat import commands, dismissals, domain, domain_names, health, join_tokens, values
+from raftchat.chat import commands, dismissals, domain, domain_names, health, join_tokens, restart_turns, values
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts import names, profiles, purges, renewals, reset_links, sign_on
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, LOOPBACK, By, Role, SessionKind
@@ -368,6 +368,17 @@ class FullStory(Story):
             health.Delivered(notice or 1).command(),
             health.NoteBackup(pick((1, 2)), health.GoodBackup(now_ms, self.log.last_index)).command(),
             *[dismissals.Dismiss(self.by.account, pick(dismissals.DISMISSIBLE)).command()] * (state.level >= 5),
+            *(self._restart_turns() if state.level >= restart_turns.LEVEL else ()),
+        ]
+
+    def _restart_turns(self):
+        pick, turns = self.random.choice, self.state.restart_turns
+        claim = restart_turns.Claim(pick((1, 2)), "start", "ticket", pick(("", "1", "2")))
+        turn = pick([turns.current, *turns.failures.values()])
+        return [
+            restart_turns.TakeTurn(claim, turns.changed_at).command(),
+            restart_turns.EndTurn(turn.id if turn else 1, pick(("ready", "unused", "overdue", "reverted"))).command(),
+            restart_turns.ForgetFailures().command(),
         ]
 
     def _schedule(self):

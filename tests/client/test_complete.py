@@ -45,6 +45,10 @@ WITHOUT_A_CALL = {
     "POST /mcp": "for assistants, which have clients of their own",
     "GET /openapi.json": "for generators of other clients",
     **dict.fromkeys(("GET /livez", "GET /readyz", "GET /metrics"), "about one node, but a client changes nodes"),
+    **dict.fromkeys(
+        ("POST /raft/turn", "POST /raft/turn/release", "POST /raft/turn/retry"),
+        "for `raft-chat restart` on one node's machine, but a client changes nodes",
+    ),
     "GET /team/check": "for monitors of one node; a client finds out by posting",
     "GET /ws": "`stream`, which does not use the HTTP transport",
 }

@@ -592,3 +592,43 @@ def test_a_setback_is_forgotten_when_its_worker_stops_repeating_it(team, monkeyp
     assert team.problems() == [("port_closed", 2)]
     monkeypatch.setattr("raftchat.server.services.setbacks._HEARD_AGE_MAX_S", 0)
     assert team.problems() == []
+
+
+def test_turn_to_restart_waits_only_for_voters_that_could_not_carry_on(team, monkeypatch):
+    def take(token=team.ada):
+        return team.ask("POST", "/raft/turn", token, {"Ticket": "a"}).json()
+
+    monkeypatch.setattr("raftchat.server.turns.keeper._CATCH_UP_CHECKS", 1)
+    monkeypatch.setattr("raftchat.server.turns.keeper._CATCH_UP_PAUSE_S", 0)
+    assert take()["code"] == "upgrade_pending"
+    team.commit(raise_level(5))
+    assert take(team.zoe)["code"] == "admin_only"
+    team.reports[2] = fit = {"MatchIndex": 10**6, "Files": {"CompleteIndex": 10**6}}
+    for report, reason in (
+        ({"Connected": False}, "is down"),
+        ({"Version": ""}, "does not answer"),
+        ({"Recovering": True}, "is still fetching"),
+        ({"DiskFull": True}, "has a full disk"),
+        ({"MatchIndex": 1}, "is catching up"),
+        ({"Files": {"CompleteIndex": 1}}, "is catching up"),
+    ):
+        team.reports[3] = fit | report
+        assert take()["detail"].startswith(f"Node 3 {reason}")
+    team.reports |= {3: fit | disk(4), 4: {"Role": "learner", "Connected": False}}
+    assert take() == {"UsableMs": 22_500}
+    for ticket, holder in (("other", 1), ("a", None)):
+        team.ask("POST", "/raft/turn/release", team.ada, {"Ticket": ticket})
+        assert team.ask("GET", "/raft", team.ada).json().get("Turn", {}).get("Node") == holder
+
+
+def test_upgrade_is_told_when_it_has_waited_long_or_its_backup_has_failed(team):
+    upgrade = {"Version": "9.0.0", "SinceMs": now_ms(), "Stage": "waiting", "Reason": "Node 2 is catching up."}
+    team.reports[3] = {"Upgrade": upgrade}
+    assert team.problems() == []
+    upgrade["SinceMs"] -= 21 * MINUTE_S * 1000
+    assert team.problems() == [("upgrade_waiting", 3)]
+    upgrade |= {"SinceMs": now_ms(), "Stage": "abandoned", "Reason": "The backup has failed."}
+    team.reports[3] |= {"Backup": {"FailedMs": now_ms(), "Error": "no space"}}
+    notice = team.announce()
+    assert notice.count("**Warning:**") == 1
+    assert "has stopped. The backup has failed." in notice

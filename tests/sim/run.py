@@ -46,6 +46,7 @@ from .faults.scarce_disk import ScarceDisk
 from .faults.slow_disk import SlowDisk
 from .faults.stray import DivergedLeader
 from .faults.transfer import Transfer
+from .faults.turns import Turns
 from .record_cache import remembered_checks
 from .simulation import Result, Simulation
 from .table_files import merges_at_random
@@ -94,6 +95,7 @@ FAULTS: tuple[type[Fault], ...] = (
     ScarceDisk,
     Moves,
     Rot,
+    Turns,
 )
 
 

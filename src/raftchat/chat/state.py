@@ -56,6 +56,7 @@ from raftchat.chat.messages.leftovers import Leftovers
 from raftchat.chat.messages.message_edits import Changes
 from raftchat.chat.messages.saved import Saved
 from raftchat.chat.part import Handle, Part, TablePart
+from raftchat.chat.restart_turns import RestartTurns
 from raftchat.chat.retention.policies import Policies
 from raftchat.chat.rooms.access import Access
 from raftchat.chat.rooms.direct import Directs
@@ -146,6 +147,7 @@ class ChatState:
     writing: Writing
     takeovers: Takeovers
     dismissals: Dismissals
+    restart_turns: RestartTurns
 
     def __init__(self) -> None:
         self.applied_index = 0

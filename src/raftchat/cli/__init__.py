@@ -37,6 +37,7 @@ COMMANDS = {
     "previews": "raftchat.cli.previews",
     "recover": "raftchat.cli.recover",
     "rights": "raftchat.cli.rights",
+    "restart": "raftchat.cli.restart",
     "restore": "raftchat.cli.restore",
     "room": "raftchat.cli.room",
     "search": "raftchat.cli.search",
@@ -55,7 +56,7 @@ COMMANDS = {
 COMMAND_GROUPS = {
     "Chat": ("post", "tail", "search", "room", "emoji", "previews", "rights"),
     "People and programs": ("invite", "user", "factor", "token", "hook", "bot"),
-    "Nodes": ("serve", "status", "dismiss", "member", "service", "certificate", "dns", "domain", "key", "version"),
+    "Nodes": ("serve", "status", "restart", "dismiss", "member", "service", "certificate", "dns", "domain", "key", "version"),
     "Data": ("backup", "restore", "recover", "verify", "trust", "import", "export"),
 }
 EPILOG = """

@@ -22,6 +22,7 @@ from urllib.parse import urlsplit
 import click
 from click.core import ParameterSource
 
+from raftchat import __version__
 from raftchat.certificates import BadCertificate, server_context
 from raftchat.cli import OWN_PROCESS, admin_sockets, local_nodes
 from raftchat.cli.after_backup_options import after_backup_options
@@ -72,6 +73,8 @@ if TYPE_CHECKING:
 log = logging.getLogger(__name__)
 
 DEFAULTS = Config()
+_ONLY_CHECKS = "raftchat.check"
+"""The key of --check in a context's `meta`. It is no setting, so it is not among the command's values."""
 BAR_WIDTH = 20
 SEGMENT_SIZE_MIN_BYTES = DEFAULTS.record_size_max_bytes + SEGMENT_HEADER_BYTES
 
@@ -228,6 +231,13 @@ taken, another node's directory, a newer format, a permission), 4 corrupt data, 
     default="info",
     help="Lowest level that is logged.",
 )
+@click.option(
+    "--check",
+    is_flag=True,
+    expose_value=False,
+    callback=lambda ctx, param, value: ctx.meta.update({_ONLY_CHECKS: value}),
+    help="Only check the options and the files that they name, and print the version. The node may be running.",
+)
 @click.pass_context
 def serve(
     ctx: click.Context, /, join_token: str | None, join_token_file: str | None, peer_url: str | None, **options: Any
@@ -244,9 +254,13 @@ def serve(
     # A node may wait long to join, and the package may be upgraded meanwhile. Its token is not for the children either.
     joins = token is not None or (options["join"] and not os.path.exists(data_dir))
     with Forks() as forks:
-        if ctx.obj is OWN_PROCESS and not joins:
+        if ctx.obj is OWN_PROCESS and not joins and not ctx.meta[_ONLY_CHECKS]:
             forks.make(1 + options["workers"], SHARED_MODULES)
-        if token is not None or os.path.exists(os.path.join(data_dir, joined.FILE_NAME)):
+        if ctx.meta[_ONLY_CHECKS]:
+            with _failures_logged(0), ownership.as_node_failure(data_dir):
+                if (state := joined.load(Path(data_dir))) is not None and state.options:
+                    options |= options_of_newcomer(ctx, Path(data_dir), None, peer_url)
+        elif token is not None or os.path.exists(os.path.join(data_dir, joined.FILE_NAME)):
             logs.setup("node", log_format=options["log_format"], level=options["log_level"])
             with _failures_logged(0), _lock_directory(data_dir), ownership.as_node_failure(data_dir):
                 # Before the token is used: a member that cannot start would have to be removed again.
@@ -291,6 +305,12 @@ def _run(
         check_outgoing(config)
         if tls is not None:
             server_context(*tls)
+        if click.get_current_context().meta[_ONLY_CHECKS]:
+            with ownership.as_node_failure(data_dir):
+                if (stored := identity.load(data_dir)) is not None:
+                    identity.check(stored, data_dir, node_id)
+            click.echo(f"The options are valid for raft-chat {__version__}")
+            return
         with _lock_directory(data_dir) as lock:
             check_ports(config)
             if not security.authenticates:

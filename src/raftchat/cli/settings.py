@@ -103,7 +103,7 @@ def _read(ctx: click.Context, param: click.Parameter, path: str | None) -> None:
     known = {
         _key(p): p.name
         for p in ctx.command.params
-        if isinstance(p, click.Option) and p.name is not None and _key(p) not in ("config", "help")
+        if isinstance(p, click.Option) and p.name is not None and _key(p) not in ("config", "help", "check")
     }
     spelled = {normalized_name(key): key for key in known}
     settings: dict[str, Any] = {}

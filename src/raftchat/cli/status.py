@@ -144,6 +144,9 @@ def table(info: dict[str, Any]) -> str:
             until = f" until {held['Until']}" if held["Until"] else ""
             lines.append(_fitted(f"removal by age is held back{until}: {held['Reason']}"))
     lines += _file_notes(info) + _auth_notes(info)
+    if turn := info.get("Turn"):
+        upgrade = f", for version {turn['Version']}" if turn["Version"] else ""
+        lines.append(_fitted(f"node {turn['Node']} has the turn to restart since {turn['Since']}{upgrade}"))
     if note := _feature_level_note(info):
         lines.append(note)
     if info["Leader"] and info.get("ProgressFrom", info["Leader"]) is None:

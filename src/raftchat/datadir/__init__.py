@@ -20,6 +20,7 @@
 | `found-damage` | what a backup or `verify` found damaged: found_damage.py | the scrub finds it |
 | `failing-disk` | the last read that the disk has failed: failing_disk.py | the next failed read writes it |
 | `scrub`, `damaged`, `disk-trend` | notes on the scrub, on files to repair, and on free space | begun again |
+| `upgrade` | the upgrade that waits for its turn: upgrade_note.py | nobody is told that it waits |
 | `outage` | the devices that were told of an outage: outage_note.py | they may be told again |
 | `ping-error`, `pings-paused` | why pings fail, and their pause after a restore: pings.py | the node pings |
 | `LOCK` | locked by the supervisor while the node runs: lock.py | made again |

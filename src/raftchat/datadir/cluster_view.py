@@ -39,6 +39,8 @@ class ClusterView:
     """The cluster's earlier epochs that `raft-chat recover` has ended."""
     standing: Standing | None = None
     """None: the node is of an older version."""
+    is_serving: bool | None = None
+    """The node has caught up with a leader, and answers clients. None: it is older than 0.5.0, and does not say."""
 
     @property
     def has_begun(self) -> bool:

@@ -6,27 +6,31 @@ A service manager starts a crashed node again within seconds, so without this fi
 from __future__ import annotations
 
 import contextlib
+import os
 import time
 from typing import NamedTuple
 
+from raftchat import __version__
 from raftchat.datadir import notes
 
 FILE_NAME = "crashes"
 _KEPT_MAX = 100
 _SUMMARY_MAX_CHARACTERS = 300
+_PROGRAM = f"{__version__} {os.path.realpath(__file__)}"
 
 
 class Crash(NamedTuple):
     time_ms: int
     summary: str
+    program: str = _PROGRAM
+    """The installation that crashed. The crashes of a failed upgrade do not count against the version that is back."""
 
 
 def recent(data_dir: str, window_ms: int) -> list[Crash]:
-    """The crashes of the last `window_ms`, oldest first."""
+    """This installation's crashes of the last `window_ms`, oldest first."""
     now_ms = time.time_ns() // 1_000_000
-    return [
-        each for each in notes.read(data_dir, FILE_NAME, list[Crash]) or () if abs(now_ms - each.time_ms) < window_ms
-    ]
+    noted = notes.read(data_dir, FILE_NAME, list[Crash]) or ()
+    return [each for each in noted if abs(now_ms - each.time_ms) < window_ms and each.program == _PROGRAM]
 
 
 def note(data_dir: str, window_ms: int, summary: str) -> int:

@@ -27,6 +27,7 @@ PROGRESS = frozenset(
 OWN = frozenset(
     (
         "FailedRead",
+        "Upgrade",
         *("Crashes", "StalledThread"),
         *("FlushingMs", "Ping"),
         *("Files", "Options", "Recovering", "Waiting", "Version", "TimeMs", "Disk", "Damage", "Stuck"),

@@ -200,6 +200,7 @@ class RaftProcess:
             lambda: self._raft.committed_membership,
             lambda index: self._send_control({"Type": "removed", "Index": index}),
             lambda: self._raft.is_new,
+            lambda: self._driver.caught_up and self._workers.are_serving,
         )
         node = LocalNode(
             opened.identity.cluster_id,

@@ -19,7 +19,7 @@ import xxhash
 from raftchat import __version__
 from raftchat.certificates import expiries
 from raftchat.config import Config
-from raftchat.datadir import crashes, failing_disk, last_backup, last_offsite, pings
+from raftchat.datadir import crashes, failing_disk, last_backup, last_offsite, pings, upgrade_note
 from raftchat.maintenance.interfaces import Counters
 from raftchat.node.disk_trend import DiskTrend
 from raftchat.watched_threads import WatchedThread
@@ -76,6 +76,8 @@ class Vitals:
         }
         if recent := crashes.recent(self._data_dir, self._config.crash_window_ms):
             fields["Crashes"] = {"Count": len(recent), "Last": recent[-1].summary}
+        if (upgrade := upgrade_note.read(self._data_dir)) and upgrade.stage != "restarted":
+            fields["Upgrade"] = msgspec.to_builtins(upgrade)
         fields["Ping"] = {
             "Configured": bool(self._config.ping_url),
             "Paused": pings.is_paused(self._data_dir),

@@ -148,6 +148,11 @@ class Workers:
         summary, at_ms = self._last_fault
         return {"InternalError": {"Summary": summary, "AgoMs": max(0, round(self.now_ms() - at_ms))}}
 
+    @property
+    def are_serving(self) -> bool:
+        """Whether a worker answers clients."""
+        return any(worker.is_serving for worker in self._workers)
+
     def __len__(self) -> int:
         return len(self._workers)
 
@@ -189,6 +194,7 @@ class Worker(asyncio.Protocol):
 
     def __init__(self, workers: Workers, number: int) -> None:
         self.number = number
+        self.is_serving = False
         self.counters: dict[str, int | float] = {}
         self._workers = workers
         self._reader = FrameReader(workers.config.ipc_frame_max_bytes)
@@ -289,6 +295,7 @@ class Worker(asyncio.Protocol):
             case FrameType.BEGIN:
                 workers.begin(self)
             case FrameType.SERVING:
+                self.is_serving = True
                 workers.on_serving(self.number)
             case _:
                 raise BadFrame(f"unknown type {kind}")

@@ -36,6 +36,7 @@ def encode(view: ClusterView) -> bytes:
             "Members": {str(node): url for node, url in view.members.items()},
             "API": view.api,
             "New": view.is_new,
+            "Serving": view.is_serving,
             "Founders": {str(node): url for node, url in view.founders.items()},
             "EndedEpochs": view.ended_epochs,
             "Standing": view.standing and tuple(view.standing),
@@ -60,6 +61,7 @@ def decode(data: bytes) -> ClusterView:
             {int(node): str(url) for node, url in fields.get("Founders", {}).items()},
             ended_epochs=tuple(map(int, fields.get("EndedEpochs", ()))),
             standing=msgspec.convert(fields.get("Standing"), Standing | None),
+            is_serving=None if fields.get("Serving") is None else fields["Serving"] is True,
         )
     except (KeyError, TypeError, AttributeError, ValueError) as error:
         raise ValueError(f"not the answer of a node: {error!r}") from None

@@ -55,6 +55,7 @@ async def _run(child: ChildConfig) -> int:
             tls=child.settings.get("tls"),
             is_primary=child.number == 1,
             counts_downtime=True,
+            start_id=child.settings.get("start_id", ""),
             sums=Sums(child.fds["counted"], child.number),
             read_vitals=lambda: read_vitals(child.data_dir, child.settings.get("certificates", {})),
         )

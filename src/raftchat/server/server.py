@@ -69,6 +69,7 @@ from raftchat.server.timer.accounts import AccountDuties
 from raftchat.server.timer.answers import AnswerDuties
 from raftchat.server.timer.timer import Timer
 from raftchat.server.trash_expiry import TrashExpiry
+from raftchat.server.turns.keeper import TurnKeeper
 from raftchat.server.websocket.frames import HeartbeatFrame
 
 log = logging.getLogger(__name__)
@@ -96,10 +97,11 @@ _OF_ONE_WORKER: dict[Callable[[Services], _Job], str] = {
     AnswerDuties: "ending abandoned answers",
     Ordering: "ordering certificates",
     HttpPort: "serving port 80",
+    TurnKeeper.of: "ending turns to restart",
 }
 """The background tasks of a node's primary worker, and what each is doing, for `Faults`."""
 _SENDING = "sending hooks and pushes"
-_WRITING_UNASKED = (Purging, Refreshing, HealthWatch, AccountDuties, AnswerDuties, Ordering)
+_WRITING_UNASKED = (Purging, Refreshing, HealthWatch, AccountDuties, AnswerDuties, Ordering, TurnKeeper.of)
 """Tasks that write without a client's request, and so wait after a start with a doubted clock, as the sender does.
 The timer and the trash check the clock at each step instead."""
 
@@ -121,13 +123,14 @@ class WorkerServer:
         sums: Sums | None = None,
         read_vitals: Callable[[], dict[str, Any]] = dict,
         counts_downtime: bool = False,
+        start_id: str = "",
     ) -> None:
         """Must be called in the event loop that will run the worker. Raises BadCertificate.
 
         `open_reader(log directory)` and `pack` come from `_log`. `load_state(path)` reads a snapshot. `tls`: paths of
         certificate and key, or None for plain HTTP. `is_primary`: this is the node's one worker that logs the actions
         of administrators and owners, and runs the leader's sender. `sums`: counters shared by all workers, if several.
-        `counts_downtime`: `time_ms` is the clock that stamps this node's entries.
+        `counts_downtime`: `time_ms` is the clock that stamps this node's entries. `start_id`: see `TurnKeeper`.
         """
         self._tls = tls
         self._tls_context = Renewable.of(server_context(*tls)) if tls is not None else None
@@ -179,6 +182,8 @@ class WorkerServer:
         app = App(services, web, Probes(services, self._sums, read_vitals))
         self._server = HttpServer(services, app, self._announce, self._tls_context)
         self._features = start_features(services)
+        if start_id:
+            TurnKeeper.of(services).start_id = start_id
         self._stopping = False
         self._snapshots = ""
         self._adopted_index = 0

@@ -59,6 +59,8 @@ SHARED_MODULES = (
 )
 """What the Raft process and the workers both need, and so is imported before they are forked. No such import may
 start a thread, keep a file open or draw a random number."""
+REEXEC_SIGNAL = signal.SIGUSR2
+"""Stops the node as SIGTERM does, and then runs its command line again in the same process."""
 DIRECTORY_CHECK_INTERVAL_S = 1.0
 LOCAL_ADMIN_WARNING_INTERVAL_S = 3600.0
 
@@ -94,6 +96,8 @@ class NodeSettings:
     """Draws a progress bar for a snapshot download; None: progress is logged."""
     forks: Forks = field(default_factory=Forks)
     """Processes that wait to become the first children."""
+    start_id: str = field(default_factory=lambda: os.urandom(8).hex())
+    """The random name of this run, by which a worker tells a restart of the node from its own."""
 
 
 class Supervisor:
@@ -133,10 +137,12 @@ class Supervisor:
         """When shutdown was requested, on the loop's clock."""
         self._stop_signal = signal.SIGTERM
         self._restart_requested = False
+        self.reexecutes = False
+        """After `run`: whether REEXEC_SIGNAL, and no other signal, has stopped the node."""
 
     async def run(self) -> int:
         """Run the node until it is told to end, or cannot go on. The exit code; raises NodeFailed."""
-        for number in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP):
+        for number in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP, REEXEC_SIGNAL):
             # With certificates, SIGHUP reloads them, as in other servers. Otherwise it means that the terminal closed,
             # and the node shuts down gracefully unless it runs under nohup. A service has no terminal.
             if number is signal.SIGHUP and (self._certificates.watched or "NOTIFY_SOCKET" in self._settings.environ):
@@ -226,6 +232,7 @@ class Supervisor:
         settings = self._settings
         tls = {"tls": settings.tls and [*map(self._copies.path_of, settings.tls)]}
         given = {"url": settings.url, "workers": settings.workers, "certificates": self._certificates_in_use()}
+        given["start_id"] = settings.start_id
         given |= self._raft_settings() if role == "raft" else tls
         fds = {**fds, "lock": settings.lock_fd, "files": self._copies.fds}
         child = self._child(role, number, fds, given)
@@ -385,6 +392,7 @@ class Supervisor:
     # Shutdown
 
     def _on_signal(self, number: signal.Signals) -> None:
+        self.reexecutes = number == REEXEC_SIGNAL and (self.reexecutes or self._stop_requested_s is None)
         if self._stop_requested_s is not None and number == signal.SIGINT:
             self._forced.set()
         elif self._stop_requested_s is None:
@@ -428,7 +436,7 @@ class Supervisor:
 
     async def _stop_gracefully(self, raft_ended: asyncio.Task[int]) -> None:
         """Transfer leadership, let the workers finish their requests, then let the Raft process flush and exit."""
-        if not self.may_repair(self._failure):  # systemd would kill a node that restarts.
+        if not (self.may_repair(self._failure) or self.reexecutes):  # systemd would kill a node that restarts.
             notify("STOPPING=1", self._settings.environ)
         forced = asyncio.create_task(self._forced.wait())
         orderly = asyncio.create_task(self._stop_children(raft_ended))
@@ -494,7 +502,8 @@ def run_node(settings: NodeSettings) -> int:
     except OSError as error:
         raise NodeFailed(CANNOT_START, str(error)) from error
 
-    async def run() -> int:
+    async def run() -> int | None:
+        """Return the exit code, or None to run the command line again."""
         damage = None
         while True:
             with settings.announced() as admin_fds:
@@ -508,7 +517,7 @@ def run_node(settings: NodeSettings) -> int:
                     log.error("Restarting the node's processes for a repair: %s", damage)
                     continue
             if not node.restarts:
-                return code
+                return None if node.reexecutes else code
             log.info("Restarting the node's processes on the new data")
 
     # Each connection takes a descriptor, and so does each segment of the log. The usual 1024 are for users of select().
@@ -516,7 +525,11 @@ def run_node(settings: NodeSettings) -> int:
     with contextlib.suppress(ValueError, OSError):
         resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
     try:
-        return asyncio.run(run())
+        code = asyncio.run(run())
     finally:
         copies.close()
         sys.stdout.flush()
+    if code is None:
+        settings.forks.discard()
+        os.execv(sys.executable, [sys.executable, *sys.orig_argv[1:]])
+    return code

@@ -28,9 +28,12 @@ class RemovalDetector:
         committed: Callable[[], tuple[int, Membership]],
         on_removed: Callable[[int], None],
         is_new: Callable[[], bool],
+        is_serving: Callable[[], bool] = lambda: False,
     ) -> None:
         """`api`: URL of this node's HTTP API. `committed()`: index and value of the last committed membership.
-        `on_removed(index)` is called once. `is_new()`: whether this node has no history yet."""
+        `on_removed(index)` is called once. `is_new()`: whether this node has no history yet.
+        `is_serving()`: see `ClusterView.is_serving`."""
+        self._is_serving = is_serving
         self._is_new = is_new
         self._identity = identity
         self._data_dir = data_dir
@@ -49,7 +52,8 @@ class RemovalDetector:
         view = ClusterView(
             identity.cluster_id, identity.epoch, index, membership.members, self._api, self._is_new(), identity.members
         )
-        return cluster_info.encode(replace(view, ended_epochs=identity.ended_epochs, standing=standing))
+        view = replace(view, ended_epochs=identity.ended_epochs, standing=standing)
+        return cluster_info.encode(replace(view, is_serving=self._is_serving()))
 
     def on_not_member(self, peer: int, index: int) -> None:
         """A peer says that this node is not a member as of entry `index`. A peer that lags behind is ignored.

@@ -21,6 +21,7 @@ from raftchat.chat.domain import KIND_DOMAIN, KIND_RENEWAL
 from raftchat.chat.domain_names import KIND_NAMES
 from raftchat.chat.feature_level import KIND_LEVEL
 from raftchat.chat.health import KIND_HEALTH
+from raftchat.chat.restart_turns import KIND_TURN
 from raftchat.chat.schedule.clock import KIND_TICK
 from raftchat.console.logs import LogThrottle
 from raftchat.datadir.identity import Identity, joined_by
@@ -43,6 +44,7 @@ OWN_KINDS = (
     KIND_HEALTH,
     KIND_PUSH,
     KIND_TICK,
+    KIND_TURN,
 )
 """The kinds of entries that a new node writes by itself. Any other kind makes its chat count as used."""
 _OWN_ENTRIES_MAX = 1000

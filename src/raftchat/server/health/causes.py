@@ -7,10 +7,13 @@ from collections.abc import Sequence
 from raftchat.server.health.facts import Finding
 
 _CAUSES = {
+    "member_down": ("upgrade_failed",),
+    "crash_loop": ("upgrade_failed",),
+    "versions_differ": ("upgrade_failed", "upgrade_waiting"),
     "disk_low": ("disk_full",),
     "member_behind": ("disk_full",),
     "uploads_failing": ("disk_full", "disk_low", "member_recovering", "maintenance_stuck"),
-    "backup_failed": ("disk_full", "damage"),
+    "backup_failed": ("disk_full", "damage", "upgrade_waiting"),
     "backup_stale": ("member_recovering", "member_behind"),
     "backup_overdue": ("backup_failed", "backup_stale"),
     "schedule_stuck": ("disk_full", "damage"),

@@ -59,6 +59,13 @@ class MemberPing(Shape):
     error: Annotated[str, Rule("Why its last ping failed; empty: it did not.")] = ""
 
 
+class MemberUpgrade(Shape):
+    version: Annotated[str, Rule("The version that is installed on the member's server, and does not run yet.")]
+    since_ms: Annotated[int, Rule("When the upgrade began.")]
+    stage: Annotated[str, Rule("`waiting` or `abandoned`.")]
+    reason: Annotated[str, Rule("What the upgrade waits for, or why it was abandoned.")]
+
+
 class LastError(Shape):
     summary: str
     ago_ms: int
@@ -77,6 +84,7 @@ class Options(Shape):
 
 class Files(Shape):
     gone: int = 0
+    complete_index: int = 0
     error: str = ""
 
 
@@ -116,6 +124,7 @@ class Member(Shape):
     files: Files = field(default_factory=Files)
     backup: MemberBackup = field(default_factory=MemberBackup)
     offsite: MemberOffsite = field(default_factory=MemberOffsite)
+    upgrade: MemberUpgrade | None = None
     certificates: dict[str, int] = field(default_factory=dict)
 
     @property

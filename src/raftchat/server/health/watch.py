@@ -31,10 +31,11 @@ from raftchat.server.services.setbacks import Setbacks, Work
 
 log = logging.getLogger(__name__)
 
-_DELAY_FACTORS = {"two_voters": 6, "versions_differ": 6, "internal_error": 0, "crash_loop": 0}
+_DELAY_FACTORS = {"two_voters": 6, "versions_differ": 6, "internal_error": 0, "crash_loop": 0, "upgrade_failed": 0}
 """How many times `health_delay_ms` a problem must last before it is announced; once, if it is not listed.
 Adding a server and upgrading take a while. An internal error is announced at once, because a restart clears it.
-So is a crash loop, because the worker that counts the minutes may be the one that crashes."""
+So is a crash loop, because the worker that counts the minutes may be the one that crashes. A failed upgrade has
+had the time of its turn."""
 _EARLY_SHARE = 1 / 8
 """A new worker looks for a crash loop after this share of the interval, in case it does not live for a whole one."""
 _FROM_ALL_MEMBERS = (
@@ -126,6 +127,9 @@ class HealthWatch:
             return lasted_ms >= factor * self._services.config.health_delay_ms
 
         due = [each for each in found if has_lasted(each) and not is_consequence(each, found)]
+        if turn := assessment.facts.state.restart_turns.current:
+            # The end of the turn shows whether there is something to tell of its node.
+            due = [each for each in due if each.node != turn.claim.node]
         tells_of_restore = any(each.code in AFTER_RESTORE for each in due)
         return [each for each in found if each in due or (tells_of_restore and each.code in AFTER_RESTORE)]
 

@@ -138,6 +138,8 @@ KINDS = {
     "join_token_revoked": Kind(403, False, "The maker of this join token is no longer an administrator."),
     "join_unreachable": Kind(409, False, "The cluster cannot connect to the server that wants to join."),
     "member_not_replaceable": Kind(409, False, "This member is up, or another server has already replaced it."),
+    "turn_unavailable": Kind(409, True, "Another node is restarting, or the others cannot do without this one yet."),
+    "version_failed": Kind(409, False, "This version did not get ready on another node."),
     "url_in_use": Kind(409, False, "Another member is at this URL."),
     "key_reused": Kind(
         409, False, "This idempotency key was used for another message, or in another room. Nothing was posted."

@@ -21,7 +21,15 @@ from raftchat.server.access.administration import administrator, cluster_manager
 from raftchat.server.access.identity import caller_of
 from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.files.storing import require_complete, require_copied
-from raftchat.server.health.members import FailedRead, MemberBackup, MemberDamage, MemberDisk, MemberOffsite, MemberPing
+from raftchat.server.health.members import (
+    FailedRead,
+    MemberBackup,
+    MemberDamage,
+    MemberDisk,
+    MemberOffsite,
+    MemberPing,
+    MemberUpgrade,
+)
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.http.body import read_body
@@ -31,7 +39,7 @@ from raftchat.server.http.query import whole_number
 from raftchat.server.http.shape import Rule, Shape, parse
 from raftchat.server.routes.request import query_of
 from raftchat.server.services.services import Services
-from raftchat.units import format_duration, parse_peer_url
+from raftchat.units import format_duration, parse_peer_url, rfc3339
 
 
 async def raft_status(services: Services, timeout_ms: int, code: str, *, view: bool = False) -> dict[str, Any]:
@@ -63,6 +71,7 @@ _FILES: Json = {
 }
 _DISK, _DAMAGE, _BACKUP = api.ref(MemberDisk), api.ref(MemberDamage), api.ref(MemberBackup)
 _PING = api.ref(MemberPing)
+_UPGRADE = api.ref(MemberUpgrade)
 _OFFSITE = api.ref(MemberOffsite)
 _FAILED_READ = api.ref(FailedRead)
 _PEER_URL: Json = {
@@ -116,6 +125,9 @@ async def _status(services: Services, request: Request) -> Response:
     status = await cluster_status(services, request)
     for internal in ("Counters", "Clock"):
         status.pop(internal, None)
+    if turn := services.replica.state.restart_turns.current:
+        since = rfc3339(turn.time_ms).decode()
+        status["Turn"] = {"Node": turn.claim.node, "Since": since, "Version": turn.claim.version}
     return json_response(services, status | {"Closed": services.replica.state.team.closed})
 
 
@@ -361,6 +373,7 @@ def _member_shape() -> Json:
             },
             "FlushingMs": number | {"description": "How long the running flush of its log has taken; 0: none runs."},
             "Ping": _PING,
+            "Upgrade": _UPGRADE,
             "Offsite": _OFFSITE,
             "InternalError": {
                 "type": "object",
@@ -424,6 +437,11 @@ def _status_shape() -> Json:
             "DiskFull": {"type": "boolean", "description": "This node has no space for posts."},
             "Members": {"type": "array", "items": api.ref("Member")},
             "Closed": {"type": "boolean", "description": "The team is closed, which overrides each `--auth`."},
+            "Turn": {
+                "type": "object",
+                "description": "Only while a node has the turn to restart. `Version` is empty unless it is upgraded.",
+                "properties": {"Node": number, "Since": {"type": "string"}, "Version": {"type": "string"}},
+            },
             "ClusterID": {"type": "string"},
             "Incarnation": {"type": "string", "description": "Random; changes when this node may have lost data."},
             "Recovery": {

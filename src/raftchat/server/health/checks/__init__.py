@@ -17,12 +17,14 @@ from raftchat.server.health.checks import (
     former_domains,
     outages,
     space,
+    upgrades,
 )
 from raftchat.server.health.facts import Facts, Finding
 from raftchat.server.services.faults import Faults
 
 CODES = {
     "no_leader": "This node knows no leader.",
+    "upgrade_failed": "A new version did not get ready on a member, so no other member follows.",
     "member_down": "A member cannot be reached.",
     "second_chat": "The node at a member's address belongs to another cluster, or has another cluster key.",
     "member_recovering": "A member has lost its data, and fetches it from the others.",
@@ -60,6 +62,7 @@ CODES = {
     "schedule_stuck": "Scheduled messages or reminders are overdue.",
     "clocks_apart": "A member's clock differs from the others'.",
     "log_time_ahead": "A wrong clock has dated the log ahead, so new messages carry a time in the future.",
+    "upgrade_waiting": "A member's upgrade has waited long for its turn, or has stopped before the restart.",
     "versions_differ": "The members run different versions.",
     "auth_differs": "A member's `--auth` is weaker than another's.",
     "sign_on_differs": "The members' options for single sign-on differ.",
@@ -78,6 +81,7 @@ _SUBJECTS = (
     backups,
     deliveries,
     outages,
+    upgrades,
     agreement,
 )
 

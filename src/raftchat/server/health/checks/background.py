@@ -20,7 +20,7 @@ def _maintenance(facts: Facts, member: Member) -> Iterator[Finding]:
             "maintenance_stuck",
             member.id,
             f"On node {member.id}, the {member.stalled_thread} thread has stopped working.",
-            "Run `systemctl restart raft-chat` there. If this comes back, look for errors of its disk with `dmesg`, "
+            "Run `raft-chat restart` there. If this comes back, look for errors of its disk with `dmesg`, "
             f"and {READ_LOG}.",
         )
     elif member.stuck and not member.disk_full:

@@ -42,7 +42,7 @@ def _pings(facts: Facts) -> Iterator[Finding]:
             0,
             f"Pings to the monitor fail on {listed(failing)}",
             "Check that the monitor runs, and that the node reaches it. To change a service's URL, run "
-            "`raft-chat service install --ping-url URL` and `systemctl restart raft-chat` there.",
+            "`raft-chat service install --ping-url URL` and `raft-chat restart` there.",
         )
 
 

@@ -1,0 +1,271 @@
+"""Restarts this machine's node when the cluster can spare it, for `raft-chat restart` and the package's upgrade."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import textwrap
+import time
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from math import inf
+from typing import Any
+
+import click
+
+from raftchat.cli import api, node_process, older_node, output
+from raftchat.cli.node_process import NodeProcess
+from raftchat.datadir import upgrade_note
+from raftchat.datadir.upgrade_note import REASON_MAX_CHARACTERS, Stage, Upgrade, forget_upgrade
+from raftchat.supervisor.supervisor import REEXEC_SIGNAL
+
+__all__ = ["NotReady", "RestartFailed", "ask_node", "forget_upgrade", "restart_in_turn", "say_wrapped"]
+
+_POLL_S = 0.3
+_SLOW_POLL_S = 5.0
+"""The longest pause between two requests for the turn. The pauses grow with the wait."""
+_ASK_TIMEOUT_S = 15.0
+_SETTLED_S = 1.5
+"""How long a node must stay ready, so that a version that crashes at once does not count as ready."""
+_OLDER_USABLE_S = 20.0
+"""How long the judgement holds that a node older than 0.5.0 may restart."""
+_UNREADY_S = 10.0
+"""A node that is not ready for this long has more trouble than an election."""
+_READY_WAIT_MIN_S = 60.0
+"""The time that a node gets for its start, however little is left of the timeout."""
+_READ_LOG = "Read its log (`journalctl -u raft-chat`, if it is a service)."
+_NO_MAJORITY = "This node reaches no majority, so it cannot get a turn."
+
+
+class RestartFailed(click.ClickException):
+    """The node was not restarted."""
+
+
+class NotReady(RestartFailed):
+    """The node was restarted, but has ended or is not ready in time."""
+
+
+class _MustWait(Exception):
+    """The node may not restart now. The message says why."""
+
+
+def say_wrapped(text: str) -> None:
+    for line in textwrap.wrap(text, 79, break_on_hyphens=False, break_long_words=False):
+        output.echo(line)
+
+
+def restart_in_turn(
+    data_dir: str,
+    *,
+    version: str = "",
+    folder: str = "",
+    prepare: Callable[[], None] = lambda: None,
+    before_restart: Callable[[], None] = lambda: None,
+    timeout_s: float | None = None,
+    now: bool = False,
+    is_attended: bool = False,
+    say: Callable[[str], None] = say_wrapped,
+) -> None:
+    """Wait for the turn, restart the directory's node, and return when it is ready. Raises RestartFailed.
+
+    `version` names the version that will start, and `folder` is the real path of its code (see `Claim`). `prepare` runs
+    before the wait, as for a backup. `before_restart` runs inside the turn, and again if the turn expires meanwhile.
+    `now`: take no turn. A stopped service needs none either. `is_attended`: a person reads the output. Otherwise the
+    administrators are told of an upgrade that waits for long, or stops before the restart.
+    """
+    deadline_s = inf if timeout_s is None else _now_s() + timeout_s
+    restart = _Restart(data_dir, version, folder, deadline_s, say, is_noted=bool(version) and not is_attended)
+    try:
+        restart.run(prepare, before_restart, now=now)
+    except NotReady:
+        raise
+    except (click.ClickException, OSError) as error:
+        restart.note("abandoned", str(error))
+        raise RestartFailed(str(error)) from error
+
+
+def ask_node(data_dir: str, path: str, body: dict[str, str] | None = None) -> Any:
+    """Ask the directory's node by its socket: with a body by POST, otherwise by GET. Raises RequestFailed."""
+    method, data = ("GET", None) if body is None else ("POST", json.dumps(body).encode())
+    if (url := api.node_of(data_dir)) is None:
+        raise api.RequestFailed(f"no node of version 0.5.0 or later answers for {data_dir}")
+    return api.ask(url, path, method, data, _ASK_TIMEOUT_S)
+
+
+def _now_s() -> float:
+    """Return monotonic seconds that go on while the machine is suspended, as a turn's time does."""
+    return time.clock_gettime(time.CLOCK_BOOTTIME)
+
+
+@dataclass
+class _Restart:
+    data_dir: str
+    version: str
+    folder: str
+    deadline_s: float
+    say: Callable[[str], None]
+    is_noted: bool
+    """Whether the node is told of this upgrade's progress."""
+    ticket: str = field(default_factory=lambda: os.urandom(8).hex())
+    since_ms: int = field(default_factory=lambda: time.time_ns() // 1_000_000)
+    has_turn: bool = False
+
+    def note(self, stage: Stage, reason: str = "") -> None:
+        if self.is_noted:
+            upgrade = Upgrade(self.version, self.since_ms, stage, " ".join(reason.split())[:REASON_MAX_CHARACTERS])
+            upgrade_note.write(self.data_dir, upgrade)
+
+    def run(self, prepare: Callable[[], None], before_restart: Callable[[], None], *, now: bool) -> None:
+        process = node_process.find(self.data_dir)
+        is_service = self._is_service(process)
+        if process is None or self._is_stuck_since_upgrade():
+            self.say("The node does not serve, so it needs no turn.")
+            now = True
+        elif not now:
+            self._warn_of_pause(process)
+        self.note("waiting", "It is being prepared.")
+        prepare()
+        try:
+            if now:
+                before_restart()
+            else:
+                process = self._hold_turn(before_restart)
+            # Nothing that can block, such as output, may come between the check of the turn and this.
+            if process is None or is_service:
+                node_process.restart_service()
+            else:
+                os.kill(process.pid, REEXEC_SIGNAL)
+        except (click.ClickException, OSError):
+            if self.has_turn:
+                with contextlib.suppress(api.RequestFailed):  # Then the turn expires.
+                    ask_node(self.data_dir, "/raft/turn/release", {"Ticket": self.ticket})
+            raise
+        self.note("restarted")
+        self.say("Restarting the node." if now else "It is this node's turn. Restarting it.")
+        self._wait_until_ready(
+            process, node_process.has_service_ended if is_service or not process else process.has_ended
+        )
+        if self.is_noted:
+            forget_upgrade(self.data_dir)
+        self.say("The node is ready.")
+
+    def _is_service(self, process: NodeProcess | None) -> bool:
+        """Return whether systemd restarts the node, and not the node itself. Raises RestartFailed if neither can."""
+        if process is None:
+            if not node_process.is_installed(self.data_dir):
+                raise RestartFailed(f"No node runs on {self.data_dir}. Start it as you did before: it needs no turn.")
+        elif not process.is_service:
+            if not process.can_reexecute:
+                raise RestartFailed(
+                    f"Process {process.pid} cannot restart itself: it is still starting, or older than 0.5.0. "
+                    "Stop and start it yourself."
+                )
+            return False
+        return True
+
+    def _is_stuck_since_upgrade(self) -> bool:
+        """Whether the last upgrade has left a node that does not get ready, which the next must be able to replace."""
+        last, until_s = upgrade_note.read(self.data_dir), _now_s() + _UNREADY_S
+        while self.is_noted and last and last.stage == "restarted" and self._why_unready():
+            if _now_s() > until_s:
+                return True
+            time.sleep(_POLL_S)
+        return False
+
+    def _warn_of_pause(self, process: NodeProcess) -> None:
+        try:
+            status = ask_node(self.data_dir, "/raft")
+            ids = [member["ID"] for member in status["Members"] if member["Role"] == "voter"]
+            voters = len(ids) if status["ID"] in ids else 0
+        except api.RequestFailed:
+            voters = older.members if (older := older_node.find(self.data_dir, process)) else 0
+        if voters in (1, 2):
+            self.say(f"With {'one voter' if voters == 1 else 'two voters'}, the chat pauses until this node is back.")
+
+    def _hold_turn(self, before_restart: Callable[[], None]) -> NodeProcess:
+        """Wait for the turn, and run `before_restart` in it. Return the process to restart, while the turn holds."""
+        began_s, shown = _now_s(), ""
+        while True:
+            try:
+                if (process := node_process.find(self.data_dir)) is None:
+                    raise _MustWait("This node has stopped.")
+                until_s = self._take_turn(process)
+                self._require_valid(process, until_s)
+                before_restart()
+                self._require_valid(process, until_s)
+            except _MustWait as wait:
+                reason = str(wait)
+            else:
+                return process
+            if reason != shown:
+                shown = reason
+                self.say(f"Waiting: {reason}")
+                self.note("waiting", reason)
+            if _now_s() >= self.deadline_s:
+                raise RestartFailed(f"The time is up, and the node was not restarted. {reason}")
+            time.sleep(min(_POLL_S + (_now_s() - began_s) / 60, _SLOW_POLL_S))
+
+    def _require_valid(self, process: NodeProcess, until_s: float) -> None:
+        if node_process.find(self.data_dir) != process or _now_s() >= until_s:
+            raise _MustWait("The turn has ended before it was used.")
+
+    def _take_turn(self, process: NodeProcess) -> float:
+        """Return the time by which the restart must begin. Raises _MustWait, RestartFailed."""
+        asked_s = _now_s()
+        try:
+            body = {"Ticket": self.ticket, "Version": self.version, "Folder": self.folder}
+            granted = ask_node(self.data_dir, "/raft/turn", body)
+        except api.RequestFailed as error:
+            if error.code == "version_failed":
+                retry = "To allow that version again: `raft-chat restart --retry`."
+                raise RestartFailed(f"{_reason(error)} This node is left as it is. {retry}") from None
+            if error.code or (older := older_node.find(self.data_dir, process)) is None:
+                raise _MustWait(_reason(error)) from None
+            for pause_s in (0, _SETTLED_S):
+                time.sleep(pause_s)
+                asked_s = _now_s()
+                if reason := older.why_needed():
+                    raise _MustWait(reason) from None
+            return asked_s + _OLDER_USABLE_S
+        self.has_turn = True
+        return asked_s + float(granted["UsableMs"]) / 1000
+
+    def _why_unready(self) -> str:
+        try:
+            ask_node(self.data_dir, "/readyz")
+        except api.RequestFailed as error:
+            process = None if error.code else node_process.find(self.data_dir)
+            older = process and older_node.find(self.data_dir, process)
+            return "" if older and older.is_ready() else _reason(error)
+        return ""
+
+    def _wait_until_ready(self, before: NodeProcess | None, has_ended: Callable[[], bool]) -> None:
+        unready_s = _now_s()
+        deadline_s, show_at_s = max(self.deadline_s, unready_s + _READY_WAIT_MIN_S), unready_s + _UNREADY_S
+        while True:
+            time.sleep(_POLL_S)
+            if has_ended():
+                raise NotReady(f"The node has ended instead of getting ready. {_READ_LOG}")
+            is_old = before is not None and node_process.find(self.data_dir) == before
+            if not (reason := "It has not stopped yet." if is_old else self._why_unready()):
+                if _now_s() - unready_s >= _SETTLED_S:
+                    return
+                continue
+            unready_s = _now_s()
+            if unready_s >= deadline_s:
+                raise NotReady(f"The node is not ready in time, and goes on trying. {reason} {_READ_LOG}")
+            if unready_s >= show_at_s:
+                show_at_s = inf
+                self.say(f"Waiting until it is ready: {reason}")
+
+
+def _reason(error: api.RequestFailed) -> str:
+    """Word a failed request as the reason for waiting."""
+    if error.code in ("", "raft_process_silent"):
+        return "This node does not answer: it is starting, or hangs."
+    return (
+        _NO_MAJORITY
+        if error.code == "no_leader"
+        else str(error).partition(": ")[2].removesuffix(" This may be tried again.")
+    )

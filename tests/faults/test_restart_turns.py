@@ -1,0 +1,192 @@
+"""`raft-chat restart` and `restart_in_turn` on real nodes, in a network namespace of their own."""
+
+import asyncio
+import contextlib
+import json
+import os
+import signal
+import subprocess
+
+import click
+import pytest
+
+from raftchat.cli import node_process
+from raftchat.cli.turns import NotReady, RestartFailed, ask_node, restart_in_turn
+from tests import released
+from tests.support.nodes import namespaces
+from tests.support.nodes.administrator import Admin
+from tests.support.nodes.cluster import Cluster, new_key, raft_chat
+from tests.support.nodes.internet import Place
+from tests.support.nodes.load import Load
+from tests.support.waiting import wait_for
+
+pytestmark = [
+    pytest.mark.process,
+    pytest.mark.timeout(300),
+    pytest.mark.skipif(not namespaces.AVAILABLE, reason="needs root and iproute2"),
+]
+
+
+@contextlib.contextmanager
+def isolated(size, *flags, **options):
+    """A cluster that is not started yet. This thread, and the threads and processes that it starts, see no other."""
+    place = Place(0, "")
+    try:
+        with place.entered(), Cluster(size, *flags, **options) as cluster:
+            for node in cluster:
+                node.environment["NO_COLOR"] = "1"  # Then it is not forked, and has a command line to run again.
+            yield cluster
+    finally:
+        namespaces._remove(os.getpid())
+
+
+def restart(node, *flags):
+    """Return the exit code of `raft-chat restart`, and its output as one line."""
+    command = [*raft_chat(), "restart", "--data-dir", str(node.data_dir), *flags]
+    done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=200)
+    print(done.stdout)
+    return done.returncode, " ".join(done.stdout.split())
+
+
+def starts(node):
+    return node.said().count(" is ready on ")
+
+
+def at_once_under_posts(cluster, act):
+    """Run `act(node)` for all nodes at once, and check that no post is lost or doubled. Return the results."""
+
+    async def run():
+        async with load.running(posters=2, pause_s=0.05):
+            await load.acknowledges(5)
+            results = await asyncio.gather(*(asyncio.to_thread(act, node) for node in cluster))
+            await load.acknowledges(5)
+        return results
+
+    load = Load(list(cluster), ["general"], seed=1)
+    results = asyncio.run(run())
+    texts = [message["Message"] for message in cluster[1].history("general")]
+    assert len(texts) == len(set(texts))
+    assert {post.text for post in load.history.posts if post.id} <= set(texts)
+    return results
+
+
+def assert_one_at_a_time(cluster):
+    """By the nodes' logs, each listened again before the next began to stop."""
+    lines = [json.loads(line) for node in cluster for line in node.output.read_text().splitlines() if line[:1] == "{"]
+    events = [line["message"] for line in sorted(lines, key=lambda line: line["time"])]
+    assert [each for each in events if each in ("Stopping", "Listening")][3:] == ["Stopping", "Listening"] * 3
+
+
+def test_three_commands_at_once_restart_one_node_after_another_and_send_no_notice():
+    with isolated(3) as cluster:
+        admin = Admin(cluster)
+        results = at_once_under_posts(cluster, restart)
+        assert [code for code, _ in results] == [0, 0, 0], results
+        assert [starts(node) for node in cluster] == [2, 2, 2]
+        assert_one_at_a_time(cluster)
+        wait_for("the last turn has ended", lambda: "Turn" not in admin.ask("GET", "/raft"))
+        assert admin.ask("GET", "/me/inbox") == []
+
+
+@pytest.mark.deep
+def test_command_says_why_it_does_not_restart_a_node(tmp_path):
+    (config := tmp_path / "node.toml").write_text("")
+    with isolated(2, "--config", str(config)) as cluster:
+        node, other = cluster.start()
+        for text, words in (('workers = "many"', "workers"), ('cluster-key-file = "gone"', "gone")):
+            config.write_text(text)
+            code, said = restart(node)
+            assert (code, "would not start again" in said, words in said) == (1, True, True), said
+        config.write_text("")
+        other.stop()
+        assert "No node runs" in restart(other)[1]
+        code, said = restart(node, "--timeout", "1s")
+        assert (code, "With two voters" in said, "reaches no majority" in said, starts(node)) == (1, True, True, 1)
+        other.start()
+        other.wait_ready()
+        node.processes().raft.send_signal(signal.SIGSTOP)
+        assert "hangs" in restart(node, "--timeout", "1s")[1]
+        assert (restart(node, "--now")[0], starts(node)) == (0, 2)
+
+
+@pytest.mark.deep
+def test_suspended_command_does_not_restart_on_its_expired_turn():
+    with isolated(3) as cluster:
+        admin, folder = Admin(cluster, restart_turn_ms=8000), str(cluster[1].data_dir)
+
+        def be_suspended():
+            assert "node 1 has the turn to restart" in admin.run("status").stdout
+            wait_for("the turn has expired", lambda: "Turn" not in ask_node(folder, "/raft"))
+            cluster[3].stop()
+
+        with pytest.raises(RestartFailed, match="Node 3 is down"):
+            restart_in_turn(folder, before_restart=be_suspended, timeout_s=20)
+        assert "Stopping" not in cluster[1].said()
+
+
+@pytest.mark.deep
+def test_version_that_cannot_start_stops_at_the_first_node_and_is_told_once(tmp_path):
+    def fail_backup():
+        raise click.ClickException("The backup has failed.")
+
+    (config := tmp_path / "node.toml").write_text("")
+    with isolated(3, "--config", str(config)) as cluster:
+        admin, (first, second) = Admin(cluster, restart_turn_ms=8000), (str(cluster[id].data_dir) for id in (3, 2))
+        with pytest.raises(NotReady, match="has ended"):
+            restart_in_turn(first, version="9", before_restart=lambda: config.write_text("broken"))
+        with pytest.raises(RestartFailed, match="Version 9 did not get ready on node 3"):
+            restart_in_turn(second, version="9")
+        admin.is_told("upgrade_failed", "Version 9 did not get ready on node 3")
+        config.write_text("")
+        cluster[3].start()
+        admin.is_told_of_the_end("Version 9")
+        assert len(admin.ask("GET", "/me/inbox")) == 2
+        with pytest.raises(RestartFailed, match="did not get ready"):
+            restart_in_turn(second, version="9")
+        assert starts(cluster[2]) == 1
+
+        with pytest.raises(RestartFailed):
+            restart_in_turn(second, version="10", prepare=fail_backup)
+        admin.is_told("upgrade_waiting", "The backup has failed")
+        assert restart(cluster[3], "--retry")[0] == 0
+        restart_in_turn(second, version="9", folder=str(released.ROOT))
+        admin.is_told_of_the_end("The backup has failed")
+
+
+@pytest.mark.deep
+def test_nodes_of_0_4_0_are_upgraded_in_the_order_of_their_ids(tmp_path, monkeypatch):
+    """This test stands in for systemd."""
+
+    def replace(node):
+        assert node.stop() == 0
+        node.command = [*raft_chat(), *node.command[node.command.index("--id") :]]
+        node.start()
+        if node.id == 1:
+            node.wait_ready()
+            with pytest.raises(RestartFailed, match="Node 3 is older"):
+                restart_in_turn(str(node.data_dir), timeout_s=0)
+
+    def upgrade(node, timeout_s=200):
+        restart_in_turn(
+            str(node.data_dir), version="0.5.0", before_restart=lambda: order.append(node), timeout_s=timeout_s
+        )
+
+    order = []
+    with isolated(3, "--cluster-key-file", new_key(tmp_path), command=released.FOURTH.command()) as cluster:
+        admin = Admin(cluster.start())
+        assert "cannot restart itself" in restart(cluster[1])[1]
+        monkeypatch.setattr(node_process.NodeProcess, "is_service", True)
+        monkeypatch.setattr(node_process, "restart_service", lambda: replace(order[-1]))
+        monkeypatch.setattr(node_process, "has_service_ended", lambda: False)
+        with pytest.raises(RestartFailed, match="Node 1 is not upgraded yet"):
+            upgrade(cluster[2], 0)
+        cluster[3].kill()
+        wait_for("the others go on", lambda: cluster[1].post("other", "hello").is_success)
+        with pytest.raises(RestartFailed, match="Node 3 is down"):
+            upgrade(cluster[1], 0)
+        cluster[3].output.unlink()
+        cluster[3].start()
+        at_once_under_posts(cluster, upgrade)
+        assert [node.id for node in order] == [1, 2, 3]
+        assert_one_at_a_time(cluster)
+        wait_for("the level has risen", lambda: admin.ask("GET", "/raft")["FeatureLevel"] == 5)
