@@ -262,6 +262,9 @@ export type Answers = {
     "me/totp": TotpSecret;
     "raft/join-tokens": NewJoinToken;
     "raft/transfer": null;
+    "raft/turn": GrantedTurn;
+    "raft/turn/release": null;
+    "raft/turn/retry": null;
     "raft/{}": null;
     "raft/{}/demote": null;
     "raft/{}/promote": null;
@@ -706,6 +709,10 @@ export type Grant = {
   Orphaned: boolean;
 };
 
+export type GrantedTurn = {
+  UsableMs: number;
+};
+
 export type Group = {
   Name: string;
   Users: string[];
@@ -996,6 +1003,7 @@ export type Member = {
   };
   FlushingMs?: number;
   Ping?: MemberPing;
+  Upgrade?: MemberUpgrade;
   Offsite?: MemberOffsite;
   InternalError?: {
     Summary?: string;
@@ -1060,6 +1068,13 @@ export type MemberRights = {
 
 export type MemberRightsFrame = {
   MemberRights: MemberRights;
+};
+
+export type MemberUpgrade = {
+  Version: string;
+  SinceMs: number;
+  Stage: string;
+  Reason: string;
 };
 
 export type Message = {
@@ -1684,6 +1699,11 @@ export type Status = {
   DiskFull?: boolean;
   Members: Member[];
   Closed?: boolean;
+  Turn?: {
+    Node?: number;
+    Since?: string;
+    Version?: string;
+  };
   ClusterID?: string;
   Incarnation?: string;
   Recovery?: {

@@ -73,7 +73,7 @@ def at_once_under_posts(cluster, act):
 def assert_one_at_a_time(cluster):
     """By the nodes' logs, each listened again before the next began to stop."""
     lines = [json.loads(line) for node in cluster for line in node.output.read_text().splitlines() if line[:1] == "{"]
-    events = [line["message"] for line in sorted(lines, key=lambda line: line["time"])]
+    events = [line["Message"] for line in sorted(lines, key=lambda line: line["Time"])]
     assert [each for each in events if each in ("Stopping", "Listening")][3:] == ["Stopping", "Listening"] * 3
 
 
