@@ -228,7 +228,7 @@ def test_what_routes_answer_is_documented(shared: Worker) -> None:
         ("/team/certificates/replace", "post"): [("/team/certificates/replace", b"{}", 409)],
         ("/raft/turn", "post"): [("/raft/turn", b"{}", 422)],
         ("/raft/turn/release", "post"): [("/raft/turn/release", b'{"Ticket":"a"}', 204)],
-        ("/raft/turn/retry", "post"): [("/raft/turn/retry", b"", 204)],
+        ("/raft/turn/retry", "post"): [("/raft/turn/retry", b"", 409)],
         ("/raft/join-tokens", "post"): [("/raft/join-tokens", b"", 409)],
         ("/login/share", "post"): [("/login/share", b"", 401)],
         ("/login/shared", "post"): [("/login/shared", b"", 403)],

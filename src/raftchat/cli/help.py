@@ -31,6 +31,7 @@ NODE_OPTION_GROUPS = {
     "Retention": ("--max-age", "--max-messages", "--max-bytes", "--max-rooms", "--empty-room-age"),
     "Backups": ("--backup-dir", "--backup-keep", "--backup-overdue", "--after-backup", "--after-backup-timeout"),
     "Monitoring": ("--ping-url",),
+    "Checking": ("--check",),
     "Logging": ("--log-format", "--log-level"),
     "Tuning": (
         *("--workers", "--election-timeout", "--heartbeat-interval", "--request-timeout"),
