@@ -63,6 +63,8 @@ BODIES: dict[tuple[str, str], Any] = {
     ("put", "/team/member-rights"): {"Rooms": False},
     ("put", "/me/writing"): {"Marks": "slack"},
     ("post", "/team/health/dismiss"): {"Code": "off_since_restore"},
+    ("post", "/raft/turn"): {"Ticket": "a"},
+    ("post", "/raft/turn/release"): {"Ticket": "a"},
     ("put", "/team/calls"): {"URL": ""},
     ("put", "/me/activity"): {"Active": True},
     ("post", "/me/devices"): {"endpoint": "https://push.example.org/a", "keys": {"p256dh": POINT, "auth": "A" * 22}},

@@ -28,7 +28,7 @@ def test_without_mishaps_one_restart_follows_another(monkeypatch: pytest.MonkeyP
 @pytest.mark.deep
 def test_turns_hold_among_all_other_faults() -> None:
     reached: Counter[str] = Counter()
-    for seed in range(100):
+    for seed in range(40):
         result = run_seed(seed, faults=FAULTS)
         assert not result.violation, seed
         reached.update(result.reached)

@@ -63,14 +63,16 @@ def _options(facts: Facts) -> Iterator[Finding]:
             yield Finding("auth_differs", node, detail, f"Restart node {node} with `--auth {strictest}`.")
     for node, other in _dissenters({node: each.sign_on for node, each in options.items()}):
         detail = f"Nodes {node} and {other} have different options for single sign-on, so logins depend on the node."
-        yield Finding("sign_on_differs", node, detail, "Give all nodes the same `--oidc-…` options, and restart.")
+        yield Finding(
+            "sign_on_differs", node, detail, "Give all nodes the same `--oidc-…` options, and run `raft-chat restart`."
+        )
 
 
 def _domains(facts: Facts) -> Iterator[Finding]:
     domains = {member.id: member.options.domain for member in facts.status.reporting if member.options is not None}
     for node, other in _dissenters(domains):
         detail = f"Nodes {node} and {other} differ in --domain or --acme-directory, so HTTPS depends on the leader."
-        yield Finding("domain_differs", node, detail, "Give all nodes the same values, and restart.")
+        yield Finding("domain_differs", node, detail, "Give all nodes the same values, and run `raft-chat restart`.")
 
 
 def _dissenters(values: Mapping[int, str]) -> Iterator[tuple[int, int]]:
