@@ -1,9 +1,7 @@
 """`raft-chat restart` and `restart_in_turn` on real nodes, in a network namespace of their own."""
 
 import asyncio
-import contextlib
 import json
-import os
 import signal
 import subprocess
 
@@ -13,31 +11,13 @@ import pytest
 from raftchat.cli import node_process
 from raftchat.cli.turns import NotReady, RestartFailed, ask_node, restart_in_turn
 from tests import released
-from tests.support.nodes import namespaces
 from tests.support.nodes.administrator import Admin
 from tests.support.nodes.cluster import Cluster, new_key, raft_chat
-from tests.support.nodes.internet import Place
 from tests.support.nodes.load import Load
+from tests.support.nodes.own_machine import own_cluster, own_machine
 from tests.support.waiting import wait_for
 
-pytestmark = [
-    pytest.mark.process,
-    pytest.mark.timeout(300),
-    pytest.mark.skipif(not namespaces.AVAILABLE, reason="needs root and iproute2"),
-]
-
-
-@contextlib.contextmanager
-def isolated(size, *flags, **options):
-    """A cluster that is not started yet. This thread, and the threads and processes that it starts, see no other."""
-    place = Place(0, "")
-    try:
-        with place.entered(), Cluster(size, *flags, **options) as cluster:
-            for node in cluster:
-                node.environment["NO_COLOR"] = "1"  # Then it is not forked, and has a command line to run again.
-            yield cluster
-    finally:
-        namespaces._remove(os.getpid())
+pytestmark = [pytest.mark.process, pytest.mark.timeout(300)]
 
 
 def restart(node, *flags):
@@ -78,7 +58,7 @@ def assert_one_at_a_time(cluster):
 
 
 def test_three_commands_at_once_restart_one_node_after_another_and_send_no_notice():
-    with isolated(3) as cluster:
+    with own_cluster(3) as cluster:
         admin = Admin(cluster)
         results = at_once_under_posts(cluster, restart)
         assert [code for code, _ in results] == [0, 0, 0], results
@@ -91,7 +71,7 @@ def test_three_commands_at_once_restart_one_node_after_another_and_send_no_notic
 @pytest.mark.deep
 def test_command_says_why_it_does_not_restart_a_node(tmp_path):
     (config := tmp_path / "node.toml").write_text("")
-    with isolated(2, "--config", str(config)) as cluster:
+    with own_cluster(2, "--config", str(config)) as cluster:
         node, other = cluster.start()
         for text, words in (('workers = "many"', "workers"), ('cluster-key-file = "gone"', "gone")):
             config.write_text(text)
@@ -111,7 +91,7 @@ def test_command_says_why_it_does_not_restart_a_node(tmp_path):
 
 @pytest.mark.deep
 def test_suspended_command_does_not_restart_on_its_expired_turn():
-    with isolated(3) as cluster:
+    with own_cluster(3) as cluster:
         admin, folder = Admin(cluster, restart_turn_ms=8000), str(cluster[1].data_dir)
 
         def be_suspended():
@@ -130,7 +110,7 @@ def test_version_that_cannot_start_stops_at_the_first_node_and_is_told_once(tmp_
         raise click.ClickException("The backup has failed.")
 
     (config := tmp_path / "node.toml").write_text("")
-    with isolated(3, "--config", str(config)) as cluster:
+    with own_cluster(3, "--config", str(config)) as cluster:
         admin, (first, second) = Admin(cluster, restart_turn_ms=8000), (str(cluster[id].data_dir) for id in (3, 2))
         with pytest.raises(NotReady, match="has ended"):
             restart_in_turn(first, version="9", before_restart=lambda: config.write_text("broken"))
@@ -172,7 +152,10 @@ def test_nodes_of_0_4_0_are_upgraded_in_the_order_of_their_ids(tmp_path, monkeyp
         )
 
     order = []
-    with isolated(3, "--cluster-key-file", new_key(tmp_path), command=released.FOURTH.command()) as cluster:
+    with (
+        own_machine(),
+        Cluster(3, "--cluster-key-file", new_key(tmp_path), command=released.FOURTH.command()) as cluster,
+    ):
         admin = Admin(cluster.start())
         assert "cannot restart itself" in restart(cluster[1])[1]
         monkeypatch.setattr(node_process.NodeProcess, "is_service", True)

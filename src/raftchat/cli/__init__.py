@@ -56,7 +56,19 @@ COMMANDS = {
 COMMAND_GROUPS = {
     "Chat": ("post", "tail", "search", "room", "emoji", "previews", "rights"),
     "People and programs": ("invite", "user", "factor", "token", "hook", "bot"),
-    "Nodes": ("serve", "status", "restart", "dismiss", "member", "service", "certificate", "dns", "domain", "key", "version"),
+    "Nodes": (
+        "serve",
+        "status",
+        "restart",
+        "dismiss",
+        "member",
+        "service",
+        "certificate",
+        "dns",
+        "domain",
+        "key",
+        "version",
+    ),
     "Data": ("backup", "restore", "recover", "verify", "trust", "import", "export"),
 }
 EPILOG = """
