@@ -12,10 +12,8 @@ import re
 import socket
 import struct
 from collections.abc import Iterator, Sequence
-from http.client import HTTPConnection, HTTPResponse
 from ipaddress import ip_address
-from typing import Any, NamedTuple
-from urllib.request import AbstractHTTPHandler, HTTPHandler, HTTPSHandler, Request
+from typing import NamedTuple
 
 from raftchat.cli import local_nodes
 from raftchat.cli.local_nodes import LocalNode
@@ -127,28 +125,3 @@ def _url(scheme: str, listed: str) -> str:
     if address.is_unspecified:
         address = ip_address("127.0.0.1" if address.version == 4 else "::1")
     return f"{scheme}://{address if address.version == 4 else f'[{address}]'}:{int(port, 16)}"
-
-
-class _Connection(HTTPConnection):
-    def send(self, data: Any) -> None:
-        # The node may refuse a request and close before its body is sent. The refusal can still be read.
-        with contextlib.suppress(BrokenPipeError, ConnectionResetError):
-            super().send(data)
-
-
-class SocketHandler(HTTPHandler, HTTPSHandler):
-    """Makes urllib send one request over a connection from `connect`, without TLS."""
-
-    def __init__(self, sock: socket.socket) -> None:
-        AbstractHTTPHandler.__init__(self)
-        self._sock = sock
-
-    def http_open(self, req: Request) -> HTTPResponse:
-        return self.do_open(self._connection, req)
-
-    https_open = http_open
-
-    def _connection(self, *arguments: Any, **named: Any) -> HTTPConnection:
-        connection = _Connection(*arguments, **named)
-        connection.sock = self._sock
-        return connection

@@ -24,7 +24,7 @@ from raftchat.cli.param_types import expand_home
 from raftchat.cli.settings import Setting
 from raftchat.console.exits import RUNTIME
 from raftchat.datadir.admin_handshake import CLOSED, NotAdmitted
-from raftchat.url_handler import UrlHandler
+from raftchat.url_handler import SocketHandler, UrlHandler
 
 DEFAULT_URL = f"http://127.0.0.1:{DEFAULT_PORT}"
 """The URL of a node that was started without --port."""
@@ -328,7 +328,7 @@ def _exchange(
     url: str, request: Request, timeout_s: float, sock: socket.socket | None = None, *, refusal: str = ""
 ) -> tuple[Any, str]:
     """Send the request over the admin socket `sock`, or else to `url`. Return the JSON and the Link header."""
-    handler = UrlHandler(tls_context(url)) if sock is None else admin_sockets.SocketHandler(sock)
+    handler = UrlHandler(tls_context(url)) if sock is None else SocketHandler(sock)
     try:
         # Ignore the environment's proxy: a proxy for the web cannot reach a node.
         with build_opener(ProxyHandler({}), _NoRedirects(), handler).open(request, timeout=timeout_s) as response:
