@@ -50,7 +50,7 @@ def test_open_page_and_bot_go_on_without_a_new_login(page: Page, new_cluster: Ca
 
     log_in(page, first, "ada")
     open_room(page, "ops")
-    messages = page.locator("#messages")
+    messages = page.get_by_role("log", name="Messages")
     expect(messages).to_contain_text("it was kept")
     with connect(first) as socket:
         ask(survivor, admin.token, "GET", "/rooms/ops")
