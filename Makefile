@@ -38,7 +38,7 @@ LANE = $(PYTEST) --no-header -o console_output_style=classic $(PLUGINS) --lane=t
 .DEFAULT_GOAL := help
 .PHONY: help install run test test-ci test-deep test-tools prerequisites lint types unit smoke process nodes browser released
 .PHONY: schema wheel-test deep deep-nodes deep-browser fresh package-test wheels wheels-test full sim mutants soak fuzz
-.PHONY: all-released bench bench-team bench-sizing bench-released bench-peers trace times reference pins clean
+.PHONY: all-released bench bench-team bench-sizing bench-released bench-peers trace times reference pins deb clean
 
 help:
 	@echo "make install         builds raft-chat into the virtual environment $(VENV)"
@@ -65,8 +65,9 @@ help:
 	@echo "make bench-released  this version beside the last release"
 	@echo "make trace           a batch of posts, a lone post and removals, step by step"
 	@echo
+	@echo "make deb             dist/: the package for this Debian or Ubuntu"
 	@echo "make wheels          dist/: x86-64 and aarch64 (PYTHONS=\"python3.11 …\")"
-	@echo "make wheels-test     those wheels and docs/deploy.md in empty systems, as root"
+	@echo "make wheels-test     both, and docs/deploy.md, in empty systems, as root"
 	@echo "make reference       docs/reference/, from the descriptions in the code"
 	@echo "make pins            constraints.txt, with the newest allowed versions"
 	@echo "make clean           removes what was built, and no node's data"
@@ -234,7 +235,11 @@ package-test: $(VENV)/.installed-test
 wheels: $(VENV)/.installed-wheels
 	$(BIN)/python scripts/wheels.py $(PYTHONS)
 
-wheels-test: wheels $(VENV)/.installed-test
+deb: $(VENV)/.created
+	@sh scripts/prerequisites deb
+	@$(BIN)/python scripts/deb.py $(DEB_ARGS)
+
+wheels-test: wheels deb $(VENV)/.installed-test
 	@sh scripts/prerequisites wheels
 	@$(LANE) -m "packaging and wheels"
 

@@ -39,11 +39,13 @@ from raftchat.dialling import resolve_blocking
 from raftchat.join_token import JoinToken
 from raftchat.peers import key_file, nat, peer_port
 
-START_WAIT_S = 12.0
+START_WAIT_S = 20.0
 """A node that cannot start ends sooner. One that waits for the other members may take any time."""
+SETUP_WAIT_S = 4.0
+"""How long a node that is ready may take to log its setup link. A team with an administrator has none."""
 ONLY_IF_NEW = {"leader-wait": "15s"}
 """The options that a new installation gets. Scripts around an older one may rely on their absence."""
-CONFIG_HEAD = "# `raft-chat serve --help` explains the options. After a change: systemctl restart raft-chat\n"
+CONFIG_HEAD = "# `raft-chat serve --help` explains the options. After a change: raft-chat restart\n"
 EPILOG = f"""
 \b
 Examples:
@@ -277,8 +279,9 @@ def _start(new: list[str], *, has_joined: bool) -> None:
     if systemd.TIMER in new:
         systemd.run("systemctl", "start", "--no-block", systemd.TIMER)
     if systemd.node_state() == "running":
-        output.echo("The node runs with its previous options, until: systemctl restart raft-chat")
+        output.echo("The node runs with its previous options, until: raft-chat restart")
         return
+    since = time.time()
     systemd.run("systemctl", "restart", "--no-block", systemd.NODE)
     deadline_s, state = time.monotonic() + START_WAIT_S, ""
     while state != "running" and time.monotonic() < deadline_s:
@@ -291,5 +294,21 @@ def _start(new: list[str], *, has_joined: bool) -> None:
     output.echo("The node is ready." if state == "running" else "The node starts. It is ready once there is a leader.")
     if has_joined:
         output.echo("`raft-chat status --wait` returns when it has all messages and files.")
+    elif state == "running" and (link := _setup_link(since)):
+        output.echo("Open this setup link in a browser, to create the first administrator:")
+        output.echo(f"  {link}")
+        output.echo("If it does not open within a minute, `raft-chat status` says what is missing.")
     else:
-        output.echo("Its log has the setup link of a new cluster: journalctl -u raft-chat")
+        output.echo("If the team has no administrator yet, the node logs a setup link:")
+        output.echo("  journalctl -u raft-chat")
+
+
+def _setup_link(since: float) -> str | None:
+    """Wait for the setup link in the log of the node that was started at that Unix time."""
+    deadline_s = time.monotonic() + SETUP_WAIT_S
+    while time.monotonic() < deadline_s:
+        for line in systemd.logged(systemd.NODE, since):
+            if found := re.search(r"No administrator yet\. Open (\S+)", line):
+                return found[1]
+        time.sleep(0.25)
+    return None

@@ -24,17 +24,33 @@ CONFIG = Path("/etc/raft-chat/raft-chat.toml")
 KEY = Path("/etc/raft-chat/cluster.key")
 DATA = Path("/var/lib/raft-chat")
 BACKUPS = Path("/var/backups/raft-chat")
+PACKAGE = Path("/usr/lib/raft-chat")
+"""Where the Debian package keeps its versions."""
 _NOBODY = 65534
+
+
+def package_python() -> str:
+    """Return the Debian package's script that starts the Python of the version in use."""
+    return str(PACKAGE / "python")
+
+
+def only_with_package(unit: str) -> str:
+    """Keep a unit that needs the Debian package from failing over and over while the package is removed."""
+    condition = f"ConditionPathExists={package_python()}\n"
+    is_needed = f"ExecStart={package_python()} " in unit and condition not in unit
+    return unit.replace("[Unit]\n", f"[Unit]\n{condition}", 1) if is_needed else unit
 
 
 def units(data_dir: str) -> dict[Path, str]:
     """Path → text."""
-    places = {"python": sys.executable, "config": str(CONFIG), "data_dir": data_dir, "backups": str(BACKUPS)}
+    python = package_python() if Path(sys.executable).is_relative_to(PACKAGE) else sys.executable
+    places = {"python": python, "config": str(CONFIG), "data_dir": data_dir, "backups": str(BACKUPS)}
     for path in places.values():
         # Each setting of a unit has its own rules for quoting.
         if not re.fullmatch(r"/[\w./+@-]+", path):
             raise click.UsageError(f"{path!r} cannot be used in a unit: choose an absolute path of letters and digits")
-    return {UNIT_DIRECTORY / name: (files(__name__) / name).read_text().format(**places) for name in UNITS}
+    texts = {name: (files(__name__) / name).read_text().format(**places) for name in UNITS}
+    return {UNIT_DIRECTORY / name: only_with_package(text) for name, text in texts.items()}
 
 
 def is_running() -> bool:
@@ -52,10 +68,20 @@ def run(*command: str) -> str:
     return done.stdout.strip()
 
 
+def show(unit: str, name: str) -> str:
+    """Return one property of a unit."""
+    return run("systemctl", "show", "--value", f"--property={name}", unit)
+
+
+def logged(unit: str, since: float) -> list[str]:
+    """Return the lines that a unit's processes have written to the journal since that Unix time."""
+    return run("journalctl", "--quiet", "--output=cat", f"--since=@{since:.6f}", f"_SYSTEMD_UNIT={unit}").splitlines()
+
+
 def node_state() -> str:
     """The unit's state, such as `running` or `failed`. A node that still waits for a majority is at `start`."""
-    state = run("systemctl", "show", "--value", "--property=SubState", NODE)
-    is_waiting = state == "running" and run("systemctl", "show", "--value", "--property=StatusText", NODE) == WAITING
+    state = show(NODE, "SubState")
+    is_waiting = state == "running" and show(NODE, "StatusText") == WAITING
     return "start" if is_waiting else state
 
 

@@ -1,0 +1,120 @@
+"""Moves the installed node to the package's version. It can be interrupted at any step, and repeated."""
+
+from __future__ import annotations
+
+import contextlib
+import sys
+from pathlib import Path
+
+import click
+
+from raftchat.cli import output, systemd, turns
+from raftchat.cli.package import data, units, versions
+from raftchat.cli.package.versions import CURRENT, NEXT, PREVIOUS
+from raftchat.config import FEATURE_LEVEL
+
+OLD_COMMAND = Path("/usr/local/bin/raft-chat")
+"""The link that the manual for wheels makes. It comes before /usr/bin in PATH."""
+COMMAND = Path("/usr/bin/raft-chat")
+_OLD_HOME = Path("/opt/raft-chat")
+
+
+class _StoppedMeanwhile(click.ClickException):
+    """An administrator has stopped the node while the upgrade waited for its turn."""
+
+
+def is_stopped() -> bool:
+    """Whether the node is meant to be off. One that has failed, or that a boot is about to start, is not."""
+    if not systemd.is_running():
+        return True
+    state = systemd.show(systemd.NODE, "ActiveState")
+    if state == "failed":
+        return systemd.show(systemd.NODE, "UnitFileState") != "enabled"
+    return not systemd.show(systemd.NODE, "Job") and systemd.show(systemd.NODE, "ActiveState") == "inactive"
+
+
+def take_over_command() -> None:
+    """Make `raft-chat` mean the package's command. The old link is redirected, because open shells remember it."""
+    if OLD_COMMAND.is_symlink() and OLD_COMMAND.readlink().is_relative_to(_OLD_HOME):
+        OLD_COMMAND.unlink()
+        OLD_COMMAND.symlink_to(COMMAND)
+        output.echo(f"{OLD_COMMAND} now leads to the package's command.")
+        output.echo(f"You can delete {_OLD_HOME} once all servers are upgraded.")
+    elif OLD_COMMAND.exists() and OLD_COMMAND.resolve() != COMMAND:
+        output.echo(f"{OLD_COMMAND} hides the package's {COMMAND}. Remove it.")
+
+
+class Upgrade:
+    def __init__(self, target: Path, data_dir: str) -> None:
+        self._target, self._data_dir = target, data_dir
+        self._number = versions.number(target)
+        self._old_python = units.node_python() or ""
+
+    def run(self) -> None:
+        """Raises ClickException or OSError. The link `next` then stays, for another try."""
+        self._require_readable()
+        is_serving = not is_stopped() and systemd.node_state() == "running"
+        is_switched = versions.linked(CURRENT) == self._target and self._old_python == systemd.package_python()
+        if is_switched and is_serving and versions.is_run_by(self._target, systemd.show(systemd.NODE, "MainPID")):
+            self._finish(f"The node already runs version {self._number}. No upgrade is pending.")
+            return
+        # A version that never got ready has nothing to save, and must not delay or block the way back.
+        if not is_switched and (is_serving or versions.linked(PREVIOUS) is None) and data.exists(self._data_dir):
+            self._back_up()
+        if not is_stopped():
+            with contextlib.suppress(_StoppedMeanwhile):
+                self._restart()
+                self._finish(f"The upgrade is done: this node runs version {self._number}.")
+                return
+        self._switch()
+        self._finish(f"The node is not running. It will start with version {self._number}.")
+
+    def _require_readable(self) -> None:
+        data.require_readable(self._data_dir, versions.feature_level(self._target))
+
+    def _back_up(self) -> None:
+        """Let the old version make the backup, so that it can restore it. A removal may have taken it away."""
+        current = versions.linked(CURRENT)
+        python = self._old_python
+        if python == systemd.package_python():
+            python = versions.python(current) if current else ""
+        try:
+            number = systemd.run(python, "-I", "-c", "import raftchat; print(raftchat.__version__)")
+        except (click.ClickException, OSError):
+            python, number = sys.executable, versions.number(current) if current else "reinstalled"
+        data.back_up(self._data_dir, python, number)
+
+    def _restart(self) -> None:
+        def in_turn() -> None:
+            if is_stopped():
+                raise _StoppedMeanwhile("the node was stopped")
+            if versions.feature_level(self._target) < FEATURE_LEVEL:
+                self._require_readable()  # The level may have risen during the wait.
+            self._switch()
+
+        python = versions.python(self._target)
+        try:
+            turns.restart_in_turn(self._data_dir, version=self._number, python=python, before_restart=in_turn)
+        except turns.NotReady as error:
+            way_back = "install the previous package: apt install --allow-downgrades ./FILE.deb"
+            if self._old_python != systemd.package_python():
+                way_back = f"apt remove raft-chat && {Path(self._old_python).with_name('raft-chat')} service install"
+            raise click.ClickException(f"{error.message}\nTo bring this node back:\n  {way_back}") from None
+
+    def _switch(self) -> None:
+        """Make the target the version that the units start."""
+        changed = units.updated(versions.python(self._target), self._data_dir)
+        if (current := versions.linked(CURRENT)) and current != self._target:
+            versions.link(PREVIOUS, current)
+        versions.link(CURRENT, self._target)
+        for path, text in changed.items():
+            systemd.write(path, text.encode(errors="surrogateescape"))
+        if systemd.is_running():
+            systemd.run("systemctl", "daemon-reload")
+
+    def _finish(self, outcome: str) -> None:
+        turns.forget_upgrade(self._data_dir)
+        take_over_command()
+        versions.unlink(PREVIOUS)
+        versions.unlink(NEXT)
+        output.echo(outcome)
