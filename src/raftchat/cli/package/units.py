@@ -43,7 +43,8 @@ def node_python() -> str | None:
     return found[1] if found and not hand_written(systemd.NODE) else None
 
 
-def _written_by(python: str, data_dir: str) -> dict[str, str]:
+def written_by(python: str, data_dir: str) -> dict[str, str]:
+    """Return the units of the version that `python` runs, by name. Raises ClickException if it is broken."""
     try:
         return dict(json.loads(systemd.run(python, "-I", "-c", _PRINT_UNITS, data_dir)))
     except click.ClickException as error:
@@ -52,9 +53,9 @@ def _written_by(python: str, data_dir: str) -> dict[str, str]:
 
 def updated(python: str, data_dir: str) -> dict[Path, str]:
     """Return the units that must change for the version that `python` runs. Raises ClickException if that is broken."""
-    new, old, changed = _written_by(python, data_dir), {}, {}
+    new, old, changed = written_by(python, data_dir), {}, {}
     with contextlib.suppress(click.ClickException, OSError):
-        old = _written_by(node_python() or python, data_dir)
+        old = written_by(node_python() or python, data_dir)
     for name, wanted in new.items():
         path, text = systemd.UNIT_DIRECTORY / name, _text(name)
         if own := hand_written(name):

@@ -33,6 +33,10 @@ def is_stopped() -> bool:
     return not systemd.show(systemd.NODE, "Job") and systemd.show(systemd.NODE, "ActiveState") == "inactive"
 
 
+def _is_serving() -> bool:
+    return systemd.is_running() and systemd.node_state() == "running"
+
+
 def take_over_command() -> None:
     """Make `raft-chat` mean the package's command. The old link is redirected, because open shells remember it."""
     if OLD_COMMAND.is_symlink() and OLD_COMMAND.readlink().is_relative_to(_OLD_HOME):
@@ -52,22 +56,30 @@ class Upgrade:
 
     def run(self) -> None:
         """Raises ClickException or OSError. The link `next` then stays, for another try."""
-        self._require_readable()
-        is_serving = not is_stopped() and systemd.node_state() == "running"
-        is_switched = versions.linked(CURRENT) == self._target and self._old_python == systemd.package_python()
-        if is_switched and is_serving and versions.is_run_by(self._target, systemd.show(systemd.NODE, "MainPID")):
+        if self._is_switched() and _is_serving() and versions.is_run_by(self._target, systemd.show(systemd.NODE, "MainPID")):
             self._finish(f"The node already runs version {self._number}. No upgrade is pending.")
             return
-        # A version that never got ready has nothing to save, and must not delay or block the way back.
-        if not is_switched and (is_serving or versions.linked(PREVIOUS) is None) and data.exists(self._data_dir):
-            self._back_up()
-        if not is_stopped():
+        if is_stopped():
+            self._prepare()
+        else:
             with contextlib.suppress(_StoppedMeanwhile):
                 self._restart()
                 self._finish(f"The upgrade is done: this node runs version {self._number}.")
                 return
         self._switch()
         self._finish(f"The node is not running. It will start with version {self._number}.")
+
+    def _is_switched(self) -> bool:
+        return versions.linked(CURRENT) == self._target and self._old_python == systemd.package_python()
+
+    def _prepare(self) -> None:
+        """Find out what can be known without stopping the node, and make the backup."""
+        self._require_readable()
+        units.written_by(versions.python(self._target), self._data_dir)
+        # A version that never got ready has nothing to save, and must not delay or block the way back.
+        has_failed = versions.linked(PREVIOUS) is not None and not _is_serving()
+        if data.exists(self._data_dir) and not has_failed and not self._is_switched():
+            self._back_up()
 
     def _require_readable(self) -> None:
         data.require_readable(self._data_dir, versions.feature_level(self._target))
@@ -92,9 +104,8 @@ class Upgrade:
                 self._require_readable()  # The level may have risen during the wait.
             self._switch()
 
-        python = versions.python(self._target)
         try:
-            turns.restart_in_turn(self._data_dir, version=self._number, python=python, before_restart=in_turn)
+            turns.restart_in_turn(self._data_dir, version=self._target.name, folder=str(self._target), prepare=self._prepare, before_restart=in_turn)
         except turns.NotReady as error:
             way_back = "install the previous package: apt install --allow-downgrades ./FILE.deb"
             if self._old_python != systemd.package_python():

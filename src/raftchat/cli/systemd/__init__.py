@@ -15,6 +15,7 @@ from pathlib import Path
 import click
 
 from raftchat.cli.settings import SECRET_OPTION
+from raftchat.datadir import identity
 from raftchat.supervisor.service_manager import WAITING
 
 USER = "raft-chat"
@@ -138,6 +139,8 @@ def create_owned_directory(path: Path, user: pwd.struct_passwd) -> None:
     if not set(os.listdir(path)) - {"lost+found"}:
         os.chown(path, user.pw_uid, user.pw_gid)
         path.chmod(0o700)
+    elif path == DATA and path.stat().st_uid == 0 != user.pw_uid and (path / identity.FILE_NAME).exists():
+        run("chown", "-R", f"{USER}:", f"{path}/")  # Root has restored a chat there before the account existed.
     elif path.stat().st_uid != user.pw_uid:
         raise click.ClickException(
             f"{path} is not empty and belongs to another user. If it holds only this node's data: "

@@ -1,0 +1,72 @@
+"""The Debian package in dist/, other versions made from it by repacking, and a wheel of the last release without one."""
+
+from __future__ import annotations
+
+import re
+import shutil
+import tomllib
+import zipfile
+import zlib
+from collections.abc import Mapping
+from pathlib import Path
+
+import pytest
+
+from raftchat import __version__
+from tests.packaging.installing import run
+from tests.released import FOURTH
+from tests.support.repository import ROOT
+
+CANNOT_START = {"node/raft_process.py": "def main(*arguments): raise RuntimeError('planted')"}
+CANNOT_BE_IMPORTED = {"__init__.py": "raise ImportError('planted')"}
+
+
+def built() -> Path:
+    """Return the package that `make deb` has left. Skips the test if there is none."""
+    for package in ROOT.glob("dist/raft-chat_*.deb"):
+        return package
+    pytest.skip("dist/ has no Debian package: make deb")
+
+
+def repacked(directory: Path, version: str, appended: Mapping[str, str] = {}, feature_level: int = 0) -> Path:
+    """Return a package of another version, with lines appended to some files, or claiming another feature level."""
+    build = f"{version}-{zlib.crc32(repr((appended, feature_level)).encode()):08x}"
+    (folder := directory / build).mkdir()
+    run("dpkg-deb", "--raw-extract", built(), tree := folder / "tree")
+    home = tree / "usr/lib/raft-chat/packaged"
+    (code,) = home.glob("lib/*/site-packages/raftchat")
+    for path in (code / "__init__.py", tree / "DEBIAN/control", tree / "DEBIAN/postinst"):
+        path.write_text(path.read_text().replace(__version__, version))
+    for name, line in appended.items():
+        (code / name).write_text(f"{(code / name).read_text()}\n{line}\n")
+    (home / "build").write_text(build)
+    if feature_level:
+        (home / "feature-level").write_text(str(feature_level))
+        preinst = tree / "DEBIAN/preinst"
+        preinst.write_text(re.sub(r"admit \d+", f"admit {feature_level}", preinst.read_text()))
+    run("dpkg-deb", "-Znone", "--build", tree, folder)
+    shutil.rmtree(tree)
+    (package,) = folder.iterdir()
+    return package
+
+
+def write_released_dist(dist: Path, machine: str) -> None:
+    """Fill `dist` with a wheel and the pins of 0.4.0, from the modules that other tests have compiled."""
+    source = FOURTH.build().parent
+    needed = tomllib.loads((source / "pyproject.toml").read_text())["project"]["dependencies"]
+    about = {
+        "METADATA": "Metadata-Version: 2.1\nName: raft-chat\nVersion: 0.4.0\n"
+        + "".join(f"Requires-Dist: {each}\n" for each in needed),
+        "WHEEL": "Wheel-Version: 1.0\nRoot-Is-Purelib: false\n",
+        "entry_points.txt": "[console_scripts]\nraft-chat = raftchat.cli:main\n",
+        "RECORD": "",
+    }
+    dist.mkdir()
+    (dist / "constraints.txt").write_text(run("git", "show", f"{FOURTH.commit}:constraints.txt", cwd=ROOT))
+    with zipfile.ZipFile(dist / f"raft_chat-0.4.0-cp311-cp311-linux_{machine}.whl", "w") as wheel:
+        for folder, place in ((source / "src/raftchat", "raftchat"), (source / "web", "raftchat/web")):
+            for path in folder.rglob("*"):
+                if path.is_file() and path.suffix != ".pyc":
+                    wheel.write(path, f"{place}/{path.relative_to(folder)}")
+        for name, text in about.items():
+            wheel.writestr(f"raft_chat-0.4.0.dist-info/{name}", text)

@@ -1,0 +1,274 @@
+"""docs/upgrades.md, typed as it stands on servers with systemd: `make wheels-test`."""
+
+from __future__ import annotations
+
+import contextlib
+import itertools
+import platform
+import shutil
+import threading
+import time
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import httpx2
+import pytest
+
+from raftchat import __version__
+from raftchat.config import FEATURE_LEVEL
+from tests.packaging import debs
+from tests.packaging.installing import released_wheel, run
+from tests.packaging.manual import grow, lines, on_the_internet, released_lines, start_team
+from tests.packaging.servers import Server
+from tests.support.nodes.internet import Internet
+from tests.support.waiting import wait_for
+
+pytestmark = [pytest.mark.packaging, pytest.mark.wheels, pytest.mark.timeout(3600)]
+
+NEXT, BROKEN = "9.0.0", "9.0.1"
+DONE, FAILED = "The upgrade is done", "NOT in service"
+MARKED = {"web/main.js": "// of the other build"}
+PATIENT = "export RAFTCHAT_UPGRADE_WAIT=900\n"
+
+
+def bring(package: Path, *servers: Server) -> None:
+    """Copy a package to the servers, and move the one that they had into `previous`."""
+    for server in servers:
+        server.type("rm -rf previous\nmkdir previous\nmv raft-chat_*.deb previous")
+        shutil.copy(package, server.home)
+
+
+def at_once(script: str, *servers: Server) -> list[str]:
+    """Type it on all these servers in the same second. dpkg must be in order afterwards."""
+    with ThreadPoolExecutor(len(servers)) as pool:
+        said = list(pool.map(lambda server: server.type(f'{PATIENT}{script}\ntest -z "$(dpkg --audit)"'), servers))
+    print(time.strftime("%X"), *(each.rpartition("Unpacking")[2] for each in said), sep="\n")
+    return said
+
+
+def upgrade(package: Path, *servers: Server) -> list[str]:
+    bring(package, *servers)
+    return at_once(lines("Upgrades"), *servers)
+
+
+def process(server: Server) -> str:
+    return server.type("systemctl show --value --property=MainPID raft-chat").strip()
+
+
+def program(server: Server) -> str:
+    """Wait until the node is ready, and return its command line."""
+    status = "systemctl show --property=StatusText,SubState raft-chat"
+    wait_for("the node", lambda: "Serving" in (said := server.type(status)) and "=running" in said, 120, 0.5)
+    return server.type(f"cat /proc/{process(server)}/cmdline")
+
+
+def reboot(server: Server) -> None:
+    server.shut_down()
+    server.boot()
+
+
+class Team:
+    """A client that posts numbered messages, and goes to the next server when one fails."""
+
+    def __init__(self, net: Internet, count: int = 3) -> None:
+        self._net, self._machines = net, itertools.cycle(net.machines[:count])
+        self._posted: list[str] = []
+
+    def ask(self, method: str, path: str, **arguments: object) -> httpx2.Response:
+        def attempt() -> httpx2.Response | None:
+            with contextlib.suppress(httpx2.TransportError):
+                if (answer := self._net.request(next(self._machines), method, path, **arguments)).is_success:
+                    return answer
+            return None
+
+        return wait_for(path, attempt, 120, 0.01)
+
+    def post(self) -> float:
+        """Return how many seconds it took."""
+        began_s, text = time.monotonic(), str(len(self._posted))
+        self.ask("POST", "/rooms/ops", json={"Message": text}, headers={"Idempotency-Key": text})
+        self._posted.append(text)
+        return time.monotonic() - began_s
+
+    @contextlib.contextmanager
+    def posting(self) -> Iterator[list[float]]:
+        """Post during the block. Yields the list of the posts' durations."""
+        waits_s, ended = list[float](), threading.Event()
+
+        def post_on() -> None:
+            while not ended.wait(0.1):
+                waits_s.append(self.post())
+
+        with ThreadPoolExecutor(1) as pool:
+            poster = pool.submit(post_on)
+            try:
+                yield waits_s
+            finally:
+                ended.set()
+        poster.result()
+        self.check_history()
+
+    def check_history(self) -> None:
+        found = [{"ID": 0}]
+        while page := self.ask("GET", f"/rooms/ops?limit=1000&after={found[-1]['ID']}").json():
+            found += page
+        assert [each["Message"] for each in found[1:]] == self._posted
+
+    def notices(self) -> str:
+        return "\n".join(item["Post"]["Message"] for item in self.ask("GET", "/me/inbox?limit=100").json())
+
+
+def test_three_servers_upgrade_at_once_and_a_broken_version_stops_at_the_first(
+    tmp_path: Path, figure: Callable[[str], None]
+) -> None:
+    with on_the_internet(tmp_path) as (net, servers):
+        start_team(net, servers[0])
+        grow(net, servers)
+        team = Team(net)
+        bring(debs.repacked(tmp_path, NEXT), *servers)
+        told = team.notices()
+        with team.posting() as in_upgrade:
+            assert all(DONE in said for said in at_once(lines("Upgrades"), *servers))
+        assert team.notices() == told
+        for server in servers:
+            assert f"/versions/{NEXT}-" in program(server)
+            assert len(server.type("ls /usr/lib/raft-chat/versions").split()) == 1
+
+        # A leader that hangs stands for a dead machine. One that is killed closes its connections, which is quicker.
+        leader = team.ask("GET", "/raft").json()["Leader"]
+        servers[leader - 1].type("systemctl kill --signal=STOP raft-chat")
+        began_s = time.monotonic()
+        other = net.machines[leader % 3]
+        wait_for("a post", lambda: net.request(other, "POST", "/rooms/x", json={"Message": "x"}).is_success, 60, 0.01)
+        failover_s = time.monotonic() - began_s
+        servers[leader - 1].type("systemctl kill --signal=CONT raft-chat")
+        figure(f"longest wait of {len(in_upgrade)} posts in an upgrade: {max(in_upgrade):.2f} s")
+        figure(f"wait of a post at a failover: {failover_s:.2f} s")
+
+        before = [process(server) for server in servers]
+        with team.posting():
+            outputs = upgrade(debs.repacked(tmp_path, BROKEN, debs.CANNOT_START), *servers)
+            assert all(FAILED in said and DONE not in said for said in outputs)
+            (failed,) = (server for server, pid in zip(servers, before, strict=True) if process(server) != pid)
+            wait_for("a notice", lambda: BROKEN in team.notices(), 300, 1)
+            print(team.notices())
+            others = [server for server in servers if server is not failed]
+            assert DONE in at_once(lines("Going back"), failed)[0]
+            reboot(others[0])
+            ended = "systemctl is-failed raft-chat-upgrade || true"
+            wait_for("it does not follow", lambda: "failed" in others[0].type(ended), 180, 1)
+            assert all(f"/versions/{NEXT}-" in program(server) for server in servers)
+            before = [process(server) for server in servers]
+            assert all("No upgrade is pending" in said for said in at_once(lines("Going back"), *others))
+            assert [process(server) for server in servers] == before
+        health = "/team/health"
+        wait_for("the problem ends", lambda: BROKEN not in team.ask("GET", health).text, 120, 1)
+        assert max(in_upgrade) <= failover_s
+
+
+def test_three_servers_of_the_last_release_are_taken_over_at_once(tmp_path: Path) -> None:
+    with on_the_internet(tmp_path, released=True) as (net, servers):
+        start_team(net, servers[0], released_lines("One server"))
+        grow(net, servers, f"export RAFTCHAT_TOKEN={net.token}\n")
+        team = Team(net)
+        team.post()
+        with team.posting():
+            assert all(DONE in said for said in at_once(lines("Upgrades"), *servers))
+        wait_for("the level", lambda: team.ask("GET", "/raft").json()["FeatureLevel"] == FEATURE_LEVEL, 60, 0.5)
+        for server in servers:
+            assert f"/versions/{__version__}-" in program(server)
+            server.type("rm -r /opt/raft-chat\nraft-chat status --wait\nsystemctl start raft-chat-backup")
+
+
+def test_one_server_from_the_last_release_through_failures_to_a_purge(tmp_path: Path) -> None:
+    with on_the_internet(tmp_path, count=1, released=True) as (net, (server,)):
+        start_team(net, server, released_lines("One server"))
+        team = Team(net, 1)
+        team.post()
+        for check in (check_takeover, check_pending_upgrade, check_refusals, check_stopped_and_removed):
+            check(tmp_path, server, team)
+            team.post()
+            team.check_history()
+
+
+def check_takeover(tmp_path: Path, server: Server, team: Team) -> None:
+    """A first package that fails has a way back. A good one keeps drop-ins, and makes a backup for the old version."""
+    (drop_ins := server.root / "etc/systemd/system/raft-chat-backup.service.d").mkdir()
+    (drop_ins / "override.conf").write_text("[Service]\nEnvironment=KEEP=1 FOLDER=/srv/backups\n")
+    server.type("install -d -o raft-chat /srv/backups\nsystemctl daemon-reload")
+    (said,) = upgrade(debs.repacked(tmp_path, BROKEN, debs.CANNOT_START), server)
+    assert FAILED in said
+    assert "/opt/raft-chat/bin/raft-chat service install" in said
+    at_once(lines("From wheels to the package"), server)
+    assert program(server).startswith("/opt/")
+
+    assert DONE in upgrade(debs.built(), server)[0]
+    assert __version__ in server.type("raft-chat version")
+    assert "Kept the previous" not in server.type("raft-chat service install"), "the units are the new version's"
+    server.type("systemctl is-active raft-chat-backup.timer\nsystemctl start raft-chat-backup\nls /srv/backups/latest")
+    server.type("/opt/raft-chat/bin/raft-chat restore /srv/backups/before-upgrade-0.4.0/latest --data-dir drill")
+    server.type("rm -r /opt/raft-chat")
+
+
+def check_pending_upgrade(tmp_path: Path, server: Server, team: Team) -> None:
+    """Another build of the same version is held back by policy-rc.d. The node keeps its files until a boot upgrades it."""
+    old = program(server)
+    server.type("printf '#!/bin/sh\\nexit 101\\n' >/usr/sbin/policy-rc.d\nchmod +x /usr/sbin/policy-rc.d")
+    assert "policy-rc.d forbids" in upgrade(debs.repacked(tmp_path, __version__, MARKED), server)[0]
+    server.type("rm /usr/sbin/policy-rc.d\nsystemctl kill --signal=KILL raft-chat\nsystemctl restart raft-chat")
+    assert program(server) == old
+    assert "the other build" not in team.ask("GET", "/web/main.js").text
+    reboot(server)
+    wait_for("the upgrade", lambda: not (server.root / "usr/lib/raft-chat/next").exists(), 180, 0.5)
+    assert "the other build" in team.ask("GET", "/web/main.js").text
+
+
+def check_refusals(tmp_path: Path, server: Server, team: Team) -> None:
+    """Neither a version that is too old for the data nor one that cannot be imported stops the node."""
+    before = process(server)
+    shutil.copy(debs.repacked(tmp_path, "0.4.9", feature_level=FEATURE_LEVEL - 1), server.home / "old.deb")
+    assert "cannot read /var/lib/raft-chat" in at_once("! apt install -y --allow-downgrades ./old.deb", server)[0]
+    assert FAILED in upgrade(debs.repacked(tmp_path, BROKEN, debs.CANNOT_BE_IMPORTED), server)[0]
+    wait_for("a notice", lambda: "ImportError" in team.notices(), 300, 1)
+    assert BROKEN in server.type("raft-chat status || true")
+    assert FAILED in at_once("dpkg-reconfigure raft-chat", server)[0]
+    assert "No upgrade is pending" in at_once(lines("Going back"), server)[0]
+    assert process(server) == before
+
+
+def check_stopped_and_removed(tmp_path: Path, server: Server, team: Team) -> None:
+    """A stopped node stays so, also when its Python is gone. After a purge, the package brings a running one back."""
+    server.type("systemctl disable --now raft-chat\nln -sf /usr/bin/python3.0 /usr/lib/raft-chat/current/bin/python")
+    assert "The node is not running" in upgrade(debs.built(), server)[0]
+    server.type("! systemctl is-active raft-chat\n! systemctl is-enabled raft-chat\nsystemctl enable --now raft-chat")
+    assert "the cluster key" in at_once("apt purge -y raft-chat", server)[0]
+    assert process(server) == "0"
+    server.type("! ls -d /usr/lib/raft-chat\n! ls -d /usr/local/bin/raft-chat\nls /etc/raft-chat/cluster.key")
+    reboot(server)
+    assert server.type("systemctl is-active raft-chat || true") == "inactive\n"
+    at_once(lines("Install the program"), server)
+    assert "/versions/" in program(server)
+
+
+def test_chat_of_make_run_becomes_the_service(tmp_path: Path) -> None:
+    with on_the_internet(tmp_path, count=1) as (net, (server,)):
+        server.type("systemd-run -u trial -d -p Type=notify raft-chat --cluster http://127.0.0.1:12379 --port 12380")
+        server.type("raft-chat post ops 'from the trial'\nsystemctl stop trial")
+        start_team(net, server, lines("Keep the chat of `make run`") + lines("One server"))
+        assert "from the trial" in Team(net, 1).ask("GET", "/rooms/ops").text
+        assert "rcjoin-" in server.type(lines("Three servers"))
+
+
+def test_service_from_wheels_is_installed_and_upgraded(tmp_path: Path) -> None:
+    dist = released_wheel("cp311", platform.machine()).parent
+    with on_the_internet(tmp_path, "true", count=1) as (_, (server,)):
+        run("cp", "-r", dist, server.home)
+        shutil.copy("/etc/resolv.conf", server.root / "etc")
+        server.type(lines("Without the package"))
+        assert "/#//setup/" in server.type(lines("One server behind a proxy"))
+        before = process(server)
+        for line in lines("Upgrades with wheels").splitlines():  # One at a time, because pip needs another network.
+            server.type(line)
+        assert program(server).startswith("/opt/")
+        assert process(server) != before
