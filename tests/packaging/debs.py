@@ -1,4 +1,4 @@
-"""The Debian package in dist/, other versions made from it by repacking, and a wheel of the last release without one."""
+"""The Debian package in dist/, other versions made from it by repacking, and a wheel of 0.4.0."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from tests.packaging.installing import run
 from tests.released import FOURTH
 from tests.support.repository import ROOT
 
-CANNOT_START = {"node/raft_process.py": "def main(*arguments): raise RuntimeError('planted')"}
+CANNOT_START = {"supervisor/supervisor.py": "Supervisor.__init__ = lambda *arguments, **named: 1 / 0"}
 CANNOT_BE_IMPORTED = {"__init__.py": "raise ImportError('planted')"}
 
 

@@ -12,12 +12,14 @@ import zlib
 from collections.abc import Iterator
 from pathlib import Path
 
-from tests.packaging.installing import released_wheel, run
+from tests.packaging import debs
+from tests.packaging.installing import run
 from tests.packaging.roots import KEPT, Visitor, connect, debian, inside, network, require_root
 from tests.packaging.servers import Server
+from tests.released import FOURTH
 from tests.support.certificates import Authority
 from tests.support.nodes.internet import HUB, Internet
-from tests.support.nodes.third_party import DEPLOY, require
+from tests.support.nodes.third_party import require
 from tests.support.repository import ROOT
 from tests.support.waiting import wait_for
 
@@ -27,7 +29,7 @@ URL = f"https://{NAME}"
 AS_RENTED = """
 printf '#!/bin/sh\\nexit 101\\n' >/usr/sbin/policy-rc.d; chmod +x /usr/sbin/policy-rc.d
 apt-get update
-apt-get install -y --no-install-recommends systemd-sysv dbus openssh-server python3
+apt-get install -y --no-install-recommends systemd-sysv dbus openssh-server python3 ca-certificates
 rm /usr/sbin/policy-rc.d
 ssh-keygen -q -t ed25519 -N '' -f ~/.ssh/id_ed25519
 cp ~/.ssh/id_ed25519.pub ~/.ssh/authorized_keys
@@ -71,28 +73,41 @@ class Operator:
             self.servers[number].type("timeout 90 sh -c 'until systemctl is-active raft-chat; do sleep 0.5; done'")
 
 
-def _rented_root() -> Path:
+def released_lines(heading: str) -> str:
+    """Return the first commands of a section in the manual of 0.4.0."""
+    page = run("git", "show", f"{FOURTH.commit}:docs/deploy.md", cwd=ROOT)
+    return re.findall(rf"# {heading}\n.*?```sh\n#.*?\n(.*?)```", page, re.S)[0]
+
+
+def _rented_root(*, released: bool = False) -> Path:
     """Return the root directory of which each server gets a copy. It is kept until `make clean`."""
     require_root()
     require("systemd-nspawn")
-    kept = KEPT / f"rented-{zlib.crc32(AS_RENTED.encode()):08x}"
+    kept = KEPT / f"rented-{zlib.crc32(AS_RENTED.encode()):08x}{f'-{FOURTH.commit}' if released else ''}"
     KEPT.mkdir(parents=True, exist_ok=True)
     with kept.with_suffix(".lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not kept.exists():
             shutil.rmtree(made := kept.with_suffix(".incomplete"), ignore_errors=True)
-            run(*inside(debian("bookworm", made)), "sh", "-ec", AS_RENTED)
+            if released:
+                run("cp", "-a", _rented_root(), made)
+                connect(made)
+                debs.write_released_dist(made / "root/dist", platform.machine())
+                run(*inside(made), "sh", "-ec", f"cd\n{released_lines('Install the program')}")
+            else:
+                run(*inside(debian("bookworm", made)), "sh", "-ec", AS_RENTED)
+            run(*inside(made), "apt-get", "clean")
             made.rename(kept)
     return kept
 
 
 @contextlib.contextmanager
-def rented(root: Path, on_network: list[str]) -> Iterator[Server]:
-    """Boot a new server, to which the operator has copied what the manual names."""
+def rented(root: Path, on_network: list[str], *, released: bool = False) -> Iterator[Server]:
+    """Boot a new server, to which the operator has copied the package. `released`: its manual has installed 0.4.0."""
     server = Server(root, on_network)
-    run("cp", "-a", _rented_root(), root)
+    run("cp", "-a", _rented_root(released=released), root)
     connect(root)
-    run("cp", "-r", released_wheel("cp311", platform.machine()).parent, DEPLOY, server.home)
+    shutil.copy(debs.built(), server.home)
     with contextlib.ExitStack() as running:
         running.callback(server.shut_down)
         server.boot()
@@ -123,15 +138,20 @@ def lines(heading: str, number: int = 0) -> str:
 
 
 @contextlib.contextmanager
-def on_the_internet(directory: Path, install: str = "", count: int = 3) -> Iterator[tuple[Internet, list[Server]]]:
+def on_the_internet(
+    directory: Path, install: str = "", count: int = 3, *, released: bool = False
+) -> Iterator[tuple[Internet, list[Server]]]:
     """Boot servers beside a DNS and an authority, and install the program by the manual, or by `install`."""
     require("pebble")
     with Internet() as net, contextlib.ExitStack() as running:
         servers = []
         for machine in net.machines[:count]:
             on_network = ["nsenter", f"--net=/run/netns/{machine.space}"]
-            servers.append(server := running.enter_context(rented(directory / machine.name, on_network)))
-            server.type(install or lines("Install the program"))
+            servers.append(
+                server := running.enter_context(rented(directory / machine.name, on_network, released=released))
+            )
+            if not released:
+                server.type(install or lines("Install the program"))
             (server.root / "etc/resolv.conf").write_text(f"nameserver {HUB}\n")
         yield net, servers
 
@@ -148,10 +168,9 @@ def start_team(net: Internet, first: Server, commands: str = "") -> None:
     net.token = net.request(net.machines[0], "POST", "/login", json=Visitor.ACCOUNT).json()["Token"]
 
 
-def grow(net: Internet, servers: list[Server]) -> None:
-    """Follow "Three servers"."""
+def grow(net: Internet, servers: list[Server], login: str = "") -> None:
+    """Follow "Three servers". `login`: the line that gives the commands of 0.4.0 a token."""
     net.put_first(net.machines[0])
-    login = f"export RAFTCHAT_TOKEN={net.token}\n"
     for server in servers[1:]:
         join = re.findall("^raft-chat .*", servers[0].type(login + lines("Three servers")), re.M)[0]
         assert "setup link" not in server.type(join)

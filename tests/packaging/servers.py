@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import re
 import signal
 import subprocess
 from collections.abc import Iterator
@@ -61,6 +62,8 @@ class Server:
     def type(self, script: str) -> str:
         """Run it in root's shell. The test network leads nowhere, so what fetches packages uses this machine's."""
         fetches = "apt-get" in script or "pip install" in script
+        acts = re.search(r"(^|&& )(nft|raft-chat) ", script, re.M)
+        assert not (fetches and acts), "type this apart from the download, or it acts on this machine's network"
         return run(
             *("nsenter", f"--target={self._init}", "--mount", "--pid", "--uts", *([] if fetches else ["--net"])),
             *("env", "-i", *(f"{name}={value}" for name, value in ENVIRONMENT.items())),

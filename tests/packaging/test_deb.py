@@ -30,7 +30,8 @@ def test_package_has_pinned_dependencies_their_licences_and_no_build_paths(tmp_p
     (packages,) = tmp_path.glob("usr/lib/raft-chat/packaged/lib/*/site-packages")
     pins = (ROOT / "constraints.txt").read_text().lower().replace("_", "-").split()
     credits = (tmp_path / "usr/share/doc/raft-chat/copyright").read_text()
-    assert len(bundled := list(distributions(path=[str(packages)]))) > 25
+    bundled = list(distributions(path=[str(packages)]))
+    assert len(bundled) > 25
     for each in bundled:
         assert f"{each.name}=={each.version}".lower().replace("_", "-") in pins
         assert (packages / credits.split(f"\n{each.name} {each.version}\n")[1].split()[0]).is_file()

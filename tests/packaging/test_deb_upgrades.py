@@ -212,7 +212,7 @@ def check_takeover(tmp_path: Path, server: Server, team: Team) -> None:
 
 
 def check_pending_upgrade(tmp_path: Path, server: Server, team: Team) -> None:
-    """Another build of the same version is held back by policy-rc.d. The node keeps its files until a boot upgrades it."""
+    """policy-rc.d holds back another build of the same version. The node keeps its files until a boot upgrades it."""
     old = program(server)
     server.type("printf '#!/bin/sh\\nexit 101\\n' >/usr/sbin/policy-rc.d\nchmod +x /usr/sbin/policy-rc.d")
     assert "policy-rc.d forbids" in upgrade(debs.repacked(tmp_path, __version__, MARKED), server)[0]

@@ -62,6 +62,20 @@ def test_from_a_git_repository(packages: Packages, repository: Path, tmp_path: P
 
 
 @pytest.mark.deep
+@pytest.mark.parametrize("tool", ["pipx", "uv"])
+def test_by_a_tool_installer_from_a_git_url(tool: str, packages: Packages, repository: Path, tmp_path: Path) -> None:
+    (line,) = re.findall(rf"^{tool} (.*)URL$", (ROOT / "docs/deploy.md").read_text(), re.M)
+    program = install(tmp_path / "installer", tool).with_name(tool)
+    places = {"PIPX_HOME": "tools", "UV_TOOL_DIR": "tools", "PIPX_BIN_DIR": "bin", "UV_TOOL_BIN_DIR": "bin"}
+    places |= {"PIPX_MAN_DIR": "man", "UV_CACHE_DIR": "cache"}
+    settings = {name: str(tmp_path / place) for name, place in places.items()} | {"UV_PYTHON": sys.executable}
+    if index := os.environ.get("PIP_INDEX_URL"):
+        settings["UV_DEFAULT_INDEX"] = index
+    run(program, *f"{line}{repository.as_uri()}".split(), **settings, **packages.reuse)
+    check_node(tmp_path / "bin/raft-chat")
+
+
+@pytest.mark.deep
 def test_a_clone_by_git_for_windows_can_be_used_in_wsl(repository: Path, tmp_path: Path) -> None:
     run("git", "-c", "core.autocrlf=true", "clone", "-q", repository, tmp_path / "clone")
     for name in ("Makefile", "scripts/prerequisites", "docs/web-client.png"):

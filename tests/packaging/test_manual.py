@@ -40,16 +40,15 @@ def test_three_servers_with_a_domain_and_tokens(tmp_path: Path) -> None:
         start_team(net, first := servers[0])
         assert net.request(net.machines[0], "POST", "/rooms/ops", json={"Message": "on one"}).is_success
         grow(net, servers)
-        login = f"export RAFTCHAT_TOKEN={net.token}\n"
         first.type(blocks("A lost or damaged directory")[0].partition("\n")[2].partition("# on")[0])
-        assert first.type(f"{login}raft-chat status --wait").count("voter") == 2
+        assert first.type("raft-chat status --wait").count("voter") == 2
         for server, machine in zip(servers, net.machines, strict=True):
             server.shut_down()
             server.boot()
             wait_for("HTTPS after a reboot", lambda machine=machine: net.is_served(machine, machine.name), 90)
             assert "on one" in net.request(machine, "GET", "/rooms/ops").text
             assert net.request(machine, "GET", "/rooms/ops", headers={"Authorization": ""}).status_code == 401
-        assert first.type(f"{login}raft-chat status --wait").count("voter") == 2
+        assert first.type("raft-chat status --wait").count("voter") == 2
         servers[2].type("systemctl start raft-chat-backup\nls /var/backups/raft-chat/latest")
 
         # A node without a majority holds up neither the boot nor a restart.
@@ -69,15 +68,14 @@ def test_three_servers_with_a_domain_and_tokens(tmp_path: Path) -> None:
 def test_the_manual_word_for_word(operator: Operator, figure: Callable[[str], None]) -> None:
     servers, visitor = operator.servers, operator.visitor
     began_s = time.monotonic()
-    *steps, login = blocks("Install the program") + blocks("Three servers behind a proxy")
+    steps = blocks("Install the program") + blocks("Files for other programs") + blocks("Three servers behind a proxy")
     url, code = operator.follow(*steps).strip().split("/#//setup/")
     assert url == URL
     wait_for("nginx has reloaded", lambda: visitor.ask(f"{URL}/readyz"), 30, 0.2)
     visitor.set_up(URL, code)
     operator.check_chat("setup")
     figure(f"docs/deploy.md: {time.monotonic() - began_s:.0f} s to the first message, one server after the other")
-    typed = f"alice.token --password-file - <<<'{visitor.ACCOUNT['Password']}'\n"
-    assert "leader" in operator.follow(login.replace("alice.token\n", typed, 1))
+    assert "leader" in servers[1].type("raft-chat status")
 
     check_service(operator)
     check_backups(operator)
@@ -101,7 +99,7 @@ def test_the_manual_word_for_word(operator: Operator, figure: Callable[[str], No
 def test_an_imported_server_grows_to_three_closed_and_under_posts(operator: Operator) -> None:
     first, visitor = operator.servers[1], operator.visitor
     install, firewall, key, _, proxy, *_ = blocks("Install the program") + blocks("Three servers behind a proxy")
-    operator.follow(install)
+    operator.follow(install, *blocks("Files for other programs"))
     first.type(blocks("One server behind a proxy")[0])
     with zipfile.ZipFile(first.home / "export.zip", "w") as export:
         export.writestr("users.json", json.dumps([{"id": "U1", "name": "alice", "is_admin": True}]))

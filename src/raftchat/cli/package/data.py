@@ -85,6 +85,6 @@ def back_up(data_dir: str, python: str, version: str) -> None:
     if done.returncode:
         output.echo(done.stderr.strip())
     others = [each for each in folder.parent.iterdir() if re.fullmatch(r"before-upgrade-\d+\.\d+\.\w+", each.name)]
-    for old in sorted(others, key=lambda each: (each == folder, each.stat().st_mtime))[:-BACKUPS_KEPT]:
+    for old in sorted(others, key=lambda each: (each == folder, each.stat().st_mtime, each))[:-BACKUPS_KEPT]:
         shutil.rmtree(old)
         output.echo(f"Removed the older backup {old}.")

@@ -56,7 +56,11 @@ class Upgrade:
 
     def run(self) -> None:
         """Raises ClickException or OSError. The link `next` then stays, for another try."""
-        if self._is_switched() and _is_serving() and versions.is_run_by(self._target, systemd.show(systemd.NODE, "MainPID")):
+        if (
+            self._is_switched()
+            and _is_serving()
+            and versions.is_run_by(self._target, systemd.show(systemd.NODE, "MainPID"))
+        ):
             self._finish(f"The node already runs version {self._number}. No upgrade is pending.")
             return
         if is_stopped():
@@ -105,7 +109,13 @@ class Upgrade:
             self._switch()
 
         try:
-            turns.restart_in_turn(self._data_dir, version=self._target.name, folder=str(self._target), prepare=self._prepare, before_restart=in_turn)
+            turns.restart_in_turn(
+                self._data_dir,
+                version=self._target.name,
+                folder=str(self._target),
+                prepare=self._prepare,
+                before_restart=in_turn,
+            )
         except turns.NotReady as error:
             way_back = "install the previous package: apt install --allow-downgrades ./FILE.deb"
             if self._old_python != systemd.package_python():
