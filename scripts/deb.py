@@ -80,13 +80,20 @@ def write(path: Path, content: str | bytes) -> None:
     path.write_bytes(content.encode() if isinstance(content, str) else content)
 
 
+def add_bytecode(folder: Path) -> None:
+    """Compile what has changed, without this machine's paths. On a server, the node's account cannot write bytecode."""
+    run(PYTHON, "-I", "-m", "compileall", "-q", "-s", folder, folder)
+
+
 def add_environment(home: Path) -> Path:
     """Create a virtual environment that works wherever it is copied to. Return its site-packages."""
     packages = home / "lib" / PYTHON.name / "site-packages"
-    unneeded = shutil.ignore_patterns("*.pyx", "*.px[di]", "*.[ch]", "__pycache__", ".*")
-    shutil.copytree(downloaded("dependencies", PROJECT["project"]["dependencies"]), packages, ignore=unneeded)
+    unneeded = shutil.ignore_patterns("*.pyx", "*.px[di]", "*.[ch]", ".*")
+    add_bytecode(dependencies := downloaded("dependencies", PROJECT["project"]["dependencies"]))
+    shutil.copytree(dependencies, packages, ignore=unneeded)
     shutil.copytree(compiled(), packages / "raftchat", ignore=unneeded)
     shutil.copytree(ROOT / "web", packages / "raftchat/web", ignore=unneeded)
+    add_bytecode(packages)
     write(home / "pyvenv.cfg", f"home = {PYTHON.parent}\ninclude-system-site-packages = false\n")
     (home / "bin").mkdir()
     (home / "bin/python").symlink_to(PYTHON)
