@@ -63,7 +63,7 @@ def test_from_a_git_repository(packages: Packages, repository: Path, tmp_path: P
 
 @pytest.mark.deep
 @pytest.mark.parametrize("tool", ["pipx", "uv"])
-def test_by_a_tool_installer_from_a_git_url(tool: str, packages: Packages, repository: Path, tmp_path: Path) -> None:
+def test_by_a_tool_installer_from_a_git_url(tool: str, repository: Path, tmp_path: Path) -> None:
     (line,) = re.findall(rf"^{tool} (.*)URL$", (ROOT / "docs/deploy.md").read_text(), re.M)
     program = install(tmp_path / "installer", tool).with_name(tool)
     places = {"PIPX_HOME": "tools", "UV_TOOL_DIR": "tools", "PIPX_BIN_DIR": "bin", "UV_TOOL_BIN_DIR": "bin"}
@@ -71,7 +71,7 @@ def test_by_a_tool_installer_from_a_git_url(tool: str, packages: Packages, repos
     settings = {name: str(tmp_path / place) for name, place in places.items()} | {"UV_PYTHON": sys.executable}
     if index := os.environ.get("PIP_INDEX_URL"):
         settings["UV_DEFAULT_INDEX"] = index
-    run(program, *f"{line}{repository.as_uri()}".split(), **settings, **packages.reuse)
+    run(program, *f"{line}{repository.as_uri()}".split(), **settings)
     check_node(tmp_path / "bin/raft-chat")
 
 
