@@ -42,7 +42,9 @@ def bring(package: Path, *servers: Server) -> None:
 def at_once(script: str, *servers: Server) -> list[str]:
     """Type it on all these servers in the same second. dpkg must be in order afterwards."""
     with ThreadPoolExecutor(len(servers)) as pool:
-        said = list(pool.map(lambda server: server.type(f'{PATIENT}{script}\ntest -z "$(dpkg --audit)"'), servers))
+        said = list(
+            pool.map(lambda server: server.type(f'{PATIENT}{script.strip()}\ntest -z "$(dpkg --audit)"'), servers)
+        )
     print(time.strftime("%X"), *(each.rpartition("Unpacking")[2] for each in said), sep="\n")
     return said
 

@@ -117,7 +117,7 @@ class Upgrade:
                 before_restart=in_turn,
             )
         except turns.NotReady as error:
-            way_back = "install the previous package: apt install --allow-downgrades ./FILE.deb"
+            way_back = "apt install --reinstall --allow-downgrades ./PREVIOUS-PACKAGE.deb"
             if self._old_python != systemd.package_python():
                 way_back = f"apt remove raft-chat && {Path(self._old_python).with_name('raft-chat')} service install"
             raise click.ClickException(f"{error.message}\nTo bring this node back:\n  {way_back}") from None
