@@ -74,18 +74,17 @@ def _policy_allows(action: str) -> bool:
 
 
 def _removal_note() -> Path:
-    """Return the file in which `prerm` lists the units that it has stopped."""
+    """Return the file by which `prerm` notes that it has stopped the node."""
     return systemd.CONFIG.with_name("stopped-by-removal")
 
 
 def _start_after_removal() -> None:
     note = _removal_note()
-    stopped = note.read_text().split() if note.exists() else []
-    if stopped and systemd.is_running() and _policy_allows("start"):
-        for unit in dict.fromkeys(stopped):
-            if systemd.show(unit, "LoadState") == "loaded":
-                systemd.run("systemctl", "start", "--no-block", unit)
-                output.echo(f"Starting {unit}, which the package's removal had stopped.")
+    is_possible = systemd.is_running() and systemd.show(systemd.NODE, "LoadState") == "loaded"
+    if note.exists() and is_possible and _policy_allows("start"):
+        systemd.run("systemctl", "start", "--no-block", systemd.NODE)
+        output.echo("Starting it now, because it ran until the package was removed.")
+        output.echo("To see whether it gets ready: systemctl status raft-chat")
     note.unlink(missing_ok=True)
 
 
