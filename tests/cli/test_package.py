@@ -13,7 +13,7 @@ import pytest
 
 from raftchat import __version__, _log
 from raftchat.chat.feature_level import KIND_LEVEL
-from raftchat.cli import systemd, turns
+from raftchat.cli import node_process, systemd, turns
 from raftchat.cli.package import __main__ as steps
 from raftchat.cli.package import data, units, upgrade, versions
 from raftchat.cli.package.versions import CURRENT, NEXT
@@ -75,6 +75,7 @@ def server(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Server:
     monkeypatch.setattr(systemd, "is_running", lambda: True)
     monkeypatch.setattr(systemd, "run", lambda *command: "")
     monkeypatch.setattr(systemd, "show", lambda unit, name: server.state.get(name, ""))
+    monkeypatch.setattr(node_process, "find", lambda data_dir: None)
     monkeypatch.setattr(units, "written_by", server.written_by)
     monkeypatch.setattr(turns, "restart_in_turn", server.restart_in_turn)
     monkeypatch.setattr(data, "back_up", lambda _, python, __: server.events.append(f"backup {Path(python).parts[-3]}"))
@@ -90,8 +91,18 @@ def test_old_version_makes_the_backup_and_stays_in_use_until_the_turn(server: Se
 
 def test_node_that_was_stopped_while_it_waited_is_not_started(server: Server) -> None:
     server.while_waiting = lambda: server.state.update(ActiveState="inactive")
-    assert steps.main("upgrade") == 0
-    assert (server.events[-1], versions.linked(CURRENT)) == ("waits on 1.0.0-a", server.new)
+    assert steps.main("upgrade") == steps.FAILED
+    assert server.events[-1] == "waits on 1.0.0-a"
+
+
+def test_switch_is_taken_back_if_no_restart_follows(server: Server, monkeypatch: pytest.MonkeyPatch) -> None:
+    def lose_the_turn(data_dir: str, **given: Any) -> None:
+        server.restart_in_turn(data_dir, **given)
+        raise turns.RestartFailed("the version has failed elsewhere")
+
+    monkeypatch.setattr(turns, "restart_in_turn", lose_the_turn)
+    assert steps.main("upgrade") == steps.FAILED
+    assert (versions.linked(CURRENT), server.unit.read_text()) == (server.old, unit_of(server.old.name))
 
 
 def test_without_systemd_the_version_changes_after_a_backup(server: Server, monkeypatch: pytest.MonkeyPatch) -> None:

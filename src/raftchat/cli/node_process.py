@@ -56,12 +56,15 @@ class NodeProcess(NamedTuple):
                 value = str(written.get(normalized_name(name), ""))
         return value and os.path.join(f"/proc/{self.pid}/cwd", value)
 
-    def check_options(self) -> str:
+    def check_options(self, python: str = "") -> str:
         """Try the node's command with `--check`, and return the version that a restart would run.
 
         Return an empty string if that version is too old for the check. Raises ClickException if it would not start.
+        `python` replaces the command's interpreter, to try another installation.
         """
         command = self._strings("cmdline")
+        if python:
+            command[0] = python
         if any(re.fullmatch(r"(--[\w-]+=)?(-|/dev/stdin)", word) for word in command):
             raise click.ClickException(
                 "The node has read an option from its standard input: stop and start it yourself."

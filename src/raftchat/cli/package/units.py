@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 import json
 import re
 from pathlib import Path
@@ -51,11 +50,9 @@ def written_by(python: str, data_dir: str) -> dict[str, str]:
         raise click.ClickException(f"This version cannot be loaded: {error.message.splitlines()[-1]}") from None
 
 
-def updated(python: str, data_dir: str) -> dict[Path, str]:
-    """Return the units that must change for the version that `python` runs. Raises ClickException if that is broken."""
-    new, old, changed = written_by(python, data_dir), {}, {}
-    with contextlib.suppress(click.ClickException, OSError):
-        old = written_by(node_python() or python, data_dir)
+def updated(old: dict[str, str], new: dict[str, str]) -> dict[Path, str]:
+    """Return the installed units that must change, given the standard units of the old and the new version."""
+    changed = {}
     for name, wanted in new.items():
         path, text = systemd.UNIT_DIRECTORY / name, _text(name)
         if own := hand_written(name):

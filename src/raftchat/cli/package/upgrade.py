@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import contextlib
 import sys
+import time
 from pathlib import Path
 
 import click
 
-from raftchat.cli import output, systemd, turns
+from raftchat.cli import node_process, output, systemd, turns
 from raftchat.cli.package import data, units, versions
 from raftchat.cli.package.versions import CURRENT, NEXT, PREVIOUS
 from raftchat.config import FEATURE_LEVEL
@@ -17,10 +18,6 @@ OLD_COMMAND = Path("/usr/local/bin/raft-chat")
 """The link that the manual for wheels makes. It comes before /usr/bin in PATH."""
 COMMAND = Path("/usr/bin/raft-chat")
 _OLD_HOME = Path("/opt/raft-chat")
-
-
-class _StoppedMeanwhile(click.ClickException):
-    """An administrator has stopped the node while the upgrade waited for its turn."""
 
 
 def is_stopped() -> bool:
@@ -35,6 +32,11 @@ def is_stopped() -> bool:
 
 def _is_serving() -> bool:
     return systemd.is_running() and systemd.node_state() == "running"
+
+
+def _reload_units() -> None:
+    if systemd.is_running():
+        systemd.run("systemctl", "daemon-reload")
 
 
 def take_over_command() -> None:
@@ -53,9 +55,14 @@ class Upgrade:
         self._target, self._data_dir = target, data_dir
         self._number = versions.number(target)
         self._old_python = units.node_python() or ""
+        self._old_units: dict[str, str] = {}
+        self._new_units: dict[str, str] = {}
+        self._undo = contextlib.ExitStack()
+        """Takes the switch back."""
 
     def run(self) -> None:
         """Raises ClickException or OSError. The link `next` then stays, for another try."""
+        self._wait_for_start()
         if (
             self._is_switched()
             and _is_serving()
@@ -65,13 +72,18 @@ class Upgrade:
             return
         if is_stopped():
             self._prepare()
+            self._switch()
+            self._finish(f"The node is not running. It will start with version {self._number}.")
         else:
-            with contextlib.suppress(_StoppedMeanwhile):
-                self._restart()
-                self._finish(f"The upgrade is done: this node runs version {self._number}.")
-                return
-        self._switch()
-        self._finish(f"The node is not running. It will start with version {self._number}.")
+            self._restart()
+            self._finish(f"The upgrade is done: this node runs version {self._number}.")
+
+    def _wait_for_start(self) -> None:
+        """Let a starting node lock its directory, as at a boot. Otherwise it would count as dead, and skip its turn."""
+        while systemd.is_running() and systemd.show(systemd.NODE, "Job") and not node_process.find(self._data_dir):
+            if versions.linked(PREVIOUS):
+                return  # This start is that of a failed upgrade, and may hang.
+            time.sleep(0.3)
 
     def _is_switched(self) -> bool:
         return versions.linked(CURRENT) == self._target and self._old_python == systemd.package_python()
@@ -79,7 +91,12 @@ class Upgrade:
     def _prepare(self) -> None:
         """Find out what can be known without stopping the node, and make the backup."""
         self._require_readable()
-        units.written_by(versions.python(self._target), self._data_dir)
+        python = versions.python(self._target)
+        self._new_units = units.written_by(python, self._data_dir)
+        with contextlib.suppress(click.ClickException, OSError):
+            self._old_units = units.written_by(self._old_python, self._data_dir)
+        if _is_serving() and (process := node_process.find(self._data_dir)):
+            process.check_options(python)
         # A version that never got ready has nothing to save, and must not delay or block the way back.
         has_failed = versions.linked(PREVIOUS) is not None and not _is_serving()
         if data.exists(self._data_dir) and not has_failed and not self._is_switched():
@@ -103,7 +120,7 @@ class Upgrade:
     def _restart(self) -> None:
         def in_turn() -> None:
             if is_stopped():
-                raise _StoppedMeanwhile("the node was stopped")
+                raise click.ClickException("The node was stopped meanwhile, and stays so.")
             if versions.feature_level(self._target) < FEATURE_LEVEL:
                 self._require_readable()  # The level may have risen during the wait.
             self._switch()
@@ -121,17 +138,22 @@ class Upgrade:
             if self._old_python != systemd.package_python():
                 way_back = f"apt remove raft-chat && {Path(self._old_python).with_name('raft-chat')} service install"
             raise click.ClickException(f"{error.message}\nTo bring this node back:\n  {way_back}") from None
+        except turns.RestartFailed:
+            self._undo.close()  # A turn can expire between the switch and the restart.
+            raise
 
     def _switch(self) -> None:
         """Make the target the version that the units start."""
-        changed = units.updated(versions.python(self._target), self._data_dir)
+        self._undo.callback(_reload_units)
         if (current := versions.linked(CURRENT)) and current != self._target:
             versions.link(PREVIOUS, current)
+            self._undo.callback(versions.unlink, PREVIOUS)
+            self._undo.callback(versions.link, CURRENT, current)
         versions.link(CURRENT, self._target)
-        for path, text in changed.items():
+        for path, text in units.updated(self._old_units, self._new_units).items():
+            self._undo.callback(systemd.write, path, path.read_bytes())
             systemd.write(path, text.encode(errors="surrogateescape"))
-        if systemd.is_running():
-            systemd.run("systemctl", "daemon-reload")
+        _reload_units()
 
     def _finish(self, outcome: str) -> None:
         turns.forget_upgrade(self._data_dir)
