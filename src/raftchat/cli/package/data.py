@@ -22,6 +22,7 @@ from raftchat.datadir.errors import StorageError
 
 BACKUPS_KEPT = 2
 """The number of former versions whose last backup stays."""
+_BACKUP_NAME = r"before-upgrade-(\d+\.\d+\.\w+|reinstalled)"
 _BATCH_ENTRIES = 1000
 
 
@@ -84,7 +85,7 @@ def back_up(data_dir: str, python: str, version: str) -> None:
         raise click.ClickException(f"The backup failed, so the node was not touched: {done.stderr.strip()}")
     if done.returncode:
         output.echo(done.stderr.strip())
-    others = [each for each in folder.parent.iterdir() if re.fullmatch(r"before-upgrade-\d+\.\d+\.\w+", each.name)]
+    others = [each for each in folder.parent.iterdir() if re.fullmatch(_BACKUP_NAME, each.name)]
     for old in sorted(others, key=lambda each: (each == folder, each.stat().st_mtime, each))[:-BACKUPS_KEPT]:
         shutil.rmtree(old)
         output.echo(f"Removed the older backup {old}.")
