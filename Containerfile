@@ -12,6 +12,8 @@ RUN python3 -m venv /opt/raft-chat
 FROM base AS build
 RUN apt-get update && apt-get install --yes --no-install-recommends gcc libc6-dev python3-dev
 COPY . /sources
+# `--build-arg CFLAGS=-O0` compiles sooner, and gives a slower node.
+ARG CFLAGS
 # Without isolation, because pip applies no constraints to the tools of an isolated build.
 RUN /opt/raft-chat/bin/pip install -c /sources/constraints.txt setuptools cython
 RUN /opt/raft-chat/bin/pip wheel -c /sources/constraints.txt --no-build-isolation --wheel-dir /wheels /sources

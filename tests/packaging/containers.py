@@ -1,4 +1,4 @@
-"""Takes the steps of the Containerfile and of a compose file in root directories, for machines without an engine.
+"""Runs the services of a compose file from a built image, in namespaces, for machines without a container engine.
 
 It knows only what these files use, and fails at anything else.
 """
@@ -6,52 +6,20 @@ It knows only what these files use, and fails at anything else.
 from __future__ import annotations
 
 import contextlib
-import json
-import re
-import shlex
 import subprocess
-from collections.abc import Callable
-from dataclasses import dataclass, field
 from pathlib import Path
 from signal import SIGKILL
 
 import psutil
 import yaml
 
+from tests.packaging.image import Image
 from tests.packaging.installing import run
-from tests.packaging.roots import ENVIRONMENT, Network, debian, inside
+from tests.packaging.roots import Network, inside
 from tests.support.repository import ROOT
 
 OBEYED = {"build", "entrypoint", "command", "environment", "volumes", "ports", "read_only", "depends_on"}
 LEFT_TO_AN_ENGINE = {"restart", "stop_grace_period", "cap_drop"}
-
-
-@dataclass
-class Image:
-    root: Path
-    environment: dict[str, str] = field(default_factory=dict)
-    settings: dict[str, str] = field(default_factory=dict)
-    """Instruction → its argument."""
-
-
-def build(directory: Path, put_wheels: Callable[[Path], object]) -> Image:
-    """`put_wheels(directory)` stands in for the stage that compiles."""
-    text = re.sub(r"^#.*\n|\\\n", "", (ROOT / "Containerfile").read_text(), flags=re.M)
-    base, _, final = (stage.strip().splitlines() for stage in text.split("FROM ")[1:])
-    assert (base[0], final[0]) == ("docker.io/library/debian:12-slim AS base", "base")
-    image = Image(debian("bookworm", directory))
-    for line in base[1:] + final[1:]:
-        match line.split(" ", 1):
-            case ["RUN", script]:
-                run(*inside(directory, environment=ENVIRONMENT | image.environment), "sh", "-c", script)
-            case ["COPY", "--from=build /wheels /wheels"]:
-                put_wheels(directory / "wheels")
-            case ["ENV", pairs]:
-                image.environment.update(pair.split("=", 1) for pair in shlex.split(pairs))
-            case [instruction, argument]:
-                assert instruction in ("USER", "VOLUME", "EXPOSE", "HEALTHCHECK", "ENTRYPOINT", "CMD"), line
-                image.settings[instruction] = argument
-    return image
 
 
 class Compose:
@@ -72,6 +40,10 @@ class Compose:
                 self.urls[name] = f"http://{address}:{ports.rpartition(':')[2]}"
         (directory / "hosts").write_text(names)
 
+    def _environment(self, name: str) -> dict[str, str]:
+        of_image = dict(pair.split("=", 1) for pair in self._image.config["Env"])
+        return {**of_image, **self._services[name].get("environment", {})}
+
     def _inside(self, name: str) -> list[str]:
         service, image = self._services[name], self._image
         mounts = [(image.root, "/", "ro" if service.get("read_only") else "rw")]
@@ -81,8 +53,7 @@ class Compose:
             if not (self._directory / source).exists():
                 run("cp", "-a", f"{image.root}{target}", self._directory / source)
             mounts.append((self._directory / source, target, mode))
-        environment = image.environment | service.get("environment", {})
-        entered = inside(image.root, user=image.settings["USER"], environment=environment, mounts=mounts)
+        entered = inside(image.root, user=image.config["User"], environment=self._environment(name), mounts=mounts)
         return [*self._hosts.on(self._numbers[name]), *entered]
 
     def up(self) -> None:
@@ -92,8 +63,8 @@ class Compose:
                 assert how == {"condition": "service_completed_successfully"}
                 assert self._processes[other].wait(60) == 0
             if name not in self._processes or self._processes[name].poll() is not None:
-                entrypoint = service.get("entrypoint") or json.loads(self._image.settings["ENTRYPOINT"])
-                command = service.get("command") or json.loads(self._image.settings["CMD"])
+                entrypoint = service.get("entrypoint") or self._image.config["Entrypoint"]
+                command = service.get("command") or self._image.config["Cmd"]
                 with (self._directory / "log").open("ab") as log:
                     words = [*self._inside(name), *entrypoint, *command]
                     self._processes[name] = subprocess.Popen(words, stdout=log, stderr=log)
@@ -101,8 +72,25 @@ class Compose:
     def logs(self) -> str:
         return (self._directory / "log").read_text()
 
-    def check_health(self, name: str) -> None:
-        run(*self._inside(name), "sh", "-c", self._image.settings["HEALTHCHECK"].removeprefix("CMD "))
+    def first_process(self, name: str) -> psutil.Process:
+        (first,) = psutil.Process(self._processes[name].pid).children()
+        return first
+
+    def exec(self, name: str, *command: str) -> str:
+        """Run a command in a running service, as `docker compose exec` does."""
+        user, group = self._image.config["User"].split(":")
+        return run(
+            *("nsenter", f"--target={self.first_process(name).pid}", "--mount", "--pid", "--net", "--root", "--wd"),
+            *(f"--setuid={user}", f"--setgid={group}", "/usr/bin/env", "-i"),
+            *(f"{variable}={value}" for variable, value in self._environment(name).items()),
+            *command,
+        )
+
+    def check_health(self, name: str, *variables: str) -> None:
+        """Run the image's health check, with further `NAME=VALUE`s. Raises AssertionError if it fails."""
+        kind, script = self._image.config["Healthcheck"]["Test"]
+        assert kind == "CMD-SHELL"
+        self.exec(name, *variables, "sh", "-c", script)
 
     def end(self, name: str, signal: int) -> int:
         """Signal its process 1, and return the exit code."""
