@@ -194,11 +194,10 @@ def check_restore(operator: Operator) -> None:
     servers = operator.servers
     operator.follow(*blocks("Backups"))
     for number in NODES:
-        servers[number].type("systemctl stop raft-chat\nscp -r 10.0.0.1:/var/backups/raft-chat/latest/ best")
-    restore, start = blocks("Restore the servers")
-    for number, command in re.findall(r"^node (\d): (.*)", operator.follow(restore), re.M):
-        servers[int(number)].type(command.replace("DIR", "/var/lib/raft-chat"))
-    operator.follow(start)
+        servers[number].type("scp -r 10.0.0.1:/var/backups/raft-chat/latest/ best")
+    (command,) = re.findall("^  (raft-chat restore .*)", operator.follow(*blocks("Restore the servers")), re.M)
+    for number in NODES[1:]:
+        servers[number].type(command)
     operator.wait_ready()
     wait_for("the proxy has noticed", lambda: operator.visitor.ask(f"{URL}/readyz"), 60, 0.5)
     operator.visitor.log_in(URL)

@@ -1,8 +1,11 @@
-"""Reads the configuration of the node that `raft-chat service install` has set up on this machine."""
+"""Reads and updates the configuration of the node that `raft-chat service install` has set up on this machine."""
 
 from __future__ import annotations
 
+import json
 import tomllib
+from collections.abc import Mapping
+from pathlib import Path
 from typing import Any, NamedTuple
 
 import click
@@ -12,6 +15,7 @@ from raftchat.cli import systemd
 from raftchat.cli.node_options import data_dir_of
 from raftchat.cli.serve import serve
 from raftchat.cli.settings import normalized_name
+from raftchat.units import format_cluster
 
 NODE_OPTIONS = {
     option.opts[0].removeprefix("--"): option
@@ -57,3 +61,12 @@ def node() -> InstalledNode | None:
     except click.BadParameter as error:
         raise click.ClickException(f"{systemd.CONFIG}: {error.format_message()}") from None
     return InstalledNode(node_id, cluster, data_dir_of(written.get("data-dir"), node_id), written)
+
+
+def set_cluster(members: Mapping[int, str]) -> None:
+    """Write these members into the file, and keep the previous file as `.old`. Raises OSError, ClickException."""
+    before, changed = systemd.CONFIG.read_bytes(), options() | {"cluster": format_cluster(members)}
+    lines = [line for line in before.splitlines() if line.startswith(b"#")]
+    lines += [f"{name} = {json.dumps(value, ensure_ascii=False)}".encode() for name, value in changed.items()]
+    systemd.write(Path(f"{systemd.CONFIG}.old"), before)
+    systemd.write(systemd.CONFIG, b"\n".join([*lines, b""]))

@@ -16,7 +16,7 @@ from raftchat.cli.param_types import Number
 from raftchat.cli.status import STATUS_FIELDS, table
 from raftchat.console import terminal
 
-EPILOG = """
+EPILOG = f"""
 \b
 Examples:
   raft-chat member list
@@ -28,8 +28,7 @@ Examples:
   raft-chat member transfer 2
   raft-chat member remove 3 --json
 
-Exit code 0 means that the change is committed. Once the cluster has an administrator, changes need an administrator's
-token (RAFTCHAT_TOKEN_FILE or RAFTCHAT_TOKEN). Until then, run the command on a node's machine.
+Exit code 0 means that the change is committed. {api.WHO_ADMINISTERS}
 
 Exit codes: 0 done, 1 refused, or no node answered, 2 wrong usage.
 """

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import secrets
 import shlex
+from contextlib import nullcontext
 
 import click
 
@@ -13,17 +14,22 @@ from raftchat.backup.uploaded_files import COPY_AGAIN
 from raftchat.cli import output
 from raftchat.cli.node_options import check_new_cluster, data_dir_of, new_cluster_option, new_id_option
 from raftchat.cli.param_types import GivenPath, Number
-from raftchat.cli.settings import option
+from raftchat.cli.restore_installed import InstalledRestore
+from raftchat.cli.settings import option, typed_values
 from raftchat.cli.start_line import tell_start
 from raftchat.datadir import pings
 from raftchat.datadir.segment_files import new_segment_id
 
 EPOCHS = 2**31
 """The epoch grows by a random number up to this, so two restores of one copy collide with a chance of 1 in EPOCHS."""
+_ACCOUNTS = "accounts are as in the copy: disable again whoever has left since"
 
 EPILOG = """
 \b
-A single node:
+The installed service, after `systemctl stop raft-chat` on each server:
+  raft-chat restore ./monday --installed
+\b
+A single node without systemd:
   raft-chat restore ./monday --data-dir ./new --cluster http://127.0.0.1:12379
   raft-chat --id 1 --cluster http://127.0.0.1:12379 --port 12380 \\
     --data-dir ./new --auth required
@@ -48,6 +54,13 @@ Exit codes: 0 done, 2 wrong usage, 3 cannot read or write, 4 the copy is corrupt
 
 @click.command(epilog=EPILOG, short_help="Create a new cluster from a copy.")
 @click.argument("source", metavar="SRC", type=GivenPath(exists=True, file_okay=False))
+@click.option(
+    "--installed",
+    is_flag=True,
+    help="Restore the node of `raft-chat service install` with its id, members and data directory, and start it. The "
+    "previous directory is kept. Needs root.",
+)
+@click.option("--alone", is_flag=True, help="With --installed: make this node the only member.")
 @new_id_option
 @new_cluster_option
 @option(
@@ -73,6 +86,8 @@ Exit codes: 0 done, 2 wrong usage, 3 cannot read or write, 4 the copy is corrupt
 )
 def restore(
     source: str,
+    installed: bool,
+    alone: bool,
     node_id: int,
     cluster: list[str],
     data_dir: str | None,
@@ -84,7 +99,11 @@ def restore(
 ) -> None:
     """Create the data directory for one node of a new cluster, with the messages, rooms and policies of a copy."""
     output.setup_logging("restore")
-    check_new_cluster(node_id, cluster)
+    service = _service(source, cluster, installed=installed, alone=alone)
+    if service is None:
+        check_new_cluster(node_id, cluster)
+    else:
+        node_id, cluster, data_dir = service.node.id, service.cluster, service.node.data_dir
     target = data_dir_of(data_dir, node_id)
     new = NewCluster(
         node_id,
@@ -93,11 +112,15 @@ def restore(
         new_segment_id,
         retention=not no_retention,
     )
-    with output.exit_on_error(), output.progress(f"Restoring {source}") as on_progress:
+    with (
+        output.exit_on_error(),
+        nullcontext(target) if service is None else service.replacing() as directory,
+        output.progress(f"Restoring {source}") as on_progress,
+    ):
         made = restore_directory(
-            source, target, new, on_progress, up_to_fault=up_to_fault, up_to_entry=up_to_entry, without=without
+            source, directory, new, on_progress, up_to_fault=up_to_fault, up_to_entry=up_to_entry, without=without
         )
-        pings.pause(target)
+        pings.pause(directory)
     for fault in made.faults:
         output.echo(f"not used: {fault}")
     for loss in [*made.lost, *made.lost_files]:
@@ -127,6 +150,15 @@ def restore(
         flags += ["--up-to-entry", str(made.last_index)]
     for entry in made.without:
         flags += ["--without-entry", str(entry.index)]
+    if service is not None:
+        output.echo(_ACCOUNTS)
+        if epoch is None and sum(map(bool, cluster)) > 1:
+            # The other servers' own backups have the same path, but are other copies.
+            command = ["raft-chat", "restore", "./best", "--installed", "--cluster", urls, *flags]
+            click.echo("\nOn each other server, stop the node, bring this copy there as ./best, and run:")
+            output.echo(f"  {shlex.join(command)} --epoch {made.identity.epoch}")
+        service.start(is_closed=made.is_closed)
+        return
     if epoch is None:
         place = " --data-dir DIR" if data_dir else ""
         for other in range(1, len(cluster) + 1):
@@ -135,4 +167,18 @@ def restore(
                 output.echo(f"node {other}: {shlex.join(command)} --epoch {made.identity.epoch}{place}")
     tell_start(node_id, cluster, target, is_closed=made.is_closed)
     output.echo("a copy has no options: add those of the old nodes, such as keys and sign-on")
-    output.echo("accounts are as in the copy: disable again whoever has left since")
+    output.echo(_ACCOUNTS)
+
+
+def _service(source: str, cluster: list[str], *, installed: bool, alone: bool) -> InstalledRestore | None:
+    """Prepare the restore of the installed node, if that is asked for. Raises ClickException."""
+    given = typed_values(click.get_current_context())
+    if not installed:
+        if alone:
+            raise click.UsageError("--alone needs --installed; without that, name one node in --cluster")
+        return None
+    for name in ("id", "data-dir", *["cluster"] * alone):
+        if name in given:
+            raise click.UsageError(f"--installed{' --alone' * alone} decides that itself: leave out --{name}")
+    with output.exit_on_error():
+        return InstalledRestore(source, cluster if "cluster" in given else None, alone=alone)

@@ -1,0 +1,159 @@
+"""`raft-chat restore --installed`: puts a restored directory in the place of the installed node's, and keeps that."""
+
+from __future__ import annotations
+
+import contextlib
+import fcntl
+import os
+import shutil
+import textwrap
+from collections.abc import Iterator
+from itertools import count
+from pathlib import Path
+
+import click
+
+from raftchat._log import LogError
+from raftchat.backup.backup import LOST_AND_FOUND
+from raftchat.cli import installed, output, systemd
+from raftchat.cli.param_types import GivenPath
+from raftchat.cli.stopped_node import start_service
+from raftchat.datadir import identity, joined, lock
+from raftchat.datadir.errors import StorageError
+from raftchat.datadir.files import sync_directory
+from raftchat.node.repair.at_start import newest_membership
+from raftchat.units import format_cluster
+
+_JOIN_AGAIN = (
+    "To add a former server again, stop its node, move its data directory away, and run there what `raft-chat member "
+    "invite` prints here. Until then keep it stopped, or it may go on with the old chat."
+)
+
+
+class InstalledRestore:
+    def __init__(self, source: str, cluster: list[str] | None, *, alone: bool) -> None:
+        """Choose the members of the new cluster, unless `cluster` names them. Raises ClickException."""
+        if (node := installed.node()) is None or not (systemd.UNIT_DIRECTORY / systemd.NODE).exists():
+            raise click.UsageError("no node is installed here: first run `raft-chat service install` with its options")
+        if not os.access(systemd.CONFIG, os.W_OK):
+            raise click.ClickException("Only root can restore the installed node: run this command with sudo.")
+        self._configured = {each: url for each, url in enumerate(node.cluster, 1) if url}
+        if node.id not in self._configured or not os.path.isabs(node.data_dir):
+            raise click.ClickException(f"{systemd.CONFIG} needs an absolute data-dir, and the URL of node {node.id}.")
+        self.node, self._source, self._url = node, source, self._configured[node.id]
+        self._directory = Path(node.data_dir).resolve()
+        self._drops_members = alone
+        if alone:
+            self._members = {node.id: self._url}
+        elif cluster is not None:
+            self._members = {each: url for each, url in enumerate(cluster, 1) if url}
+        else:
+            # The configuration comes last, because it lacks the members that have joined after this one.
+            self._members = self._voters_in(node.data_dir) or self._voters_in(source) or self._configured
+        if self._members.get(node.id) != self._url:
+            raise click.UsageError(
+                f"this server is installed as node {node.id} at {self._url}, and --cluster does not have it there. "
+                "Correct --cluster, or first change the installation with `raft-chat service install`"
+            )
+        self.cluster = format_cluster(self._members).split(",")
+
+    def _voters_in(self, directory: str) -> dict[int, str]:
+        """Return this node and the voters that the directory knows. Empty if it is unreadable, or lacks this node."""
+        with contextlib.suppress(StorageError, LogError, OSError, ValueError):
+            if (own := identity.load(directory)) is not None:
+                membership = newest_membership(directory, own)
+                if membership.members.get(self.node.id) == self._url:
+                    voters = {**membership.voters, self.node.id: self._url}
+                    self._drops_members = len(voters) < len(membership.members)
+                    return voters
+        return {}
+
+    @contextlib.contextmanager
+    def replacing(self) -> Iterator[str]:
+        """Yield where to restore to. Only if the block succeeds does that become the node's data directory."""
+        directory, user = self._directory, systemd.account()
+        self._require_stopped()
+        names = set(os.listdir(directory)) - {LOST_AND_FOUND} if directory.exists() else set()
+        is_mounted = os.path.ismount(directory)
+        if is_mounted and names and identity.RESTORING not in names:
+            raise StorageError(f"{directory} is a mount point, and cannot be set aside: move its files elsewhere first")
+        new = directory if is_mounted else directory.with_name(f".{directory.name}.restoring")
+        if Path(self._source).resolve().is_relative_to(new):
+            raise StorageError(f"the restore writes to {new}: move the copy away from there")
+        candidates = (Path(f"{directory}.old{number if number > 1 else ''}") for number in count(1))
+        old = next(each for each in candidates if not os.path.lexists(each))
+        output.echo(f"Restoring the installed node {self.node.id} in {directory}. The members will be:")
+        for node, url in sorted(self._members.items()):
+            output.echo(f"  {node}  {url}")
+        if systemd.is_running():
+            systemd.run("systemctl", "stop", systemd.NODE)  # It may be between two attempts to start.
+        if is_mounted:
+            yield str(new)
+            self._prepare(new, user.pw_uid, user.pw_gid)
+            return
+        shutil.rmtree(new, ignore_errors=True)  # A restore that was killed may have left it.
+        try:
+            new.mkdir(0o700)
+            yield str(new)
+            self._require_stopped()
+            self._copy_keys(new)
+            self._prepare(new, user.pw_uid, user.pw_gid)
+            if directory.exists() and os.listdir(directory):
+                directory.rename(old)
+                output.echo(f"Kept the previous directory as {old}")
+            new.rename(directory)
+            sync_directory(str(directory.parent))
+        finally:
+            shutil.rmtree(new, ignore_errors=True)
+
+    def _require_stopped(self) -> None:
+        # Not by `DirectoryLock`, which writes to a directory that has to stay as it is.
+        with contextlib.suppress(FileNotFoundError), (self._directory / lock.FILE_NAME).open("rb") as file:
+            try:
+                fcntl.flock(file, fcntl.LOCK_SH | fcntl.LOCK_NB)
+            except BlockingIOError:
+                raise StorageError("the node is running: first run `systemctl stop raft-chat` on each server") from None
+
+    def _copy_keys(self, new: Path) -> None:
+        """Copy the files that the node needs from its old directory and that no backup has, such as a cluster key."""
+        paths = {self._directory / name for name in (joined.FILE_NAME, *joined.COPIES.values())}
+        for name, value in self.node.options.items():
+            if isinstance(installed.NODE_OPTIONS[name].type, GivenPath):
+                paths.add(Path(value).parent.resolve() / Path(value).name)
+        for path in paths:
+            if path.is_relative_to(self._directory) and path.is_file():
+                copy = new / path.relative_to(self._directory)
+                copy.parent.mkdir(parents=True, exist_ok=True)
+                shutil.copy2(path, copy, follow_symlinks=False)
+                os.sync()
+
+    def _prepare(self, new: Path, uid: int, gid: int) -> None:
+        """Give the restored directory to the service's account, and make the configuration fit it."""
+        for path in [*new.rglob("*"), new]:
+            os.lchown(path, uid, gid)
+        # A single node refuses to start with a longer list.
+        if not self._configured.items() <= self._members.items():
+            installed.set_cluster(self._members)
+            output.echo(f"Wrote the members to {systemd.CONFIG}")
+
+    def start(self, *, is_closed: bool) -> None:
+        """Start the node, and say what is left to do."""
+        options = self.node.options
+        steps = ["systemd does not run here. The node starts at the next boot."]
+        if systemd.is_running() and len(self._members) == 1:
+            start_service()
+            steps = ["The node is ready."]
+        elif systemd.is_running():
+            systemd.run("systemctl", "start", "--no-block", systemd.NODE)
+            steps = ["The node starts. `raft-chat status --wait` returns when all members are up."]
+        if len(self._members) > 1:
+            steps.append("Each member needs the same restore. If the others are lost, restore again with --alone.")
+        if self._drops_members:
+            steps.append(_JOIN_AGAIN)
+        if options.get("domain"):
+            steps.append("Check the records with `raft-chat dns`, then run `raft-chat certificate order`.")
+        if not is_closed and options.get("auth", "required" if options.get("domain") else "") != "required":
+            steps.append("The restored team is not closed, and this node lacks --auth required: strangers get in.")
+        for step in steps:
+            for line in ["", *textwrap.wrap(step, 79, break_on_hyphens=False)]:
+                output.echo(line)

@@ -1,0 +1,118 @@
+"""`raft-chat restore --installed`, below a temporary directory. tests/packaging/test_restore.py has a real systemd."""
+
+from __future__ import annotations
+
+import os
+import pwd
+import re
+from contextlib import closing
+from pathlib import Path
+
+import pytest
+
+from raftchat.cli import installed, systemd
+from raftchat.datadir import identity
+from raftchat.datadir.lock import DirectoryLock
+from tests.backup.edited_directory import Node
+from tests.support.command_line import invoke
+
+URLS = {node: f"http://127.0.0.1:{node}" for node in (1, 2, 3)}
+THREE = ",".join(URLS.values())
+OWNER = pwd.getpwuid(os.geteuid()) if os.geteuid() else pwd.getpwnam("nobody")
+
+
+@pytest.fixture(autouse=True)
+def commands(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> list[str]:
+    """Install node 2 of three, as it had joined before node 3, beside the copy `best`. Collect systemctl's verbs."""
+    asked: list[str] = []
+    for name in ("UNIT_DIRECTORY", "CONFIG", "DATA"):
+        monkeypatch.setattr(systemd, name, tmp_path / getattr(systemd, name).relative_to("/"))
+    monkeypatch.setattr(systemd, "run", lambda *command: asked.append(command[1]))
+    monkeypatch.setattr(systemd, "account", lambda: OWNER)
+    monkeypatch.setattr(systemd, "is_running", lambda: True)
+    monkeypatch.setattr(systemd, "node_state", lambda: "running")
+    monkeypatch.setattr(os, "sync", lambda: None)
+    monkeypatch.chdir(tmp_path)
+    Node(tmp_path / "best", lambda node: node.post("c"))
+    systemd.write(systemd.UNIT_DIRECTORY / systemd.NODE, b"")
+    systemd.write(systemd.CONFIG, f'id = 2\ncluster = "{URLS[1]},{URLS[2]}"\ndata-dir = "{systemd.DATA}"\n'.encode())
+    restore(f"best --id 2 --cluster {THREE} --data-dir {systemd.DATA}")
+    return asked
+
+
+def restore(line: str, code: int = 0) -> str:
+    result = invoke("restore", *line.split())
+    assert result.exit_code == code, result.output
+    return result.output
+
+
+def identity_of(directory: Path | str) -> identity.Identity:
+    found = identity.load(str(directory))
+    assert found is not None
+    return found
+
+
+def files_of(directory: Path) -> dict[Path, bytes]:
+    return {path.relative_to(directory): path.read_bytes() for path in directory.rglob("*") if path.is_file()}
+
+
+def test_node_keeps_its_id_members_and_key_and_no_previous_directory_is_lost(commands: list[str]) -> None:
+    (systemd.DATA / "cluster.key").write_text("secret")
+    for suffix in (".old", ".old2"):
+        before = files_of(systemd.DATA)
+        restore("best --installed")
+        assert files_of(systemd.DATA.with_suffix(suffix)) == before
+    assert (identity_of(systemd.DATA).member_id, identity_of(systemd.DATA).members) == (2, URLS)
+    assert (systemd.DATA / "cluster.key").read_text() == "secret"
+    assert {path.stat().st_uid for path in (systemd.DATA, *systemd.DATA.rglob("*"))} == {OWNER.pw_uid}
+    assert commands == ["stop", "start"] * 2
+
+
+def test_printed_command_restores_another_server_into_the_same_cluster() -> None:
+    (line,) = re.findall("^  raft-chat restore (.*)", restore("best --installed --no-retention"), re.M)
+    systemd.CONFIG.write_text(f'cluster = "{URLS[1]}"\ndata-dir = "{Path.cwd()}/other"\n')
+    restore(line)
+    assert (identity_of("other").member_id, identity_of("other").cluster_id) == (
+        1,
+        identity_of(systemd.DATA).cluster_id,
+    )
+
+
+def test_node_restored_alone_from_its_own_directory_is_configured_as_the_only_member() -> None:
+    restore(f"{systemd.DATA} --installed --alone")
+    assert identity_of(systemd.DATA).members == {2: URLS[2]}
+    assert installed.options() == {"id": 2, "cluster": f",{URLS[2]}", "data-dir": str(systemd.DATA)}
+
+
+def test_members_come_from_the_copy_if_the_directory_is_lost() -> None:
+    systemd.DATA.rename("copy")
+    restore("copy --installed")
+    assert identity_of(systemd.DATA).members == URLS
+
+
+def test_without_the_flag_the_installation_is_ignored(commands: list[str]) -> None:
+    restore("best --data-dir drill")
+    restore("best")
+    assert identity_of("drill").members == identity_of("raft-chat-1").members == {1: "http://127.0.0.1:9021"}
+    assert not commands
+
+
+def test_refused_or_failed_restore_changes_no_file(commands: list[str], tmp_path: Path) -> None:
+    with closing(DirectoryLock(str(systemd.DATA))):
+        before = files_of(tmp_path)
+        assert "systemctl stop raft-chat" in restore("best --installed", 3)
+    for options in ("--id 2", "--data-dir drill", f"--cluster {URLS[2]}", f"--alone --cluster {THREE}"):
+        restore(f"best --installed {options}", 2)
+    restore("best --alone", 2)
+    assert not commands
+    restore("best --installed --alone --up-to-entry 99999", 3)
+    assert (files_of(tmp_path), commands) == (before, ["stop"])
+
+
+def test_mount_point_is_only_restored_into_while_it_is_empty(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(os.path, "ismount", lambda path: path == systemd.DATA)
+    assert "is a mount point" in restore("best --installed", 3)
+    systemd.DATA.rename("moved")
+    (systemd.DATA / "lost+found").mkdir(parents=True)
+    restore("moved --installed")
+    assert {"lost+found", "identity"} <= set(os.listdir(systemd.DATA))
