@@ -169,6 +169,7 @@ def test_nodes_of_0_4_0_are_upgraded_in_the_order_of_their_ids(tmp_path, monkeyp
             upgrade(cluster[1], 0)
         cluster[3].output.unlink()
         cluster[3].start()
+        cluster[3].wait_ready()
         at_once_under_posts(cluster, upgrade)
         assert [node.id for node in order] == [1, 2, 3]
         assert_one_at_a_time(cluster)

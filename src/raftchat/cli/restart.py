@@ -57,10 +57,10 @@ def restart(node_id: int | None, data_dir: str | None, timeout_ms: int, now: boo
     if retry:
         with api.exit_on_error():
             ask_node(data_dir, "/raft/turn/retry", {})
-        say_wrapped("All versions are allowed again. To resume a package's upgrade: dpkg-reconfigure raft-chat")
+        say_wrapped("All versions are allowed again. `dpkg-reconfigure raft-chat` resumes an upgrade.")
     if process is not None and not now:
-        version = "" if version == _running_version(data_dir) else version
-        to = f" with version {version}" if version else ""
+        version = "" if version == (running := _running_version(data_dir)) else version
+        to = f" with version {version}" if version and running else ""
         say_wrapped(
             f"The node of {data_dir} restarts{to} when the cluster can spare it. To go ahead anyway, use --now."
         )

@@ -119,13 +119,14 @@ class _Restart:
     def run(self, prepare: Callable[[], None], before_restart: Callable[[], None], *, now: bool) -> None:
         process = node_process.find(self.data_dir)
         is_service = self._is_service(process)
-        if process is None or self._is_stuck_since_upgrade():
-            self.say("The node does not serve, so it needs no turn.")
-            now = True
-        elif not now:
-            self._warn_of_pause(process)
+        was_down = process is None or self._is_stuck_since_upgrade()
         self.note("waiting", "It is being prepared.")
         prepare()
+        if was_down and self._why_unready():
+            self.say("The node does not serve, so it needs no turn.")
+            now = True
+        elif process is not None and not now:
+            self._warn_of_pause(process)
         try:
             if now:
                 before_restart()
@@ -214,6 +215,7 @@ class _Restart:
         """Return the time by which the restart must begin. Raises _MustWait, RestartFailed."""
         asked_s = _now_s()
         try:
+            ask_node(self.data_dir, "/raft")  # It tells a node that hangs from one without a majority.
             body = {"Ticket": self.ticket, "Version": self.version, "Folder": self.folder}
             granted = ask_node(self.data_dir, "/raft/turn", body)
         except api.RequestFailed as error:

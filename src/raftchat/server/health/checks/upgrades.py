@@ -26,14 +26,14 @@ def _failed(facts: Facts, member: Member) -> Iterator[Finding]:
 
 
 def _waiting(facts: Facts, member: Member) -> Iterator[Finding]:
-    upgrade = member.upgrade
-    if upgrade is None or upgrade.version in facts.state.restart_turns.failures:
+    upgrade, turns = member.upgrade, facts.state.restart_turns
+    if upgrade is None or upgrade.version in turns.failures:
         return
     name = f"The upgrade of node {member.id} to version {upgrade.version}"
     if upgrade.stage == "abandoned":
         remedy = f"The node runs its previous version. Remove the cause, then run {_RESUME} on that server."
         yield Finding("upgrade_waiting", member.id, f"{name} has stopped. {upgrade.reason}", remedy)
-    elif member.time_ms - upgrade.since_ms > _WAIT_DELAYS * facts.config.health_delay_ms:
+    elif not turns.current and member.time_ms - upgrade.since_ms > _WAIT_DELAYS * facts.config.health_delay_ms:
         yield Finding(
             "upgrade_waiting",
             member.id,
