@@ -174,3 +174,11 @@ def test_nodes_of_0_4_0_are_upgraded_in_the_order_of_their_ids(tmp_path, monkeyp
         assert [node.id for node in order] == [1, 2, 3]
         assert_one_at_a_time(cluster)
         wait_for("the level has risen", lambda: admin.ask("GET", "/raft")["FeatureLevel"] == 5)
+
+
+def test_service_that_runs_on_another_directory_is_not_taken_for_stopped(tmp_path, monkeypatch):
+    monkeypatch.setattr(node_process, "is_installed", lambda data_dir: True)
+    monkeypatch.setattr(node_process, "is_service_running", lambda: True)
+    monkeypatch.setattr(node_process, "restart_service", lambda: pytest.fail("restarted without a turn"))
+    with own_machine(), pytest.raises(RestartFailed, match="does not run on"):
+        restart_in_turn(str(tmp_path))

@@ -77,4 +77,6 @@ def test_a_peer_that_is_ahead_knows_better(member: Member) -> None:
 def test_others_are_told_what_is_committed(member: Member) -> None:
     member.commits(20, members([1, 4]))
     view = cluster_info.decode(member.detector.describe())
-    assert view == ClusterView("c1", 2, 20, {1: "http://node1", 4: "http://node4"}, "http://api", False)
+    assert view == ClusterView(
+        "c1", 2, 20, {1: "http://node1", 4: "http://node4"}, "http://api", False, is_serving=False
+    )

@@ -139,6 +139,10 @@ def restart_service() -> None:
     systemd.run("systemctl", "restart", "--no-block", systemd.NODE)
 
 
+def is_service_running() -> bool:
+    return systemd.node_state() == "running"
+
+
 def has_service_ended() -> bool:
     """Whether the unit neither runs nor is about to."""
     return not _of_unit("Job") and _of_unit("SubState").startswith(("failed", "dead", "auto-restart"))

@@ -156,7 +156,13 @@ class _Restart:
         if process is None:
             if not node_process.is_installed(self.data_dir):
                 raise RestartFailed(f"No node runs on {self.data_dir}. Start it as you did before: it needs no turn.")
+            if node_process.is_service_running() and node_process.find(self.data_dir) is None:
+                raise RestartFailed(
+                    f"The service does not run on {self.data_dir} yet: use `systemctl restart raft-chat`."
+                )
         elif not process.is_service:
+            if process.has_ended():  # It keeps crashing.
+                return self._is_service(None)
             if not process.can_reexecute:
                 raise RestartFailed(
                     f"Process {process.pid} cannot restart itself: it is still starting, or older than 0.5.0. "

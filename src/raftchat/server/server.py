@@ -69,7 +69,7 @@ from raftchat.server.timer.accounts import AccountDuties
 from raftchat.server.timer.answers import AnswerDuties
 from raftchat.server.timer.timer import Timer
 from raftchat.server.trash_expiry import TrashExpiry
-from raftchat.server.turns.keeper import TurnKeeper
+from raftchat.server.turns.keeper import TurnKeeper, TurnWatch
 from raftchat.server.websocket.frames import HeartbeatFrame
 
 log = logging.getLogger(__name__)
@@ -97,11 +97,11 @@ _OF_ONE_WORKER: dict[Callable[[Services], _Job], str] = {
     AnswerDuties: "ending abandoned answers",
     Ordering: "ordering certificates",
     HttpPort: "serving port 80",
-    TurnKeeper.of: "ending turns to restart",
+    TurnWatch: "ending turns to restart",
 }
 """The background tasks of a node's primary worker, and what each is doing, for `Faults`."""
 _SENDING = "sending hooks and pushes"
-_WRITING_UNASKED = (Purging, Refreshing, HealthWatch, AccountDuties, AnswerDuties, Ordering, TurnKeeper.of)
+_WRITING_UNASKED = (Purging, Refreshing, HealthWatch, AccountDuties, AnswerDuties, Ordering, TurnWatch)
 """Tasks that write without a client's request, and so wait after a start with a doubted clock, as the sender does.
 The timer and the trash check the clock at each step instead."""
 

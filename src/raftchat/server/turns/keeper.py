@@ -73,10 +73,17 @@ class TurnKeeper(Feature):
         if failure := turns.failed_elsewhere(claim):
             raise Problem("version_failed", f"Version {claim.version} did not get ready on node {failure.claim.node}.")
 
+
+class TurnWatch:
+    """Ends this node's turn once it has restarted and is ready, and any turn that has lasted too long."""
+
+    def __init__(self, services: Services) -> None:
+        self._services = services
+        self._keeper = TurnKeeper.of(services)
+
     async def run(self) -> None:
-        """End this node's turn once it has restarted and is ready, and any turn that has lasted too long."""
         services, ready_checks = self._services, 0
-        timer = TurnTimer(services.config.restart_turn_ms, self.start_id, _runs_version)
+        timer = TurnTimer(services.config.restart_turn_ms, self._keeper.start_id, _runs_version)
         while True:
             await asyncio.sleep(_INTERVAL_S)
             ready_checks = ready_checks + 1 if services.is_ready and services.replica.replayed else 0
@@ -90,7 +97,7 @@ class TurnKeeper(Feature):
     async def _end_what_is_due(self, timer: TurnTimer) -> None:
         services = self._services
         await services.wait_current()
-        status, turns = await self.status(), services.replica.state.restart_turns
+        status, turns = await self._keeper.status(), services.replica.state.restart_turns
         members, turn = {member.id for member in status.members}, turns.current
         if end := timer.due(turns, status.id, members.__contains__, services.clock_s() * 1000):
             await commit_change(services, end.command())

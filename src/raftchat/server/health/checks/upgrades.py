@@ -20,8 +20,8 @@ def _failed(facts: Facts, member: Member) -> Iterator[Finding]:
             member.id,
             f"Version {versions[-1]} did not get ready on node {member.id} ({member.url}), so no other node follows.",
             f"On that server, {READ_LOG}. To bring it back, install the previous version again, for a package with "
-            "`apt install --allow-downgrades ./FILE.deb`. To try the new one once more, install it on that server "
-            "first.",
+            "`apt install --reinstall --allow-downgrades ./FILE.deb`. To try the new one once more, install it on "
+            "that server first.",
         )
 
 
