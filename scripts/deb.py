@@ -176,13 +176,14 @@ def main() -> None:
     compression = ["-Zgzip", "-z1"] if parser.parse_args().quick else ["-Zxz"]
     os.umask(0o022)
     (dist := ROOT / "dist").mkdir(exist_ok=True)
-    with tempfile.TemporaryDirectory(prefix="raft-chat-deb-") as tree:
-        assemble(Path(tree))
+    with tempfile.TemporaryDirectory(prefix="raft-chat-deb-") as work:
+        assemble(tree := Path(work, "tree"))
         print("packing", flush=True)
+        run("dpkg-deb", "--root-owner-group", *compression, "--build", tree, work)
+        (made,) = Path(work).glob("*.deb")
         for older in dist.glob("raft-chat_*.deb"):
             older.unlink()
-        run("dpkg-deb", "--root-owner-group", *compression, "--build", tree, dist)
-    print(*dist.glob("raft-chat_*.deb"))
+        print(shutil.move(made, dist))
 
 
 if __name__ == "__main__":
