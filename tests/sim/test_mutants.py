@@ -29,7 +29,7 @@ LIKELY = {
     ("duplicate-votes-counted", False): 150,
     ("last-term-ignored", False): 46,
     ("learners-counted", False): 30,
-    ("member-dialled-at-its-former-url", False): 50,
+    ("member-dialled-at-its-former-url", False): 66,
     ("merged-file-claims-newer-changes", False): 37,
     ("my-rooms-missing-from-snapshot", False): 9,
     ("old-term-committed-by-count", False): 226,

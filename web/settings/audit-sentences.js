@@ -117,7 +117,7 @@ const WORDINGS = Object.entries({
   "recover cluster": "The chat was recovered on server {of}, without its other servers",
   "add member": "asked to add server {start} at {last}",
   "remove member": "asked to remove server {of}",
-  "restart member": "took the turn to restart server {of}",
+  "restart member": "asked to restart server {of}",
   "retry upgrade": "asked to allow the versions again that did not start",
   "promote member": "asked to let server {of} vote",
   "demote member": "asked to stop server {of} from voting",

@@ -18,7 +18,7 @@ def _failed(facts: Facts, member: Member) -> Iterator[Finding]:
         yield Finding(
             "upgrade_failed",
             member.id,
-            f"Version {versions[-1]} did not get ready on node {member.id} ({member.url}), so no other node follows.",
+            f"Version {versions[-1]} did not get ready on node {member.id} at {member.url}. No other node follows.",
             f"On that server, {READ_LOG}. To bring it back, install the previous version again, for a package with "
             "`apt install --reinstall --allow-downgrades ./FILE.deb`. To try the new one once more, install it on "
             "that server first.",
