@@ -145,6 +145,25 @@ def test_hand_written_unit_is_named_and_left_alone(server: Server, name: str, ca
     assert f"NOT upgraded, because this file is hand-written:\n  {own}\n" in capsys.readouterr().out
 
 
+def test_command_stays_usable_without_a_service_if_the_new_version_is_broken(
+    server: Server, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def cannot_load(python: str, data_dir: str) -> None:
+        raise click.ClickException("ImportError")
+
+    server.unit.unlink()
+    monkeypatch.setattr(units, "written_by", cannot_load)
+    assert (steps.main("configure"), versions.linked(CURRENT)) == (steps.FAILED, server.old)
+
+
+def test_old_package_restarts_a_disabled_node_that_an_upgrade_has_brought_down(server: Server) -> None:
+    server.state = {"ActiveState": "failed", "UnitFileState": "disabled"}
+    assert upgrade.is_stopped()
+    for name, version in {CURRENT: server.new, versions.PREVIOUS: server.old, NEXT: server.old}.items():
+        versions.link(name, version)
+    assert (steps.main("upgrade"), server.events) == (0, ["waits on 2.0.0-b", "restarts on 1.0.0-a"])
+
+
 def test_edited_unit_keeps_its_settings_and_starts_the_package(server: Server) -> None:
     server.unit.write_text(unit_of("raft-chat", "/opt/raft-chat/bin/python3") + "MemoryMax=1G\n")
     assert steps.main("upgrade") == 0

@@ -55,6 +55,7 @@ def upgrade() -> None:
     if units.node_python() is not None and (node := installed.node()) is not None:
         Upgrade(target, node.data_dir).run()
         return
+    units.written_by(versions.python(target), str(systemd.DATA))  # Refuses a version that cannot be imported.
     versions.link(versions.CURRENT, target)
     versions.unlink(versions.NEXT)
     if own := units.hand_written(systemd.NODE):

@@ -21,11 +21,10 @@ _OLD_HOME = Path("/opt/raft-chat")
 
 
 def is_stopped() -> bool:
-    """Whether the node is meant to be off. One that has failed, or that a boot is about to start, is not."""
+    """Whether the node is meant to be off. An enabled one that has failed, or is about to start, is not."""
     if not systemd.is_running():
         return True
-    state = systemd.show(systemd.NODE, "ActiveState")
-    if state == "failed":
+    if systemd.show(systemd.NODE, "ActiveState") == "failed" and not versions.linked(PREVIOUS):
         return systemd.show(systemd.NODE, "UnitFileState") != "enabled"
     return not systemd.show(systemd.NODE, "Job") and systemd.show(systemd.NODE, "ActiveState") == "inactive"
 
