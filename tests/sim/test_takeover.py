@@ -26,12 +26,11 @@ def reached_by(seeds: range) -> Counter[str]:
 
 
 def test_takeover_keeps_what_it_announces() -> None:
-    assert reached_by(range(4))["takeover"]
+    assert reached_by(range(3))["takeover"]
 
 
 @pytest.mark.deep
 def test_takeover_keeps_what_it_announces_in_many_seeds() -> None:
-    reached = reached_by(range(4, 60))
-    print({name: count for name, count in reached.items() if name.startswith("takeover")})
+    reached = reached_by(range(3, 60))
     for event in ("refused", "interrupted", "lost an acknowledged post", "kept entries beyond its commit index"):
         assert reached[f"takeover {event}"], event

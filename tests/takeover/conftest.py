@@ -2,27 +2,18 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Iterator
 
 import pytest
 
-from tests.support.nodes import namespaces, starts
-from tests.support.nodes.internet import _set_namespace
+from tests.support.nodes import starts
+from tests.support.nodes.own_machine import own_machine
 
 
 @pytest.fixture
 def inside(monkeypatch: pytest.MonkeyPatch) -> Iterator[list[str]]:
-    """Move this thread, and all that it starts, into the namespace. Yields the prefix that runs a command there."""
-    if not namespaces.AVAILABLE:
-        pytest.skip("this needs root and iproute2")
+    """Move the test, and all that it starts, into the namespace. Yields the prefix that enters it from outside."""
     monkeypatch.setattr(starts, "may_fork", False)  # The fork server is outside.
-    with (
-        namespaces.own_loopback() as prefix,
-        open("/proc/thread-self/ns/net") as own,
-        open(f"/run/netns/{prefix[-1]}") as there,
-    ):
-        _set_namespace(there)
-        try:
-            yield prefix
-        finally:
-            _set_namespace(own)
+    with own_machine():
+        yield ["nsenter", f"--net=/proc/{os.getpid()}/ns/net"]

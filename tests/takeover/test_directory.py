@@ -17,8 +17,10 @@ import pytest
 
 from raftchat import _log
 from raftchat.chat.takeovers import KIND_TAKEOVER
+from raftchat.cli import systemd
 from raftchat.config import Config
 from raftchat.datadir import identity, incarnation, ownership
+from raftchat.datadir.lock import DirectoryLock
 from raftchat.node.open_directory import open_directory
 from raftchat.node.takeover.entries import SKIPPED_IDS
 from raftchat.raft import Membership
@@ -133,3 +135,42 @@ def test_killed_at_any_write_it_can_be_repeated_and_no_node_sees_half_of_it(dire
                 starts_recovered(directory)
             recover(directory)
             assert starts_recovered(directory)
+
+
+class Service:
+    """Stands in for systemctl, and notes what the unit is told to do."""
+
+    def __init__(self) -> None:
+        self.python = sys.executable
+        self.told: list[str] = []
+
+    def run(self, systemctl: str, verb: str, *rest: str) -> str:
+        self.told += [verb] * (verb in ("stop", "start"))
+        return f"argv[]={self.python} -P -m raftchat serve" if "--property=ExecStart" in rest else "running"
+
+
+@pytest.fixture
+def service(directory: Path, monkeypatch: pytest.MonkeyPatch) -> Service:
+    make_node_2(directory)
+    (config := directory.with_name("raft-chat.toml")).write_text(f'data-dir = "{directory}"')
+    directory.with_name(systemd.NODE).touch()
+    made = Service()
+    for name, value in {"CONFIG": config, "UNIT_DIRECTORY": config.parent, "run": made.run}.items():
+        monkeypatch.setattr(systemd, name, value)
+    monkeypatch.setattr(systemd, "is_running", lambda: True)
+    return made
+
+
+def test_service_is_started_again_if_the_recovery_fails(directory: Path, service: Service) -> None:
+    with closing(DirectoryLock(str(directory))):
+        recover(directory, 3)
+    assert service.told == ["stop", "start"]
+    assert "The chat is back on node 2" in recover(directory)
+    assert service.told == ["stop", "start"] * 2
+
+
+def test_service_of_an_older_version_is_left_alone(directory: Path, service: Service) -> None:
+    service.python = "/bin/false"
+    assert "still runs an older version" in recover(directory, 1)
+    assert not service.told
+    assert not starts_recovered(directory)

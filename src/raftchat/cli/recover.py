@@ -161,6 +161,11 @@ def _recover(
     if not is_service:
         with stopped_node.locked(data_dir):
             pass  # A running node is refused now, and not after the wait.
+    elif stopped_node.service_lacks("recover"):
+        _refuse(
+            "The service still runs an older version, which could not read the result. Run `systemctl stop raft-chat`, "
+            "finish the upgrade (`dpkg-reconfigure raft-chat`), and repeat this command."
+        )
 
     _say(f"Reading {data_dir}.")
     recency = recency_of(data_dir)

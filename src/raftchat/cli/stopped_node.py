@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import contextlib
 import os
+import re
+import subprocess
+import sys
 import time
 from collections.abc import Iterator
 
 import click
 
-from raftchat.cli import output, systemd
+from raftchat.cli import node_process, output, systemd
 from raftchat.datadir import identity
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.lock import DirectoryLock
@@ -35,6 +38,15 @@ def locked(data_dir: str) -> Iterator[None]:
         yield
 
 
+def service_lacks(command: str) -> bool:
+    """Whether the installed unit starts a version without this subcommand, as while an upgrade waits for its turn."""
+    start = systemd.run("systemctl", "show", "--value", "--property=ExecStart", systemd.NODE)
+    python = re.search(r"argv\[\]=(/\S+) -\w -m raftchat ", start)
+    if python is None or python[1] == sys.executable:
+        return False
+    return subprocess.run([python[1], "-I", "-m", "raftchat", command, "--help"], capture_output=True).returncode != 0
+
+
 @contextlib.contextmanager
 def service_stopped() -> Iterator[None]:
     """Stop the installed node. If the block fails, start the node again, unless it was stopped before."""
@@ -54,8 +66,8 @@ def start_service() -> None:
     systemd.run("systemctl", "reset-failed", systemd.NODE)
     systemd.run("systemctl", "start", "--no-block", systemd.NODE)
     due_s = time.monotonic()
-    while (state := systemd.node_state()) != "running":
-        if state in ("failed", "auto-restart"):
+    while systemd.node_state() != "running":
+        if node_process.has_service_ended():
             raise click.ClickException(
                 "The node could not start. Correct what `journalctl -u raft-chat` names, and repeat this command."
             )

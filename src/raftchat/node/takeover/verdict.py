@@ -97,7 +97,10 @@ class Verdict:
             return reason
         for place, view in self.members().items():
             if view.standing is None:
-                return f"{place} runs an older version, which does not say how recent its copy is. Upgrade it first."
+                return (
+                    f"{place} runs an older version, which does not say how recent its copy is. Stop it, and recover "
+                    "the node for which `raft-chat verify` prints the highest term and entry."
+                )
             if view.standing.has_leader:
                 return f"The majority is not lost. {place} has a leader, so check this server's network."
         for place, answer in self._answers.items():
