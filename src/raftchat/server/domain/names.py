@@ -57,7 +57,8 @@ def members_of(state: ChatState, domain: str, rows: list[dict[str, Any]]) -> Mem
     urls = {row["ID"]: row["URL"] for row in rows} if state.level >= LEVEL and len(rows) > 1 else {}
     nodes, moved = [row["ID"] for row in rows], state.domain_names.dns.moved(urls)
     certified = [node for node in nodes if node not in moved and state.domain.certificate(node_name(domain, node))]
-    return Members(nodes, [row["ID"] for row in rows if row["Role"] == "voter"], certified, urls)
+    voters = [row["ID"] for row in rows if row["Role"] == "voter"]
+    return Members(nodes, voters, certified, urls, was_recovered=bool(state.takeovers))
 
 
 async def judged_survey(

@@ -22,11 +22,13 @@ class Members(NamedTuple):
     """The members whose own names have a certificate."""
     urls: Mapping[int, str]
     """The peer URL of each member."""
+    was_recovered: bool = False
+    """After `raft-chat recover`, open pages and clients reach the survivor by its own name, so it keeps that."""
 
     @property
     def named(self) -> Sequence[int]:
-        """The members that need a name of their own. A single node needs none."""
-        return self.all if len(self.all) > 1 else []
+        """The members that need a name of their own. A single node usually needs none."""
+        return self.all if len(self.all) > 1 or (self.was_recovered and self.certified) else []
 
 
 def judge(found: Survey, members: Members, last: DnsVerdict, checksum: int) -> DnsVerdict:
