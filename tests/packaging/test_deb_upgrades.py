@@ -232,7 +232,7 @@ def check_refusals(tmp_path: Path, server: Server, team: Team) -> None:
     shutil.copy(debs.repacked(tmp_path, "0.4.9", feature_level=FEATURE_LEVEL - 1), server.home / "old.deb")
     assert "cannot read /var/lib/raft-chat" in at_once("! apt install -y --allow-downgrades ./old.deb", server)[0]
     assert FAILED in upgrade(debs.repacked(tmp_path, BROKEN, debs.CANNOT_BE_IMPORTED), server)[0]
-    wait_for("a notice", lambda: "ImportError" in team.notices(), 300, 1)
+    wait_for("a notice", lambda: "ImportError" in team.notices(), 600, 1)  # Health first waits for five minutes.
     assert BROKEN in server.type("raft-chat status || true")
     assert FAILED in at_once("dpkg-reconfigure raft-chat", server)[0]
     assert "No upgrade is pending" in at_once(lines("Going back"), server)[0]
