@@ -130,7 +130,7 @@ def test_an_imported_server_grows_to_three_closed_and_under_posts(operator: Oper
             time.sleep(0.2)
     assert growing.result().count(" voter ") == 2
     remarks = growing.result().rpartition("LAST CONTACT")[2]
-    assert re.findall("--[a-z-]+", remarks) == ["--backup-dir"], "a hint at backups, and no option is criticised"
+    assert re.findall("--[a-z-]+", remarks) == ["--backup-dir", "--ping-url"], "two hints, and no option is criticised"
     assert strangers_got - {"000", "503"} == set(map(status, NODES)) == {"401"}
     operator.follow(proxy)
     first.shut_down()
