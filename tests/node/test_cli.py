@@ -144,7 +144,7 @@ def test_who_is_on_the_machine_administers_only_if_it_is_said(started: list[Node
     assert invoke(*at, RAFTCHAT_LOCAL_ADMIN="1")[0] == 0
     assert invoke("--config", "node.toml", *at)[0] == 0
     assert [node.config.local_admin for node in started] == [False, True, True, True]
-    assert "raft-chat user reset NAME" in " ".join(invoke("serve", "--help")[1].split())
+    assert "Commands on this machine do not need it" in " ".join(invoke("serve", "--help")[1].split())
 
 
 @pytest.mark.parametrize(("text", "words"), [("election-timeuot = 5", "election-timeout"), ("a = = b", "not TOML")])

@@ -33,7 +33,7 @@ TAKEN: dict[type, str] = {
         _should_upgrade _start_asgi_task client connection_lost connection_made cycle data_received eof_received
         expect_100_continue flow handle_websocket_upgrade headers loop on_body on_header on_headers_complete
         on_message_begin on_message_complete on_response_complete parser pause_writing pipeline resume_writing scheme
-        scope server_state shutdown transport url
+        scope server server_state shutdown transport url
     """,
     FlowControl: "pause_reading read_paused resume_reading write_paused",
     RequestResponseCycle: """
