@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import textwrap
 from collections.abc import Sequence
 from itertools import groupby
 from typing import Any
@@ -46,7 +45,7 @@ def dns(url: str, as_json: bool) -> None:
     if as_json:
         click.echo(terminal.as_json(report))
     elif report["Domain"] is None:
-        _echo_wrapped(_NO_DOMAIN)
+        output.say(_NO_DOMAIN)
     else:
         _show(report)
     if report["Verdict"] != "ok":
@@ -58,7 +57,7 @@ def echo_steps(steps: Sequence[str], *, err: bool = True) -> None:
     if steps:
         click.echo("\nAt your DNS provider:", err=err)
         for step in steps:
-            _echo_wrapped(step, "- ", err=err)
+            output.say(f"- {step}", err=err)
         click.echo("Afterwards, `raft-chat dns` checks the records.", err=err)
 
 
@@ -80,15 +79,15 @@ def _show(report: dict[str, Any]) -> None:
         for record in group:
             line = f"  {record['Action']:8}{record['Type'] or '':6}{_addresses(record)}"
             output.echo(line.rstrip(), is_bad=record["Action"] != "keep")
-            _echo_wrapped(record["Note"], " " * 10)
+            if record["Note"]:
+                output.say(" " * 10 + record["Note"])
     to_write = [record for record in records if record["Action"] in ("add", "change")]
     # Where records are marked, the problems would only repeat them.
     paragraphs = [] if to_write or any(record["Action"] == "delete" for record in records) else report["Problems"]
     if not all(record["NewAddress"] for record in to_write):
         paragraphs = [_UNKNOWN_ADDRESS]
     for text in (*paragraphs, *report["Notes"], _VERDICTS.get(report["Verdict"], "")):
-        output.echo("")
-        _echo_wrapped(text)
+        output.say("", text)
 
 
 def _addresses(record: dict[str, Any]) -> str:
@@ -98,9 +97,3 @@ def _addresses(record: dict[str, Any]) -> str:
         return f"{old} (node {node})" if old and node else old
     new = f"{record['NewAddress']} (node {node})" if record["NewAddress"] else f"<public address of node {node}>"
     return f"{old} to {new}" if old else new
-
-
-def _echo_wrapped(text: str, prefix: str = "", *, err: bool = False) -> None:
-    lines = textwrap.wrap(terminal.as_text(text), 79 - len(prefix), break_long_words=False, break_on_hyphens=False)
-    for number, line in enumerate(lines):
-        click.echo((" " * len(prefix) if number else prefix) + line, err=err)

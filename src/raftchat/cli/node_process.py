@@ -35,7 +35,7 @@ class NodeProcess(NamedTuple):
     @property
     def is_service(self) -> bool:
         """Whether it is the main process of the installed unit."""
-        return systemd.is_running() and _of_unit("MainPID") == str(self.pid)
+        return systemd.is_running() and systemd.show(systemd.NODE, "MainPID") == str(self.pid)
 
     @property
     def can_reexecute(self) -> bool:
@@ -145,8 +145,6 @@ def is_service_running() -> bool:
 
 def has_service_ended() -> bool:
     """Whether the unit neither runs nor is about to."""
-    return not _of_unit("Job") and _of_unit("SubState").startswith(("failed", "dead", "auto-restart"))
-
-
-def _of_unit(name: str) -> str:
-    return systemd.run("systemctl", "show", "--value", f"--property={name}", systemd.NODE)
+    return not systemd.show(systemd.NODE, "Job") and systemd.show(systemd.NODE, "SubState").startswith(
+        ("failed", "dead", "auto-restart")
+    )

@@ -7,7 +7,9 @@ from __future__ import annotations
 
 import contextlib
 import logging
+import re
 import sys
+import textwrap
 import time
 from collections.abc import Callable, Iterator
 from typing import Any
@@ -27,6 +29,7 @@ log = logging.getLogger(__name__)
 
 OnProgress = Callable[[int, int], None]
 LOG_INTERVAL_S = 10.0
+_WIDTH = 79
 
 
 def setup_logging(command: str) -> None:
@@ -114,6 +117,15 @@ def echo(line: str, *, err: bool = False, is_bad: bool = False) -> None:
     """Print one line. Control characters are escaped, because the text may come from others."""
     text = as_text(line)
     click.echo(red(text) if is_bad else text, err=err)
+
+
+def say(*paragraphs: str, err: bool = False) -> None:
+    """Print paragraphs for a terminal of 80 columns. Indents and list items hang, and a `command` stays on one line."""
+    for text in map(as_text, paragraphs):
+        glued = re.sub("`.*?`", lambda command: command[0].replace(" ", "\0"), text)
+        indent = " " * (len(text) - len(text.lstrip(" ").removeprefix("- ")))
+        wrapped = textwrap.fill(glued, _WIDTH, subsequent_indent=indent, break_on_hyphens=False, break_long_words=False)
+        click.echo(wrapped.replace("\0", " "), err=err)
 
 
 def red(text: str) -> str:

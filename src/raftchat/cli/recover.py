@@ -4,9 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import os
-import re
 import sys
-import textwrap
 import time
 from collections.abc import Callable
 from math import ceil
@@ -38,7 +36,6 @@ from raftchat.units import format_duration, rfc3339
 
 _ROUND_S = 1.0
 _PROGRESS_S = 15.0
-_WIDTH = 79
 EPILOG = """
 \b
 Examples:
@@ -98,14 +95,16 @@ def recover(data_dir: str | None, yes: bool, wait_ms: int, lost: tuple[int, ...]
             if not found.is_alone:
                 _recover(data_dir, found, options, wait_ms, lost, yes=yes, is_service=is_service)
             elif found.own.ended_epochs:
-                _say(f"Node {found.own.member_id} was recovered already.")
+                output.say(f"Node {found.own.member_id} was recovered already.")
             else:
-                _say(f"Nothing to do: node {found.own.member_id} is its cluster's only voter, and needs no other.")
+                output.say(
+                    f"Nothing to do: node {found.own.member_id} is its cluster's only voter, and needs no other."
+                )
                 return
             if is_service:
                 stopped_node.start_service()
     except NodeFailed as failure:
-        _say(f"Error: {failure}.", err=True)
+        output.say(f"Error: {failure}.", err=True)
         raise SystemExit(failure.code) from None
     _say_what_is_left(found, options.get("domain", ""), is_service=is_service)
 
@@ -167,7 +166,7 @@ def _recover(
             "finish the upgrade (`dpkg-reconfigure raft-chat`), and repeat this command."
         )
 
-    _say(f"Reading {data_dir}.")
+    output.say(f"Reading {data_dir}.")
     recency = recency_of(data_dir)
     if not recency.last_index:
         _refuse("This node has no data. Run this command on another server, or `raft-chat restore` a backup.")
@@ -176,7 +175,7 @@ def _recover(
     verdict.note(answers)
     _say_how_recent(found, recency)
     _watch(verdict, lambda: verdict.note(survey(places, own.member_id, security)), wait_ms)
-    _say(
+    output.say(
         "",
         f"Node {own.member_id} will become the only member. The other nodes stop for good when they reach it. Make "
         "sure that they are lost, and not just cut off from this server.",
@@ -187,7 +186,7 @@ def _recover(
     with stopped_node.service_stopped() if is_service else contextlib.nullcontext():
         verdict.note(survey(places, own.member_id, security))  # The question may have been open for long.
         _refuse(verdict.refusal())
-        _say("Recovering.")
+        output.say("Recovering.")
         with stopped_node.locked(data_dir):
             config = Config(segment_size_bytes=segment_size_of(log_directory(data_dir)))
             survivor.take_over(config, data_dir, standing.log_end, recency.complete_time_ms)
@@ -195,16 +194,18 @@ def _recover(
 
 def _watch(verdict: Verdict, ask_again: Callable[[], None], wait_ms: int) -> None:
     """Keep asking the other nodes for that long, and print what changes. Ends the command if they forbid it."""
-    _say("", f"Waiting {format_duration(wait_ms) if wait_ms else '0s'} for the other nodes, in case they only restart.")
+    output.say(
+        "", f"Waiting {format_duration(wait_ms) if wait_ms else '0s'} for the other nodes, in case they only restart."
+    )
     end_s, due_s, said = time.monotonic() + wait_ms / 1000, time.monotonic() + _PROGRESS_S, set[str]()
     while True:
-        _say(*(f"- {line}" for line in verdict.described() if line not in said))
+        output.say(*(f"- {line}" for line in verdict.described() if line not in said))
         said.update(verdict.described())
         _refuse(verdict.early_refusal())
         if (now_s := time.monotonic()) >= end_s:
             return _refuse(verdict.refusal())
         if now_s >= due_s:
-            _say(f"{ceil(end_s - now_s)} s left.")
+            output.say(f"{ceil(end_s - now_s)} s left.")
             due_s += _PROGRESS_S
         time.sleep(min(_ROUND_S, end_s - now_s))
         ask_again()
@@ -213,7 +214,7 @@ def _watch(verdict: Verdict, ask_again: Callable[[], None], wait_ms: int) -> Non
 def _refuse(reason: str) -> None:
     """End the command if there is a reason."""
     if reason:
-        _say("", f"Refused, and nothing was changed. {reason}", err=True)
+        output.say("", f"Refused, and nothing was changed. {reason}", err=True)
         raise SystemExit(1)
 
 
@@ -221,19 +222,19 @@ def _say_how_recent(found: Survivor, recency: Recency) -> None:
     minutes = max(0, int(time.time() - recency.complete_time_ms / 1000) // 60)
     age = f"{minutes} min" if minutes < 120 else f"{minutes // 60} h" if minutes < 2880 else f"{minutes // 1440} days"
     when = rfc3339(recency.complete_time_ms)[:19].decode().replace("T", " ")
-    _say(
+    output.say(
         f"Node {found.own.member_id} has everything up to {when} UTC, {age} ago (entry {recency.complete_index}). "
         f"It keeps its whole log, which ends with entry {recency.last_index} of term {recency.last_term}.",
         "What the other nodes accepted after that time may be lost: messages, but also deletions, new passwords, and "
         "the end of somebody's access.",
     )
     if found.recovering:
-        _say(
+        output.say(
             f"Warning: this node had not caught up yet ({found.recovering}). A backup may have more: "
             "`raft-chat verify` prints its term and entry."
         )
     if recency.missing_files:
-        _say(
+        output.say(
             f"Warning: this node lacks {recency.missing_files} of the uploaded files. Their messages stay, and "
             "`raft-chat status` will say how to put the files back from a backup."
         )
@@ -243,7 +244,7 @@ def _say_what_is_left(found: Survivor, domain: str, *, is_service: bool) -> None
     node_id = found.own.member_id
     steps = dns_steps.for_leaving(domain, found.membership.members.keys() - {node_id}, [node_id])
     where = f"the DNS records of {domain}: `raft-chat dns` shows them" if domain else "your DNS records or your proxy"
-    _say(
+    output.say(
         "",
         f"The chat is back on node {node_id}." if is_service else f"Node {node_id} can now run alone.",
         "What is left for you:",
@@ -254,13 +255,3 @@ def _say_what_is_left(found: Survivor, domain: str, *, is_service: bool) -> None
         "first stop the node and move its data directory away.",
     )
     echo_steps(steps, err=False)
-
-
-def _say(*paragraphs: str, err: bool = False) -> None:
-    """Print paragraphs for a terminal of 80 columns. A command between backticks stays on one line."""
-    for text in paragraphs:
-        glued = re.sub("`.*?`", lambda command: command[0].replace(" ", "\0"), text)
-        indent = "  " * text.startswith("- ")
-        lines = textwrap.wrap(glued, _WIDTH, subsequent_indent=indent, break_on_hyphens=False, break_long_words=False)
-        for line in lines or [""]:
-            output.echo(line.replace("\0", " "), err=err)

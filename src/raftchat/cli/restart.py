@@ -6,11 +6,11 @@ import os
 
 import click
 
-from raftchat.cli import api, installed, node_process
+from raftchat.cli import api, installed, node_process, output
 from raftchat.cli.node_options import existing_data_dir
 from raftchat.cli.param_types import Age, GivenPath, Number
 from raftchat.cli.settings import option
-from raftchat.cli.turns import ask_node, restart_in_turn, say_wrapped
+from raftchat.cli.turns import ask_node, restart_in_turn
 
 EPILOG = """
 \b
@@ -57,13 +57,11 @@ def restart(node_id: int | None, data_dir: str | None, timeout_ms: int, now: boo
     if retry:
         with api.exit_on_error():
             ask_node(data_dir, "/raft/turn/retry", {})
-        say_wrapped("All versions are allowed again. `dpkg-reconfigure raft-chat` resumes an upgrade.")
+        output.say("All versions are allowed again. `dpkg-reconfigure raft-chat` resumes an upgrade.")
     if process is not None and not now:
         version = "" if version == (running := _running_version(data_dir)) else version
         to = f" with version {version}" if version and running else ""
-        say_wrapped(
-            f"The node of {data_dir} restarts{to} when the cluster can spare it. To go ahead anyway, use --now."
-        )
+        output.say(f"The node of {data_dir} restarts{to} when the cluster can spare it. To go ahead anyway, use --now.")
     restart_in_turn(data_dir, version=version, timeout_s=timeout_ms / 1000 or None, now=now, is_attended=True)
 
 

@@ -6,7 +6,6 @@ import contextlib
 import fcntl
 import os
 import shutil
-import textwrap
 from collections.abc import Iterator
 from itertools import count
 from pathlib import Path
@@ -155,5 +154,4 @@ class InstalledRestore:
         if not is_closed and options.get("auth", "required" if options.get("domain") else "") != "required":
             steps.append("The restored team is not closed, and this node lacks --auth required: strangers get in.")
         for step in steps:
-            for line in ["", *textwrap.wrap(step, 79, break_on_hyphens=False)]:
-                output.echo(line)
+            output.say("", step)

@@ -7,7 +7,6 @@ import json
 import os
 import re
 import shutil
-import textwrap
 import time
 from collections.abc import Iterator
 from pathlib import Path
@@ -115,8 +114,7 @@ def install(dry_run: bool, **given: str | bool | None) -> None:
             new = _install(texts, secrets, Path(options["data-dir"]), join)
             _start(new, has_joined=token is not None)
             for note in _nat_notes(options) if join is None else join.notes:
-                for line in ["", *textwrap.wrap(note, 79, break_on_hyphens=False)]:
-                    output.echo(line, err=True)
+                output.say("", note, err=True)
 
 
 @service.command(epilog="\b\nExamples:\n  raft-chat service uninstall", short_help="Remove the service; keep the data.")

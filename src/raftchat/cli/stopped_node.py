@@ -40,7 +40,7 @@ def locked(data_dir: str) -> Iterator[None]:
 
 def service_lacks(command: str) -> bool:
     """Whether the installed unit starts a version without this subcommand, as while an upgrade waits for its turn."""
-    start = systemd.run("systemctl", "show", "--value", "--property=ExecStart", systemd.NODE)
+    start = systemd.show(systemd.NODE, "ExecStart")
     python = re.search(r"argv\[\]=(/\S+) -\w -m raftchat ", start)
     if python is None or python[1] == sys.executable:
         return False

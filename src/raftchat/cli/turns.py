@@ -5,7 +5,6 @@ from __future__ import annotations
 import contextlib
 import json
 import os
-import textwrap
 import time
 from collections.abc import Callable
 from dataclasses import dataclass, field
@@ -20,7 +19,7 @@ from raftchat.datadir import upgrade_note
 from raftchat.datadir.upgrade_note import REASON_MAX_CHARACTERS, Stage, Upgrade, forget_upgrade
 from raftchat.supervisor.supervisor import REEXEC_SIGNAL
 
-__all__ = ["NotReady", "RestartFailed", "ask_node", "forget_upgrade", "restart_in_turn", "say_wrapped"]
+__all__ = ["NotReady", "RestartFailed", "ask_node", "forget_upgrade", "restart_in_turn"]
 
 _POLL_S = 0.3
 _SLOW_POLL_S = 5.0
@@ -50,11 +49,6 @@ class _MustWait(Exception):
     """The node may not restart now. The message says why."""
 
 
-def say_wrapped(text: str) -> None:
-    for line in textwrap.wrap(text, 79, break_on_hyphens=False, break_long_words=False):
-        output.echo(line)
-
-
 def restart_in_turn(
     data_dir: str,
     *,
@@ -65,7 +59,6 @@ def restart_in_turn(
     timeout_s: float | None = None,
     now: bool = False,
     is_attended: bool = False,
-    say: Callable[[str], None] = say_wrapped,
 ) -> None:
     """Wait for the turn, restart the directory's node, and return when it is ready. Raises RestartFailed.
 
@@ -75,7 +68,7 @@ def restart_in_turn(
     administrators are told of an upgrade that waits for long, or stops before the restart.
     """
     deadline_s = inf if timeout_s is None else _now_s() + timeout_s
-    restart = _Restart(data_dir, version, folder, deadline_s, say, is_noted=bool(version) and not is_attended)
+    restart = _Restart(data_dir, version, folder, deadline_s, is_noted=bool(version) and not is_attended)
     try:
         restart.run(prepare, before_restart, now=now)
     except NotReady:
@@ -104,7 +97,6 @@ class _Restart:
     version: str
     folder: str
     deadline_s: float
-    say: Callable[[str], None]
     is_noted: bool
     """Whether the node is told of this upgrade's progress."""
     ticket: str = field(default_factory=lambda: os.urandom(8).hex())
@@ -123,7 +115,7 @@ class _Restart:
         self.note("waiting", "It is being prepared.")
         prepare()
         if was_down and self._why_unready():
-            self.say("The node does not serve, so it needs no turn.")
+            output.say("The node does not serve, so it needs no turn.")
             now = True
         elif process is not None and not now:
             self._warn_of_pause(process)
@@ -143,13 +135,13 @@ class _Restart:
                     ask_node(self.data_dir, "/raft/turn/release", {"Ticket": self.ticket})
             raise
         self.note("restarted")
-        self.say("Restarting the node." if now else "It is this node's turn. Restarting it.")
+        output.say("Restarting the node." if now else "It is this node's turn. Restarting it.")
         self._wait_until_ready(
             process, node_process.has_service_ended if is_service or not process else process.has_ended
         )
         if self.is_noted:
             forget_upgrade(self.data_dir)
-        self.say("The node is ready.")
+        output.say("The node is ready.")
 
     def _is_service(self, process: NodeProcess | None) -> bool:
         """Return whether systemd restarts the node, and not the node itself. Raises RestartFailed if neither can."""
@@ -188,7 +180,7 @@ class _Restart:
         except api.RequestFailed:
             voters = older.members if (older := older_node.find(self.data_dir, process)) else 0
         if voters in (1, 2):
-            self.say(f"With {'one voter' if voters == 1 else 'two voters'}, the chat pauses until this node is back.")
+            output.say(f"With {'one voter' if voters == 1 else 'two voters'}, the chat pauses until this node is back.")
 
     def _hold_turn(self, before_restart: Callable[[], None]) -> NodeProcess:
         """Wait for the turn, and run `before_restart` in it. Return the process to restart, while the turn holds."""
@@ -207,7 +199,7 @@ class _Restart:
                 return process
             if reason != shown:
                 shown = reason
-                self.say(f"Waiting: {reason}")
+                output.say(f"Waiting: {reason}")
                 self.note("waiting", reason)
             if _now_s() >= self.deadline_s:
                 raise RestartFailed(f"The time is up, and the node was not restarted. {reason}")
@@ -265,7 +257,7 @@ class _Restart:
                 raise NotReady(f"The node is not ready in time, and goes on trying. {reason} {_READ_LOG}")
             if unready_s >= show_at_s:
                 show_at_s = inf
-                self.say(f"Waiting until it is ready: {reason}")
+                output.say(f"Waiting until it is ready: {reason}")
 
 
 def _reason(error: api.RequestFailed) -> str:

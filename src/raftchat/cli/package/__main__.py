@@ -5,7 +5,6 @@ from __future__ import annotations
 import os
 import subprocess
 import sys
-import textwrap
 import time
 from pathlib import Path
 
@@ -116,9 +115,7 @@ def main(step: str, *arguments: str) -> int:
         else:
             {"configure": configure, "upgrade": upgrade, "clean": versions.remove_unused}[step]()
     except (click.ClickException, OSError) as error:
-        for line in str(error).splitlines():
-            for part in textwrap.wrap(line, 79, break_on_hyphens=False, break_long_words=False):
-                output.echo(part, err=True)
+        output.say(*str(error).splitlines(), err=True)
         return FAILED
     return 0
 
