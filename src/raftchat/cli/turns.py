@@ -33,6 +33,8 @@ _UNREADY_S = 10.0
 """A node that is not ready for this long has more trouble than an election."""
 _READY_WAIT_MIN_S = 60.0
 """The time that a node gets for its start, however little is left of the timeout."""
+_PREPARED_FOR_S = 3600.0
+"""After a longer wait the preparation is repeated, because going back to its backup would lose all posts since."""
 _READ_LOG = "Read its log (`journalctl -u raft-chat`, if it is a service)."
 _NO_MAJORITY = "This node reaches no majority, so it cannot get a turn."
 
@@ -63,7 +65,8 @@ def restart_in_turn(
     """Wait for the turn, restart the directory's node, and return when it is ready. Raises RestartFailed.
 
     `version` names the version that will start, and `folder` is the real path of its code (see `Claim`). `prepare` runs
-    before the wait, as for a backup. `before_restart` runs inside the turn, and again if the turn expires meanwhile.
+    before the wait, as for a backup, and again after a long one.
+    `before_restart` runs inside the turn, and again if the turn expires meanwhile.
     `now`: take no turn. A stopped service needs none either. `is_attended`: a person reads the output. Otherwise the
     administrators are told of an upgrade that waits for long, or stops before the restart.
     """
@@ -123,7 +126,7 @@ class _Restart:
             if now:
                 before_restart()
             else:
-                process = self._hold_turn(before_restart)
+                process = self._hold_turn(prepare, before_restart)
             # Nothing that can block, such as output, may come between the check of the turn and this.
             if process is None or is_service:
                 node_process.restart_service()
@@ -182,7 +185,7 @@ class _Restart:
         if voters in (1, 2):
             output.say(f"With {'one voter' if voters == 1 else 'two voters'}, the chat pauses until this node is back.")
 
-    def _hold_turn(self, before_restart: Callable[[], None]) -> NodeProcess:
+    def _hold_turn(self, prepare: Callable[[], None], before_restart: Callable[[], None]) -> NodeProcess:
         """Wait for the turn, and run `before_restart` in it. Return the process to restart, while the turn holds."""
         began_s, shown = _now_s(), ""
         while True:
@@ -190,6 +193,9 @@ class _Restart:
                 if (process := node_process.find(self.data_dir)) is None:
                     raise _MustWait("This node has stopped.")
                 until_s = self._take_turn(process)
+                if _now_s() - began_s > _PREPARED_FOR_S:
+                    prepare()
+                    began_s = _now_s()
                 self._require_valid(process, until_s)
                 before_restart()
                 self._require_valid(process, until_s)

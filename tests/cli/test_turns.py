@@ -1,0 +1,33 @@
+"""`restart_in_turn` with stand-ins for the node and the clock. tests/faults/test_restart_turns.py has real nodes."""
+
+from types import SimpleNamespace
+
+import pytest
+
+from raftchat.cli import api, node_process, turns
+
+
+@pytest.mark.parametrize(("wait_s", "backups"), [(60, 1), (86_400, 2)])
+def test_backup_is_repeated_before_the_restart_only_after_a_long_wait(monkeypatch, tmp_path, wait_s, backups):
+    clock, events = SimpleNamespace(s=0.0), []
+
+    def sleep(seconds):
+        clock.s += seconds
+
+    def back_up():
+        events.append("backup")
+        sleep(30)  # Longer than the turn is usable.
+
+    def ask_node(data_dir, path, body=None):
+        if path == "/raft/turn" and clock.s < wait_s:
+            raise api.RequestFailed("409: Node 2 is down.", "turn_unavailable")
+        return {"ID": 1, "Members": [], "UsableMs": 20_000}
+
+    monkeypatch.setattr(turns, "time", SimpleNamespace(sleep=sleep, time_ns=lambda: 0))
+    monkeypatch.setattr(turns, "_now_s", lambda: clock.s)
+    monkeypatch.setattr(turns, "ask_node", ask_node)
+    monkeypatch.setattr(node_process, "find", lambda _: SimpleNamespace(is_service=True, is_new="restart" in events))
+    monkeypatch.setattr(node_process, "restart_service", lambda: events.append("restart"))
+    monkeypatch.setattr(node_process, "has_service_ended", lambda: False)
+    turns.restart_in_turn(str(tmp_path), prepare=back_up, before_restart=lambda: events.append("switch"))
+    assert events == [*["backup"] * backups, "switch", "restart"]
