@@ -52,7 +52,7 @@ def test_only_the_holders_own_command_can_take_the_turn_again(log):
     assert log.take(2) == "turn_unavailable"
 
 
-def test_judgement_from_before_another_restart_gets_no_turn(log):
+def test_turn_is_refused_if_another_node_has_restarted_since_the_health_check(log):
     stale = TakeTurn(Claim(2, "before", "ticket"), log.turns.changed_at)
     log.take(1)
     assert log.watch(1, "after") == ["ready"]

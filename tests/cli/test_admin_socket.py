@@ -203,7 +203,16 @@ def test_without_a_majority_status_works_and_changes_say_why_they_fail(monkeypat
         assert "run this after `unset RAFTCHAT_TOKEN`." in fails("status")
 
 
-def test_it_works_with_tls_on_another_address_and_a_full_disk(tmp_path: Path) -> None:
+def test_root_needs_no_token_if_the_default_port_serves_ipv6_and_ipv4(monkeypatch: pytest.MonkeyPatch) -> None:
+    with own_cluster(1, "--host", "::") as cluster:
+        monkeypatch.setattr(api, "DEFAULT_URL", cluster[1].url)
+        cluster[1].start()
+        wait_for("the node is ready", lambda: " is ready on " in cluster[1].said(), 60)
+        add_administrator(cluster[1])
+        assert "alice" in succeeds("user", "list")
+
+
+def test_the_socket_works_with_tls_without_a_loopback_address_and_on_a_full_disk(tmp_path: Path) -> None:
     own = Authority(tmp_path).issue("node", "chat.example.org")
     flags = "--host", "10.0.0.1", "--tls-cert", own.cert, "--tls-key", own.key, "--segment-size", "512KiB"
     with mounted(tmp_path / "disk", 64 << 20) as disk, own_cluster(1, *flags, "--data-dir", f"{disk}/data") as cluster:

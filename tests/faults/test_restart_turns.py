@@ -105,7 +105,7 @@ def test_suspended_command_does_not_restart_on_its_expired_turn():
 
 
 @pytest.mark.deep
-def test_version_that_cannot_start_stops_at_the_first_node_and_is_told_once(tmp_path):
+def test_version_that_cannot_start_stops_at_the_first_node_and_causes_one_notice(tmp_path):
     def fail_backup():
         raise click.ClickException("The backup has failed.")
 
@@ -135,7 +135,7 @@ def test_version_that_cannot_start_stops_at_the_first_node_and_is_told_once(tmp_
 
 @pytest.mark.deep
 def test_nodes_of_0_4_0_are_upgraded_in_the_order_of_their_ids(tmp_path, monkeypatch):
-    """This test stands in for systemd."""
+    """There is no systemd here, so the test itself stops each node and starts the new version."""
 
     def replace(node):
         assert node.stop() == 0

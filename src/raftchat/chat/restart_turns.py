@@ -1,7 +1,7 @@
 """Which node may restart now, and which versions did not get ready (kind 80).
 
-A node judges outside the log whether the others can spare it (`server/turns/rules.py`). Its command names the last
-change that it knew of, and is refused if there was another since. So no judgement outlasts somebody else's restart.
+Before a node asks for the turn, it checks that the others are healthy (`server/turns/rules.py`). Its command is refused
+if any turn has begun or ended since that check, because the result may no longer be true.
 """
 
 from __future__ import annotations

@@ -52,7 +52,7 @@ _NEEDS_RIGHTS = (
 )
 """The refusals that a request through the admin socket would not get."""
 _OF_A_PERSON = re.compile(r"/(me|login|logout|search)\b")
-"""The paths at which root is nobody without a token."""
+"""The paths that need an account, so that the admin socket does not help there."""
 
 
 class RequestFailed(Exception):

@@ -155,11 +155,11 @@ def _first_ordinary_uid() -> int:
 
 
 def on_loopback(http: Iterable[socket.socket]) -> socket.socket | None:
-    """The first socket that serves 127.0.0.1 or ::1.
+    """The socket that serves 127.0.0.1, or else ::1. IPv4 comes first, because the commands' default URL has it.
 
     If a socket is bound to another address, the same port on loopback may belong to another program.
     """
-    for sock in http:
+    for sock in sorted(http, key=lambda each: each.family != socket.AF_INET):
         address = ipaddress.ip_address(sock.getsockname()[0])
         if address.is_unspecified or str(address) in ("127.0.0.1", "::1"):
             return sock

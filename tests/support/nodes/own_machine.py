@@ -14,6 +14,7 @@ import pytest
 
 from tests.support.command_line import invoke
 from tests.support.nodes.cluster import Cluster, Node
+from tests.support.nodes.third_party import require
 from tests.support.stand_ins.authenticator import app_code
 
 PASSWORD = "correct horse"
@@ -24,6 +25,7 @@ _CLONE_NEWNET = 0x40000000
 @contextlib.contextmanager
 def own_machine() -> Iterator[None]:
     """Run the block in a new network namespace, without a URL or a token in the environment. Skips unless root."""
+    require("ip")
     libc = ctypes.CDLL(None)
     with open("/proc/self/ns/net") as before, pytest.MonkeyPatch.context() as patch:
         if libc.unshare(_CLONE_NEWNET):
