@@ -119,6 +119,25 @@ def test_goes_on_beside_empty_nodes_which_can_then_be_added(cluster: Cluster) ->
 
 
 @deep
+def test_survivor_that_loses_its_disk_finds_members_that_its_options_lack(cluster: Cluster) -> None:
+    survivor = cluster.start()[1]
+    survivor.must_post("ops", "kept")
+    for node in lose_all_but(cluster, survivor):
+        shutil.rmtree(node.data_dir)
+        cluster.peers[node.id - 1] = url = cluster.new_peer_url()
+        command("member", "add", node.id, url, "--url", survivor.url)
+        node.set_option("--cluster", ",".join(cluster.peers))
+        node.start()
+        node.wait_ready()
+    command("status", "--wait", "--url", survivor.url)
+    survivor.kill()
+    shutil.rmtree(survivor.data_dir)
+    survivor.start()
+    survivor.wait_ready()
+    assert survivor.texts("ops") == ["kept"]
+
+
+@deep
 def test_of_two_survivors_among_five_the_more_recent_takes_over(new_cluster: NewCluster, tmp_path: Path) -> None:
     admin = Admin(cluster := new_cluster(5, "--cluster-key-file", new_key(tmp_path)))
     recent, behind, *lost = cluster

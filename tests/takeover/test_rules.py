@@ -18,6 +18,7 @@ from raftchat.datadir import identity
 from raftchat.datadir.cluster_view import ClusterView, Standing
 from raftchat.node.takeover.verdict import Answer, NoView, Place, Verdict
 from raftchat.peers.handshake import Accepted, Dialled, HandshakeFailed
+from raftchat.peers.handshake_messages import Call
 from raftchat.peers.key_proof import ClusterKeys
 from raftchat.raft import Membership
 
@@ -61,6 +62,14 @@ def test_only_a_node_with_data_of_an_ended_epoch_is_told_to_stop(epoch: int, is_
     with pytest.raises(HandshakeFailed) as caught:
         dialled.feed(refused.reply)
     assert caught.value.has_epoch_ended == stops
+
+
+@pytest.mark.parametrize("is_empty", [True, False])
+def test_only_an_empty_node_follows_a_call_from_a_later_epoch(is_empty: bool) -> None:
+    calls: list[Call] = []
+    accepted = Accepted("c", 1, lambda: {1, 2}, epoch=1, is_new=lambda: is_empty, on_call=calls.append)
+    accepted.feed(Dialled("c", 2, 1, "host", epoch=9, url=URLS[4]).request)
+    assert calls == [Call(2, URLS[4], True)] * is_empty
 
 
 def test_answer_without_the_cluster_key_stops_no_node() -> None:

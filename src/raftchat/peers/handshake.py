@@ -400,7 +400,10 @@ class Accepted:
     def _report_call(self, headers: dict[bytes, bytes], *, is_proved: bool) -> None:
         sender, to = number(headers.get(b"raft-chat-node")), number(headers.get(b"raft-chat-to"))
         url = headers.get(b"raft-chat-url", b"").decode("ascii", "replace")
-        is_foreign = headers.get(b"raft-chat-cluster") != self._cluster_id.encode() and b"raft-chat-new" not in headers
+        is_other_cluster = headers.get(b"raft-chat-cluster") != self._cluster_id.encode()
+        # An empty node derives the id from --cluster. After a takeover that id is still right, but the epoch is not.
+        is_other_epoch = self._is_new() and other_epoch(self._epoch, headers) is not None
+        is_foreign = (is_other_cluster or is_other_epoch) and b"raft-chat-new" not in headers
         if sender and to == self._node_id and is_foreign and _PLAIN_URL.fullmatch(url) and is_peer_url(url):
             self._on_call(Call(sender, url, is_proved))
 
@@ -415,8 +418,8 @@ class Accepted:
         cluster = headers.get(b"raft-chat-cluster", b"").decode("ascii", "replace")
         if sender is None or to is None or not cluster:
             return self._refuse(400, "Raft-Chat-Cluster, Raft-Chat-Node and Raft-Chat-To are needed.", "headers")
+        self._report_call(headers, is_proved=True)
         if cluster != self._cluster_id:
-            self._report_call(headers, is_proved=True)
             return self._refuse(*self._other_cluster(cluster[:64], headers.get(b"raft-chat-new") == b"1"))
         if number(headers.get(b"raft-chat-epoch")) in self._ended_epochs:
             return self._refuse_former_member(sender, headers)

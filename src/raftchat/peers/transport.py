@@ -75,7 +75,7 @@ class PeerEvents(Struct):
     on_not_member: Callable[[int, int], None] = lambda peer, index: None
     """The peer says that this node is not a member as of that entry."""
     on_call: Callable[[Call], None] = lambda call: None
-    """A node of another cluster expects its member here."""
+    """A node of another cluster expects its member here. While this node is new, another epoch counts too."""
     on_epoch_ended: Callable[[str], None] = lambda url: None
     """The node at this URL says that the cluster was recovered without this node."""
     on_former_member: Callable[[Call, int], None] = lambda call, level: None
