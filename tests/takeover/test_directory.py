@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import os
 import shutil
 import signal
@@ -12,6 +13,7 @@ from collections.abc import Iterator
 from contextlib import closing
 from itertools import count
 from pathlib import Path
+from unittest import mock
 
 import pytest
 
@@ -99,6 +101,21 @@ def test_node_that_was_catching_up_takes_over_with_a_warning(directory: Path) ->
     assert starts_recovered(directory)
 
 
+def test_repeat_on_a_full_disk_succeeds_only_once_there_is_room(directory: Path) -> None:
+    make_node_2(directory)
+    with mock.patch("raftchat.node.takeover.entries.append", side_effect=OSError(errno.ENOSPC, "No space left")):
+        for _ in range(2):
+            assert "No space left" in recover(directory, 3)
+    assert "can now run alone" in recover(directory)
+    assert identity.load(str(directory)).takeover is None
+    assert starts_recovered(directory)
+
+
+def test_warns_that_a_stopped_node_on_a_live_machine_may_have_more(directory: Path) -> None:
+    make_node_2(directory)
+    assert "Warning: the machine of node 1 and of node 3 answers" in recover(directory)
+
+
 def test_empty_or_damaged_directory_and_backup_are_refused(directory: Path, tmp_path: Path) -> None:
     assert "not the data directory of a node" in recover(directory, 3)
     ownership.bootstrap(str(directory), 2, list(URLS.values()))
@@ -120,7 +137,7 @@ def test_root_leaves_all_files_to_their_owner(directory: Path) -> None:
 
 @pytest.mark.deep
 @pytest.mark.parametrize("call", ["/^rename", "fsync", "fdatasync", "pwrite64", "fallocate"])
-def test_killed_at_any_write_it_can_be_repeated_and_no_node_sees_half_of_it(directory: Path, call: str) -> None:
+def test_recover_killed_at_any_write_is_all_or_nothing_and_can_be_repeated(directory: Path, call: str) -> None:
     require("strace")
     for step in count(1):
         for starts_first in (True, False):

@@ -97,7 +97,7 @@ def test_refuses_while_the_majority_is_paused_or_restarts(cluster: Cluster) -> N
 
 
 @deep
-def test_goes_on_beside_empty_nodes_which_can_then_be_added(cluster: Cluster) -> None:
+def test_members_with_empty_directories_do_not_block_recover_and_can_be_added_again(cluster: Cluster) -> None:
     first, *empty = cluster.start()
     first.must_post("ops", "kept")
     for node in empty:
@@ -234,7 +234,7 @@ def test_upload_that_only_the_lost_nodes_had_is_announced_and_blocks_no_new_memb
 
 
 @deep
-def test_nodes_with_peer_certificates_are_asked_and_stopped(new_cluster: NewCluster, tmp_path: Path) -> None:
+def test_recover_works_with_peer_certificates(new_cluster: NewCluster, tmp_path: Path) -> None:
     own = (authority := Authority(tmp_path)).issue("node", "127.0.0.1")
     flags = ["--peer-cert", str(own.cert), "--peer-key", str(own.key), "--peer-ca", str(authority.path)]
     survivor, former = new_cluster(2, *flags, scheme="https").start()

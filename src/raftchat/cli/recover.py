@@ -94,6 +94,10 @@ def recover(data_dir: str | None, yes: bool, wait_ms: int, lost: tuple[int, ...]
             options = _options(data_dir, node, files)
             if not found.is_alone:
                 _recover(data_dir, found, options, wait_ms, lost, yes=yes, is_service=is_service)
+            elif found.own.takeover is not None and not is_service:  # The service finishes it when it starts below.
+                output.say("Finishing the interrupted recovery.")
+                with stopped_node.locked(data_dir):
+                    survivor.finish(_config_of(data_dir), data_dir)
             elif found.own.ended_epochs:
                 output.say(f"Node {found.own.member_id} was recovered already.")
             else:
@@ -180,6 +184,8 @@ def _recover(
         f"Node {own.member_id} will become the only member. The other nodes stop for good when they reach it. Make "
         "sure that they are lost, and not just cut off from this server.",
     )
+    if warning := verdict.warning():
+        output.say(f"Warning: {warning}")
     if not (yes or click.confirm("Go on with this node alone?")):
         _refuse("The answer was no.")
 
@@ -188,8 +194,11 @@ def _recover(
         _refuse(verdict.refusal())
         output.say("Recovering.")
         with stopped_node.locked(data_dir):
-            config = Config(segment_size_bytes=segment_size_of(log_directory(data_dir)))
-            survivor.take_over(config, data_dir, standing.log_end, recency.complete_time_ms)
+            survivor.take_over(_config_of(data_dir), data_dir, standing.log_end, recency.complete_time_ms)
+
+
+def _config_of(data_dir: str) -> Config:
+    return Config(segment_size_bytes=segment_size_of(log_directory(data_dir)))
 
 
 def _watch(verdict: Verdict, ask_again: Callable[[], None], wait_ms: int) -> None:

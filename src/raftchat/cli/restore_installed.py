@@ -1,4 +1,4 @@
-"""`raft-chat restore --installed`: puts a restored directory in the place of the installed node's, and keeps that."""
+"""`raft-chat restore --installed`: replaces the installed node's data directory, and keeps the old one beside it."""
 
 from __future__ import annotations
 

@@ -65,4 +65,9 @@ def take_over(config: Config, data_dir: str, log_end: tuple[int, int], complete_
         plan = entries.plan(log, opened.hard_state_file, complete_time_ms, time.time_ns() // 1_000_000)
     epoch = opened.identity.epoch + 1 + secrets.randbelow(_EPOCHS)
     identity.store(data_dir, identity.taking_over(opened.identity, epoch, plan))
+    finish(config, data_dir)
+
+
+def finish(config: Config, data_dir: str) -> None:
+    """Carry out the takeover that `identity` has recorded. The caller holds the lock. Raises NodeFailed."""
     open_directory(config, data_dir).log.close()

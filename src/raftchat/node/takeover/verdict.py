@@ -37,7 +37,7 @@ _MAY_BE_ALIVE = (NoView.HANGS, NoView.LOCKED)
 
 
 class Verdict:
-    """Collects the answers of several rounds. A sign of life counts until that node itself says something else."""
+    """Collects the answers of several rounds. A node that once seemed alive counts as alive if it falls silent."""
 
     def __init__(self, own: Identity, membership: Membership, standing: Standing, lost: Container[int] = ()) -> None:
         """`lost`: the nodes that the operator declares lost, although something silent or foreign has their port."""
@@ -72,6 +72,16 @@ class Verdict:
         if isinstance(answer := self._answers[place], NoView):
             return answer.value
         return "runs" if place in self.members() else "runs, but without this chat's data"
+
+    def warning(self) -> str:
+        """Return advice if a node is stopped on a machine that answers, or else an empty string."""
+        stopped = sorted({place.node for place, answer in self._answers.items() if answer is NoView.STOPPED})
+        if not stopped:
+            return ""
+        return (
+            f"the machine of node {' and of node '.join(map(str, stopped))} answers. If the data is still there, it "
+            "may be more recent: start that node first. Never recover on two servers, because that makes two chats."
+        )
 
     def early_refusal(self) -> str:
         """Return a reason against the takeover that more waiting would not remove, or an empty string."""
