@@ -192,3 +192,11 @@ def test_backups_of_two_versions_stay_and_a_failed_one_removes_none(server: Serv
     BACK_UP(str(systemd.DATA), sys.executable, __version__)
     kept = {path.name.removeprefix("before-upgrade-") for path in systemd.BACKUPS.iterdir()}
     assert kept == {"0.2.0", __version__, "by-hand"}
+
+
+def test_turn_names_the_version_without_its_build(server: Server, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Otherwise a server of another architecture would follow a version that has failed."""
+    asked: dict[str, Any] = {}
+    monkeypatch.setattr(turns, "restart_in_turn", lambda data_dir, **given: asked.update(given))
+    steps.main("upgrade")
+    assert (asked["version"], asked["folder"]) == ("2.0.0", str(server.new))

@@ -5,6 +5,7 @@ from types import SimpleNamespace
 import pytest
 
 from raftchat.cli import api, node_process, turns
+from raftchat.datadir import upgrade_note
 
 
 @pytest.mark.parametrize(("wait_s", "backups"), [(60, 1), (86_400, 2)])
@@ -31,3 +32,26 @@ def test_backup_is_repeated_before_the_restart_only_after_a_long_wait(monkeypatc
     monkeypatch.setattr(node_process, "has_service_ended", lambda: False)
     turns.restart_in_turn(str(tmp_path), prepare=back_up, before_restart=lambda: events.append("switch"))
     assert events == [*["backup"] * backups, "switch", "restart"]
+
+
+def test_node_that_hangs_since_an_upgrade_needs_no_turn_even_after_a_failed_way_back(monkeypatch, tmp_path):
+    restarts = []
+
+    def ask_node(data_dir, path, body=None):
+        if not restarts:
+            raise api.RequestFailed("timed out", "raft_process_silent")
+
+    def fail():
+        raise OSError("the preparation has failed")
+
+    for name in ("_POLL_S", "_UNREADY_S", "_SETTLED_S"):
+        monkeypatch.setattr(turns, name, 0)
+    monkeypatch.setattr(turns, "ask_node", ask_node)
+    monkeypatch.setattr(node_process, "find", lambda _: SimpleNamespace(is_service=True, run=len(restarts)))
+    monkeypatch.setattr(node_process, "restart_service", lambda: restarts.append(True))
+    monkeypatch.setattr(node_process, "has_service_ended", lambda: False)
+    upgrade_note.write(str(tmp_path), upgrade_note.Upgrade("2", 0, "restarted", ""))
+    with pytest.raises(turns.RestartFailed, match="preparation"):
+        turns.restart_in_turn(str(tmp_path), version="1", prepare=fail)
+    turns.restart_in_turn(str(tmp_path), version="1", timeout_s=0)
+    assert restarts == [True]

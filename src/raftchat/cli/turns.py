@@ -105,22 +105,25 @@ class _Restart:
     ticket: str = field(default_factory=lambda: os.urandom(8).hex())
     since_ms: int = field(default_factory=lambda: time.time_ns() // 1_000_000)
     has_turn: bool = False
+    is_stuck: bool = False
+    """The node hangs since the last upgrade. That upgrade's note must stay, or another attempt would not know."""
 
     def note(self, stage: Stage, reason: str = "") -> None:
-        if self.is_noted:
+        if self.is_noted and not self.is_stuck:
             upgrade = Upgrade(self.version, self.since_ms, stage, " ".join(reason.split())[:REASON_MAX_CHARACTERS])
             upgrade_note.write(self.data_dir, upgrade)
 
     def run(self, prepare: Callable[[], None], before_restart: Callable[[], None], *, now: bool) -> None:
         process = node_process.find(self.data_dir)
         is_service = self._is_service(process)
-        was_down = process is None or self._is_stuck_since_upgrade()
+        self.is_stuck = process is not None and self._is_stuck_since_upgrade()
         self.note("waiting", "It is being prepared.")
         prepare()
-        if was_down and self._why_unready():
+        if (process is None or self.is_stuck) and self._why_unready():
             output.say("The node does not serve, so it needs no turn.")
             now = True
         elif process is not None and not now:
+            self.is_stuck = False
             self._warn_of_pause(process)
         try:
             if now:

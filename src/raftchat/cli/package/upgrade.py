@@ -127,7 +127,7 @@ class Upgrade:
         try:
             turns.restart_in_turn(
                 self._data_dir,
-                version=self._target.name,
+                version=self._number,
                 folder=str(self._target),
                 prepare=self._prepare,
                 before_restart=in_turn,
