@@ -23,7 +23,7 @@ OWNER = pwd.getpwuid(os.geteuid()) if os.geteuid() else pwd.getpwnam("nobody")
 
 @pytest.fixture(autouse=True)
 def commands(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> list[str]:
-    """Install node 2 of three, as it had joined before node 3, beside the copy `best`. Collect systemctl's verbs."""
+    """Install node 2, whose options lack node 3, and make the backup `best`. Return the list of systemctl's calls."""
     asked: list[str] = []
     for name in ("UNIT_DIRECTORY", "CONFIG", "DATA"):
         monkeypatch.setattr(systemd, name, tmp_path / getattr(systemd, name).relative_to("/"))

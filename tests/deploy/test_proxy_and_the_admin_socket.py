@@ -68,7 +68,7 @@ def test_a_visitor_at_the_port_is_a_guest(name: str, node: Node) -> None:
 @pytest.mark.parametrize("name", SETUPS)
 @pytest.mark.usefixtures("node")
 def test_a_visitor_whom_root_relays_to_the_socket_gets_nothing(name: str) -> None:
-    """The proxies cannot name this socket, so a relay does it for them."""
+    """A relay that runs as root forwards the proxy's requests to the admin socket, which must refuse them."""
     answers = set()
 
     class Relay(socketserver.BaseRequestHandler):

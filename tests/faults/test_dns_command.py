@@ -33,7 +33,7 @@ def unwrapped(text: str) -> str:
 
 
 def follow_advice(net: Internet, machine: Machine) -> None:
-    """Check that health finds the same, do what `dns` says, and check that both are content."""
+    """Change the records as `raft-chat dns` advises. It must agree with health before, and both must pass after."""
     report = json.loads(typed(machine, "dns --json", 1).stdout)
 
     def of_health() -> set[str]:

@@ -23,7 +23,7 @@ from . import Fault
 
 TURN_MS = 8000
 BROKEN = "broken"
-"""The version that no node ever runs."""
+"""The name of a simulated version to which every upgrade fails."""
 
 
 class Turns(Fault):
