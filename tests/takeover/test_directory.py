@@ -21,7 +21,7 @@ from raftchat import _log
 from raftchat.chat.takeovers import KIND_TAKEOVER
 from raftchat.cli import systemd
 from raftchat.config import Config
-from raftchat.datadir import identity, incarnation, ownership
+from raftchat.datadir import identity, incarnation, ownership, removed
 from raftchat.datadir.lock import DirectoryLock
 from raftchat.node.open_directory import open_directory
 from raftchat.node.takeover.entries import SKIPPED_IDS
@@ -126,6 +126,14 @@ def test_empty_or_damaged_directory_and_backup_are_refused(directory: Path, tmp_
     flip(next(directory.glob("log/*.log")), 120)
     assert "--up-to-fault" in recover(directory, 4)
     assert identity.load(str(directory)).epoch == 1
+
+
+def test_verify_says_that_a_former_member_lacks_the_recovered_history(directory: Path) -> None:
+    make_node_2(directory)
+    removed.store_recovered(str(directory), URLS[3])
+    said = invoke("verify", str(directory)).output
+    assert f"recovered without this node, and goes on at {URLS[3]}" in said
+    assert "entry 0" not in said
 
 
 def test_root_leaves_all_files_to_their_owner(directory: Path) -> None:

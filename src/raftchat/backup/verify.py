@@ -241,7 +241,10 @@ class _Verifier:
         if os.path.lexists(path):
             with self._recording_errors(name):
                 index = removed.decode(self._read(name), path)
-                self._note(name, None, f"this node was removed from its cluster, as of entry {index}")
+                if url := removed.recovered_at(self._directory):
+                    self._note(name, None, f"the cluster was recovered without this node, and goes on at {url}")
+                else:
+                    self._note(name, None, f"this node was removed from its cluster, as of entry {index}")
 
     def _hard_state(self) -> int:
         """Returns the commit hint, 0 if it cannot be trusted."""

@@ -40,7 +40,7 @@ def left_behind(directory: str, url: str) -> NodeFailed:
         CORRUPT,
         f"its cluster was recovered without it (`raft-chat recover`), and goes on at {url}.\n"
         f"To make this server a member again, run `{shlex.join(['mv', '-T', directory, f'{directory}.old'])}`, or "
-        "give it an empty volume. Then run `raft-chat member invite` on that server, and the printed command here.\n"
+        "give it an empty volume. Then run `raft-chat member invite` on a member, and the printed command here.\n"
         "The old directory may have messages and files that the cluster lacks. `raft-chat export` can read it",
     )
 
