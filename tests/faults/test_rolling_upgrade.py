@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import itertools
 from collections.abc import Callable
+from pathlib import Path
 
 import pytest
 
@@ -102,6 +103,28 @@ def test_upgraded_and_taken_back_a_node_at_a_time_nothing_is_lost(release: relea
         acknowledged = [post.text for post in load.history.posts if post.id]
         assert len(texts) == len(set(texts))
         assert set(acknowledged) <= set(texts)
+
+
+@pytest.mark.parametrize("size", [1, pytest.param(3, marks=pytest.mark.deep)])
+def test_version_whose_workers_cannot_start_leaves_the_way_back_open(size: int, tmp_path: Path) -> None:
+    (tmp_path / "sitecustomize.py").write_text("import sys; sys.modules['raftchat.server.server'] = None")
+    with Cluster(size, command=released.LATEST.command()) as cluster:
+        *others, last = cluster.start()
+        last.must_post("ops", "kept")
+        for node in others:
+            assert node.stop() == 0
+            change_version(node, raft_chat())
+            node.start()
+            node.wait_ready()
+        assert last.stop() == 0
+        change_version(last, ["env", f"PYTHONPATH={tmp_path}", *raft_chat()])
+        last.start()
+        wait_for("it gives up", lambda: not last.running(), 90)
+        assert "ended 5 times in a row" in last.said()
+        change_version(last, released.LATEST.command())
+        last.start()
+        last.wait_ready()
+        assert (level(last), last.texts("ops")) == (released.LATEST.feature_level, ["kept"])
 
 
 @pytest.mark.deep

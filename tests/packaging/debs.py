@@ -18,6 +18,7 @@ from tests.released import FOURTH
 from tests.support.repository import ROOT
 
 CANNOT_START = {"supervisor/supervisor.py": "Supervisor.__init__ = lambda *arguments, **named: 1 / 0"}
+HAS_NO_WORKER = {"server/server.py": "WorkerServer.__init__ = lambda *arguments, **named: 1 / 0"}
 CANNOT_BE_IMPORTED = {"__init__.py": "raise ImportError('planted')"}
 
 

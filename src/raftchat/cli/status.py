@@ -205,7 +205,7 @@ def _feature_level_note(info: dict[str, Any]) -> str:
     away = [str(node) for node, each in known.items() if each is None]
     reasons = [f"node {', '.join(old)} runs an older version"] if old else []
     reasons += [f"node {', '.join(away)} is away"] if away else []
-    return f"feature level {level}: {' and '.join(reasons) or 'it is about to rise'}"
+    return f"feature level {level}: {' and '.join(reasons) or 'it rises once all nodes are ready'}"
 
 
 def _line(member: dict[str, Any], leader_contact_ms: int | None, asked: int) -> str:

@@ -58,7 +58,7 @@ class LogView(NamedTuple):
     lacking: bool = False
     """This node leads, and a member has no disk space for the data it needs."""
     level: int = 0
-    """Highest feature level that all members understand; 0: not known."""
+    """The feature level to which the cluster may be raised now; 0: none."""
 
 
 class StoredSnapshot(Struct):

@@ -63,7 +63,7 @@ class LogOwnerProxy:
         level: Callable[[], int] = lambda: 0,
     ) -> None:
         """`taken`: the newest snapshot at opening. `lacking()`: on a leader, whether a member lacks disk space.
-        `level()`: the highest feature level that all members understand."""
+        `level()`: the feature level to which the cluster may be raised now."""
         self._level = level
         self.stopping = WatchedEvent()
         """Set to stop the maintenance thread."""

@@ -23,7 +23,7 @@ import orjson
 import uvloop
 
 from raftchat import __version__, _log
-from raftchat.chat.feature_level import KNOWN
+from raftchat.chat.feature_level import FIRST, KNOWN
 from raftchat.console import logs
 from raftchat.console.exits import CORRUPT, RUNTIME, NodeFailed
 from raftchat.datadir import failing_disk, removed
@@ -46,6 +46,7 @@ from raftchat.node.files.members import Members
 from raftchat.node.files.service import FileService
 from raftchat.node.freshness import answer_backups
 from raftchat.node.idempotency_keys import KeyTable, follow_keys
+from raftchat.node.level_gate import LevelGate
 from raftchat.node.login_attempts import LoginLimiter
 from raftchat.node.maintenance_thread import LogOwnerProxy, MaintenanceThread, boot_ms
 from raftchat.node.member_reports import MemberReports
@@ -200,7 +201,7 @@ class RaftProcess:
             lambda: self._raft.committed_membership,
             lambda index: self._send_control({"Type": "removed", "Index": index}),
             lambda: self._raft.is_new,
-            lambda: self._driver.caught_up and self._workers.are_serving,
+            self._is_serving,
         )
         node = LocalNode(
             opened.identity.cluster_id,
@@ -276,6 +277,17 @@ class RaftProcess:
     def _wire_maintenance(self, snapshot_files: SnapshotFiles, keys: KeyTable) -> None:
         child, opened = self._child, self._opened
         self._member_disk_space = MemberDiskSpace(self._config, lambda: self._maintenance.committed())
+        began_empty = not opened.log.last_index
+        level_gate = LevelGate(
+            is_new=lambda: began_empty and self._maintenance.counters.level == FIRST,
+            understood=self._level,
+            may_rise=lambda: self._raft.is_ready and self._maintenance.counters.level < self._level(),
+            is_serving=self._is_serving,
+            other_urls=lambda: [url for node, url in self._raft.possible_members.items() if node != child.node_id],
+            ask=partial(fetch, node_id=child.node_id, security=self._security),
+            spawn=self._spawn,
+            on_open=lambda: self._maintenance.committed(),
+        )
         self._log_owner = LogOwnerProxy(
             self._config,
             self._loop,
@@ -287,7 +299,7 @@ class RaftProcess:
             opened.taken,
             keys,
             lacking=lambda: self._member_disk_space.lacking,
-            level=self._level,
+            level=level_gate.level,
         )
         self._maintenance = MaintenanceThread(
             self._config,
@@ -461,6 +473,9 @@ class RaftProcess:
             join(self._child.data_dir, former)
         self._send_control({"Type": "restart"})
         exit_cleanly()
+
+    def _is_serving(self) -> bool:
+        return self._driver.caught_up and self._workers.are_serving
 
     def _level(self) -> int:
         """The highest feature level that all members understand, learners included; 0 if one is unreachable."""
