@@ -73,7 +73,7 @@ def server(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Server:
     monkeypatch.setattr(upgrade, "OLD_COMMAND", tmp_path / "old-command")
     monkeypatch.setattr(steps, "POLICY", tmp_path / "policy-rc.d")
     monkeypatch.setattr(systemd, "is_running", lambda: True)
-    monkeypatch.setattr(systemd, "run", lambda *command: "")
+    monkeypatch.setattr(systemd, "run", lambda *command: "1.0.0 3")
     monkeypatch.setattr(systemd, "show", lambda unit, name: server.state.get(name, ""))
     monkeypatch.setattr(node_process, "find", lambda data_dir: None)
     monkeypatch.setattr(units, "written_by", server.written_by)
@@ -162,6 +162,29 @@ def test_old_package_restarts_a_disabled_node_that_an_upgrade_has_brought_down(s
     for name, version in {CURRENT: server.new, versions.PREVIOUS: server.old, NEXT: server.old}.items():
         versions.link(name, version)
     assert (steps.main("upgrade"), server.events) == (0, ["waits on 2.0.0-b", "restarts on 1.0.0-a"])
+
+
+def test_backup_is_made_by_the_package_if_the_old_version_cannot_read_the_data(
+    server: Server, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    made: list[tuple[str, str]] = []
+    monkeypatch.setattr(systemd, "run", lambda *command: "1.0.0 2")
+    monkeypatch.setattr(data, "back_up", lambda _, python, version: made.append((python, version)))
+    server.raise_level(3)
+    assert (steps.main("upgrade"), made) == (0, [(sys.executable, "reinstalled")])
+
+
+@pytest.mark.parametrize(("level", "way_back"), [(1, "--allow-downgrades"), (3, "Only a backup leads back")])
+def test_failed_upgrade_names_a_way_back_that_fits_the_data(
+    server: Server, monkeypatch: pytest.MonkeyPatch, capsys: Said, level: int, way_back: str
+) -> None:
+    def end_after_the_restart(data_dir: str, **given: Any) -> None:
+        server.raise_level(level)
+        raise turns.NotReady("The node has ended.")
+
+    monkeypatch.setattr(turns, "restart_in_turn", end_after_the_restart)
+    assert steps.main("upgrade") == steps.FAILED
+    assert way_back in " ".join(capsys.readouterr().err.split())
 
 
 def test_edited_unit_keeps_its_settings_and_starts_the_package(server: Server) -> None:

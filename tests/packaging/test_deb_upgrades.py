@@ -199,7 +199,7 @@ def check_takeover(tmp_path: Path, server: Server, team: Team) -> None:
     (drop_ins := server.root / "etc/systemd/system/raft-chat-backup.service.d").mkdir()
     (drop_ins / "override.conf").write_text("[Service]\nEnvironment=KEEP=1 FOLDER=/srv/backups\n")
     server.type("install -d -o raft-chat /srv/backups\nsystemctl daemon-reload")
-    (said,) = upgrade(debs.repacked(tmp_path, BROKEN, debs.CANNOT_START), server)
+    (said,) = upgrade(debs.repacked(tmp_path, BROKEN, debs.HAS_NO_WORKER), server)
     assert FAILED in said
     assert "/opt/raft-chat/bin/raft-chat service install" in said
     at_once(lines("From wheels to the package"), server)
@@ -210,7 +210,12 @@ def check_takeover(tmp_path: Path, server: Server, team: Team) -> None:
     assert "Kept the previous" not in server.type("raft-chat service install"), "the units are the new version's"
     server.type("systemctl is-active raft-chat-backup.timer\nsystemctl start raft-chat-backup\nls /srv/backups/latest")
     server.type("/opt/raft-chat/bin/raft-chat restore /srv/backups/before-upgrade-0.4.0/latest --data-dir drill")
-    server.type("rm -r /opt/raft-chat")
+
+    # Once the level has risen, the way back leaves a node that cannot start. The package must still replace that.
+    wait_for("the level", lambda: team.ask("GET", "/raft").json()["FeatureLevel"] == FEATURE_LEVEL, 60, 0.5)
+    server.type("apt remove -y raft-chat\n! /opt/raft-chat/bin/raft-chat service install")
+    assert DONE in at_once(lines("Install the program"), server)[0]
+    server.type("ls /srv/backups/before-upgrade-0.4.0/latest\nrm -r /opt/raft-chat")
 
 
 def check_pending_upgrade(tmp_path: Path, server: Server, team: Team) -> None:

@@ -22,6 +22,7 @@ from raftchat.datadir.errors import StorageError
 
 BACKUPS_KEPT = 2
 """The number of former versions whose last backup stays."""
+ONLY_BY_BACKUP = 'Only a backup leads back: see "Going back" in /usr/share/doc/raft-chat/docs/upgrades.md.'
 _BACKUP_NAME = r"before-upgrade-(\d+\.\d+\.\w+|reinstalled)"
 _BATCH_ENTRIES = 1000
 
@@ -54,8 +55,7 @@ def require_readable(data_dir: str, known_level: int) -> None:
     if exists(data_dir) and (level := feature_level(data_dir)) > known_level:
         raise click.ClickException(
             f"This version cannot read {data_dir}: the data has feature level {level}, and it knows only "
-            f'{known_level}. The node was not touched. Only a backup leads back: see "Going back" in '
-            "/usr/share/doc/raft-chat/docs/upgrades.md."
+            f"{known_level}. The node was not touched. {ONLY_BY_BACKUP}"
         )
 
 
@@ -81,10 +81,11 @@ def back_up(data_dir: str, python: str, version: str) -> None:
         errors="replace",
     )
     # A backup that is stale, or lacks an upload that the node lacks too, still holds all that this node could lose.
-    if not set(folder.glob("[0-9]*")) - before:
+    if not (made := set(folder.glob("[0-9]*")) - before):
         raise click.ClickException(f"The backup failed, so the node was not touched: {done.stderr.strip()}")
     if done.returncode:
         output.echo(done.stderr.strip())
+        output.echo(f"The backup from before this upgrade is {max(made)}.")  # `latest` never names a stale one.
     others = [each for each in folder.parent.iterdir() if re.fullmatch(_BACKUP_NAME, each.name)]
     for old in sorted(others, key=lambda each: (each == folder, each.stat().st_mtime, each))[:-BACKUPS_KEPT]:
         shutil.rmtree(old)

@@ -18,6 +18,9 @@ OLD_COMMAND = Path("/usr/local/bin/raft-chat")
 """The link that the manual for wheels makes. It comes before /usr/bin in PATH."""
 COMMAND = Path("/usr/bin/raft-chat")
 _OLD_HOME = Path("/opt/raft-chat")
+_PRINT_VERSION = "import raftchat.config; print(raftchat.__version__, getattr(raftchat.config, 'FEATURE_LEVEL', 1))"
+_REINSTALLED = "reinstalled"
+"""Stands for the version in the name of a backup that the version before cannot make."""
 
 
 def is_stopped() -> bool:
@@ -105,15 +108,19 @@ class Upgrade:
         data.require_readable(self._data_dir, versions.feature_level(self._target))
 
     def _back_up(self) -> None:
-        """Let the old version make the backup, so that it can restore it. A removal may have taken it away."""
+        """Let the old version make the backup, so that it can restore it. It may be gone, or too old for the data."""
         current = versions.linked(CURRENT)
         python = self._old_python
         if python == systemd.package_python():
             python = versions.python(current) if current else ""
         try:
-            number = systemd.run(python, "-I", "-c", "import raftchat; print(raftchat.__version__)")
+            number, level = systemd.run(python, "-I", "-c", _PRINT_VERSION).split()
         except (click.ClickException, OSError):
-            python, number = sys.executable, versions.number(current) if current else "reinstalled"
+            python, number = sys.executable, versions.number(current) if current else _REINSTALLED
+        else:
+            if int(level) < data.feature_level(self._data_dir):
+                # Not into that version's folder, whose backup is the only way back to it.
+                python, number = sys.executable, _REINSTALLED
         data.back_up(self._data_dir, python, number)
 
     def _restart(self) -> None:
@@ -124,6 +131,7 @@ class Upgrade:
                 self._require_readable()  # The level may have risen during the wait.
             self._switch()
 
+        level_before = data.feature_level(self._data_dir)
         try:
             turns.restart_in_turn(
                 self._data_dir,
@@ -136,6 +144,8 @@ class Upgrade:
             way_back = "apt install --reinstall --allow-downgrades ./PREVIOUS-PACKAGE.deb"
             if self._old_python != systemd.package_python():
                 way_back = f"apt remove raft-chat && {Path(self._old_python).with_name('raft-chat')} service install"
+            if data.feature_level(self._data_dir) > level_before:
+                way_back = f"The data has the new version's format by now. {data.ONLY_BY_BACKUP}"
             raise click.ClickException(f"{error.message}\nTo bring this node back:\n  {way_back}") from None
         except turns.RestartFailed:
             self._undo.close()  # A turn can expire between the switch and the restart.
