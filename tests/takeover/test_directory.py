@@ -136,6 +136,27 @@ def test_verify_says_that_a_former_member_lacks_the_recovered_history(directory:
     assert "entry 0" not in said
 
 
+def test_rotation_spares_only_the_backup_that_has_lost_entries(directory: Path, tmp_path: Path) -> None:
+    def back_up(source: Path, keep: int) -> str:
+        result = invoke("backup", str(folder), "--keep", str(keep), "--data-dir", str(source))
+        assert result.exit_code == 0, result.output
+        return result.output
+
+    folder, former = tmp_path / "backups", tmp_path / "former"
+    make_node_2(directory)
+    back_up(directory, 2)
+    make_node_2(former)
+    with closing(open_directory(CONFIG, str(former)).log) as log:
+        log.append(_log.pack(_log.KIND_POST, b"ops", b'"User":"u","Message":"lost"'), 7, 5000)
+    back_up(former, 2)
+    own, longer = sorted(folder.glob("2*"))
+    recover(directory)
+    said = back_up(directory, 1)
+    assert f"{own}: removed" in said
+    assert f"{longer}: kept until you delete it" in said
+    assert longer.exists()
+
+
 def test_root_leaves_all_files_to_their_owner(directory: Path) -> None:
     make_node_2(directory)
     subprocess.run(["chown", "-R", f"{NOBODY}:{NOBODY}", directory], check=True)

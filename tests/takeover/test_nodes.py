@@ -185,6 +185,8 @@ def test_former_members_that_have_a_leader_stop_when_they_reach_the_survivor(clu
         node.start()
     for node in former:
         node.wait_ready()
+    former[0].must_post("ops", "lost")
+    assert former[1].texts("ops") == ["kept", "lost"]
     survivor.command = [*raft_chat(), *survivor.command[survivor.command.index("--id") :]]
     survivor.start()
     for node in former:
@@ -192,7 +194,7 @@ def test_former_members_that_have_a_leader_stop_when_they_reach_the_survivor(clu
         assert "recovered without" in node.said()
         assert (node.data_dir / "removed").exists()
         command("export", "--data-dir", node.data_dir, exported := cluster.directory / f"export-{node.id}.jsonl")
-        assert "kept" in exported.read_text()
+        assert '"lost"' in exported.read_text()
     survivor.wait_ready()
     assert survivor.texts("ops") == ["kept"]
 

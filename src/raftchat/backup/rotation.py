@@ -11,11 +11,14 @@ import fcntl
 import os
 import re
 import shutil
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
+from raftchat._log import LogError
 from raftchat.backup.backup import backup as make_backup
+from raftchat.backup.copies import Copy
+from raftchat.backup.failed_entries import replayed
 from raftchat.backup.path_overlap import require_apart
 from raftchat.datadir import hard_state, identity
 from raftchat.datadir.errors import StorageError
@@ -57,13 +60,28 @@ def staged(source: str, folder: Path) -> Iterator[Path]:
             _remove(folder / INCOMPLETE, folder / _NEXT_LATEST)
 
 
-def rotate(new: Path, keep: int, now_utc: datetime, lacking: Iterable[str] = ()) -> tuple[Path, list[Path]]:
+def with_lost_entries(new: Path) -> list[Path]:
+    """Return the backups that have entries which `raft-chat recover` has lost: the longest of each ended epoch."""
+    own, found = _origins(new)[0], dict[int, list[Path]]()
+    for path in _others(new, _DATED) + _others(new, _STALE):
+        if (origin := _origins(path)[0]) is not None and origin != own:
+            found.setdefault(origin[1], []).append(path)
+    kept = _kept_indexes(new) if found else {}
+    longest = {epoch: max((_last_index(path), path) for path in paths) for epoch, paths in found.items()}
+    return [path for epoch, (last_index, path) in longest.items() if last_index > kept.get(epoch, 0)]
+
+
+def rotate(
+    new: Path, keep: int, now_utc: datetime, lacking: Iterable[str] = (), spared: Collection[Path] = ()
+) -> tuple[Path, list[Path]]:
     """Give the staged backup its name, and remove the oldest beyond `keep`. Returns its path and the removed ones.
 
     `lacking`: the digests of uploaded files that are not intact in it. For each, the newest backup that has it stays.
+    The backups in `spared` stay too.
     """
     folder, older, stale = new.parent, _others(new, _DATED), _others(new, _STALE)
     needed = {next((path for path in older + stale if _has_intact(path, digest)), None) for digest in lacking}
+    needed.update(spared)
     removed = [path for path in older[keep - 1 :] + stale if path not in needed and not _is_held(path)]
     make_backup(str(new), str(folder / _NEXT_LATEST))
     made = _name(new, now_utc)
@@ -105,12 +123,12 @@ def path_at(folder: Path, time_utc: datetime) -> Path:
     return folder / f"{time_utc:{_TIME_FORMAT}}"
 
 
-def set_aside(new: Path, now_utc: datetime) -> tuple[Path, list[Path]]:
+def set_aside(new: Path, now_utc: datetime, spared: Collection[Path] = ()) -> tuple[Path, list[Path]]:
     """Like `rotate`, for a backup that may be stale. It replaces only the previous stale one.
 
     It is kept because it may be the best copy there is, if the other members are lost.
     """
-    removed = _others(new, _STALE)
+    removed = [path for path in _others(new, _STALE) if path not in spared]
     made = _name(new, now_utc, "-stale")
     for path in removed:
         shutil.rmtree(path.rename(new))
@@ -149,6 +167,20 @@ def _commit_index(backup: Path) -> int:
         return hard_state.commit_hint(str(backup))
     except (OSError, StorageError):
         return 0
+
+
+def _last_index(backup: Path) -> int:
+    try:
+        return next((each.last_index for each in Copy(str(backup)).candidates()), 0)
+    except (OSError, StorageError, LogError):
+        return 0
+
+
+def _kept_indexes(new: Path) -> dict[int, int]:
+    """Return, for each ended epoch, the last of its entries that this verified backup has."""
+    copy = Copy(str(new))
+    best = next(copy.candidates(), None)
+    return {} if best is None else replayed(copy, best, best.last_index, ()).state.takeovers.kept
 
 
 def _name(new: Path, now_utc: datetime, suffix: str = "") -> Path:

@@ -166,12 +166,17 @@ class BackupRun:
         with rotation.staged(self.source, folder) as new:
             made = self._copy(str(new), str(folder / rotation.LATEST))
             lacking = [os.path.basename(fault.path) for fault in self._verify(str(new))]
-            now = datetime.now(UTC)
-            path, removed = rotation.set_aside(new, now) if is_stale else rotation.rotate(new, keep, now, lacking)
+            now, spared = datetime.now(UTC), rotation.with_lost_entries(new)
+            if is_stale:
+                path, removed = rotation.set_aside(new, now, spared)
+            else:
+                path, removed = rotation.rotate(new, keep, now, lacking, spared)
             holding.enter_context(rotation.held(path))
         self._report(str(path), made, is_stale=is_stale, is_rotated=True)
         for old in removed:
             self.say(f"{old}: removed")
+        for old in spared:
+            self.say(f"{old}: kept until you delete it, because it has entries that `raft-chat recover` has lost")
         if lacking:
             raise _FilesMissing(
                 None if is_stale else str(path),

@@ -132,7 +132,7 @@ class Stream:
         since = options.since if options.since is not None and reset is None else services.replica.applied_index
         kept_index = services.replica.state.takeovers.kept.get(options.epoch or 0)
         if options.since is not None and kept_index is not None:
-            since = min(options.since, kept_index)  # Up to there, both epochs have the same entries.
+            since = min(options.since, kept_index)  # The new epoch has nothing of the ended one beyond that.
         posts = SocketPosts(services, socket, login, scope.get("client"), self._waiting_bytes)
         with ExitStack() as cleanup:
             cleanup.callback(self._sockets.audience.unsubscribe, socket)
