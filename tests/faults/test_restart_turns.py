@@ -77,6 +77,8 @@ def test_command_says_why_it_does_not_restart_a_node(tmp_path):
             config.write_text(text)
             code, said = restart(node)
             assert (code, "would not start again" in said, words in said) == (1, True, True), said
+        config.write_text('host = "10.9.9.9"')
+        assert "would not start again: HTTP port" in restart(node)[1]
         config.write_text("")
         other.stop()
         assert "No node runs" in restart(other)[1]

@@ -26,8 +26,6 @@ _NAME = re.compile(
 )
 _CLUSTER_DIGITS = 16
 """How much of the cluster's ID a name holds. A name has at most 107 bytes."""
-_TCP_TABLES = ("/proc/net/tcp", "/proc/net/tcp6")
-_LISTEN_STATE = "0A"
 
 
 class AdminSocket(NamedTuple):
@@ -110,12 +108,10 @@ def _connections(sockets: list[AdminSocket]) -> Iterator[tuple[LocalNode, socket
 def _users_listening_at(addresses: set[str]) -> dict[str, int]:
     """The user who listens at each of these TCP addresses, which are written as the kernel lists them."""
     users: dict[str, int] = {}
-    for path in _TCP_TABLES:
-        with contextlib.suppress(OSError), open(path, encoding="ascii") as table:
-            # Listeners come first, and a busy server has many thousands of further lines.
-            while len(users) < len(addresses) and (fields := table.readline().split()):
-                if fields[3] == _LISTEN_STATE and fields[1] in addresses:
-                    users[fields[1]] = int(fields[7])
+    listeners = (each for each in local_nodes.tcp_listeners() if each[0] in addresses)
+    # Listeners come first, and a busy server has many thousands of further lines.
+    while len(users) < len(addresses) and (found := next(listeners, None)):
+        users.update([found])
     return users
 
 

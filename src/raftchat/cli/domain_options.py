@@ -17,6 +17,7 @@ from raftchat.public_ports import HTTP_PORT, HTTPS_PORT, listening
 _NAME = re.compile(r"([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)+[a-z]([a-z0-9-]{0,61}[a-z0-9])?")
 _NAME_MAX = 240
 """DNS allows 253 characters, and each node's name is longer than the shared one."""
+PORT_TAKEN = "is in use by another program. Stop that; behind a proxy, use --public-urls instead"
 
 
 class _DomainName(click.ParamType):  # type: ignore[type-arg]  # generic only in newer versions
@@ -81,7 +82,7 @@ def check_ports(config: Config) -> None:
                 sock.close()
         except OSError as error:
             why = {
-                errno.EADDRINUSE: "is in use by another program. Stop that; behind a proxy, use --public-urls instead",
+                errno.EADDRINUSE: PORT_TAKEN,
                 errno.EACCES: "needs root, or CAP_NET_BIND_SERVICE, which `raft-chat service install` provides",
             }.get(error.errno or 0, f"cannot be used: {error.strerror}")
             raise NodeFailed(CANNOT_START, f"--domain: port {port} {why}") from None

@@ -26,6 +26,8 @@ _PREFIX = "raft-chat"
 _NAME = re.compile(rf" @({_PREFIX}/([0-9a-f]+)/([0-9]+)/(https?)/([46])/([0-9]+)/[0-9a-f]+)$", re.MULTILINE)
 _LOOPBACK = {"4": "127.0.0.1", "6": "[::1]"}
 _LISTING = "/proc/net/unix"
+_TCP_TABLES = ("/proc/net/tcp", "/proc/net/tcp6")
+_LISTEN_STATE = "0A"
 _LOGIN_DEFS = "/etc/login.defs"
 _FIRST_ORDINARY_UID = 1000
 """The default if login.defs has no UID_MIN."""
@@ -97,6 +99,13 @@ def listed(name: re.Pattern[str]) -> set[tuple[str, ...]]:
             return set(name.findall(file.read()))
     except OSError:
         return set()
+
+
+def tcp_listeners() -> Iterator[tuple[str, int]]:
+    """Yield the address of each listening TCP socket, as the kernel writes it, and the id of its user."""
+    for path in _TCP_TABLES:
+        with contextlib.suppress(OSError), open(path, encoding="ascii") as table:
+            yield from ((fields[1], int(fields[7])) for fields in map(str.split, table) if fields[3] == _LISTEN_STATE)
 
 
 def connections(names: Iterable[str]) -> Iterator[tuple[str, socket.socket]]:

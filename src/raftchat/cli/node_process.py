@@ -91,7 +91,8 @@ class NodeProcess(NamedTuple):
             reason = getattr(error, "strerror", None) or "it hangs"
             raise click.ClickException(f"The node's program cannot be run again ({command[0]}: {reason}).") from None
         if done.returncode and not re.search("No such option.*--check", done.stderr):
-            reason = re.sub("^Error: |^.*? CRITICAL .*? ends: ", "", done.stderr.strip().rpartition("\n")[2])
+            logged = "\n".join(re.findall(r"^\S+ CRITICAL \S+ +(?:.*? ends: )?(.*)", done.stderr, re.MULTILINE))
+            reason = logged or done.stderr.strip().rpartition("\n")[2].removeprefix("Error: ")
             raise click.ClickException(f"The node is left running, because it would not start again: {reason}")
         return done.stdout.strip().rpartition(" ")[2]
 

@@ -236,7 +236,7 @@ taken, another node's directory, a newer format, a permission), 4 corrupt data, 
     is_flag=True,
     expose_value=False,
     callback=lambda ctx, param, value: ctx.meta.update({_ONLY_CHECKS: value}),
-    help="Only check the options and the files that they name, and print the version. The node may be running.",
+    help="Only check the options, their files and ports, and print the version. The node may be running.",
 )
 @click.pass_context
 def serve(
@@ -306,9 +306,10 @@ def _run(
         if tls is not None:
             server_context(*tls)
         if click.get_current_context().meta[_ONLY_CHECKS]:
-            with ownership.as_node_failure(data_dir):
-                if (stored := identity.load(data_dir)) is not None:
-                    identity.check(stored, data_dir, node_id)
+            from raftchat.cli import start_check  # Imported late: it would delay every start.
+
+            start_check.check_directory(data_dir, node_id, cluster)
+            start_check.check_free_ports(data_dir, port, config.domain, partial(_bind_http, hosts))
             click.echo(f"The options are valid for raft-chat {__version__}")
             return
         with _lock_directory(data_dir) as lock:

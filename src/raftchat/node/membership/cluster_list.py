@@ -27,23 +27,27 @@ class ClusterList:
         self._node_id = node_id
         self._data_dir = data_dir
 
-    def settle(self, identity: Identity, membership: Membership, last_index: int, *, recovering: bool) -> Identity:
-        """Return the identity with which this node continues, stored durably. Raises NodeFailed.
+    def check(self, identity: Identity, membership: Membership, *, recovering: bool) -> None:
+        """Raise NodeFailed if the node cannot start with this list.
 
         A `recovering` node has other voters, even if the `membership` that it has received so far names none.
         """
         node, given = self._node_id, self._given
         if not given:
-            return identity
+            return
         url = given[node]
         # The list of a node that has taken over still names the lost members.
         names_more = len(given) > 1 and given != identity.members and not identity.ended_epochs
         if not recovering and membership.members.keys() == {node} and names_more:
             raise NodeFailed(CANNOT_START, _growth_advice(identity, url, given, self._data_dir))
-        if url == identity.own_url:
-            return identity
-        if recovering or membership.voters.keys() != {node}:
+        if url != identity.own_url and (recovering or membership.voters.keys() != {node}):
             raise NodeFailed(CANNOT_START, _move_advice(identity, membership, url, self._data_dir))
+
+    def settle(self, identity: Identity, membership: Membership, last_index: int, *, recovering: bool) -> Identity:
+        """Return the identity with which this node continues, stored durably. Raises NodeFailed, as `check` does."""
+        self.check(identity, membership, recovering=recovering)
+        if (url := self._given.get(self._node_id, identity.own_url)) == identity.own_url:
+            return identity
         # The only voter may move. It announces the new URL to its learners, as more recent than any entry.
         log.warning("%s belonged to a node at %s: from now on it is at %s", self._data_dir, identity.own_url, url)
         settled = moved(identity, url, last_index + 1)

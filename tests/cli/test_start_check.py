@@ -1,0 +1,63 @@
+"""`serve --check` refuses the options with which a running node would not start again."""
+
+from __future__ import annotations
+
+import socket
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from raftchat.datadir import incarnation, lock, ownership
+from tests.support.command_line import invoke
+from tests.support.nodes.own_machine import STRANGER, as_user, own_machine
+
+URL = "http://127.0.0.1:12379"
+
+
+@pytest.fixture
+def directory(tmp_path: Path) -> Iterator[Path]:
+    """The data directory of a single node."""
+    ownership.bootstrap(str(tmp_path / "data"), 1, [URL])
+    incarnation.begin(str(tmp_path / "data"), "")
+    (tmp_path / "data" / lock.FILE_NAME).touch()
+    with own_machine():
+        yield tmp_path / "data"
+
+
+def refusal(directory: Path, *flags: str) -> str:
+    """Return the output if the check fails, or else an empty string."""
+    result = invoke("serve", "--check", "--data-dir", str(directory), "--cluster", URL, "--port", "12380", *flags)
+    return result.output if result.exit_code else ""
+
+
+def strangers_listener(host: str, port: int) -> socket.socket:
+    with as_user(STRANGER):
+        sock = socket.socket()
+    sock.bind((host, port))
+    sock.listen()
+    return sock
+
+
+def test_single_node_is_refused_a_longer_cluster_list(directory: Path) -> None:
+    assert "holds a cluster of one node" in refusal(directory, "--cluster", f"{URL},http://127.0.0.1:22379")
+
+
+def test_host_of_another_machine_is_refused(directory: Path) -> None:
+    assert "10.9.9.9" in refusal(directory, "--host", "10.9.9.9")
+
+
+def test_port_is_refused_only_if_another_user_has_it_at_the_same_address(directory: Path) -> None:
+    with socket.create_server(("127.0.0.1", 12380)):
+        assert not refusal(directory)
+    with strangers_listener("127.0.0.2", 12380):
+        assert not refusal(directory)
+    with strangers_listener("127.0.0.1", 12380):
+        assert "is in use by another program" in refusal(directory)
+
+
+def test_domain_is_refused_while_a_proxy_has_port_443(directory: Path) -> None:
+    with socket.create_server(("", 80)):
+        assert not refusal(directory, "--domain", "chat.example.org")
+        with strangers_listener("", 443):
+            assert "port 443 is in use" in refusal(directory, "--domain", "chat.example.org")
