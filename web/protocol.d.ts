@@ -562,7 +562,7 @@ export type DirectRoom = {
 };
 
 export type Dismissal = {
-  Code: "backups_on_same_disk" | "no_alarm" | "off_since_restore";
+  Code: "backups_on_same_disk" | "no_alarm" | "off_since_restore" | "offsite_ended";
 };
 
 export type DnsRecord = {

@@ -30,6 +30,7 @@ from raftchat.chat.hooks import commands as hooks
 from raftchat.chat.links.state import SetLinkPreviews
 from raftchat.chat.messages import leftovers, saved
 from raftchat.chat.messages.message import GUEST_LEVEL, MEMBERS_LEVEL, encode_post
+from raftchat.chat.offsite import NoteOffsite
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms import access_commands as access
 from raftchat.chat.rooms import direct, sections, trash
@@ -368,6 +369,7 @@ class FullStory(Story):
             health.Delivered(notice or 1).command(),
             health.NoteBackup(pick((1, 2)), health.GoodBackup(now_ms, self.log.last_index)).command(),
             *[dismissals.Dismiss(self.by.account, pick(dismissals.DISMISSIBLE)).command()] * (state.level >= 5),
+            *[NoteOffsite(pick(([], [1, 2])), pick(([], [3]))).command()] * (state.level >= 5),
             *(self._restart_turns() if state.level >= restart_turns.LEVEL else ()),
         ]
 

@@ -499,6 +499,29 @@ def test_command_after_backups_that_never_runs_is_a_problem_unless_the_backups_a
         assert [code for code, _ in team.problems()] == codes, team.reports[3]
 
 
+@pytest.mark.parametrize("is_removed", [False, True], ids=["replaced", "removed"])
+def test_loss_of_the_only_server_that_copies_backups_is_a_problem_until_another_does(team, is_removed):
+    def codes_with(node, report):
+        team.reports[node] = report
+        team.check()
+        return [code for code, _ in team.problems() if code != "two_voters"]
+
+    backup, copied = {"Backup": {"TimeMs": now_ms(), "Index": 1}}, {"ExpectedMs": now_ms(), "TimeMs": now_ms()}
+    team.commit(raise_level(5))
+    assert codes_with(3, backup | {"Offsite": copied}) == []
+    assert codes_with(3, backup) == [], "the option was removed"
+    assert codes_with(3, backup | {"Offsite": copied}) == []
+    team.reports.pop(3) if is_removed else team.reports[3].clear()
+    assert codes_with(2, backup) == ["offsite_ended"]
+    assert codes_with(3, backup) == ["offsite_ended"], "the new server has made a backup"
+    assert team.ask("POST", "/team/health/dismiss", team.ada, {"Code": "offsite_ended"}).is_success
+    assert codes_with(3, backup) == []
+
+    assert codes_with(3, backup | {"Offsite": copied}) == []
+    assert codes_with(3, {}) == ["offsite_ended"]
+    assert codes_with(2, backup | {"Offsite": {"ExpectedMs": now_ms()}}) == []
+
+
 def test_only_an_administrator_of_an_upgraded_cluster_dismisses_the_hint_of_a_single_server(team):
     def dismiss(token, code="backups_on_same_disk"):
         return team.ask("POST", "/team/health/dismiss", token, {"Code": code})

@@ -17,6 +17,7 @@ from raftchat.chat.attention.done_marks import MarkDone
 from raftchat.chat.attention.push import WARNING_LEVEL, AddDevice, WarnDevices
 from raftchat.chat.commands import Command
 from raftchat.chat.messages.saved import save
+from raftchat.chat.offsite import NoteOffsite
 from raftchat.chat.rooms import sections, settings
 from raftchat.chat.rooms.direct import open_direct
 from raftchat.chat.rooms.my_rooms import LEVEL, Mark, create_room, set_marks
@@ -155,7 +156,10 @@ class RoomClient(Client):
                 team.accept(newcomer, newcomer, "hash", "::1"),
             ],
             [member_rights.SetOwnEmoji(account, "::1", name, random.choice((None, _PICTURE, _PICTURE))).command()],
-            [dismissals.Dismiss(LOCAL_ADMIN, random.choice(dismissals.DISMISSIBLE)).command()],
+            [
+                NoteOffsite([], [1]).command(),
+                dismissals.Dismiss(LOCAL_ADMIN, random.choice(dismissals.DISMISSIBLE)).command(),
+            ],
             [SetWriting(account, random.choice(("markdown", "slack"))).command()],
         )
         switches = member_rights.SetSwitches(LOCAL_ADMIN, *(random.random() < 0.8 for _ in range(3)))

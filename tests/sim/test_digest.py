@@ -41,6 +41,7 @@ from raftchat.chat.keyspaces import Space
 from raftchat.chat.links.state import SetLinkPreviews
 from raftchat.chat.messages.message import members_in
 from raftchat.chat.messages.saved import save
+from raftchat.chat.offsite import NoteOffsite
 from raftchat.chat.restart_turns import Claim, TakeTurn
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms import access_commands as access
@@ -140,7 +141,7 @@ COMMANDS += (Dismiss(9, "backups_on_same_disk").command(),)
 COMMANDS += (SetSwitches(9, rooms=True).command(), SetWriting(9, "slack").command())
 COMMANDS += (SetPresent("chat.example").command(),)
 COMMANDS += (TakeOver(1, 1, 2, 100, 1000).command(), CreateToken("b" * 64, 10).command())
-COMMANDS += (TakeTurn(Claim(1, "start", "ticket"), 0).command(),)
+COMMANDS += (TakeTurn(Claim(1, "start", "ticket"), 0).command(), NoteOffsite([1], []).command())
 ONLY_ROWS = ["saved", "threads"]
 STATELESS = ["clock"]
 NO_BOTS = dict.fromkeys(("Bots", "BotPasses", "BotPlaces"))
@@ -235,6 +236,7 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
         ({"LinkPreviews": None}, ["link_previews"]),
         ({"MemberRights": None, "Writing": None}, ["member_rights", "writing"]),
         ({"Dismissals": None}, ["dismissals"]),
+        ({"OffsiteCopies": None}, ["offsite_copies"]),
         ({"Takeovers": None}, ["takeovers"]),
         ({"RestartTurns": None}, ["restart_turns"]),
         ({"Hooks": None}, ["hooks"]),

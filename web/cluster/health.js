@@ -25,7 +25,7 @@ const withCode = (text) => text.split("`").map((part, at) => (at % 2 ? html`<cod
  * The texts of the button that dismisses a hint or a problem, and of its question.
  * @param {string} code
  */
-export const dismissalTexts = (code) => (code === "off_since_restore"
+export const dismissalTexts = (code) => (["off_since_restore", "offsite_ended"].includes(code)
   ? { yes: "Leave them off", question: "Leave them off?", explain: "No administrator is reminded again. You can still turn them on later." }
   : { yes: "Dismiss", question: "Dismiss this hint?", explain: "No administrator sees it again, until a backup is restored." });
 

@@ -12,7 +12,7 @@ import msgspec
 
 from raftchat.chat.accounts.accounts import Granted
 from raftchat.chat.entries import Entry
-from raftchat.chat.events import OF_EVERY_PART, AccountDeleted, Pausable, Restored, Restoring, TurnedOn
+from raftchat.chat.events import OF_EVERY_PART, AccountDeleted, Dismissed, Pausable, Restored, Restoring, TurnedOn
 from raftchat.chat.feature_level import LevelRaised
 from raftchat.chat.hooks.commands import OFF
 from raftchat.chat.journal import Journal
@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 KIND_DISMISSAL = 74
 LEVEL = 5
 
-Dismissible = Literal["backups_on_same_disk", "no_alarm", "off_since_restore"]
+Dismissible = Literal["backups_on_same_disk", "no_alarm", "off_since_restore", "offsite_ended"]
 DISMISSIBLE = get_args(Dismissible)
 """The codes of the hints and problems that can be dismissed."""
 
@@ -62,8 +62,9 @@ class Dismissals(Part):
             return "admin_only"
         if given.code == "off_since_restore":
             self.features_off, self.bots_off = set(), set()
-        else:
+        elif given.code != "offsite_ended":  # That problem must come back if it happens again.
             self.hints.add(given.code)
+        state.tell(Dismissed(given.code))
         return None
 
     @on(Restoring)

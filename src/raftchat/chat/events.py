@@ -127,6 +127,12 @@ class TurnedOn(NamedTuple):
     feature: Pausable
 
 
+class Dismissed(NamedTuple):
+    """An administrator has said that a hint or a problem of health is intended."""
+
+    code: str
+
+
 class Restoring(NamedTuple):
     """`Restored` comes next, and the state is still that of the copy. An import does not have this event."""
 

@@ -55,6 +55,7 @@ from raftchat.chat.long_json import LongObject, dumps
 from raftchat.chat.messages.leftovers import Leftovers
 from raftchat.chat.messages.message_edits import Changes
 from raftchat.chat.messages.saved import Saved
+from raftchat.chat.offsite import OffsiteCopies
 from raftchat.chat.part import Handle, Part, TablePart
 from raftchat.chat.restart_turns import RestartTurns
 from raftchat.chat.retention.policies import Policies
@@ -146,6 +147,7 @@ class ChatState:
     member_rights: MemberRights
     writing: Writing
     takeovers: Takeovers
+    offsite_copies: OffsiteCopies
     dismissals: Dismissals
     restart_turns: RestartTurns
 

@@ -12,7 +12,7 @@ def about_externals(random, state, account, by, key):
     return [
         *[accounts.set_role(account, Role.EXTERNAL, by, until_ms)] * 2,
         *[externals.AddToRoom(external, *by).command(key)] * 2,
-        externals.RemoveFromRoom(external, *by).command(key),
+        externals.RemoveFromRoom(external, *by).command(min(state.externals.rooms.get(external) or [key])),
         externals.EndAccess(external).command(),
     ]
 

@@ -21,6 +21,7 @@ from raftchat.chat.domain import KIND_DOMAIN, KIND_RENEWAL
 from raftchat.chat.domain_names import KIND_NAMES
 from raftchat.chat.feature_level import KIND_LEVEL
 from raftchat.chat.health import KIND_HEALTH
+from raftchat.chat.offsite import KIND_OFFSITE
 from raftchat.chat.restart_turns import KIND_TURN
 from raftchat.chat.schedule.clock import KIND_TICK
 from raftchat.console.logs import LogThrottle
@@ -42,6 +43,7 @@ OWN_KINDS = (
     KIND_RENEWAL,
     KIND_NAMES,
     KIND_HEALTH,
+    KIND_OFFSITE,
     KIND_PUSH,
     KIND_TICK,
     KIND_TURN,

@@ -13,6 +13,7 @@ from msgspec import Struct
 from raftchat.chat.domain_names import DnsFault
 from raftchat.chat.health import GoodBackup, ProblemID
 from raftchat.chat.hooks.registry import Hook
+from raftchat.chat.offsite import NoteOffsite
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.server.health.members import ClusterStatus, Member
@@ -21,6 +22,8 @@ from raftchat.units import rfc3339
 
 DAY_MS = 86_400_000
 READ_LOG = "read its log (`journalctl -u raft-chat`)"
+COPY_AGE_MAX_INTERVALS = 8
+"""A copy elsewhere counts for this many intervals between backups. So a weekly one is enough."""
 _LISTED_MAX = 3
 
 
@@ -91,6 +94,23 @@ class Facts(Struct, frozen=True):
     def kept_backups(self) -> dict[int, GoodBackup]:
         """The last backup of each member, without the lost ones."""
         return {node: backup for node, backup in self.backups.items() if backup.last_index}
+
+    @property
+    def offsite(self) -> NoteOffsite:
+        """Which members copy their backups off the machine, as the log shall remember it.
+
+        A member that has stopped, and still knows of its backups, has had the option removed. That is intended.
+        """
+        noted, members = self.state.offsite_copies.noted, {member.id: member for member in self.status.members}
+        recent_ms = self.now_ms - COPY_AGE_MAX_INTERVALS * self.config.backup_interval_ms
+        copying = [
+            node
+            for node, member in sorted(members.items())
+            if member.offsite.expected_ms or member.offsite.time_ms > recent_ms
+            if member.offsite.time_ms or node in noted.copying or noted.lost
+        ] + [node for node in noted.copying if node in members and not members[node].version]
+        lost = [node for node in noted.copying if node not in members or not members[node].backup.time_ms]
+        return NoteOffsite(sorted(copying), [] if copying else lost or noted.lost)
 
 
 def format_time(time_ms: int) -> str:

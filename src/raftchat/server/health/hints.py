@@ -5,12 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Annotated
 
-from raftchat.server.health.facts import Facts
+from raftchat.server.health.facts import COPY_AGE_MAX_INTERVALS, Facts
 from raftchat.server.http.shape import Rule, Shape
 
 DISMISSIBLE_RULE = Rule("Whether `POST /team/health/dismiss` takes its code.")
-_COPY_AGE_MAX_INTERVALS = 8
-"""A copy elsewhere counts until the newest backup is this many days younger. So a weekly one is enough."""
 
 
 class HealthHint(Shape):
@@ -70,7 +68,7 @@ def _is_all_on_one_disk(facts: Facts) -> bool:
     if len(facts.status.members) != 1:
         return False
     (member,) = facts.status.members
-    if not member.backup.same_disk or member.offsite.failed_ms:  # A failure is a problem of its own.
+    if not member.backup.same_disk or member.offsite.failed_ms or facts.offsite.lost:  # These are problems already.
         return False
     elsewhere_ms = max(member.backup.other_disk_ms, member.offsite.time_ms)
-    return member.backup.time_ms - elsewhere_ms > _COPY_AGE_MAX_INTERVALS * facts.config.backup_interval_ms
+    return member.backup.time_ms - elsewhere_ms > COPY_AGE_MAX_INTERVALS * facts.config.backup_interval_ms

@@ -13,6 +13,7 @@ from itertools import chain, repeat
 
 import msgspec
 
+from raftchat.chat import offsite
 from raftchat.chat.health import LEVEL, Announce, Delivered, NoteBackup, OpenProblem, ProblemID
 from raftchat.chat.rooms.direct import NOTES_LEVEL
 from raftchat.config import CRASH_LOOP_MIN
@@ -111,6 +112,8 @@ class HealthWatch:
         for node, backup in assessment.facts.backups.items():
             if backup != state.health.backups.get(node):
                 await commit_change(services, NoteBackup(node, backup).command())
+        if state.level >= offsite.LEVEL and (copies := assessment.facts.offsite) != state.offsite_copies.noted:
+            await commit_change(services, copies.command())
 
     def _lasting(self, assessment: Assessment) -> list[Finding]:
         """The findings that have lasted long enough to be told, without another problem that explains them."""

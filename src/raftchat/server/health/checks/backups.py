@@ -80,5 +80,16 @@ def _offsite_age(facts: Facts, member: Member) -> Iterator[Finding]:
         )
 
 
+def _offsite_end(facts: Facts) -> Iterator[Finding]:
+    if lost := facts.offsite.lost:
+        yield Finding(
+            "offsite_ended",
+            0,
+            f"No backup is copied off its machine any more: node {lost[0]} did that, and was removed or replaced.",
+            "On a server, run `raft-chat service install --after-backup COMMAND` and `systemctl start "
+            "raft-chat-backup`. To do without these copies, run `raft-chat dismiss offsite_ended`.",
+        )
+
+
 OF_MEMBER = (_last_backup, _offsite_failure, _offsite_age)
-OF_CLUSTER = (_backup_age,)
+OF_CLUSTER = (_backup_age, _offsite_end)
