@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import threading
 import time
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Mapping
 from contextlib import suppress
 
 from raftchat import dialling
@@ -18,18 +18,20 @@ _SHARED = 0
 """Stands for the shared name among the ids of nodes."""
 
 
-def for_joining(domain: str, node: int, others: Collection[int], peer_host: str = "") -> list[str]:
+def for_joining(domain: str, node: int, others: Mapping[int, str], peer_host: str = "") -> list[str]:
     """Return a sentence for each step that a new server needs, also one that replaces a member. It blocks.
 
-    `peer_host` is the host of its peer URL, once it has joined. That need not be its public address.
+    `others` has the members' peer URLs. `peer_host` is the host of the new server's, once it has joined. That need not
+    be its public address.
     """
     if not domain:
         return []
     found, name = _resolve(domain, [node, *others]), node_name(domain, node)
     own, shared = found.get(node), found.get(_SHARED, set())
     steps = [
-        f"Add {node_name(domain, other)}, with the public address of server {other}."
-        for other in sorted(others)
+        # A number alone would mislead, because a server that joins again may get another id.
+        f"Add {node_name(domain, other)}, with the public address of node {other}, whose peer URL is {url}."
+        for other, url in sorted(others.items())
         if found.get(other) == set()
     ]
     if own is None:

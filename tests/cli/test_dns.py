@@ -28,23 +28,32 @@ def zone(monkeypatch: pytest.MonkeyPatch) -> dict[str, str]:
     return records
 
 
+def members(*nodes: int) -> dict[int, str]:
+    return {node: f"http://10.0.0.{4 - node}:12379" for node in nodes}
+
+
+def test_member_without_a_record_is_named_by_its_peer_url(zone: dict[str, str]) -> None:
+    zone["n1.chat"] = ""
+    assert for_joining("chat", 2, members(1))[0].endswith("of node 1, whose peer URL is http://10.0.0.3:12379.")
+
+
 def test_replacement_is_told_the_old_address_unless_it_has_that(zone: dict[str, str]) -> None:
-    own, shared = for_joining("chat", 3, [1, 2])
+    own, shared = for_joining("chat", 3, members(1, 2))
     assert own.startswith("Change n3.chat from c to")
     assert shared.startswith("In chat, replace c with")
-    assert for_joining("chat", 3, [1, 2], "c") == []
+    assert for_joining("chat", 3, members(1, 2), "c") == []
 
 
 def test_floating_address_is_left_alone(zone: dict[str, str]) -> None:
     zone["chat"] = "f"
-    assert for_joining("chat", 4, [1, 2, 3]) == ["Add n4.chat, with the public address of the new server."]
+    assert for_joining("chat", 4, members(1, 2, 3)) == ["Add n4.chat, with the public address of the new server."]
     assert "Delete f" not in str(for_leaving("chat", [3], [1, 2]))
 
 
 def test_address_of_a_remaining_server_is_never_to_be_deleted(zone: dict[str, str]) -> None:
     zone["n3.chat"] = "a"
     assert for_leaving("chat", [3], [1, 2])[0] == "Delete the address of server 3 from chat, if it is there."
-    assert "replace a" not in str(for_joining("chat", 3, [1, 2]))
+    assert "replace a" not in str(for_joining("chat", 3, members(1, 2)))
 
 
 def test_shared_name_is_not_left_without_an_address(zone: dict[str, str]) -> None:
@@ -58,7 +67,7 @@ def test_shared_name_is_not_left_without_an_address(zone: dict[str, str]) -> Non
 
 def test_failed_lookups_still_give_the_names_to_change(zone: dict[str, str]) -> None:
     zone.clear()
-    assert for_joining("chat", 2, [1])[0] == "Point n2.chat at the public address of the new server."
+    assert for_joining("chat", 2, members(1))[0] == "Point n2.chat at the public address of the new server."
     assert for_leaving("chat", [2], [1])[1] == "Delete n2.chat."
 
 

@@ -17,6 +17,7 @@ from click.testing import CliRunner, Result
 from raftchat.cli import main, service, systemd
 from raftchat.cli.serve import serve
 from raftchat.datadir import last_offsite
+from tests.support.nodes.own_machine import own_machine
 from tests.support.storage.data_dir import DataDir
 
 PYTHON = sys.executable
@@ -205,3 +206,29 @@ def test_dry_run_hides_stored_secrets() -> None:
 def test_syntax_error_in_the_configuration_shows_no_secret(line: str) -> None:
     Path("own.toml").write_text(f"{line}\n")
     assert "5ec4e7" not in invoke("serve --config own.toml", 2).output
+
+
+def test_ordinary_user_is_told_to_use_sudo_and_not_to_take_the_configuration(monkeypatch: pytest.MonkeyPatch) -> None:
+    invoke("service install")
+    monkeypatch.setattr(os, "access", lambda *arguments, **named: False)
+    for line in ("restart", "recover", "service install"):
+        assert "run this command with sudo" in invoke(line, 1).output
+
+
+def test_restart_names_the_file_that_has_a_wrong_directory() -> None:
+    systemd.write(systemd.CONFIG, b'data-dir = "/nowhere"')
+    assert f"Correct data-dir in {systemd.CONFIG}" in invoke("restart", 1).output
+
+
+def test_status_points_to_the_journal_if_the_service_does_not_run() -> None:
+    invoke("service install")
+    with own_machine():
+        assert "journalctl -e -u raft-chat" in invoke("status", 1).output
+
+
+def test_restart_is_advised_unless_only_the_backup_reads_the_changed_option(monkeypatch: pytest.MonkeyPatch) -> None:
+    invoke("service install")
+    monkeypatch.setattr(systemd, "is_running", lambda: True)
+    monkeypatch.setattr(systemd, "node_state", lambda: "running")
+    assert "raft-chat restart" not in invoke("service install --after-backup true").output
+    assert "raft-chat restart" in invoke("service install --after-backup false --workers 3").output

@@ -43,7 +43,7 @@ class AfterBackup:
             timeout = values.get("afterbackuptimeout", format_duration(default_timeout_ms))
             return cls(ShellCommand()(values.get("afterbackup", "")), CommandTimeout()(timeout))
         except (text_files.Unreadable, tomllib.TOMLDecodeError, click.BadParameter) as error:
-            return cls("", 0, fault=f"cannot be read from the node's options ({_printable(str(error))})")
+            return cls("", 0, fault=f"cannot be read from the node's options in {_printable(f'{path} ({error})')}")
 
     def run(self, data_dir: str, backup: str) -> None:
         """Run the command for the backup at that path, or forget the outcome of a removed one. Raises NodeFailed."""

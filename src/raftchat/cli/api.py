@@ -18,7 +18,7 @@ from urllib.request import HTTPRedirectHandler, ProxyHandler, Request, build_ope
 import click
 
 from raftchat import __version__, text_files
-from raftchat.cli import admin_sockets, local_nodes, output
+from raftchat.cli import admin_sockets, local_nodes, output, systemd
 from raftchat.cli.node_options import DEFAULT_PORT
 from raftchat.cli.param_types import expand_home
 from raftchat.cli.settings import Setting
@@ -389,9 +389,15 @@ def _no_answer(url: str, error: Exception) -> str:
     if isinstance(reason, ConnectionResetError) and url.startswith("http:"):
         return f"{url} ends the connection; if that node has a certificate, use --url https:{url.partition(':')[2]}"
     detail = getattr(reason, "strerror", None) or reason
+    if isinstance(url, _DiscoveredUrl) and isinstance(reason, ConnectionRefusedError) and _has_service():
+        return "this server's node is not running. `journalctl -e -u raft-chat` says why"
     if isinstance(url, _DiscoveredUrl) and url == DEFAULT_URL:
         return f"no node runs on this machine, nor answers at {url} ({detail}); name a node with --url"
     return f"no node answers at {url} ({detail}); set --url to the URL that a node printed when it started"
+
+
+def _has_service() -> bool:
+    return (systemd.UNIT_DIRECTORY / systemd.NODE).exists()
 
 
 def tls_context(url: str) -> ssl.SSLContext | None:

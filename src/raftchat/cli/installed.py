@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import os
 import tomllib
 from collections.abc import Mapping
 from pathlib import Path
@@ -38,9 +39,13 @@ def options() -> dict[str, Any]:
     """Return the options as the file has them, or none without a file. Raises ClickException if it is invalid."""
     if not systemd.CONFIG.exists():
         return {}
+    if not os.access(systemd.CONFIG, os.R_OK, effective_ids=True):
+        raise click.ClickException(f"Only root can read {systemd.CONFIG}: run this command with sudo.")
     try:
         written = tomllib.loads(text_files.read(str(systemd.CONFIG)))
-    except (text_files.Unreadable, tomllib.TOMLDecodeError) as error:
+    except text_files.Unreadable as error:
+        raise click.ClickException(str(error)) from None
+    except tomllib.TOMLDecodeError as error:
         raise click.ClickException(f"{systemd.CONFIG}: {error}") from None
     spelled = {normalized_name(name): name for name in NODE_OPTIONS}
     if unknown := [name for name in written if normalized_name(name) not in spelled]:

@@ -99,7 +99,7 @@ def require_empty(data_dir: str) -> None:
             CANNOT_START,
             f"{data_dir} already belongs to node {stored.member_id} of a cluster, and this token did not make it. To "
             "run that node, leave out the token; a restored one needs the options that `raft-chat restore` printed. "
-            "To join instead, empty that directory, or choose another --data-dir",
+            "To join instead, move that directory away, or choose another --data-dir",
         )
 
 

@@ -6,7 +6,7 @@ import os
 
 import click
 
-from raftchat.cli import api, installed, node_process, output
+from raftchat.cli import api, installed, node_process, output, systemd
 from raftchat.cli.node_options import existing_data_dir
 from raftchat.cli.param_types import Age, GivenPath, Number
 from raftchat.cli.settings import option
@@ -46,6 +46,8 @@ def restart(node_id: int | None, data_dir: str | None, timeout_ms: int, now: boo
     """
     if data_dir is None and (service := installed.node()) is not None and node_id in (None, service.id):
         data_dir = service.data_dir
+        if not os.path.isdir(data_dir):
+            raise click.ClickException(f"There is no directory {data_dir}. Correct data-dir in {systemd.CONFIG}.")
     data_dir = os.path.abspath(existing_data_dir(data_dir, node_id or 1))
     try:
         process = node_process.find(data_dir)

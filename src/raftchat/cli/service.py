@@ -44,6 +44,8 @@ SETUP_WAIT_S = 4.0
 """How long a node that is ready may take to log its setup link. A team with an administrator has none."""
 ONLY_IF_NEW = {"leader-wait": "15s"}
 """The options that a new installation gets. Scripts around an older one may rely on their absence."""
+_OF_BACKUP_UNIT = {"after-backup", "after-backup-timeout"}
+"""The options that each nightly backup reads anew."""
 CONFIG_HEAD = "# `raft-chat serve --help` explains the options. After a change: raft-chat restart\n"
 EPILOG = f"""
 \b
@@ -112,7 +114,8 @@ def install(dry_run: bool, **given: str | bool | None) -> None:
                 click.echo(f"==> {path}\n{text}")
         else:
             new = _install(texts, secrets, Path(options["data-dir"]), join)
-            _start(new, has_joined=token is not None)
+            changed = {name for name in options if options[name] != stored.get(name)}
+            _start(new, has_joined=token is not None, needs_restart=not changed or not changed <= _OF_BACKUP_UNIT)
             for note in _nat_notes(options) if join is None else join.notes:
                 output.say("", note, err=True)
 
@@ -269,7 +272,7 @@ def _install(texts: dict[Path, str], secrets: dict[Path, bytes], data_dir: Path,
     return new
 
 
-def _start(new: list[str], *, has_joined: bool) -> None:
+def _start(new: list[str], *, has_joined: bool, needs_restart: bool) -> None:
     if not systemd.is_running():
         output.echo("systemd does not run here. The node starts at the next boot.")
         return
@@ -277,7 +280,8 @@ def _start(new: list[str], *, has_joined: bool) -> None:
     if systemd.TIMER in new:
         systemd.run("systemctl", "start", "--no-block", systemd.TIMER)
     if systemd.node_state() == "running":
-        output.echo("The node runs with its previous options, until: raft-chat restart")
+        restart = "The node runs with its previous options, until: raft-chat restart"
+        output.echo(restart if needs_restart else "The next backup uses the new options.")
         return
     since = time.time()
     systemd.run("systemctl", "restart", "--no-block", systemd.NODE)

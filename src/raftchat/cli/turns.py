@@ -227,8 +227,10 @@ class _Restart:
             granted = ask_node(self.data_dir, "/raft/turn", body)
         except api.RequestFailed as error:
             if error.code == "version_failed":
-                retry = "To allow that version again: `raft-chat restart --retry`."
-                raise RestartFailed(f"{_reason(error)} This node is left as it is. {retry}") from None
+                raise RestartFailed(
+                    f"{_reason(error)} This node is left as it is. To cancel the upgrade, install the previous version "
+                    "here too. To try the new one again, run `raft-chat restart --retry`."
+                ) from None
             if error.code or (older := older_node.find(self.data_dir, process)) is None:
                 raise _MustWait(_reason(error)) from None
             for pause_s in (0, _SETTLED_S):

@@ -84,7 +84,7 @@ async def _admit(services: Services, request: JoinRequest) -> JoinAnswer:
         for node in voters_down(services, members)
         if node != token.node
     ]
-    others, host = urls.keys() - {token.node}, str(urlsplit(token.url).hostname)
+    others, host = {node: url for node, url in urls.items() if node != token.node}, str(urlsplit(token.url).hostname)
     if steps := await asyncio.to_thread(dns_steps.for_joining, services.config.domain, token.node, others, host):
         notes.append(f"At your DNS provider: {' '.join(steps)} Afterwards, `raft-chat dns` checks the records.")
     return JoinAnswer(node=token.node, members=urls, notes=notes)

@@ -93,8 +93,8 @@ class Verdict:
         able |= set() if self._standing.is_recovering else {self._own.member_id}
         if (count := len(able & self._voters)) >= majority(len(self._voters)):
             return (
-                f"The majority is not lost: {count} of {len(self._voters)} voters are there. Start this node if it is "
-                "stopped. `raft-chat status` then says what else is needed."
+                f"The majority is not lost: {count} of {len(self._voters)} voters are there. `raft-chat status` says "
+                "what else is needed. If this node is stopped, start it first."
             )
         ends = [(view.standing.log_end, place) for place, view in members.items() if view.standing]
         if ends and max(ends)[0] > self._standing.log_end:

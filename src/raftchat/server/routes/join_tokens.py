@@ -87,7 +87,8 @@ async def _create_join_token(services: Services, request: Request) -> Response:
     ends_ms = services.replica.state.join_tokens.tokens[token.digest].created_ms + VALID_MS
     voters = sum(member.role == "voter" for member in members.values())
     node, down = replaces or free_id(members), voters_down(services, members)
-    steps = await asyncio.to_thread(dns_steps.for_joining, services.config.domain, node, members.keys())
+    peer_urls = {each: member.url for each, member in members.items()}
+    steps = await asyncio.to_thread(dns_steps.for_joining, services.config.domain, node, peer_urls)
     made = NewJoinToken(token.text(), rfc3339(ends_ms).decode(), is_local, replaces or 0, down, voters, node, steps)
     return json_response(services, made, 201)
 

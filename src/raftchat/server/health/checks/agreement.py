@@ -50,6 +50,8 @@ def _versions(facts: Facts) -> Iterator[Finding]:
     if len(set(versions.values())) > 1:
         runs = ", ".join(f"node {node} runs {version}" for node, version in sorted(versions.items()))
         remedy = "Finish the upgrade, one node at a time. New features wait for the last node."
+        if facts.state.restart_turns.failures.keys() & set(versions.values()):
+            remedy = "Upgrade no other node while that version fails."
         yield Finding("versions_differ", 0, f"The nodes' versions differ: {runs}.", remedy)
 
 
