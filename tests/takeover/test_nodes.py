@@ -10,6 +10,8 @@ from pathlib import Path
 
 import pytest
 
+from raftchat.backup.copies import Copy
+from raftchat.backup.failed_entries import replayed
 from raftchat.client import Arrival, Reset, SyncClient
 from raftchat.datadir import identity
 from tests import released
@@ -233,6 +235,27 @@ def test_upload_that_only_the_lost_nodes_had_is_announced_and_blocks_no_new_memb
     cluster[2].start()
     require_left_behind(cluster[2])
     join_again(cluster, admin, cluster[2])
+
+
+@deep
+def test_loss_of_the_server_that_copied_the_backups_is_told_until_another_does(
+    cluster: Cluster, tmp_path: Path
+) -> None:
+    def back_up(node: Node) -> None:
+        folder = tmp_path / f"backups-{node.id}"
+        command("backup", folder, "--keep", 1, "--after-backup", "true", "--data-dir", node.data_dir)
+
+    def copying() -> list[int]:
+        best = next((copy := Copy(str(survivor.data_dir))).candidates())
+        return replayed(copy, best, best.last_index, ()).state.offsite_copies.noted.copying
+
+    admin, survivor = Admin(cluster), cluster[1]
+    back_up(cluster[3])
+    wait_for("the cluster knows who copies", lambda: copying() == [3], 30, 0.2)
+    lose_all_but(cluster, survivor)
+    admin.is_told("offsite_ended", "node 3 did that")
+    back_up(survivor)
+    admin.is_told_of_the_end("node 3 did that")
 
 
 @deep
