@@ -1,5 +1,6 @@
 """`restart_in_turn` with stand-ins for the node and the clock. tests/faults/test_restart_turns.py has real nodes."""
 
+import contextlib
 from types import SimpleNamespace
 
 import pytest
@@ -55,3 +56,29 @@ def test_node_that_hangs_since_an_upgrade_needs_no_turn_even_after_a_failed_way_
         turns.restart_in_turn(str(tmp_path), version="1", prepare=fail)
     turns.restart_in_turn(str(tmp_path), version="1", timeout_s=0)
     assert restarts == [True]
+
+
+@pytest.mark.parametrize("gets_ready", [False, True])
+def test_service_that_keeps_crashing_needs_no_turn_unless_it_serves_in_between(monkeypatch, tmp_path, gets_ready):
+    clock, restarts = SimpleNamespace(s=0.0), []
+
+    def sleep(seconds):
+        clock.s += seconds
+
+    def ask_node(data_dir, path, body=None):
+        if not (restarts or (gets_ready and path == "/readyz")):
+            raise api.RequestFailed("timed out", "raft_process_silent")
+
+    def find(data_dir):
+        return SimpleNamespace(is_service=True, run=-1 if restarts else clock.s // 10)
+
+    monkeypatch.setattr(turns, "time", SimpleNamespace(sleep=sleep, time_ns=lambda: 0))
+    monkeypatch.setattr(turns, "_now_s", lambda: clock.s)
+    monkeypatch.setattr(turns, "ask_node", ask_node)
+    monkeypatch.setattr(turns.older_node, "find", lambda *_: None)
+    monkeypatch.setattr(node_process, "find", find)
+    monkeypatch.setattr(node_process, "restart_service", lambda: restarts.append(True))
+    monkeypatch.setattr(node_process, "has_service_ended", lambda: False)
+    with contextlib.suppress(turns.RestartFailed):
+        turns.restart_in_turn(str(tmp_path), version="2", timeout_s=300)
+    assert bool(restarts) != gets_ready
