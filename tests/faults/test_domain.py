@@ -3,6 +3,7 @@
 import os
 import socket
 import ssl
+import subprocess
 import time
 from random import Random
 
@@ -147,12 +148,16 @@ def test_a_first_node_that_has_lost_its_directory_does_not_take_over_the_name():
         first, second, _ = net.three().machines
         first.node.kill()
         first.token = ""
+        # A node that hears its cluster's calls would not begin a second chat at all.
+        firewall = "table ip t { chain c { type filter hook input priority 0; tcp dport 12379 drop; }; }"
+        subprocess.run([*first.inside, "nft", "-f", "-"], input=firewall, text=True, check=True)
         first.serve(*net.first_options(), "--data-dir", net.directory / "empty")
         problem(first, "dns_wrong", None, "another raft-chat cluster")
         problem(second, "dns_wrong", 1, "another raft-chat cluster")
         assert (net.refuses(first), net.issued()) == (True, 4)
         first.node.kill()
         first.token = net.token
+        subprocess.run([*first.inside, "nft", "flush ruleset"], check=True)
         first.serve(*second.run("member", "invite").split()[3:], "--data-dir", net.directory / "joined")
         net.wait_until_whole()
         assert first.ask("/raft")["ID"] == 1

@@ -55,6 +55,7 @@ def test_survivor_keeps_logins_hooks_and_streams_and_grows_to_three_again(cluste
         receiver.status = 200
         survivor.must_post("ops", "new")
         wait_for("the hook goes on", lambda: "new" in receiver.texts, 30)
+        wait_for("health knows of that delivery", lambda: not admin.health()["Problems"], 30)
     assert len({each.headers["webhook-id"] for each in receiver.got if each.text == "kept"}) == 1
     assert survivor.texts("ops", after=lost_id, min_index=lost_id) == ["new"]
     with SyncClient(survivor.url, token=admin.token) as chat, chat.stream(["ops"], since=lost_id, epoch=1) as stream:
@@ -63,7 +64,6 @@ def test_survivor_keeps_logins_hooks_and_streams_and_grows_to_three_again(cluste
         assert arrival.message.text == "new"
     assert wait_for("the notice", lambda: admin.told(f"node {number} alone")) == ["Recovered:"]
     assert [each["Of"] for each in admin.ask("GET", "/audit") if each["What"] == "recover cluster"] == [str(number)]
-    assert admin.health()["Problems"] == []
 
     for node in former:
         node.start()
