@@ -6,7 +6,7 @@ from contextlib import ExitStack
 
 import pytest
 
-from raftchat.cli.serve import _bind_http
+from raftchat.cli.node_ports import bind_http
 
 
 @pytest.mark.parametrize(
@@ -14,5 +14,5 @@ from raftchat.cli.serve import _bind_http
 )
 def test_two_colons_alone_mean_both_families(hosts: str, bound: str) -> None:
     with ExitStack() as stack:
-        names = [stack.enter_context(sock).getsockname() for sock in _bind_http(hosts.split(","), 0)]
+        names = [stack.enter_context(sock).getsockname() for sock in bind_http(hosts.split(","), 0)]
     assert [name[:2] for name in names] == [(host, names[0][1]) for host in bound.split(",")]

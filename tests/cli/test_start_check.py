@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import socket
+import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -61,3 +62,27 @@ def test_domain_is_refused_while_a_proxy_has_port_443(directory: Path) -> None:
         assert not refusal(directory, "--domain", "chat.example.org")
         with strangers_listener("", 443):
             assert "port 443 is in use" in refusal(directory, "--domain", "chat.example.org")
+
+
+def test_peer_url_is_refused_if_its_address_is_foreign_or_its_port_taken(directory: Path) -> None:
+    assert "has no address 10.9.9.9" in refusal(directory, "--cluster", "http://10.9.9.9:12379")
+    assert "also the port of this node's peer URL" in refusal(directory, "--port", "12379")
+    with strangers_listener("127.0.0.1", 12379):
+        assert "peer port: 127.0.0.1:12379 is in use" in refusal(directory)
+
+
+def test_single_node_may_move_to_a_network_address_and_gets_no_key_from_the_check(directory: Path) -> None:
+    subprocess.run(["ip", "address", "add", "10.9.9.9/32", "dev", "lo"], check=True)
+    with socket.create_server(("127.0.0.1", 12379)):
+        assert not refusal(directory, "--cluster", "http://10.9.9.9:12379")
+    assert not (directory / "cluster.key").exists()
+
+
+def test_member_at_a_network_address_is_refused_without_its_key(directory: Path, tmp_path: Path) -> None:
+    subprocess.run(["ip", "address", "add", "10.9.9.9/32", "dev", "lo"], check=True)
+    cluster = ["http://10.9.9.9:12379", "http://10.9.9.8:12379"]
+    ownership.bootstrap(str(tmp_path / "member"), 1, cluster)
+    assert "--cluster-key-file" in refusal(tmp_path / "member", "--cluster", ",".join(cluster))
+    (tmp_path / "member/cluster.key").touch(0o600)
+    (tmp_path / "member/cluster.key").write_text("0123456789abcdef" * 4)
+    assert not refusal(tmp_path / "member", "--cluster", ",".join(cluster))

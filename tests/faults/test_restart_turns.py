@@ -80,6 +80,8 @@ def test_command_says_why_it_does_not_restart_a_node(tmp_path):
         config.write_text('host = "10.9.9.9"')
         assert "would not start again: HTTP port" in restart(node)[1]
         config.write_text("")
+        taken = [*node.command, "--check", "--data-dir", node.data_dir, "--port", other.url.rpartition(":")[2]]
+        assert "is in use by another program" in subprocess.run(taken, capture_output=True, text=True).stderr
         other.stop()
         assert "No node runs" in restart(other)[1]
         code, said = restart(node, "--timeout", "1s")

@@ -17,12 +17,10 @@ from datetime import timedelta
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, TextIO
-from urllib.parse import urlsplit
 
 import click
 from click.core import ParameterSource
 
-from raftchat import __version__
 from raftchat.certificates import BadCertificate, server_context
 from raftchat.cli import OWN_PROCESS, admin_sockets, local_nodes
 from raftchat.cli.after_backup_options import after_backup_options
@@ -37,6 +35,7 @@ from raftchat.cli.join_options import (
     token_of,
 )
 from raftchat.cli.node_options import DEFAULT_CLUSTER, DEFAULT_PORT, data_dir_of, require_no_gaps
+from raftchat.cli.node_ports import Addresses, bind_http, bind_peer
 from raftchat.cli.outgoing_options import check_outgoing, outgoing_options
 from raftchat.cli.param_types import Age, Duration, GivenPath, Hosts, Networks, Number, PeerUrls, PublicUrls
 from raftchat.cli.serve_options import (
@@ -59,8 +58,8 @@ from raftchat.datadir import identity, joined, last_offsite, ownership
 from raftchat.datadir.files import make_directory_durably
 from raftchat.datadir.lock import DirectoryLock
 from raftchat.ipc.transfer_progress import OnProgress
-from raftchat.peers import calls, peer_port
-from raftchat.peers.listen import bind, is_loopback, is_name, shown
+from raftchat.peers import calls
+from raftchat.peers.listen import shown
 from raftchat.peers.security import PeerFiles, PeerSecurity
 from raftchat.supervisor.forks import Forks
 from raftchat.supervisor.service_manager import waiting_to_join
@@ -264,7 +263,7 @@ def serve(
             logs.setup("node", log_format=options["log_format"], level=options["log_level"])
             with _failures_logged(0), _lock_directory(data_dir), ownership.as_node_failure(data_dir):
                 # Before the token is used: a member that cannot start would have to be removed again.
-                for sock in _bind_http(options["hosts"], options["port"]):
+                for sock in bind_http(options["hosts"], options["port"]):
                     sock.close()
                 options |= options_of_newcomer(ctx, Path(data_dir), token, peer_url)
         _run(forks, shared_options(ctx), **with_domain(options, typed_values(ctx)))
@@ -297,7 +296,7 @@ def _run(
     logs.set_node_id(node_id)
     logs.setup("node", log_format=log_format, level=log_level)
     warn_of_unknown(serve, os.environ)
-    tls = _tls_files(tls_cert, tls_key)
+    own, tls = Addresses(node_id, cluster, hosts, port), _tls_files(tls_cert, tls_key)
     peer_files = peer_files_of(cluster, cluster_key_file, peer_cert, peer_key, peer_ca)
     with _failures_logged(node_id):
         security = peer_files.load()
@@ -308,9 +307,7 @@ def _run(
         if click.get_current_context().meta[_ONLY_CHECKS]:
             from raftchat.cli import start_check  # Imported late: it would delay every start.
 
-            start_check.check_directory(data_dir, node_id, cluster)
-            start_check.check_free_ports(data_dir, port, config.domain, partial(_bind_http, hosts))
-            click.echo(f"The options are valid for raft-chat {__version__}")
+            start_check.check(data_dir, own, config.domain, authenticates=security.authenticates, joins=join)
             return
         with _lock_directory(data_dir) as lock:
             check_ports(config)
@@ -318,12 +315,8 @@ def _run(
                 with ownership.as_node_failure(data_dir):
                     peer_files = PeerFiles(cluster_key=own_key(data_dir, cluster))
                 security = peer_files.load()
-            peer, http = _bind_and_initialize(
-                data_dir, node_id, cluster, hosts, port, security, peer_files.cluster_key, forks, config, join=join
-            )
-            source = click.get_current_context().get_parameter_source("after_backup")
-            is_from_file = source is ParameterSource.DEFAULT_MAP
-            last_offsite.note_node_option(data_dir, is_set=bool(config.after_backup), is_from_file=is_from_file)
+            peer, http = _bind_and_initialize(data_dir, own, security, peer_files.cluster_key, forks, config, join=join)
+            _note_after_backup(data_dir, config)
             scheme = "http" if tls is None else "https"
             settings = NodeSettings(
                 node_id=node_id,
@@ -348,29 +341,25 @@ def _run(
             raise SystemExit(run_node(settings))
 
 
+def _note_after_backup(data_dir: str, config: Config) -> None:
+    """Note in the data directory whether this node has --after-backup, and whether that comes from its TOML file."""
+    is_from_file = click.get_current_context().get_parameter_source("after_backup") is ParameterSource.DEFAULT_MAP
+    last_offsite.note_node_option(data_dir, is_set=bool(config.after_backup), is_from_file=is_from_file)
+
+
 def _bind_and_initialize(
-    data_dir: str,
-    node_id: int,
-    cluster: list[str],
-    hosts: list[str],
-    port: int,
-    security: PeerSecurity,
-    key_path: str,
-    forks: Forks,
-    config: Config,
-    *,
-    join: bool,
+    data_dir: str, own: Addresses, security: PeerSecurity, key_path: str, forks: Forks, config: Config, *, join: bool
 ) -> tuple[list[socket.socket], list[socket.socket]]:
     """Returns the peer and HTTP sockets. A new directory is initialized only once they are bound. Raises NodeFailed."""
-    ask = _ask_as(node_id, security)
+    node_id, cluster, ask = own.node_id, own.cluster, _ask_as(own.node_id, security)
     is_new = ownership.examine(data_dir, node_id, cluster, ask) is None
     if is_new and not join and "" in cluster:
         # Gaps are valid only in an existing cluster: this may be a member that lost its directory.
         join = _has_begun(cluster, node_id, ask)
         if not join:
             require_no_gaps(cluster)
-    peer = _bind_peer(cluster, node_id, hosts, port, security, joins=join)
-    http = _bind_http(hosts, port)
+    peer = bind_peer(own, authenticates=security.authenticates, joins=join)
+    http = bind_http(own.hosts, own.port)
     log.info("Listening", extra={"peers": shown(peer), "clients": shown(http)})
     heard = calls.Calls(peer, node_id, security)
     if is_new and not join and len(cluster) == 1 and calls.may_be_called(peer):
@@ -522,41 +511,6 @@ def _lock_directory(data_dir: str) -> contextlib.closing[DirectoryLock]:
     with ownership.as_node_failure(data_dir):
         make_directory_durably(data_dir)
         return contextlib.closing(DirectoryLock(data_dir))
-
-
-def _bind_http(hosts: list[str], port: int) -> list[socket.socket]:
-    """Listen on the same port of all `hosts`. Raises NodeFailed."""
-    remedy = "stop that, or choose another --port"
-    if len(hosts) > 1:
-        remedy += "; --host must not name an address twice, nor others beside 0.0.0.0"
-    sockets: list[socket.socket] = []
-    # IPv6 sockets take no IPv4 here. In a longer list, the other hosts say which IPv4 addresses are meant.
-    for host in ["::", "0.0.0.0"] if hosts == ["::"] else hosts:
-        bound = bind(host, port, what="HTTP port", remedy=remedy)
-        if is_name(host) and all(is_loopback(str(sock.getsockname()[0])) for sock in bound):
-            log.warning(
-                "Clients on other machines cannot connect: --host %s is %s on this machine. Give --host its network "
-                "address, or correct the name in /etc/hosts",
-                host,
-                bound[0].getsockname()[0],
-            )
-        sockets += bound
-        port = sockets[0].getsockname()[1]  # 0: the system's choice
-    return sockets
-
-
-def _bind_peer(
-    cluster: list[str], node_id: int, hosts: list[str], port: int, security: PeerSecurity, *, joins: bool
-) -> list[socket.socket]:
-    """Listen for peers. Refuses the HTTP API's address, and a port that would be open without authentication."""
-    url = cluster[node_id - 1]
-    others = [other for other in cluster if other not in ("", url)]
-    parts = urlsplit(url)
-    if parts.port == port and parts.hostname in hosts:
-        raise click.UsageError(f"--port {port} is also the port of this node's peer URL {url}: choose another one")
-    return peer_port.listen(
-        url, others, authenticates=security.authenticates, shares_port=parts.port == port, joins=joins
-    )
 
 
 def _url(scheme: str, host: str, port: int) -> str:

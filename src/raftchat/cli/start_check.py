@@ -1,27 +1,52 @@
 """The part of `serve --check` that compares the options with the data directory and the machine's ports.
 
-The node may be running, so nothing is written, and a port that its user listens on counts as the node's own.
+The node may be running, so nothing is written, and the ports that it has count as free.
 """
 
 from __future__ import annotations
 
 import contextlib
 import os
-import socket
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
+from urllib.parse import urlsplit
 
+import click
+
+from raftchat import __version__
 from raftchat._log import LogError
-from raftchat.cli import local_nodes
+from raftchat.cli import admin_sockets, local_nodes
 from raftchat.cli.domain_options import PORT_TAKEN
+from raftchat.cli.join_options import needs_new_key
+from raftchat.cli.node_ports import Addresses, bind_http, bind_peer
 from raftchat.console.exits import CANNOT_START, NodeFailed
-from raftchat.datadir import identity, incarnation, lock, ownership
+from raftchat.datadir import identity, incarnation, joined, lock, ownership
 from raftchat.datadir.errors import StorageError
 from raftchat.node.membership.cluster_list import ClusterList
 from raftchat.node.repair.at_start import newest_membership
+from raftchat.peers.security import PeerFiles
 from raftchat.public_ports import HTTP_PORT, HTTPS_PORT
 
+_PRIVILEGED_PORTS = range(1024)
+"""The service may bind these, but a check that runs as its user lacks that capability."""
 
-def check_directory(data_dir: str, node_id: int, cluster: Sequence[str]) -> None:
+
+def check(data_dir: str, own: Addresses, domain: str, *, authenticates: bool, joins: bool) -> None:
+    """Print the version if the node could start, or raise NodeFailed. `authenticates`: an option names its key."""
+    _check_directory(data_dir, own.node_id, own.cluster)
+    nodes, others = _ports_in_use(data_dir)
+    untried = {*nodes, *_PRIVILEGED_PORTS}
+    authenticates = authenticates or _would_have_key(data_dir, own.cluster)
+    any_port = urlsplit(own.peer_url).port in untried
+    for sock in bind_peer(own, authenticates=authenticates, joins=joins, any_port=any_port):
+        sock.close()
+    for sock in bind_http(own.hosts, 0 if own.port in untried else own.port):
+        sock.close()
+    if domain and (taken := others & {HTTP_PORT, HTTPS_PORT}):
+        raise NodeFailed(CANNOT_START, f"--domain: port {min(taken)} {PORT_TAKEN}")
+    click.echo(f"The options are valid for raft-chat {__version__}")
+
+
+def _check_directory(data_dir: str, node_id: int, cluster: Sequence[str]) -> None:
     """Raise NodeFailed if the directory belongs to another node, or does not fit --cluster."""
     with ownership.as_node_failure(data_dir):
         if (stored := identity.load(data_dir)) is None:
@@ -32,18 +57,29 @@ def check_directory(data_dir: str, node_id: int, cluster: Sequence[str]) -> None
         ClusterList(cluster, node_id, data_dir).check(stored, membership, recovering=is_recovering)
 
 
-def check_free_ports(data_dir: str, port: int, domain: str, bind: Callable[[int], list[socket.socket]]) -> None:
-    """Raise NodeFailed if another user's program has one of the node's ports, or --host is not of this machine.
+def _would_have_key(data_dir: str, cluster: Sequence[str]) -> bool:
+    """Whether the directory has a cluster key, or a start would make one. Raises NodeFailed if it is unusable."""
+    if not os.path.exists(path := os.path.join(data_dir, joined.KEY_NAME)):
+        return needs_new_key(data_dir, cluster)
+    # Only its owner may load the key, and root may be checking another user's node.
+    return os.geteuid() != _user_of(data_dir) or PeerFiles(cluster_key=path).load().authenticates
 
-    `bind(port)` listens on all addresses of --host, and raises NodeFailed.
-    """
-    uid = os.geteuid()
+
+def _user_of(data_dir: str) -> int:
+    """Return the id of the user who last ran the node, or else this process's."""
     with contextlib.suppress(OSError):
-        uid = os.stat(os.path.join(data_dir, lock.FILE_NAME)).st_uid
-    listeners = {(int(address[-4:], 16), user) for address, user in local_nodes.tcp_listeners()}
-    is_low = port < 1024  # The service may bind such a port, but this process lacks its capability.
-    for sock in bind(0 if is_low or (port, uid) in listeners else port):
-        sock.close()
-    for each in (HTTP_PORT, HTTPS_PORT) if domain else ():
-        if any(taken == each and user != uid for taken, user in listeners):
-            raise NodeFailed(CANNOT_START, f"--domain: port {each} {PORT_TAKEN}")
+        return os.stat(os.path.join(data_dir, lock.FILE_NAME)).st_uid
+    return os.geteuid()
+
+
+def _ports_in_use(data_dir: str) -> tuple[set[int], set[int]]:
+    """Return the ports that the running node listens on, and those of other users' programs.
+
+    A node without an admin socket, such as one of 0.4.0, does not tell its ports. Then all those of its user count.
+    """
+    uid, nodes, others = _user_of(data_dir), set[int](), set[int]()
+    for address, user in local_nodes.tcp_listeners():
+        (nodes if user == uid else others).add(int(address[-4:], 16))
+    if (node := admin_sockets.node_of(data_dir)) and (stored := identity.load(data_dir)):
+        nodes &= {urlsplit(node.url).port, urlsplit(stored.own_url).port}
+    return nodes, others

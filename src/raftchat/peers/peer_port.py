@@ -32,15 +32,17 @@ def listen(
     authenticates: bool,
     shares_port: bool = False,
     joins: bool = False,
+    any_port: bool = False,
     remedy: str = _REMEDY,
 ) -> list[socket.socket]:
     """Bind the peer port. `url` is this node's, `others` are the known members' URLs. `authenticates`: peers need a key
     or a certificate. `shares_port`: the HTTP API uses the same port on other addresses. `joins`: a cluster
-    checks `url`.
+    checks `url`. `any_port`: only try the addresses, on a port that the system chooses.
 
     Raises NodeFailed, with `remedy` if the port is taken.
     """
     host, port = _host_and_port(url)
+    port = 0 if any_port else port
     addresses = addresses_of(host, port, what=_WHAT)
     loopback_only = all(is_loopback(str(address[0])) for _, address in addresses)
     if loopback_only and authenticates and not shares_port and is_name(host) and _some_elsewhere(others):
