@@ -68,6 +68,12 @@ def for_leaving(domain: str, gone: Collection[int], staying: Collection[int]) ->
     return steps
 
 
+def as_list(steps: Iterable[str]) -> list[str]:
+    """Return the lines that show these steps to an administrator."""
+    items = (f"- {step}" for step in steps)
+    return ["At your DNS provider:", *items, "Afterwards, `raft-chat dns` checks the records."]
+
+
 def _addresses(found: dict[int, set[str]], nodes: Iterable[int]) -> set[str]:
     return {address for node in nodes for address in found.get(node, ())}
 

@@ -8,6 +8,7 @@ from typing import Any
 
 import click
 
+from raftchat import dns_steps
 from raftchat.cli import api, output
 from raftchat.console import terminal
 from raftchat.console.exits import RUNTIME
@@ -55,10 +56,7 @@ def dns(url: str, as_json: bool) -> None:
 def echo_steps(steps: Sequence[str], *, err: bool = True) -> None:
     """Print the sentences of `dns_steps.py` as a list, if there are any."""
     if steps:
-        click.echo("\nAt your DNS provider:", err=err)
-        for step in steps:
-            output.say(f"- {step}", err=err)
-        click.echo("Afterwards, `raft-chat dns` checks the records.", err=err)
+        output.say("", *dns_steps.as_list(steps), err=err)
 
 
 def _fetch(url: str) -> Any:

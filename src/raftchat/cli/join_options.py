@@ -136,8 +136,8 @@ def options_of_newcomer(
         join = Join(data_dir, token, peer_url)
         log.info("Asking the cluster at %s", token.urls[0])
         options = join.run()
-        for note in join.notes:
-            log.warning("%s", note)
+        for line in "\n".join(join.notes).splitlines():
+            log.warning("%s", line)
         for path, content in join.files.items():
             write_durably(str(path), content)
         join.finish()

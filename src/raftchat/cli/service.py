@@ -117,7 +117,7 @@ def install(dry_run: bool, **given: str | bool | None) -> None:
             changed = {name for name in options if options[name] != stored.get(name)}
             _start(new, has_joined=token is not None, needs_restart=not changed or not changed <= _OF_BACKUP_UNIT)
             for note in _nat_notes(options) if join is None else join.notes:
-                output.say("", note, err=True)
+                output.say("", *note.splitlines(), err=True)
 
 
 @service.command(epilog="\b\nExamples:\n  raft-chat service uninstall", short_help="Remove the service; keep the data.")

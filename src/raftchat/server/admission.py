@@ -86,7 +86,7 @@ async def _admit(services: Services, request: JoinRequest) -> JoinAnswer:
     ]
     others, host = {node: url for node, url in urls.items() if node != token.node}, str(urlsplit(token.url).hostname)
     if steps := await asyncio.to_thread(dns_steps.for_joining, services.config.domain, token.node, others, host):
-        notes.append(f"At your DNS provider: {' '.join(steps)} Afterwards, `raft-chat dns` checks the records.")
+        notes.append("\n".join(dns_steps.as_list(steps)))
     return JoinAnswer(node=token.node, members=urls, notes=notes)
 
 
