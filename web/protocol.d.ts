@@ -1052,6 +1052,7 @@ export type MemberOffsite = {
   FailedMs?: number;
   Error?: string;
   Output?: string;
+  TurnedOff?: boolean;
 };
 
 export type MemberPing = {

@@ -120,7 +120,7 @@ def test_failure_ends_when_the_option_is_removed_but_not_by_another_backup_or_a_
     last_offsite.note_node_option("node", is_set=False, is_from_file=False)
     assert last_offsite.read("node").failed_ms
     run(*BACKUP)
-    assert last_offsite.read("node") == last_offsite.OffsiteOutcome()
+    assert last_offsite.read("node") == last_offsite.OffsiteOutcome(turned_off=True)
 
 
 @pytest.mark.parametrize("is_from_file", [True, False])
@@ -132,7 +132,7 @@ def test_backup_without_a_command_in_the_file_forgets_only_one_that_came_from_th
     run(*BACKUP, "--node-config", "node.toml")
     assert bool(last_offsite.read("node").expected_ms) != is_from_file
     last_offsite.note_node_option("node", is_set=False, is_from_file=False)
-    assert last_offsite.read("node") == last_offsite.OffsiteOutcome()
+    assert last_offsite.read("node") == last_offsite.OffsiteOutcome(turned_off=True)
 
 
 def test_broken_options_of_the_node_are_noted_and_do_not_prevent_the_backup():

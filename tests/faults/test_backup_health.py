@@ -10,6 +10,8 @@ from typing import Any
 
 import pytest
 
+from raftchat.backup.copies import Copy
+from raftchat.backup.failed_entries import replayed
 from tests import released
 from tests.support.nodes import bad_disk
 from tests.support.nodes.cluster import command, raft_chat, with_limits
@@ -123,6 +125,25 @@ def test_hanging_command_stops_neither_posts_nor_backups_and_removing_it_ends_th
     server.start("--backup-dir", folder)
     server.wait_until_resolved(2)
     assert server.hints() == [HINT]
+
+
+@pytest.mark.deep
+def test_restore_without_the_command_is_a_problem_but_removing_the_command_is_none(net, server):
+    def is_known_as_copying():
+        best = next((copy := Copy(str(server.node.data_dir))).candidates())
+        return bool(replayed(copy, best, best.last_index, ()).state.offsite_copies.noted.copying)
+
+    options = ("--cluster", "http://10.0.0.1:12379", "--backup-dir", net.directory / "backups")
+    server.start(*options, "--after-backup", "true")
+    server.log_in()
+    wait_for("the cluster knows of the copies", is_known_as_copying)
+    server.restore(server.back_up(net.directory / "best"), *options)
+    assert "No backup is copied" in wait_for("a notice", server.notices)[0]
+    server.start(*options, "--after-backup", "true")
+    server.wait_until_resolved(2)
+    server.start(*options)
+    wait_for("the cluster knows of their end", lambda: not is_known_as_copying())
+    assert server.health("Verdict") == "ok"
 
 
 @pytest.mark.deep

@@ -509,7 +509,7 @@ def test_loss_of_the_only_server_that_copies_backups_is_a_problem_until_another_
     backup, copied = {"Backup": {"TimeMs": now_ms(), "Index": 1}}, {"ExpectedMs": now_ms(), "TimeMs": now_ms()}
     team.commit(raise_level(5))
     assert codes_with(3, backup | {"Offsite": copied}) == []
-    assert codes_with(3, backup) == [], "the option was removed"
+    assert codes_with(3, backup | {"Offsite": {"TurnedOff": True}}) == []
     assert codes_with(3, backup | {"Offsite": copied}) == []
     team.reports.pop(3) if is_removed else team.reports[3].clear()
     assert codes_with(2, backup) == ["offsite_ended"]
@@ -518,7 +518,7 @@ def test_loss_of_the_only_server_that_copies_backups_is_a_problem_until_another_
     assert codes_with(3, backup) == []
 
     assert codes_with(3, backup | {"Offsite": copied}) == []
-    assert codes_with(3, {}) == ["offsite_ended"]
+    assert codes_with(3, backup) == ["offsite_ended"], "the new server has made a backup before the next check"
     assert codes_with(2, backup | {"Offsite": {"ExpectedMs": now_ms()}}) == []
 
 

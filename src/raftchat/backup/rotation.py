@@ -177,7 +177,7 @@ def _last_index(backup: Path) -> int:
 
 
 def _kept_indexes(new: Path) -> dict[int, int]:
-    """Return, for each ended epoch, the last of its entries that this verified backup has."""
+    """Read from a verified backup where each `raft-chat recover` cut the log: the last kept index, by epoch."""
     copy = Copy(str(new))
     best = next(copy.candidates(), None)
     return {} if best is None else replayed(copy, best, best.last_index, ()).state.takeovers.kept

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 import msgspec
 
 from raftchat.chat.entries import Entry
-from raftchat.chat.events import OF_EVERY_PART, Dismissed, Restored
+from raftchat.chat.events import OF_EVERY_PART, Dismissed
 from raftchat.chat.journal import Journal
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.values import Positive, Value
@@ -33,8 +33,8 @@ class NoteOffsite(Value):
 
 class OffsiteCopies(Part):
     member = "OffsiteCopies"
-    # An export leaves it out: it is about this cluster's servers.
-    unaffected_by = tuple(event for event in OF_EVERY_PART if event is not Restored)
+    # An export leaves it out: it is about this cluster's servers. A restore keeps it, since a backup lacks the option.
+    unaffected_by = OF_EVERY_PART
 
     def __init__(self, journal: Journal) -> None:
         super().__init__(journal)
@@ -51,10 +51,6 @@ class OffsiteCopies(Part):
     def _forget_lost(self, state: ChatState, dismissed: Dismissed) -> None:
         if dismissed.code == "offsite_ended":
             self.noted = NoteOffsite(self.noted.copying, [])
-
-    @on(Restored)
-    def _forget_all(self, state: ChatState, restored: Restored) -> None:
-        self.noted = NoteOffsite([], [])
 
     def to_json(self) -> Any:
         return [self.noted.copying, self.noted.lost]

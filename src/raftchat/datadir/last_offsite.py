@@ -42,6 +42,8 @@ class OffsiteOutcome(Struct, rename="pascal", frozen=True):
     """How the last run failed, as words that follow "the command"."""
     output: str = ""
     """The end of what the failed run printed."""
+    turned_off: bool = False
+    """The administrator has removed the command. That tells this directory from a new one, which has no note."""
 
 
 def read(data_dir: str) -> OffsiteOutcome:
@@ -94,18 +96,17 @@ def note_node_option(data_dir: str, *, is_set: bool, is_from_file: bool) -> None
     if is_set and (not last.expected_ms or last.is_outside_file == is_from_file):
         _write(data_dir, replace(last, is_outside_file=not is_from_file), OF_NODE)
     elif not is_set and last.origin == OF_NODE:
-        _remove(data_dir)
+        _note_turned_off(data_dir)
 
 
 def forget(data_dir: str, origin: str) -> None:
     """Remove the outcome of a command that is no longer given. That of a command from elsewhere stays."""
     if (last := _stored(data_dir)).origin == origin and not last.is_outside_file:
-        _remove(data_dir)
+        _note_turned_off(data_dir)
 
 
-def _remove(data_dir: str) -> None:
-    with contextlib.suppress(OSError):
-        os.unlink(os.path.join(data_dir, FILE_NAME))
+def _note_turned_off(data_dir: str) -> None:
+    last_backup.write_note(data_dir, FILE_NAME, OffsiteOutcome(turned_off=True))
 
 
 def _stored(data_dir: str) -> OffsiteOutcome:
@@ -115,7 +116,7 @@ def _stored(data_dir: str) -> OffsiteOutcome:
 def _write(data_dir: str, outcome: OffsiteOutcome, origin: str) -> None:
     # A run by hand does not take over the note of a node that has a command itself.
     expected_ms = outcome.expected_ms or (_now_ms() if origin == OF_NODE else 0)
-    outcome = replace(outcome, origin=OF_NODE if expected_ms else origin, expected_ms=expected_ms)
+    outcome = replace(outcome, origin=OF_NODE if expected_ms else origin, expected_ms=expected_ms, turned_off=False)
     last_backup.write_note(data_dir, FILE_NAME, outcome)
 
 

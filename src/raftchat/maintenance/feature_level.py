@@ -1,4 +1,4 @@
-"""On the leader, raises the cluster's feature level once every member serves with a version that knows a higher one."""
+"""On the leader, raises the cluster's feature level once all members are upgraded and ready."""
 
 from __future__ import annotations
 

@@ -97,20 +97,20 @@ class Facts(Struct, frozen=True):
 
     @property
     def offsite(self) -> NoteOffsite:
-        """Which members copy their backups off the machine, as the log shall remember it.
+        """Which members copy their backups off the machine now, and whose copies have ended by accident."""
+        noted = self.state.offsite_copies.noted
+        if copying := sorted(member.id for member in self.status.members if self._copies_offsite(member)):
+            return NoteOffsite(copying, [])
+        # A member that still knows of its copies has kept its directory, so somebody has ended them on purpose.
+        on_purpose = {each.id for each in self.status.members if each.offsite.turned_off or each.offsite.time_ms}
+        return NoteOffsite([], [node for node in noted.copying if node not in on_purpose] or noted.lost)
 
-        A member that has stopped, and still knows of its backups, has had the option removed. That is intended.
-        """
-        noted, members = self.state.offsite_copies.noted, {member.id: member for member in self.status.members}
+    def _copies_offsite(self, member: Member) -> bool:
+        """Whether the member has --after-backup, or has lately copied by hand. A silent member stays as noted."""
+        if not member.version:
+            return member.id in self.state.offsite_copies.noted.copying
         recent_ms = self.now_ms - COPY_AGE_MAX_INTERVALS * self.config.backup_interval_ms
-        copying = [
-            node
-            for node, member in sorted(members.items())
-            if member.offsite.expected_ms or member.offsite.time_ms > recent_ms
-            if member.offsite.time_ms or node in noted.copying or noted.lost
-        ] + [node for node in noted.copying if node in members and not members[node].version]
-        lost = [node for node in noted.copying if node not in members or not members[node].backup.time_ms]
-        return NoteOffsite(sorted(copying), [] if copying else lost or noted.lost)
+        return bool(member.offsite.expected_ms) or member.offsite.time_ms > recent_ms
 
 
 def format_time(time_ms: int) -> str:

@@ -51,6 +51,7 @@ class MemberOffsite(Shape):
     failed_ms: Annotated[int, Rule("When a later run failed; 0: none did.")] = 0
     error: str = ""
     output: Annotated[str, Rule("The end of what that run printed. Empty until there is an administrator.")] = ""
+    turned_off: Annotated[bool, Rule("The member had such a command, and it was removed.")] = False
 
 
 class MemberPing(Shape):

@@ -55,7 +55,7 @@ CODES = {
     "backup_stale": "A member's last backup may lack messages.",
     "backup_overdue": "The cluster's newest backup is older than `--backup-overdue`.",
     "offsite_failed": "A member's command of `--after-backup` failed, hung, or does not run.",
-    "offsite_ended": "The only member with `--after-backup` was removed or replaced.",
+    "offsite_ended": "The only member with `--after-backup` was removed, or was replaced or restored without it.",
     "pushes_failing": "Most pushes to a push service fail.",
     "hooks_failing": "Outgoing hooks cannot deliver.",
     "ping_failing": "A member's requests of `--ping-url` fail.",

@@ -85,9 +85,10 @@ def _offsite_end(facts: Facts) -> Iterator[Finding]:
         yield Finding(
             "offsite_ended",
             0,
-            f"No backup is copied off its machine any more: node {lost[0]} did that, and was removed or replaced.",
+            f"No backup is copied off its machine any more: node {lost[0]} did that, and was removed, replaced or "
+            "restored.",
             "On a server, run `raft-chat service install --after-backup COMMAND` and `systemctl start "
-            "raft-chat-backup`. To do without these copies, run `raft-chat dismiss offsite_ended`.",
+            "raft-chat-backup`. To do without these copies, as in a drill, run `raft-chat dismiss offsite_ended`.",
         )
 
 
