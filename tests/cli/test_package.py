@@ -89,7 +89,7 @@ def test_old_version_makes_the_backup_and_stays_in_use_until_the_turn(server: Se
     assert versions.linked(NEXT) is None
 
 
-def test_node_that_was_stopped_while_it_waited_is_not_started(server: Server) -> None:
+def test_node_that_was_stopped_just_as_it_got_its_turn_is_not_started(server: Server) -> None:
     server.while_waiting = lambda: server.state.update(ActiveState="inactive")
     assert steps.main("upgrade") == steps.FAILED
     assert server.events[-1] == "waits on 1.0.0-a"

@@ -31,11 +31,12 @@ def test_backup_is_repeated_before_the_restart_only_after_a_long_wait(monkeypatc
     monkeypatch.setattr(node_process, "find", lambda _: SimpleNamespace(is_service=True, is_new="restart" in events))
     monkeypatch.setattr(node_process, "restart_service", lambda: events.append("restart"))
     monkeypatch.setattr(node_process, "has_service_ended", lambda: False)
+    monkeypatch.setattr(node_process, "service_crashes", lambda: 0)
     turns.restart_in_turn(str(tmp_path), prepare=back_up, before_restart=lambda: events.append("switch"))
     assert events == [*["backup"] * backups, "switch", "restart"]
 
 
-def test_node_that_hangs_since_an_upgrade_needs_no_turn_even_after_a_failed_way_back(monkeypatch, tmp_path):
+def test_node_hung_by_an_upgrade_needs_no_turn_even_after_a_failed_downgrade(monkeypatch, tmp_path):
     restarts = []
 
     def ask_node(data_dir, path, body=None):
@@ -58,27 +59,36 @@ def test_node_that_hangs_since_an_upgrade_needs_no_turn_even_after_a_failed_way_
     assert restarts == [True]
 
 
-@pytest.mark.parametrize("gets_ready", [False, True])
-def test_service_that_keeps_crashing_needs_no_turn_unless_it_serves_in_between(monkeypatch, tmp_path, gets_ready):
-    clock, restarts = SimpleNamespace(s=0.0), []
+@pytest.mark.parametrize(
+    ("crashes_from_s", "gets_ready", "expected"),
+    [
+        pytest.param(0, False, ["backup", "restart"], id="crash loop"),
+        pytest.param(4000, False, ["backup", "backup", "restart"], id="crash loop after a long wait"),
+        pytest.param(0, True, ["backup"], id="ready between crashes"),
+        pytest.param(9000, False, ["backup"], id="restarted by hand in an outage"),
+    ],
+)
+def test_only_a_service_in_a_crash_loop_skips_its_turn(monkeypatch, tmp_path, crashes_from_s, gets_ready, expected):
+    clock, events = SimpleNamespace(s=0.0), []
 
     def sleep(seconds):
         clock.s += seconds
 
     def ask_node(data_dir, path, body=None):
-        if not (restarts or (gets_ready and path == "/readyz")):
-            raise api.RequestFailed("timed out", "raft_process_silent")
+        if not ("restart" in events or (gets_ready and path == "/readyz")):
+            raise api.RequestFailed("timed out", "no_leader")
 
     def find(data_dir):
-        return SimpleNamespace(is_service=True, run=-1 if restarts else clock.s // 10)
+        return SimpleNamespace(is_service=True, run=-1 if "restart" in events else clock.s // 10)
 
     monkeypatch.setattr(turns, "time", SimpleNamespace(sleep=sleep, time_ns=lambda: 0))
     monkeypatch.setattr(turns, "_now_s", lambda: clock.s)
     monkeypatch.setattr(turns, "ask_node", ask_node)
     monkeypatch.setattr(turns.older_node, "find", lambda *_: None)
     monkeypatch.setattr(node_process, "find", find)
-    monkeypatch.setattr(node_process, "restart_service", lambda: restarts.append(True))
+    monkeypatch.setattr(node_process, "service_crashes", lambda: 7 + max(0, clock.s - crashes_from_s) // 10)
+    monkeypatch.setattr(node_process, "restart_service", lambda: events.append("restart"))
     monkeypatch.setattr(node_process, "has_service_ended", lambda: False)
-    with contextlib.suppress(turns.RestartFailed):
-        turns.restart_in_turn(str(tmp_path), version="2", timeout_s=300)
-    assert bool(restarts) != gets_ready
+    with contextlib.nullcontext() if "restart" in expected else pytest.raises(turns.RestartFailed, match="time is up"):
+        turns.restart_in_turn(str(tmp_path), version="2", prepare=lambda: events.append("backup"), timeout_s=5000)
+    assert events == expected

@@ -140,6 +140,11 @@ def restart_service() -> None:
     systemd.run("systemctl", "restart", "--no-block", systemd.NODE)
 
 
+def service_crashes() -> int:
+    """Return how often systemd has restarted the unit after a failure. A start by hand resets that count."""
+    return int(systemd.show(systemd.NODE, "NRestarts") or 0)
+
+
 def is_service_running() -> bool:
     return systemd.node_state() == "running"
 

@@ -35,8 +35,8 @@ _READY_WAIT_MIN_S = 60.0
 """The time that a node gets for its start, however little is left of the timeout."""
 _PREPARED_FOR_S = 3600.0
 """After a longer wait the preparation is repeated, because going back to its backup would lose all posts since."""
-_CRASHING_RUNS = 3
-"""A node that starts this often without getting ready is in a crash loop."""
+_CRASHES_MIN = 2
+"""A service that crashes this often without getting ready in between is in a crash loop."""
 _READ_LOG = "Read its log (`journalctl -u raft-chat`, if it is a service)."
 _NO_MAJORITY = "This node reaches no majority, so it cannot get a turn."
 
@@ -109,8 +109,8 @@ class _Restart:
     has_turn: bool = False
     is_stuck: bool = False
     """The node hangs since the last upgrade. That upgrade's note must stay, or another attempt would not know."""
-    unready_runs: list[NodeProcess] = field(default_factory=list)
-    """The runs of the node that were seen during the wait, since it was last ready."""
+    crashes_before: float = inf
+    """systemd's count of the service's crashes when the wait began, or when the node was last ready."""
 
     def note(self, stage: Stage, reason: str = "") -> None:
         if self.is_noted and not self.is_stuck:
@@ -134,6 +134,7 @@ class _Restart:
                 before_restart()
             else:
                 process = self._hold_turn(prepare, before_restart, is_service=is_service)
+                now = process is None
             # Nothing that can block, such as output, may come between the check of the turn and this.
             if process is None or is_service:
                 node_process.restart_service()
@@ -145,8 +146,7 @@ class _Restart:
                     ask_node(self.data_dir, "/raft/turn/release", {"Ticket": self.ticket})
             raise
         self.note("restarted")
-        has_skipped = now or len(self.unready_runs) >= _CRASHING_RUNS
-        output.say("Restarting the node." if has_skipped else "It is this node's turn. Restarting it.")
+        output.say("Restarting the node." if now else "It is this node's turn. Restarting it.")
         self._wait_until_ready(
             process, node_process.has_service_ended if is_service or not process else process.has_ended
         )
@@ -195,20 +195,23 @@ class _Restart:
 
     def _hold_turn(
         self, prepare: Callable[[], None], before_restart: Callable[[], None], *, is_service: bool
-    ) -> NodeProcess:
+    ) -> NodeProcess | None:
         """Wait for the turn, and run `before_restart` in it. Return the process to restart, while the turn holds.
 
-        A service that keeps crashing would wait for ever, also for the version that mends it. So it goes without.
+        A service that keeps crashing would wait for ever, also for the version that mends it. So it goes without a
+        turn, and the result is None.
         """
         began_s, shown = _now_s(), ""
         while True:
             try:
-                if (process := node_process.find(self.data_dir)) is None:
-                    raise _MustWait("This node has stopped.")
-                if is_service and self._keeps_crashing(process):
+                if is_service and self._keeps_crashing():
                     output.say("The node keeps crashing, so it needs no turn.")
+                    if _now_s() - began_s > _PREPARED_FOR_S:
+                        prepare()
                     before_restart()
-                    return process
+                    return None
+                if (process := node_process.find(self.data_dir)) is None:
+                    raise _MustWait("This node has stopped. It takes its turn once it runs again.")
                 until_s = self._take_turn(process)
                 if _now_s() - began_s > _PREPARED_FOR_S:
                     prepare()
@@ -228,12 +231,11 @@ class _Restart:
                 raise RestartFailed(f"The time is up, and the node was not restarted. {reason}")
             time.sleep(min(_POLL_S + (_now_s() - began_s) / 60, _SLOW_POLL_S))
 
-    def _keeps_crashing(self, process: NodeProcess) -> bool:
-        if not self._why_unready():
-            self.unready_runs = []
-        elif process not in self.unready_runs:
-            self.unready_runs.append(process)
-        return len(self.unready_runs) >= _CRASHING_RUNS
+    def _keeps_crashing(self) -> bool:
+        """Whether the service is in a crash loop. Restarts by hand, as during an outage, do not count."""
+        crashes = node_process.service_crashes()
+        self.crashes_before = min(self.crashes_before, crashes) if self._why_unready() else crashes
+        return crashes - self.crashes_before >= _CRASHES_MIN
 
     def _require_valid(self, process: NodeProcess, until_s: float) -> None:
         if node_process.find(self.data_dir) != process or _now_s() >= until_s:
