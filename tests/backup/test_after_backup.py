@@ -92,7 +92,7 @@ def test_hanging_command_is_killed_with_all_its_processes(hang):
     wait_for("their end", lambda: all(map(has_ended, written("pids").split())))
 
 
-def test_running_command_keeps_its_backup_stops_no_other_and_ends_with_its_caller():
+def test_running_command_keeps_its_backup_from_rotation_and_dies_with_the_backup_process():
     command = 'sleep 100 & echo $! >pid; echo "$RAFTCHAT_BACKUP" >path; wait'
     with subprocess.Popen([*raft_chat(), *BACKUP, "--after-backup", command]) as first:
         try:
@@ -124,7 +124,7 @@ def test_failure_ends_when_the_option_is_removed_but_not_by_another_backup_or_a_
 
 
 @pytest.mark.parametrize("is_from_file", [True, False])
-def test_backup_without_a_command_in_the_file_forgets_only_one_that_came_from_there(is_from_file):
+def test_backup_stops_expecting_offsite_copies_only_if_the_option_came_from_the_config_file(is_from_file):
     """The nightly service cannot see a variable of the node's service, so health must say that nothing runs it."""
     last_offsite.note_node_option("node", is_set=True, is_from_file=is_from_file)
     run(*BACKUP, "--after-backup", "true")

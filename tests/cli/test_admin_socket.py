@@ -112,7 +112,7 @@ def test_root_of_a_container_without_the_directory_is_told_why_it_fails(node: No
     assert f"cannot read {node.data_dir}/LOCK" in done.stderr
 
 
-def test_with_a_url_or_a_token_root_uses_http_and_is_told_the_other_way(
+def test_url_or_token_bypasses_the_admin_socket_and_the_error_says_so(
     node: Node, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     assert "run this without --url." in fails("user", "list", "--url", node.url)

@@ -77,14 +77,14 @@ def test_what_answers_may_be_something_else(node: type[Recording], command: str)
 
 
 @pytest.mark.parametrize("status", [301, 302, 303, 307, 308])
-@pytest.mark.parametrize("command", ["member remove 3 --json", "member transfer 2", "status"])
+@pytest.mark.parametrize("command", ["member remove 3", "member remove 3 --json", "member transfer 2", "status"])
 def test_a_proxy_that_sends_elsewhere_is_no_success(node: type[Recording], command: str, status: int) -> None:
     """A POST that is followed as a GET finds what was there anyway."""
     node.status, node.answer, node.location = status, None, "https://chat.example/"
     result = invoke(*command.split())
     assert result.exit_code == 1
     assert f"answers {status}: it redirects to https://chat.example/; use that as --url" in result.stderr
-    assert len(node.asked) == 1
+    assert len(node.asked) == (2 if command == "member remove 3" else 1)  # It also asks for its advice on DNS.
 
 
 @pytest.mark.parametrize("command", ["member list", "room list", "status", "member remove 3"])

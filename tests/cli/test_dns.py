@@ -37,7 +37,7 @@ def test_member_without_a_record_is_named_by_its_peer_url(zone: dict[str, str]) 
     assert for_joining("chat", 2, members(1))[0].endswith("of node 1, whose peer URL is http://10.0.0.3:12379.")
 
 
-def test_replacement_is_told_the_old_address_unless_it_has_that(zone: dict[str, str]) -> None:
+def test_replacement_server_gets_dns_steps_only_if_its_address_differs(zone: dict[str, str]) -> None:
     own, shared = for_joining("chat", 3, members(1, 2))
     assert own.startswith("Change n3.chat from c to")
     assert shared.startswith("In chat, replace c with")
@@ -71,7 +71,7 @@ def test_failed_lookups_still_give_the_names_to_change(zone: dict[str, str]) -> 
     assert for_leaving("chat", [2], [1])[1] == "Delete n2.chat."
 
 
-def test_older_node_is_named_as_the_reason(node: type[Recording]) -> None:
+def test_dns_command_says_that_a_node_before_0_5_is_too_old(node: type[Recording]) -> None:
     node.status, node.answer = 404, {"detail": "No such route.", "code": "not_found"}
     result = invoke("dns", "--json")
     assert (result.exit_code, result.stdout) == (1, "")

@@ -208,7 +208,7 @@ def test_syntax_error_in_the_configuration_shows_no_secret(line: str) -> None:
     assert "5ec4e7" not in invoke("serve --config own.toml", 2).output
 
 
-def test_ordinary_user_is_told_to_use_sudo_and_not_to_take_the_configuration(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_unreadable_config_advises_sudo(monkeypatch: pytest.MonkeyPatch) -> None:
     invoke("service install")
     monkeypatch.setattr(os, "access", lambda *arguments, **named: False)
     for line in ("restart", "recover", "service install"):

@@ -29,7 +29,7 @@ def run(code, *paths):
     return subprocess.run([sys.executable, "-c", CUT_MAPPING + code, *paths], capture_output=True, text=True)
 
 
-def test_unreadable_page_is_covered_until_it_is_tried_again_or_unmapped(tmp_path):
+def test_unreadable_mapped_page_reads_as_0xff_until_retried_or_unmapped(tmp_path):
     code = """
 print(view[9]); file.truncate(10); print(bus_errors.uncover(), view[9])
 file.truncate(0); print(view[9]); del view; print(bus_errors.uncover())

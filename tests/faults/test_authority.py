@@ -124,7 +124,7 @@ def test_first_certificate_arrives_through_ten_passing_errors_and_is_issued_once
 
 @pytest.mark.deep
 @pytest.mark.parametrize("answer", MORE_ANSWERS)
-def test_first_certificate_arrives_within_a_minute_after(answer):
+def test_certificate_is_issued_once_within_a_minute_despite_an_acme_error(answer):
     with ProxiedInternet() as net:
         net.proxy.once = [MORE_ANSWERS[answer]]
         net.install()
@@ -210,7 +210,7 @@ def test_revoked_certificate_is_told_once_while_caa_forbids_its_renewal_and_is_t
 
 
 @pytest.mark.deep
-def test_authority_that_always_says_now_gets_one_renewal_and_no_request_after_a_restore():
+def test_ari_window_always_in_the_past_renews_once_and_not_after_a_restore():
     with ProxiedInternet() as net:
         net.proxy.window = past
         net.install()

@@ -147,7 +147,7 @@ def test_restore_without_the_command_is_a_problem_but_removing_the_command_is_no
 
 
 @pytest.mark.deep
-def test_restart_during_the_command_repeats_it_and_tells_nobody(net, server):
+def test_restart_during_the_command_repeats_it_and_is_no_problem(net, server):
     began, allowed = net.directory / "began", net.directory / "allowed"
     waiting = f"touch {began}; until test -e {allowed}; do sleep 0.1; done"
     options = ("--backup-dir", net.directory / "backups", "--after-backup", waiting)
@@ -158,7 +158,7 @@ def test_restart_during_the_command_repeats_it_and_tells_nobody(net, server):
     wait_for("health while it runs again", lambda: server.health("Verdict") == "ok")
     allowed.touch()
     wait_for("the copy", lambda: server.hints() == [])
-    assert server.notices() == []
+    assert server.health("Problems") == []
 
 
 @pytest.mark.deep
@@ -235,6 +235,8 @@ def test_failing_disk_of_a_joined_server_is_replaced_as_its_one_notice_says(net,
     first.machine.run("status", "--wait")
     wait_for("health", lambda: {code for code, _ in first.machine.problems()} <= {"two_voters"})
     assert (len(failing.machine.ask("/rooms/ops")), len(first.machine.ask("/raft")["Members"])) == (1, count)
+    paragraphs = "\n\n".join(first.notices()).split("\n\n")
+    assert sum(each.startswith("**Warning") and "is failing" in each for each in paragraphs) == 1
     assert not re.search("The backup of node|has 1 damaged|keep crashing", str(first.notices()))
 
 

@@ -215,7 +215,7 @@ def test_node_repairs_a_file_that_it_cannot_run_without(disk, new_cluster, what,
     assert_healthy(cluster)
 
 
-def test_unreadable_end_of_the_log_is_given_up_only_for_a_recovery_from_running_members(disk, new_cluster):
+def test_unreadable_log_tail_is_dropped_only_once_enough_voters_run(disk, new_cluster):
     cluster = new_cluster(3, *SMALL, within=disk.directory).start()
     node, away = cluster.followers()
     hard_state = node.data_dir / "hard-state"

@@ -239,7 +239,7 @@ def test_only_an_address_that_nat_may_forward_opens_the_peer_port_everywhere():
             sock.close()
 
 
-def test_server_behind_nat_joins_with_the_token_that_an_unreachable_one_was_refused_with():
+def test_token_still_works_after_an_unreachable_server_was_refused():
     with BehindNat() as net:
         first, second, third = net.machines
         serve(first, "--cluster", "http://203.0.113.1:12379")
@@ -271,7 +271,7 @@ def test_three_servers_behind_three_nats_get_certificates_and_are_healthy():
 
 
 @pytest.mark.deep
-def test_version_0_4_joins_admits_and_calls_an_upgraded_first_node():
+def test_joins_and_recovery_of_a_lost_directory_work_between_0_4_and_this_version():
     old = released.FOURTH.command()
     with Internet() as net:
         first, second, third = net.machines

@@ -162,7 +162,7 @@ def test_full_disk_of_a_single_server_rings_once_across_a_restart(site):
     node.must_post("general", "m" * 30_000)
 
 
-def test_two_of_three_dead_ring_once(site):
+def test_loss_of_two_of_three_nodes_pushes_one_alarm_to_each_admin_device(site):
     cluster = site.plan(3, alarm_delay_ms=3000)
     site.start()
     site.node = site.leader()
@@ -250,13 +250,14 @@ def test_hung_flush_rings_once(site):
 
 @pytest.mark.deep
 def test_restarts_and_elections_ring_nobody(site):
-    site.plan(3, alarm_delay_ms=20_000)
+    site.plan(3, alarm_delay_ms=20_000, health_delay_ms=20_000)
     site.start()
     for end in ("stop", "kill", "kill"):
         getattr(node := site.leader(), end)()
         node.start()
         node.wait_ready()
-    site.wait_for_pings(15)
+    for _ in range(21):  # A second each, to outlast both delays.
+        site.wait_for_pings(15)
     assert (site.service.got, site.notices()) == ([], [])
 
 
@@ -327,7 +328,7 @@ def test_version_0_4_joins_through_a_node_with_a_ping_url(site):
 
 @pytest.mark.deep
 def test_rolling_upgrade_from_version_0_4_rings_nobody(site):
-    cluster = site.plan(3, alarm_delay_ms=10_000)
+    cluster = site.plan(3, alarm_delay_ms=10_000, health_delay_ms=20_000)
     upgraded = [node.command for node in cluster]
     for node, new in zip(cluster, upgraded, strict=True):
         node.command = [*released.FOURTH.command(), *new[new.index("--id") : new.index("--ping-url")]]
@@ -339,7 +340,7 @@ def test_rolling_upgrade_from_version_0_4_rings_nobody(site):
         node.wait_ready()
         assert check(node) == 200
         site.wait_for_pings(55 * node.id)  # Each mix of versions lasts longer than the alarm's delay.
-    assert (site.service.got, site.notices()) == ([], [])
+    assert (site.service.got, site.notices(), site.problems()) == ([], [], {})
 
 
 @pytest.mark.deep

@@ -132,6 +132,7 @@ def test_three_servers_upgrade_at_once_and_a_broken_version_stops_at_the_first(
         told = team.notices()
         with team.posting() as in_upgrade:
             assert all(DONE in said for said in at_once(lines("Upgrades"), *servers))
+        wait_for("nothing is left to tell", lambda: not team.ask("GET", "/team/health").json()["Problems"], 60, 1)
         assert team.notices() == told
         for server in servers:
             assert f"/versions/{NEXT}-" in program(server)

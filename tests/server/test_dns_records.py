@@ -135,6 +135,6 @@ def test_silent_address_of_a_single_server_is_stale_only_if_it_has_reached_itsel
     assert dict(single("a c").stale)["chat"] == dict(single("c", single("a")).stale)["chat"] == "c"
 
 
-def test_new_certificate_shows_that_a_single_server_is_only_hidden_from_itself():
+def test_new_certificate_clears_a_single_servers_stale_address_warning():
     last = single("c", single("c", single("a")), checksum=1)
     assert last.faults == single("c", last, checksum=1).faults == ()

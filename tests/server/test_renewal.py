@@ -108,7 +108,7 @@ def test_renewals_follow_the_suggested_window_within_limits(window, days):
 
 
 @pytest.mark.parametrize(("wait_s", "pause_ms"), [(0, 6 * HOUR_MS), (1, 60_000), (3600, HOUR_MS), (10**6, DAY_MS)])
-def test_advice_is_asked_for_at_the_authoritys_pace(wait_s, pause_ms):
+def test_ari_polling_follows_retry_after_between_a_minute_and_a_day(wait_s, pause_ms):
     row = Name(certificate(), advice=schedule.advice_of(certificate(), Window(1, 2, wait_s), None, 0))
     assert [schedule.needs_advice(row, URL, at) for at in (pause_ms - 1, pause_ms)] == [False, True]
 

@@ -136,7 +136,9 @@ def test_verify_says_that_a_former_member_lacks_the_recovered_history(directory:
     assert "entry 0" not in said
 
 
-def test_rotation_spares_only_the_backup_that_has_lost_entries(directory: Path, tmp_path: Path) -> None:
+def test_rotation_after_recover_keeps_a_backup_with_entries_that_the_survivor_lacks(
+    directory: Path, tmp_path: Path
+) -> None:
     def back_up(source: Path, keep: int) -> str:
         result = invoke("backup", str(folder), "--keep", str(keep), "--data-dir", str(source))
         assert result.exit_code == 0, result.output

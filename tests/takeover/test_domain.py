@@ -25,5 +25,5 @@ def test_survivor_keeps_both_certificates_and_is_healthy_once_dns_is_changed() -
         wait_for("the lost names are dropped", lambda: third.name not in str(survivor.ask("/team/certificates")), 30)
         for name in (DOMAIN, survivor.name):
             wait_for(f"HTTPS at {name}", lambda name=name: net.is_served(survivor, name), 30)
-        wait_for("no problem with DNS", lambda: all(code != "dns_wrong" for code, _ in survivor.problems()), 30)
+        wait_for("health", lambda: {code for code, _ in survivor.problems()} <= {"disk_low"}, 30)
         assert net.issued() == issued
