@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from raftchat.cli import health
 from raftchat.cli.complete_members import CompleteMembers
 from raftchat.cli.status import table
 
@@ -78,3 +79,9 @@ def test_it_names_a_member_with_a_weaker_auth() -> None:
     assert "node 1 has --auth optional, node 2 has required: strangers" in table(told)
     assert "node 1 has --auth optional, node 2 has required; the closed team" in table(told | {"Closed": True})
     assert "--cluster" not in table(told)
+
+
+def test_command_in_a_remedy_is_never_broken_across_lines() -> None:
+    command = "`raft-chat certificate order --force`"
+    problem = {"Code": "dns_wrong", "Detail": "Wrong.", "Remedy": f"{'word ' * 10}{command}."}
+    assert command in health.summary({"Verdict": "warning", "Survives": 1, "Problems": [problem], "Hints": []})

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import textwrap
 from typing import Any
 
 from raftchat.cli import api, output
@@ -41,6 +40,4 @@ def summary(health: dict[str, Any]) -> str:
 
 
 def _wrapped(text: str, prefix: str) -> list[str]:
-    return textwrap.wrap(
-        text, WIDTH, initial_indent=prefix, subsequent_indent="  ", break_long_words=False, break_on_hyphens=False
-    )
+    return output.wrapped(prefix + text, WIDTH, "  ")

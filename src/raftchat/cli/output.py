@@ -122,10 +122,15 @@ def echo(line: str, *, err: bool = False, is_bad: bool = False) -> None:
 def say(*paragraphs: str, err: bool = False) -> None:
     """Print paragraphs for a terminal of 80 columns. Indents and list items hang, and a `command` stays on one line."""
     for text in map(as_text, paragraphs):
-        glued = re.sub("`.*?`", lambda command: command[0].replace(" ", "\0"), text)
         indent = " " * (len(text) - len(text.lstrip(" ").removeprefix("- ")))
-        wrapped = textwrap.fill(glued, _WIDTH, subsequent_indent=indent, break_on_hyphens=False, break_long_words=False)
-        click.echo(wrapped.replace("\0", " "), err=err)
+        click.echo("\n".join(wrapped(text, _WIDTH, indent)), err=err)
+
+
+def wrapped(text: str, width: int, indent: str) -> list[str]:
+    """Break a paragraph into lines, and indent all but the first. A `command` stays whole, so it can be copied."""
+    glued = re.sub("`.*?`", lambda command: command[0].replace(" ", "\0"), text)
+    lines = textwrap.wrap(glued, width, subsequent_indent=indent, break_on_hyphens=False, break_long_words=False)
+    return [line.replace("\0", " ") for line in lines]
 
 
 def red(text: str) -> str:
