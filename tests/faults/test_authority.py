@@ -15,6 +15,7 @@ from cryptography import x509
 from tests import released
 from tests.support.nodes.cluster import _WITH_LIMITS, command, raft_chat
 from tests.support.nodes.internet import DOMAIN, HUB, Internet, needs_internet
+from tests.support.nodes.notices import INBOX, labels_in
 from tests.support.stand_ins import acme_proxy as acme
 from tests.support.stand_ins.acme_proxy import problem
 from tests.support.waiting import wait_for
@@ -84,8 +85,7 @@ class ProxiedInternet(Internet):
 
     def told(self, words):
         """The labels of the paragraphs in the administrator's notices that have these words, oldest first."""
-        posts = [item["Post"]["Message"] for item in reversed(self.first.ask("/me/inbox?limit=100"))]
-        return [part.split("**")[1] for post in posts for part in post.split("\n\n") if words in part]
+        return labels_in(self.first.ask(INBOX), words)
 
     def refused(self, *arguments):
         """Run a command that must fail, and return its output on one line."""

@@ -16,6 +16,7 @@ from tests.support.nodes import namespaces
 from tests.support.nodes.administrator import Admin
 from tests.support.nodes.cluster import command
 from tests.support.nodes.internet import Place
+from tests.support.nodes.notices import INBOX, notices_in
 from tests.support.nodes.small_disk import mounted
 from tests.support.rest import bearer
 from tests.support.waiting import wait_for
@@ -50,7 +51,7 @@ def only_problem(admin, code, words):
 
 def ends(admin, words):
     admin.is_told_of_the_end(words)
-    notices = [item["Post"]["Message"] for item in admin.ask("GET", "/me/inbox")]
+    notices = notices_in(admin.ask("GET", INBOX))
     assert (admin.health()["Verdict"], len(notices)) == ("ok", 2), "\n".join(notices)
 
 

@@ -16,6 +16,7 @@ from tests import released
 from tests.support.nodes import bad_disk
 from tests.support.nodes.cluster import command, raft_chat, with_limits
 from tests.support.nodes.internet import DOMAIN, LOCAL_URL, Internet, Machine, needs_internet
+from tests.support.nodes.notices import INBOX, labels_in, notices_in
 from tests.support.nodes.people import asked, register, token_of
 from tests.support.nodes.small_disk import mounted
 from tests.support.waiting import wait_for
@@ -58,7 +59,7 @@ class Server:
         return [hint["Code"] for hint in self.health("Hints")]
 
     def notices(self) -> list[str]:
-        return [item["Post"]["Message"] for item in reversed(self.machine.ask("/me/inbox"))]
+        return notices_in(self.machine.ask(INBOX))
 
     def wait_until_resolved(self, notices: int) -> None:
         wait_for("the notice of the end", lambda: "healthy again" in self.notices()[-1])
@@ -235,8 +236,7 @@ def test_failing_disk_of_a_joined_server_is_replaced_as_its_one_notice_says(net,
     first.machine.run("status", "--wait")
     wait_for("health", lambda: {code for code, _ in first.machine.problems()} <= {"two_voters"})
     assert (len(failing.machine.ask("/rooms/ops")), len(first.machine.ask("/raft")["Members"])) == (1, count)
-    paragraphs = "\n\n".join(first.notices()).split("\n\n")
-    assert sum(each.startswith("**Warning") and "is failing" in each for each in paragraphs) == 1
+    assert labels_in(first.machine.ask(INBOX), "is failing").count("Warning:") == 1
     assert not re.search("The backup of node|has 1 damaged|keep crashing", str(first.notices()))
 
 

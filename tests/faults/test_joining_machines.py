@@ -15,6 +15,7 @@ from tests import released
 from tests.support.nodes.cluster import raft_chat, with_limits
 from tests.support.nodes.internet import DOMAIN, LOCAL_URL, Internet, Machine, needs_internet
 from tests.support.nodes.nat import PRIVATE, BehindNat, close_peer_port, open_peer_port
+from tests.support.nodes.notices import INBOX, paragraphs_in
 from tests.support.nodes.people import ask, register, token_of
 from tests.support.waiting import wait_for
 
@@ -59,9 +60,7 @@ def urls(machine):
 
 def notices(machine, words):
     """The paragraphs with these words that the administrator got since the last post in `general`, oldest first."""
-    since, inbox = machine.ask("/rooms/general")[-1]["ID"], machine.ask("/me/inbox?limit=100")
-    posts = [item["Post"]["Message"] for item in reversed(inbox) if item["Post"]["ID"] > since]
-    return [part for post in posts for part in post.split("\n\n") if words in part]
+    return paragraphs_in(machine.ask(INBOX), words, after=machine.ask("/rooms/general")[-1]["ID"])
 
 
 def wait_until_resolved(machine, words):

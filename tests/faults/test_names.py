@@ -16,6 +16,7 @@ from tests import released
 from tests.support.nodes.cluster import _WITH_LIMITS, command
 from tests.support.nodes.internet import DOMAIN, HUB, Internet, needs_internet
 from tests.support.nodes.namespaces import HOSTS_FILES
+from tests.support.nodes.notices import INBOX, notices_in
 from tests.support.nodes.people import PASSWORD
 from tests.support.stand_ins.dns import CachingResolver, Dns
 from tests.support.waiting import wait_for
@@ -42,7 +43,7 @@ def wait_for_problem(machine, code, words):
 
 
 def notices(machine):
-    return [item["Post"]["Message"].replace("\\", "") for item in reversed(machine.ask("/me/inbox?limit=100"))]
+    return [text.replace("\\", "") for text in notices_in(machine.ask(INBOX))]
 
 
 def warnings(machine):

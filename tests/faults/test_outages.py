@@ -17,6 +17,7 @@ from tests import released
 from tests.support.nodes import aged, namespaces
 from tests.support.nodes.cluster import Cluster, command, raft_chat, with_limits
 from tests.support.nodes.internet import Internet, Place, needs_internet
+from tests.support.nodes.notices import INBOX, notices_in
 from tests.support.nodes.people import asked, register, token_of
 from tests.support.nodes.small_disk import fill_all, mounted
 from tests.support.stand_ins.hook_receiver import Receiver
@@ -84,7 +85,7 @@ class Site:
         return {each["Code"]: each for each in self.ask("GET", "/team/health")["Problems"]}
 
     def notices(self):
-        return [item["Post"]["Message"] for item in reversed(self.ask("GET", "/me/inbox?limit=100"))]
+        return notices_in(self.ask("GET", INBOX))
 
     def wait_for_pings(self, count=1):
         before = len(self.monitor.got)

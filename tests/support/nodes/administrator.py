@@ -6,6 +6,7 @@ import subprocess
 import httpx2
 
 from tests.support.nodes.cluster import raft_chat, with_limits
+from tests.support.nodes.notices import INBOX, labels_in
 from tests.support.nodes.people import asked, register, token_of
 from tests.support.rest import bearer
 from tests.support.waiting import wait_for
@@ -51,9 +52,7 @@ class Admin:
 
     def told(self, words):
         """The labels of the inbox's paragraphs that have these words, oldest first."""
-        posts = [item["Post"] for item in reversed(self.ask("GET", "/me/inbox?limit=100"))]
-        paragraphs = [part for post in posts for part in post["Message"].split("\n\n") if words in part]
-        return [part.split("**")[1] for part in paragraphs]
+        return labels_in(self.ask("GET", INBOX), words)
 
     def is_told(self, code, words):
         wait_for(f"a notice of {code}", lambda: self.told(words))
