@@ -182,6 +182,10 @@ def test_three_servers_of_the_last_release_are_taken_over_at_once(tmp_path: Path
         for server in servers:
             assert f"/versions/{__version__}-" in program(server)
             server.type("rm -r /opt/raft-chat\nraft-chat status --wait\nsystemctl start raft-chat-backup")
+        servers[2].type("raft-chat service uninstall\nrm -r /etc/raft-chat /var/lib/raft-chat")
+        servers[2].type(servers[0].type("raft-chat member invite --replace 3 2>/dev/null"))
+        servers[2].type("raft-chat status --wait")
+        team.check_history()
 
 
 def test_one_server_from_the_last_release_through_failures_to_a_purge(tmp_path: Path) -> None:
@@ -266,6 +270,10 @@ def test_chat_of_make_run_becomes_the_service(tmp_path: Path) -> None:
         start_team(net, server, lines("Keep the chat of `make run`") + lines("One server"))
         assert "from the trial" in Team(net, 1).ask("GET", "/rooms/ops").text
         assert "rcjoin-" in server.type(lines("Three servers"))
+        before = process(server)
+        server.type("raft-chat service install --cluster http://10.0.0.77:12379")
+        assert "has no address 10.0.0.77" in server.type("! raft-chat restart 2>&1")
+        assert process(server) == before
 
 
 def test_service_from_wheels_is_installed_and_upgraded(tmp_path: Path) -> None:
