@@ -2,7 +2,9 @@
 
 import contextlib
 from types import SimpleNamespace
+from unittest.mock import Mock
 
+import click
 import pytest
 
 from raftchat.cli import api, node_process, turns
@@ -31,7 +33,7 @@ def test_backup_is_repeated_before_the_restart_only_after_a_long_wait(monkeypatc
     monkeypatch.setattr(node_process, "find", lambda _: SimpleNamespace(is_service=True, is_new="restart" in events))
     monkeypatch.setattr(node_process, "restart_service", lambda: events.append("restart"))
     monkeypatch.setattr(node_process, "has_service_ended", lambda: False)
-    monkeypatch.setattr(node_process, "service_crashes", lambda: 0)
+    monkeypatch.setattr(node_process, "service_crashes", Mock(side_effect=click.ClickException("systemd is busy")))
     turns.restart_in_turn(str(tmp_path), prepare=back_up, before_restart=lambda: events.append("switch"))
     assert events == [*["backup"] * backups, "switch", "restart"]
 

@@ -110,7 +110,7 @@ class _Restart:
     is_stuck: bool = False
     """The node hangs since the last upgrade. That upgrade's note must stay, or another attempt would not know."""
     crashes_before: float = inf
-    """systemd's count of the service's crashes when the wait began, or when the node was last ready."""
+    """The lowest value of `service_crashes` since the node was last ready. inf: it was not read yet."""
 
     def note(self, stage: Stage, reason: str = "") -> None:
         if self.is_noted and not self.is_stuck:
@@ -205,9 +205,11 @@ class _Restart:
         while True:
             try:
                 if is_service and self._keeps_crashing():
-                    output.say("The node keeps crashing, so it needs no turn.")
                     if _now_s() - began_s > _PREPARED_FOR_S:
                         prepare()
+                        began_s = _now_s()
+                        continue  # The node may serve again by now.
+                    output.say("The node keeps crashing, so it needs no turn.")
                     before_restart()
                     return None
                 if (process := node_process.find(self.data_dir)) is None:
@@ -233,7 +235,10 @@ class _Restart:
 
     def _keeps_crashing(self) -> bool:
         """Whether the service is in a crash loop. Restarts by hand, as during an outage, do not count."""
-        crashes = node_process.service_crashes()
+        try:
+            crashes = node_process.service_crashes()
+        except click.ClickException:
+            return False  # systemd is busy, which must not end a long wait.
         self.crashes_before = min(self.crashes_before, crashes) if self._why_unready() else crashes
         return crashes - self.crashes_before >= _CRASHES_MIN
 
