@@ -67,6 +67,8 @@ def test_domain_is_refused_while_a_proxy_has_port_443(directory: Path) -> None:
 def test_peer_url_is_refused_if_its_address_is_foreign_or_its_port_taken(directory: Path) -> None:
     assert "has no address 10.9.9.9" in refusal(directory, "--cluster", "http://10.9.9.9:12379")
     assert "also the port of this node's peer URL" in refusal(directory, "--port", "12379")
+    assert "also the port of this node's peer URL" in refusal(directory, "--port", "12379", "--host", "0.0.0.0")
+    assert not refusal(directory, "--port", "12379", "--host", "127.0.0.2")
     with strangers_listener("127.0.0.1", 12379):
         assert "peer port: 127.0.0.1:12379 is in use" in refusal(directory)
 

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import socket
 from collections.abc import Sequence
 from urllib.parse import urlsplit
 
@@ -31,19 +32,33 @@ _PRIVILEGED_PORTS = range(1024)
 
 
 def check(data_dir: str, own: Addresses, domain: str, *, authenticates: bool, joins: bool) -> None:
-    """Print the version if the node could start, or raise NodeFailed. `authenticates`: an option names its key."""
+    """Print the version if the node could start, or raise NodeFailed.
+
+    `authenticates`: the options name a cluster key or peer certificates.
+    """
     _check_directory(data_dir, own.node_id, own.cluster)
     nodes, others = _ports_in_use(data_dir)
     untried = {*nodes, *_PRIVILEGED_PORTS}
     authenticates = authenticates or _would_have_key(data_dir, own.cluster)
-    any_port = urlsplit(own.peer_url).port in untried
-    for sock in bind_peer(own, authenticates=authenticates, joins=joins, any_port=any_port):
-        sock.close()
-    for sock in bind_http(own.hosts, 0 if own.port in untried else own.port):
-        sock.close()
+    peer_port = urlsplit(own.peer_url).port
+    peer = _hosts_of(bind_peer(own, authenticates=authenticates, joins=joins, any_port=peer_port in untried))
+    http = _hosts_of(bind_http(own.hosts, 0 if own.port in untried else own.port))
+    if own.port == peer_port and any(_overlap(one, other) for one in peer for other in http):
+        raise NodeFailed(CANNOT_START, f"--port {own.port} is also the port of this node's peer URL {own.peer_url}")
     if domain and (taken := others & {HTTP_PORT, HTTPS_PORT}):
         raise NodeFailed(CANNOT_START, f"--domain: port {min(taken)} {PORT_TAKEN}")
     click.echo(f"The options are valid for raft-chat {__version__}")
+
+
+def _hosts_of(sockets: list[socket.socket]) -> list[str]:
+    """Close the sockets, and return the addresses that they were bound to."""
+    with contextlib.ExitStack() as stack:
+        return [stack.enter_context(sock).getsockname()[0] for sock in sockets]
+
+
+def _overlap(one: str, other: str) -> bool:
+    """Whether listeners on these two addresses cannot share a port."""
+    return one == other or ((":" in one) == (":" in other) and not {one, other}.isdisjoint(("0.0.0.0", "::")))
 
 
 def _check_directory(data_dir: str, node_id: int, cluster: Sequence[str]) -> None:
@@ -75,7 +90,7 @@ def _user_of(data_dir: str) -> int:
 def _ports_in_use(data_dir: str) -> tuple[set[int], set[int]]:
     """Return the ports that the running node listens on, and those of other users' programs.
 
-    A node without an admin socket, such as one of 0.4.0, does not tell its ports. Then all those of its user count.
+    If no admin socket tells the node's ports, as with 0.4.0 or a stopped node, all those of its user count.
     """
     uid, nodes, others = _user_of(data_dir), set[int](), set[int]()
     for address, user in local_nodes.tcp_listeners():
