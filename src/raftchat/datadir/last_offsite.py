@@ -43,7 +43,7 @@ class OffsiteOutcome(Struct, rename="pascal", frozen=True):
     output: str = ""
     """The end of what the failed run printed."""
     turned_off: bool = False
-    """The administrator has removed the command. That tells this directory from a new one, which has no note."""
+    """The administrator has removed the command. A replaced server has no note at all."""
 
 
 def read(data_dir: str) -> OffsiteOutcome:
@@ -100,7 +100,7 @@ def note_node_option(data_dir: str, *, is_set: bool, is_from_file: bool) -> None
 
 
 def forget(data_dir: str, origin: str) -> None:
-    """Remove the outcome of a command that is no longer given. That of a command from elsewhere stays."""
+    """Note that the command of this origin was turned off. The outcome of a command from elsewhere stays."""
     if (last := _stored(data_dir)).origin == origin and not last.is_outside_file:
         _note_turned_off(data_dir)
 

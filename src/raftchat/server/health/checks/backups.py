@@ -88,8 +88,8 @@ def _offsite_end(facts: Facts) -> Iterator[Finding]:
             f"No backup is copied off its machine any more: node {lost[0]} did that, and was removed, replaced or "
             "restored.",
             "On a server, run `raft-chat service install --after-backup COMMAND` and `systemctl start "
-            "raft-chat-backup`. Without systemd, start a node with that option and `--backup-dir`. To do without these "
-            "copies, as in a drill, run `raft-chat dismiss offsite_ended`.",
+            "raft-chat-backup`. Or give that option to a node with `--backup-dir`, or to your own `raft-chat backup` "
+            "command. To do without these copies, as in a drill, run `raft-chat dismiss offsite_ended`.",
         )
 
 
