@@ -79,8 +79,8 @@ def test_every_operation_takes_effect_and_replicas_agree():
 
 
 @pytest.mark.deep
-@pytest.mark.parametrize("first", range(100, 400, 100))
+@pytest.mark.parametrize("first", range(100, 400, 20))
 def test_replicas_agree_on_many_seeds(first):
     first = secrets.randbelow(10**9) if FRESH else first
-    for seed in range(first, first + 100):
+    for seed in range(first, first + 20):
         check_seed(seed, set())
