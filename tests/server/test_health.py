@@ -553,6 +553,16 @@ def test_restore_notes_outgoing_hooks_only_if_they_were_on_and_not_below_level_5
     assert noted() == set()
 
 
+@pytest.mark.parametrize(("login_age_s", "codes"), [(MINUTE_S, ["off_since_restore"]), (2 * 86_400, [])])
+def test_restore_below_level_5_is_recognised_unless_a_login_is_older_than_a_day(team, login_age_s, codes):
+    assert team.ask("POST", "/rooms/ops/hooks", team.ada, {}).is_success
+    team.worker.call(lambda: team.state.hooks._stop_incoming(team.state, Restored(keeps_retention=True)))
+    raised = team.worker.server._services.pack(*raise_level(5))
+    team.worker.call(lambda: team.worker.raft.append(raised, team.state.applied_time_ms + login_age_s * 1000))
+    team.commit()
+    assert [code for code, _ in team.problems() if code != "log_time_ahead"] == codes
+
+
 def test_bad_sector_gives_one_notice_for_its_damage_backup_and_maintenance(team):
     team.reports[3] = failed_read() | {"Damage": {"Files": 1}, "Stuck": "it fails", "Backup": {"FailedMs": now_ms()}}
     notice = team.announce()

@@ -24,6 +24,7 @@ if TYPE_CHECKING:
 
 KIND_DISMISSAL = 74
 LEVEL = 5
+_NEW_SESSION_MS = 86_400_000
 
 Dismissible = Literal["backups_on_same_disk", "no_alarm", "off_since_restore", "offsite_ended"]
 DISMISSIBLE = get_args(Dismissible)
@@ -84,16 +85,20 @@ class Dismissals(Part):
     def _infer_what_was_on(self, state: ChatState, raised: LevelRaised) -> None:
         """Note what the restore of an older backup has turned off, for which a state below level 5 has no place.
 
-        Such a cluster reaches that level at its first start, and is recognised by having no session at all.
+        A restore ends all sessions, so such a cluster is recognised by having no old one. People may log in before
+        the level rises, which waits for the last restored member.
         """
-        if not raised.before < LEVEL <= state.level or state.accounts.sessions:
+        if not raised.before < LEVEL <= state.level:
             return
-        hooks = state.hooks
-        if any(hooks.epoch != OFF if hook.url else hook.stopped for hook in hooks.by_id.values()):
+        if any(each.created_ms < raised.entry.time_ms - _NEW_SESSION_MS for each in state.accounts.sessions.values()):
+            return
+        # An outgoing hook looks the same after a restore and an upgrade, so it counts only without any session.
+        was_sending = state.hooks.epoch != OFF and not state.accounts.sessions
+        if any(was_sending if hook.url else hook.stopped for hook in state.hooks.by_id.values()):
             self.features_off.add("hooks")
         if state.push.key and not state.push.is_on:
             self.features_off.add("pushes")
-        self.bots_off |= {bot.id for bot in state.bots.by_id.values() if not bot.account.disabled}
+        self.bots_off |= {bot.id for bot in state.bots.by_id.values() if not (bot.session or bot.account.disabled)}
 
     @on(Restored)
     def _show_hints_again(self, state: ChatState, restored: Restored) -> None:
