@@ -114,9 +114,9 @@ def test_a_slash_command_is_completed_and_answered_for_its_user_alone(page: Page
     variables = shown_variables(page)
     open_room(page, "general")
     field, asides = page.locator("#message"), page.locator("#log .ephemeral")
-    enter(page, "/shrug is no command")
+    enter(page, "/dance is no command")
     page.get_by_role("button", name="Send as a message").click()
-    expect(page.locator("#log [data-id]")).to_contain_text("/shrug is no command")
+    expect(page.locator("#log [data-id]")).to_contain_text("/dance is no command")
 
     field.press_sequentially("/de")
     expect(page.locator("#suggestions bdi")).to_have_text(["/deploy", "/destroy"])
@@ -144,7 +144,7 @@ def test_a_slash_command_is_completed_and_answered_for_its_user_alone(page: Page
     enter(page, "later")
     expect(page.locator("#log .message[data-id]").last).to_contain_text("later")
     expect(page.locator("#log .message").last).to_contain_text("later")
-    assert node.texts("general") == ["/shrug is no command", "later"]
+    assert node.texts("general") == ["/dance is no command", "later"]
     asides.first.get_by_role("button", name="Dismiss").press("Enter")
     expect(asides).to_have_count(1)
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import shlex
 import shutil
 from collections.abc import Callable, Iterator
@@ -12,26 +13,29 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from tests.support.bots import make_bot
-from tests.support.browser.fixtures import ARGUMENTS, playwright
+from tests.support.browser.fixtures import ARGUMENTS
 from tests.support.browser.page import enter, log_in, open_room
+from tests.support.nodes import starts
 from tests.support.nodes.administrator import Admin
 from tests.support.nodes.cluster import Cluster, Node
+from tests.support.nodes.own_machine import own_machine
 from tests.support.nodes.people import ask
 from tests.support.server.socket_mode import Socket
 from tests.takeover.disaster import lose_all_but
 
-__all__ = ["playwright"]
 pytestmark = [pytest.mark.browser, pytest.mark.process, pytest.mark.deep]
 
 
 @pytest.fixture
-def page(playwright, inside: list[str], tmp_path: Path) -> Iterator[Page]:
-    """A tab of a browser in the test's network namespace."""
+def page(playwright, monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Iterator[Page]:
+    """Move the test into a network namespace of its own, and yield a tab of a browser there."""
     if (chromium := shutil.which("chromium-headless-shell") or shutil.which("chromium")) is None:
         pytest.skip("chromium is not installed")
+    monkeypatch.setattr(starts, "may_fork", False)  # The fork server is outside.
+    inside = ["nsenter", f"--net=/proc/{os.getpid()}/ns/net"]
     (program := tmp_path / "chromium").write_text(f'#!/bin/sh\nexec {shlex.join([*inside, chromium])} "$@"\n')
     program.chmod(0o755)
-    with playwright.chromium.launch(executable_path=program, args=ARGUMENTS) as browser:
+    with own_machine(), playwright.chromium.launch(executable_path=program, args=ARGUMENTS) as browser:
         yield browser.new_page()
 
 
