@@ -18,10 +18,10 @@ from tests.support.browser.page import enter, log_in, open_room
 from tests.support.nodes import starts
 from tests.support.nodes.administrator import Admin
 from tests.support.nodes.cluster import Cluster, Node
+from tests.support.nodes.disaster import lose_all_but
 from tests.support.nodes.own_machine import own_machine
 from tests.support.nodes.people import ask
 from tests.support.server.socket_mode import Socket
-from tests.takeover.disaster import lose_all_but
 
 pytestmark = [pytest.mark.browser, pytest.mark.process, pytest.mark.deep]
 

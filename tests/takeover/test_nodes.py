@@ -19,9 +19,9 @@ from tests.support.certificates import Authority
 from tests.support.nodes import aged
 from tests.support.nodes.administrator import Admin
 from tests.support.nodes.cluster import Cluster, Node, command, new_key, raft_chat, tell_the_same
+from tests.support.nodes.disaster import join_again, lose_all_but, recover, require_left_behind
 from tests.support.stand_ins.hook_receiver import Receiver
 from tests.support.waiting import wait_for
-from tests.takeover.disaster import join_again, lose_all_but, recover, require_left_behind
 
 pytestmark = [pytest.mark.process, pytest.mark.usefixtures("inside")]
 deep = pytest.mark.deep
