@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import gc
 import io
+import itertools
 import signal
 import subprocess
 import sys
@@ -185,7 +186,7 @@ def test_an_event_that_comes_after_a_timeout_is_not_lost(chat: SyncClient, reent
         with pytest.raises(TimeoutError):
             stream.next(0)
         posted = chat.post("general", "hello")
-        wait_for("the event", lambda: stream._coming is not None and stream._coming.done(), 10)
+        wait_for("the event", lambda: stream._coming is not None and stream._coming.ended, 10)
         assert stream.position == before
         if reenters:
             stream.__enter__()
@@ -230,6 +231,7 @@ def test_the_thread_ends_with_its_client_even_if_nobody_closes_it() -> None:
 WAITING = """
 import asyncio, os, signal, sys
 from raftchat.client import SyncClient
+from raftchat.client.loop_thread import Call
 
 signal.signal(signal.SIGINT, signal.default_int_handler)
 
@@ -237,7 +239,7 @@ async def in_a_loop(stream):
     wait(stream)
 
 def wait(stream):
-    chat._loop.start(say())
+    chat._loop.start(Call(say))
     next(stream)
 
 async def say():
@@ -274,6 +276,36 @@ def test_one_ctrl_c_ends_a_wait_with_and_without_a_loop_and_a_fork_does_not_hang
         rest, errors = program.stdout.read(), program.stderr.read()
     assert (program.returncode, errors) == (0, "")
     assert "fork" in rest
+
+
+def interrupt_at(line: int):
+    """A trace function that raises KeyboardInterrupt before the client's line with this number, counted as they run."""
+    lines = itertools.count()
+
+    def trace(frame, event, _):
+        if event == "line" and "raftchat/client/" in frame.f_code.co_filename and next(lines) == line:
+            raise KeyboardInterrupt
+        return trace
+
+    return trace
+
+
+def test_ctrl_c_at_any_line_of_a_wait_loses_no_event_and_warns_of_nothing(chat: SyncClient, recwarn) -> None:
+    with chat.stream(["r"]) as stream:
+        for line in itertools.count():
+            sys.settrace(interrupt_at(line))
+            try:
+                stream.next(timeout_s=0.01)
+            except KeyboardInterrupt:
+                pass
+            except TimeoutError:
+                break
+            finally:
+                sys.settrace(None)
+            assert [str(warning.message) for warning in recwarn if warning.category is RuntimeWarning] == []
+            chat.post("r", f"after {line}")
+            assert stream.next(timeout_s=30).message.text == f"after {line}"
+    assert line > 10
 
 
 TYPED = """

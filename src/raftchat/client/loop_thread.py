@@ -6,20 +6,20 @@ The caller's thread only waits. So it may have a running loop itself, and stream
 from __future__ import annotations
 
 import asyncio
-import concurrent.futures
+import contextlib
 import os
+import queue
 import threading
 import time
 import weakref
-from collections.abc import Coroutine
-from concurrent.futures import Future
+from collections.abc import Awaitable, Callable
 from math import inf
-from typing import Any, TypeVar
+from typing import Generic, TypeVar
 
 T = TypeVar("T")
 
 _LOOK_S = 0.1
-"""How often a caller that blocks a task of asyncio looks whether the task was cancelled."""
+"""How often a waiting caller wakes. Ctrl-C does not end a wait by itself on Windows, or in a task of asyncio."""
 
 
 class Closed(RuntimeError):
@@ -27,40 +27,93 @@ class Closed(RuntimeError):
         super().__init__("the client is closed")
 
 
+class Call(Generic[T]):
+    """Work for the loop's thread, and its result.
+
+    Ctrl-C can interrupt the caller between any two steps. So the caller creates no coroutine, which might never be
+    awaited, and takes no lock that the loop's thread needs, as `concurrent.futures` would.
+    """
+
+    def __init__(self, work: Callable[[], Awaitable[T]]) -> None:
+        self._work = work
+        self._task: asyncio.Task[T] | None = None
+        self._wakeup: queue.SimpleQueue[None] = queue.SimpleQueue()
+        self.ended = False
+
+    def _begin(self) -> None:
+        async def run() -> T:
+            return await self._work()
+
+        if self._task is None:
+            self._task = asyncio.create_task(run())
+            self._task.add_done_callback(self._end)
+
+    def _cancel(self) -> None:
+        if self._task is not None:
+            self._task.cancel()
+
+    def _end(self, task: asyncio.Task[T]) -> None:
+        if not task.cancelled():
+            task.exception()  # Otherwise asyncio logs the error of a call that nobody waits for any more.
+        self.ended = True
+        self._wakeup.put(None)
+
+    def wait(self, timeout_s: float | None = None) -> bool:
+        """Whether the work ended in time. It goes on if not."""
+        try:
+            caller = asyncio.current_task()
+        except RuntimeError:
+            caller = None
+        cancels = caller.cancelling() if caller else 0
+        end_s = time.monotonic() + (inf if timeout_s is None else timeout_s)
+        while not self.ended and (left_s := end_s - time.monotonic()) > 0:
+            # Under `asyncio.run`, Ctrl-C raises nothing. It cancels the main task, which is blocked here.
+            if caller and caller.cancelling() > cancels:
+                raise asyncio.CancelledError
+            with contextlib.suppress(queue.Empty):
+                self._wakeup.get(timeout=min(_LOOK_S, left_s))
+        return self.ended
+
+    def result(self) -> T:
+        """The result of work that has ended. Raises Closed if another thread closed the client meanwhile."""
+        if self._task is None or self._task.cancelled():
+            raise Closed
+        return self._task.result()
+
+
 class LoopThread:
     def __init__(self) -> None:
         self._loop = asyncio.new_event_loop()
         self._pid = os.getpid()
-        self._lock = threading.Lock()
+        self._lock = threading.RLock()
         self._thread = threading.Thread(target=_serve, args=(self._loop,), name="raftchat-client", daemon=True)
         self._thread.start()
         # The thread of a client that nobody closes ends when the client is collected.
         self._stop = weakref.finalize(self, self._loop.call_soon_threadsafe, self._loop.stop)
         self._stop.atexit = False
 
-    def start(self, work: Coroutine[Any, Any, T]) -> Future[T]:
-        """Raises Closed, and RuntimeError where the caller would wait for ever."""
-        try:
-            if os.getpid() != self._pid:
-                raise RuntimeError("a SyncClient does not survive a fork: create one in each process")
-            if threading.current_thread() is self._thread:
-                raise RuntimeError("a callback such as on_progress cannot call its own client")
-            with self._lock:
-                if not self._stop.alive:
-                    raise Closed
-                return asyncio.run_coroutine_threadsafe(work, self._loop)
-        except RuntimeError:
-            work.close()
-            raise
+    def start(self, call: Call[T]) -> None:
+        """Begin the call, unless it has begun. Raises Closed, and RuntimeError where the caller would wait for ever."""
+        if os.getpid() != self._pid:
+            raise RuntimeError("a SyncClient does not survive a fork: create one in each process")
+        if threading.current_thread() is self._thread:
+            raise RuntimeError("a callback such as on_progress cannot call its own client")
+        with self._lock:
+            if not self._stop.alive:
+                raise Closed
+            self._loop.call_soon_threadsafe(call._begin)
 
-    def run(self, work: Coroutine[Any, Any, T]) -> T:
+    def run(self, work: Callable[[], Awaitable[T]]) -> T:
         """Wait for the result. Ctrl-C cancels the work."""
-        future = self.start(work)
+        call = Call(work)
         try:
-            wait(future)
+            self.start(call)
+            call.wait()
         finally:
-            future.cancel()
-        return result(future)
+            if not call.ended:
+                with contextlib.suppress(RuntimeError):  # The loop is closed.
+                    self._loop.call_soon_threadsafe(call._cancel)
+        return call.result()
 
     def close(self) -> None:
         """Cancel all work, and end the thread."""
@@ -72,29 +125,3 @@ class LoopThread:
 def _serve(loop: asyncio.AbstractEventLoop) -> None:
     with asyncio.Runner(loop_factory=lambda: loop):
         loop.run_forever()
-
-
-def wait(future: Future[Any], timeout_s: float | None = None) -> bool:
-    """Whether the work ended in time. It goes on if not."""
-    try:
-        task = asyncio.current_task()
-    except RuntimeError:
-        task = None
-    if task is None:
-        return bool(concurrent.futures.wait([future], timeout_s).done)
-    # Under `asyncio.run`, Ctrl-C raises nothing. It cancels the main task, which cannot notice while it is blocked.
-    cancels = task.cancelling()
-    end_s = time.monotonic() + (inf if timeout_s is None else timeout_s)
-    while not concurrent.futures.wait([future], min(_LOOK_S, end_s - time.monotonic())).done:
-        if task.cancelling() > cancels:
-            raise asyncio.CancelledError
-        if time.monotonic() >= end_s:
-            return False
-    return True
-
-
-def result(future: Future[T]) -> T:
-    """Of work that has ended. Raises Closed if another thread closed the client meanwhile."""
-    if future.cancelled():
-        raise Closed
-    return future.result()

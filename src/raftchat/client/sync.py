@@ -10,7 +10,6 @@ import contextlib
 import functools
 import inspect
 from collections.abc import AsyncIterator, Callable, Coroutine, Iterator, Sequence
-from concurrent.futures import Future
 from random import Random
 from ssl import SSLContext
 from typing import Any, Concatenate, ParamSpec, Self, TypeVar
@@ -20,7 +19,7 @@ import httpx2
 from raftchat.client.client import Client
 from raftchat.client.connection import random_key
 from raftchat.client.errors import Unreachable
-from raftchat.client.loop_thread import Closed, LoopThread, result, wait
+from raftchat.client.loop_thread import Call, Closed, LoopThread
 from raftchat.client.stream import Stream
 from raftchat.client.timing import Clock
 from raftchat.client.types import Event
@@ -41,7 +40,7 @@ class SyncStream:
         self._stream = stream
         self._loop = loop
         self._client = client
-        self._coming: Future[Event | None] | None = None
+        self._coming: Call[Event | None] | None = None
         """A wait that timed out or was interrupted. The next wait takes it over, so its event is not lost."""
         self.position = stream.position
         """All of this stream's events up to and including this ID were delivered. None: it was never entered."""
@@ -59,11 +58,11 @@ class SyncStream:
 
     def mark_read(self, room: str, message_id: int) -> bool:
         """As `Stream.mark_read`."""
-        return self._loop.run(self._stream.mark_read(room, message_id))
+        return self._loop.run(lambda: self._stream.mark_read(room, message_id))
 
     def __enter__(self) -> Self:
         self.close()
-        self._loop.run(self._enter())
+        self._loop.run(self._enter)
         self.position, self.epoch = self._stream.position, self._stream.epoch
         return self
 
@@ -89,11 +88,12 @@ class SyncStream:
     def next(self, timeout_s: float | None = None) -> Event:
         """The next event. Raises TimeoutError, after which the stream goes on, and StopIteration if it is closed."""
         try:
-            coming = self._coming = self._coming or self._loop.start(_next(self._stream))
-            if not wait(coming, timeout_s):
+            coming = self._coming = self._coming or Call(functools.partial(_next, self._stream))
+            self._loop.start(coming)
+            if not coming.wait(timeout_s):
                 raise TimeoutError(f"no event within {timeout_s} s")
             self._coming = None
-            event = result(coming)
+            event = coming.result()
         except Closed:
             event = None
         if event is None:
@@ -104,7 +104,7 @@ class SyncStream:
     def close(self) -> None:
         """Close the connection, and end the iteration of a waiting thread."""
         with contextlib.suppress(Closed):
-            self._loop.run(self._stream.close())
+            self._loop.run(self._stream.close)
         self._coming = None
 
 
@@ -124,7 +124,7 @@ def _like(method: Callable[..., Any], twin: _F) -> _F:
 
 def _call(method: Callable[Concatenate[Client, P], Coroutine[Any, Any, T]]) -> Callable[Concatenate[SyncClient, P], T]:
     def call(self: SyncClient, /, *args: P.args, **kwargs: P.kwargs) -> T:
-        return self._loop.run(method(self._client, *args, **kwargs))
+        return self._loop.run(lambda: method(self._client, *args, **kwargs))
 
     return _like(method, call)
 
@@ -134,7 +134,7 @@ def _each(
 ) -> Callable[Concatenate[SyncClient, P], Iterator[T]]:
     def each(self: SyncClient, /, *args: P.args, **kwargs: P.kwargs) -> Iterator[T]:
         items = method(self._client, *args, **kwargs)
-        while (item := self._loop.run(_next(items))) is not None:
+        while (item := self._loop.run(lambda: _next(items))) is not None:
             yield item
 
     return _like(method, each)
@@ -190,7 +190,7 @@ class SyncClient:
     def close(self) -> None:
         """Close the connections and the streams. Calls that other threads wait for raise RuntimeError."""
         with contextlib.suppress(Closed):
-            self._loop.run(self._client.close())
+            self._loop.run(self._client.close)
         self._loop.close()
 
     stream = _stream(Client.stream)
