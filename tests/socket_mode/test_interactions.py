@@ -16,7 +16,7 @@ import pytest
 from raftchat.client import Click, Client
 from raftchat.server.services import bot_calls
 from raftchat.server.slack import ids
-from raftchat.server.slack.socket_mode.requests import Requests
+from raftchat.server.slack.delivery.requests import Requests
 from tests.support.blocks import Json, actions, button, field, modal, next_frame, options, plain, section
 from tests.support.rest import problem
 from tests.support.server.people import member

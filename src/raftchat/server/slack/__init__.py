@@ -5,7 +5,8 @@
 | `dispatch` | reads a request below `/slack/api/`, finds its method, and writes the answer |
 | `calls`, `errors` | what a method is given; Slack's names for our problems |
 | `methods/` | the methods, a module for each family |
-| `socket_mode/` | a bot's socket, with its events, slash commands and interactions |
+| `delivery/` | a bot's events, slash commands and interactions |
+| `socket_mode/` | sends these over a bot's socket |
 | `responses`, `views` | a bot's answers at `response_url`; its forms and its home |
 | `ids` | Slack's IDs, which are computed and never stored, like a `ts` (`views/slack_ts.py`) |
 | `shapes`, `people`, `mrkdwn`, `emoji_names` | messages, files, users, texts and emoji as Slack sends them |

@@ -227,7 +227,7 @@ async def _get_status(services: Services, request: Request) -> Response:
     holder = place.holder if place is not None and place.holder else holder_of_clicks(bot.id)
     connected = await BotCalls.of(services).call(holder, {}, attempts=1)
     if place is not None and (session := bot.session) is not None:
-        from raftchat.server.slack.socket_mode.events import count_waiting
+        from raftchat.server.slack.delivery.events import count_waiting
 
         waiting = await services.searches.run(
             client_of(request), partial(count_waiting, services, session, _COUNTED_MAX)

@@ -23,8 +23,8 @@ from raftchat.server.http.problems import Problem
 from raftchat.server.services.bot_calls import BotCalls, Call
 from raftchat.server.services.fanout.hub import text_frame
 from raftchat.server.services.services import Services
+from raftchat.server.slack.delivery.events import Events
 from raftchat.server.slack.shapes import Json, Shapes
-from raftchat.server.slack.socket_mode.events import Events
 from raftchat.server.slack.socket_mode.window import Window
 from raftchat.server.websocket.protocol import INTERNAL_ERROR, TRY_AGAIN_LATER, SocketProtocol
 

@@ -22,10 +22,11 @@ from raftchat.server.services.fanout.hub import text_frame
 from raftchat.server.services.services import Services
 from raftchat.server.slack import ids
 from raftchat.server.slack.calls import base_url_of
+from raftchat.server.slack.delivery.requests import Requests
 from raftchat.server.slack.responses import find_pass
 from raftchat.server.slack.shapes import Shapes
 from raftchat.server.slack.socket_mode.connection import Connection
-from raftchat.server.slack.socket_mode.requests import BotSocket, Requests
+from raftchat.server.slack.socket_mode.transport import Awaited, SocketTransport
 from raftchat.server.websocket.protocol import EXTENSION, SocketProtocol
 from raftchat.server.websocket.socket_login import SocketLogin
 from raftchat.server.websocket.sockets import OpenSockets
@@ -38,6 +39,7 @@ class Sockets:
     def __init__(self, services: Services) -> None:
         self._services = services
         self._requests = Requests(services)
+        self._awaited: Awaited = {}
         self._connections: set[Connection] = set()
         self._open: Counter[int] = Counter()
         """By bot, from the handshake on."""
@@ -91,7 +93,8 @@ class Sockets:
         services.counters.sockets_opened += 1
         base_url = "".join(Query(scope["query_string"], services.config).all("base")) or base_url_of(services, scope)
         shapes = Shapes(services, session, base_url)
-        take = partial(self._requests.take, BotSocket(socket, scope, shapes))
+        transport = SocketTransport(socket, scope, shapes, self._awaited)
+        take = partial(self._requests.take, transport)
         connection = Connection(services, socket, session, shapes, holder, take)
         login = SocketLogin(OpenSockets.of(services).logins, socket)
         login.begin(session)
@@ -103,7 +106,7 @@ class Sockets:
             while (message := await receive())["type"] != "websocket.disconnect":
                 if isinstance(envelope := (frame := _object(message.get("text"))).get("envelope_id"), str):
                     connection.acknowledge(envelope)
-                    self._requests.acknowledge(connection.bot, envelope, frame.get("payload"))
+                    transport.acknowledge(envelope, frame.get("payload"))
         finally:
             running.cancel()
             self._connections.remove(connection)

@@ -1,6 +1,6 @@
-"""Hands slash commands and interactions to a bot's socket, and carries out what it answers in its acknowledgement.
+"""Hands slash commands and interactions to a bot's program, and carries out what it answers in its acknowledgement.
 
-Unlike events, these are never repeated or kept. They are written only to a socket that has just answered a ping.
+Unlike events, these are never repeated or kept.
 """
 
 from __future__ import annotations
@@ -8,10 +8,8 @@ from __future__ import annotations
 import asyncio
 import logging
 from contextlib import suppress
-from dataclasses import dataclass
-from typing import Any
+from typing import Protocol
 
-import orjson
 from msgspec import UNSET, convert, to_builtins
 from starlette.types import Scope
 
@@ -22,38 +20,44 @@ from raftchat.server.feeds.ephemeral import EphemeralFeed, EphemeralMessage
 from raftchat.server.http.problems import Problem
 from raftchat.server.services import bot_calls
 from raftchat.server.services.bot_refusals import BotRefusals
-from raftchat.server.services.fanout.hub import text_frame
 from raftchat.server.services.interaction import Interaction, Reaction
 from raftchat.server.services.services import Services
 from raftchat.server.slack.calls import Call
+from raftchat.server.slack.delivery.payloads import Payloads, command_payload
 from raftchat.server.slack.errors import SlackError, name_of
 from raftchat.server.slack.responses import find_pass, respond
 from raftchat.server.slack.shapes import Json, Shapes
-from raftchat.server.slack.socket_mode.payloads import Payloads, command_payload
 from raftchat.server.slack.views import open_form, update_view
-from raftchat.server.websocket.protocol import SocketProtocol
 from raftchat.slack_text.layout import label_of
 
 log = logging.getLogger(__name__)
 
 
-@dataclass
-class BotSocket:
-    socket: SocketProtocol
+class Transport(Protocol):
+    """The way to one bot's program."""
+
     scope: Scope
+    """Stands for the request when an acknowledgement is carried out."""
     shapes: Shapes
+
+    async def is_reading(self) -> bool:
+        """False if the program is known to be frozen. It would act on the request long after the person gave up."""
+
+    async def ask(self, envelope: str, kind: str, payload: Json) -> Json:
+        """Send a request. Returns the payload of its acknowledgement, which may be empty. Raises TimeoutError.
+
+        `envelope`: its unique name. `kind`: `slash_commands`, `interactive` or `events_api`.
+        """
 
 
 class Requests:
-    """Those that the sockets of one worker have sent."""
+    """Those that one worker has sent."""
 
     def __init__(self, services: Services) -> None:
         self._services = services
         self._tasks: set[asyncio.Task[None]] = set()
-        self._waiting: dict[tuple[int, str], asyncio.Future[Any]] = {}
-        """By bot and envelope."""
 
-    def take(self, to: BotSocket, call: bot_calls.Call) -> None:
+    def take(self, to: Transport, call: bot_calls.Call) -> None:
         serve = (
             self._interact(to, convert(call, Interaction))
             if "operation" in call
@@ -62,33 +66,17 @@ class Requests:
         self._tasks.add(task := asyncio.create_task(serve))
         task.add_done_callback(self._tasks.discard)
 
-    def acknowledge(self, bot: int, envelope: str, payload: Any) -> None:
-        if (waiting := self._waiting.get((bot, envelope))) is not None and not waiting.done():
-            waiting.set_result(payload)
-
-    async def _ask(self, to: BotSocket, envelope: str, kind: str, payload: Json) -> Json:
-        """The payload of the acknowledgement, which may be empty. Raises TimeoutError."""
-        key = to.shapes.session.account.id, envelope
-        answered = self._waiting[key] = asyncio.get_running_loop().create_future()
-        frame = {"envelope_id": envelope, "type": kind, "accepts_response_payload": kind != "events_api"}
-        to.socket.write(text_frame(orjson.dumps(frame | {"payload": payload})))
-        try:
-            answer = await asyncio.wait_for(answered, bot_calls.ANSWER_S)
-        finally:
-            del self._waiting[key]
-        return answer if isinstance(answer, dict) else {}
-
-    def _note(self, to: BotSocket, what: str, error: Problem | SlackError | None) -> None:
+    def _note(self, to: Transport, what: str, error: Problem | SlackError | None) -> None:
         name, detail = (
             (name_of(error), error.detail) if error else ("not_acknowledged", "No listener called ack() in time.")
         )
         BotRefusals.of(self._services).note(to.shapes.session, what, name, detail)
 
-    async def _command(self, to: BotSocket, use: Use) -> None:
+    async def _command(self, to: Transport, use: Use) -> None:
         services, bot = self._services, to.shapes.session.account.name
         with suppress(Problem):
             await services.wait_applied(use.index)
-        is_in_time = await to.socket.is_reading(bot_calls.READING_S)
+        is_in_time = await to.is_reading()
         if is_in_time and use.asker:  # A node that was frozen finds old signals when it wakes up.
             is_in_time = await bot_calls.BotCalls.of(services).call(use.asker, {})
         if (found := find_pass(services, use.secret)) is None:
@@ -106,9 +94,7 @@ class Requests:
             tell(f"`{use.command}` did not run: the bot does not respond.")
             return
         try:
-            if answer := await self._ask(
-                to, f"command-{use.index}", "slash_commands", command_payload(to.shapes, given, use)
-            ):
+            if answer := await to.ask(f"command-{use.index}", "slash_commands", command_payload(to.shapes, given, use)):
                 await respond(services, to.scope, use.secret, answer)
         except TimeoutError:
             self._note(to, use.command, None)
@@ -119,12 +105,12 @@ class Requests:
                 log.warning("A bot's answer to a command was refused", extra={"bot": bot, "why": name})
                 tell(f"The answer to `{use.command}` was refused: `{name}`.")
 
-    async def _interact(self, to: BotSocket, given: Interaction) -> None:
+    async def _interact(self, to: Transport, given: Interaction) -> None:
         services, calls = self._services, bot_calls.BotCalls.of(self._services)
         what = f"{given.operation} {given.name}".rstrip()
         try:
             await services.wait_applied(given.index)
-            if not await to.socket.is_reading(bot_calls.READING_S):
+            if not await to.is_reading():
                 reaction = Reaction("frozen")
             elif await calls.call(given.asker, {}):
                 reaction = await self._hand_over(to, given)
@@ -141,14 +127,14 @@ class Requests:
             reaction = Reaction("refused", "fatal_error The server's log has the details.")
         await calls.call(given.asker, to_builtins(reaction))
 
-    async def _hand_over(self, to: BotSocket, given: Interaction) -> Reaction:
+    async def _hand_over(self, to: Transport, given: Interaction) -> Reaction:
         services, session = self._services, to.shapes.session
         if given.room and not services.visibility.sees(session, given.room.encode()) and given.operation != "submit":
             return Reaction("offline")
         payloads = Payloads(to.shapes, given)
         payload = payloads.payload()
         kind = "events_api" if payload["type"] == "event_callback" else "interactive"
-        answer = await self._ask(to, f"interaction-{given.asker}", kind, payload)
+        answer = await to.ask(f"interaction-{given.asker}", kind, payload)
         if payload["type"] == "interactive_message" and answer:
             await respond(services, to.scope, given.secret, answer)
         if given.operation != "submit":

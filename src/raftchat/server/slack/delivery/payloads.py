@@ -12,9 +12,9 @@ from raftchat.chat.bots.layout import Block, Control, controls_in, layout_of
 from raftchat.server.actions.commanding import Use
 from raftchat.server.services.interaction import Interaction, Offer
 from raftchat.server.slack import ids
+from raftchat.server.slack.delivery.events import assistant_thread, callback
 from raftchat.server.slack.errors import SlackError
 from raftchat.server.slack.shapes import Json, Shapes, source_of
-from raftchat.server.slack.socket_mode.events import assistant_thread, callback
 from raftchat.server.slack.views import Trigger
 from raftchat.server.views.slack_ts import message_ts
 from raftchat.slack_text.elements import blocks_of, elements_in, objects_in
