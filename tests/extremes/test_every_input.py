@@ -260,7 +260,7 @@ def try_slack(team, extremes):
     indirect = {
         "limit": ("conversations.list", "users.conversations", "conversations.history", "conversations.replies"),
         "ts": ("chat.update",),
-        "timestamp": ("reactions.add", "reactions.remove", "pins.add", "pins.remove"),
+        "timestamp": ("reactions.add", "reactions.remove", "reactions.get", "pins.add", "pins.remove"),
     }
     numeric, refusing = r"\b(?:(?:\w+_)?ts|timestamp|post_at|oldest|latest|length|limit)\b", set()
     for name, method in METHODS.items():

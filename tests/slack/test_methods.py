@@ -15,6 +15,7 @@ from raftchat.chat.commands import RoomTrim, trim_json, trim_rooms
 from raftchat.chat.messages.leftovers import forget_leftovers
 from raftchat.chat.team.emoji import SetEmoji
 from raftchat.chat.team.groups import set_group
+from raftchat.server.slack import shapes
 from raftchat.server.slack.calls import METHODS
 from tests.slack.workspace import Workspace, error_of, running_workspace
 from tests.support.rest import bearer
@@ -56,6 +57,11 @@ REQUIRED = {
     "conversations.setTopic": _in("channel", _CHANNEL),
     "reactions.add": "",
     "reactions.remove": "",
+    "reactions.get": f"type channel message.permalink message.reactions.{{name,users}} {_in('message', _MESSAGE)}",
+    "pins.list": f"items.{{type,channel}} items.message.{{permalink,pinned_to}} {_in('items.message', _MESSAGE)}",
+    "dnd.info": "dnd_enabled next_dnd_start_ts next_dnd_end_ts",
+    "agents.sessions.setStatus": "status agent_status",
+    "agents.sessions.rename": "title",
     "pins.add": "",
     "pins.remove": "",
     "files.getUploadURLExternal": "upload_url file_id",
@@ -109,6 +115,9 @@ def answers(tmp_path_factory: pytest.TempPathFactory) -> Iterator[dict[str, Any]
         each.post(each.zoe, "@robot hi", "hall")
         call("conversations.history", channel=hall)
         call("conversations.replies", channel=hall, ts=ts)
+        call("reactions.get", channel=hall, timestamp=ts)
+        call("pins.list", channel=hall)
+        call("dnd.info", user=each.user("zoe"))
         call("reactions.remove", channel=hall, timestamp=ts, name="tada")
         call("pins.remove", channel=hall, timestamp=ts)
         call("chat.delete", channel=hall, ts=ts)
@@ -123,6 +132,8 @@ def answers(tmp_path_factory: pytest.TempPathFactory) -> Iterator[dict[str, Any]
         call("chat.getPermalink", channel=hall, message_ts=ts)
         thread = {"channel_id": hall, "thread_ts": ts}
         call("assistant.threads.setStatus", **thread, status="is thinking")
+        call("agents.sessions.setStatus", **thread, status="processing")
+        call("agents.sessions.rename", **thread, title="Numbers")
         call("assistant.threads.setTitle", **thread, title="Numbers")
         call("assistant.threads.setSuggestedPrompts", **thread, prompts=[{"title": "More", "message": "More!"}])
         later = call("chat.scheduleMessage", channel=hall, text="later", post_at=int(time.time()) + 600)
@@ -382,3 +393,46 @@ def test_files_are_uploaded_posted_once_and_downloaded_with_the_token(space: Wor
     assert b"c.txt" in space.state.encode()
     space.commit(forget_leftovers(2**50))
     assert b"c.txt" not in space.state.encode()
+
+
+def test_an_uploads_id_lists_its_own_shares_that_the_token_can_read(space: Workspace) -> None:
+    bot, same = space.bot, {"filename": "a.txt", "content": "same", "channel": space.hall}
+    space.let_in("robot")
+    bot.files_upload_v2(**same)
+    space.worker.raft.time_ms += 1000
+    upload = bot.files_upload_v2(**same | {"channel": None})["file"]["id"]
+    space.client(space.zoe).files_upload_v2(**same)
+    assert bot.files_info(file=upload)["file"]["shares"] == {}
+    posted = bot.files_completeUploadExternal(files=[{"id": upload}], channels=[space.hall, space.vault])["files"][0]
+    file = bot.files_info(file=upload)["file"]
+    assert (file["id"], file["channels"], file["groups"]) == (upload, [space.hall], [space.vault])
+    assert (file["shares"]["public"], [*file["shares"]["private"]]) == (posted["shares"]["public"], [space.vault])
+    bot.conversations_leave(channel=space.vault)
+    assert bot.files_info(file=upload)["file"]["shares"] == posted["shares"]
+
+
+def test_reply_users_names_each_author_of_a_live_reply_once(space: Workspace, monkeypatch: pytest.MonkeyPatch) -> None:
+    root = space.bot.chat_postMessage(channel=space.hall, text="root")["ts"]
+    for token in (space.yan, space.zoe, space.yan, space.bob):
+        last = space.client(token).chat_postMessage(channel=space.hall, text="reply", thread_ts=root)["ts"]
+    space.client(space.bob).chat_delete(channel=space.hall, ts=last)
+
+    def repliers() -> tuple[list[str], int | None]:
+        first = space.bot.conversations_replies(channel=space.hall, ts=root)["messages"][0]
+        return first["reply_users"], first.get("reply_users_count")
+
+    assert repliers() == ([space.user("yan"), space.user("zoe")], 2)
+    space.bot.chat_delete(channel=space.hall, ts=root)
+    monkeypatch.setattr(shapes, "REPLIES_READ_MAX", 1)
+    assert repliers() == ([space.user("yan")], None)
+
+
+def test_pins_and_reactions_are_refused_to_a_bot_that_was_not_invited(space: Workspace) -> None:
+    zoe, lobby = space.client(space.zoe), space.room("lobby")
+    for text in ("old", "new"):
+        zoe.pins_add(channel=lobby, timestamp=(ts := zoe.chat_postMessage(channel=lobby, text=text)["ts"]))
+    assert [each["message"]["text"] for each in space.bot.pins_list(channel=lobby)["items"]] == ["new", "old"]
+    space.bot.conversations_leave(channel=lobby)
+    space.set_options(InvitedOnly=True)
+    for read in (space.bot.pins_list, space.bot.reactions_get):
+        assert error_of(read, channel=lobby, timestamp=ts) == "not_in_channel"

@@ -28,7 +28,9 @@ WRITES = [name for name in USUAL if METHODS[name].writes]
 IN_ROOM = [
     name
     for name in USUAL
-    if name.startswith(("chat.", "conversations.", "reactions.", "pins.", "files.complete"))
+    if name.startswith(
+        ("chat.", "conversations.", "reactions.", "pins.", "files.complete", "agents.sessions.setStatus")
+    )
     and name not in ("conversations.list", "conversations.create", "chat.deleteScheduledMessage")
 ]
 
@@ -78,6 +80,7 @@ def test_a_token_for_certain_rooms_reaches_no_other_room_and_no_list_of_people(s
         "users.list",
         "users.info",
         "bots.info",
+        "dnd.info",
         "users.lookupByEmail",
         "usergroups.list",
         "conversations.create",

@@ -315,6 +315,19 @@ def test_an_assistants_thread_begins_with_its_context_and_gets_a_title(desk: Des
     assert event["thread_ts"] == event["ts"]
 
 
+def test_an_agents_session_shows_its_status_and_keeps_its_first_title_until_renamed(desk: Desk) -> None:
+    office = desk.office
+    room = office.ask("POST", "/me/bots/robot/threads", office.zoe, {}).json()["RoomName"]
+    thread = event_of(desk.bot.next())["assistant_thread"]
+    place = {"channel_id": thread["channel_id"], "thread_ts": thread["thread_ts"]}
+    for status, title, shown in (("processing", "First", "is working…"), ("active", "Second", "")):
+        assert office.slack("agents.sessions.setStatus", **place, status=status, title=title)["status"] == status
+        assert (next_frame(desk.page, "Hint")["Status"], office.texts(office.zoe, room)) == (shown, ["First"])
+    assert office.slack("agents.sessions.setStatus", **place, status="busy")["error"] == "invalid_arguments"
+    assert office.slack("agents.sessions.rename", **place, title="Third")["ok"]
+    assert office.texts(office.zoe, room) == ["Third"]
+
+
 def test_a_bot_of_our_own_api_gets_its_clicks_on_its_socket(office: Office) -> None:
     layout = [{"Type": "controls", "Controls": [{"Type": "button", "Name": "yes", "Label": "Yes", "Value": "1"}]}]
     url = f"http://127.0.0.1:{office.worker.port}"

@@ -48,8 +48,8 @@ _FORM_GROWTH = 3
 _TAKE_MESSAGES = ("chat.postMessage", "chat.update", "chat.postEphemeral", "chat.scheduleMessage")
 _CALLER = "raftchat.slack_caller"
 """Key in the scope: the session of the token, also before it is checked."""
-_READING = """channels:history channels:read emoji:read files:read groups:history groups:read im:history im:read
-mpim:history mpim:read pins:read reactions:read team:read usergroups:read users:read"""
+_READING = """channels:history channels:read dnd:read emoji:read files:read groups:history groups:read im:history
+im:read mpim:history mpim:read pins:read reactions:read team:read usergroups:read users:read"""
 _WRITING = """channels:join channels:manage chat:write files:write groups:write im:write mpim:write pins:write
 reactions:write"""
 _NAME = re.compile(r"[A-Za-z0-9_.]{1,80}")

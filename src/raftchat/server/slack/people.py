@@ -7,7 +7,7 @@ from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
 
 from raftchat.chat.accounts.accounts import Account
 from raftchat.server.slack import ids
-from raftchat.server.slack.shapes import Json, Shapes
+from raftchat.server.slack.shapes import Json, Shapes, time_ms_of
 from raftchat.server.views.people import people_json, sees_email
 
 _IMAGE_SIZES = (24, 32, 48, 72, 192, 512)
@@ -37,7 +37,7 @@ def user(shapes: Shapes, id: str, row: Json, account: Account | None) -> Json:
         **dict.fromkeys(("status_text_canonical", "status_emoji", "phone", "skype", "avatar_hash"), ""),
         **dict(zip(("first_name", "last_name"), name.partition(" ")[::2], strict=True)),
         "status_emoji_display_info": [],
-        "status_expiration": 0,
+        "status_expiration": time_ms_of(row["StatusUntil"]) // 1000 if "StatusUntil" in row else 0,
         "fields": {},
         "team": shapes.team,
         **({"email": row["Email"]} if "Email" in row else {}),

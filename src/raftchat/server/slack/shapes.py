@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from datetime import UTC, datetime, timedelta
 from pathlib import PurePosixPath
 from typing import Any
@@ -23,6 +24,10 @@ from raftchat.slack_text.text_block import is_verbatim, text_block
 Json = dict[str, Any]
 
 _STREAMING_STATES = {OPEN: "in_progress", ENDED: "completed"}
+REPLIES_READ_MAX = 200
+"""For `reply_users`. No index has the authors of a thread, so each reply costs a read of the log."""
+_REPLY_USERS_MAX = 5
+"""As at Slack."""
 _EPOCH = datetime.fromtimestamp(0, UTC)
 
 
@@ -82,8 +87,7 @@ class Shapes:
             if (first := replica.stored_fields(room, served["Thread"])) is not None:
                 shown["parent_user_id"] = self.author(first | {"ID": served["Thread"]}).get("user", "")
         elif "Replies" in served:
-            latest = message_ts(replica, room, served["LastReplyID"])
-            shown |= {"thread_ts": ts, "reply_count": served["Replies"], "latest_reply": latest}
+            shown |= {"thread_ts": ts, **self.replies(room, served)}
         if "EditedAt" in served:
             edited_ms = time_ms_of(served["EditedAt"])
             shown["edited"] = {"user": author.get("user", ""), "ts": f"{edited_ms // 1000}.{edited_ms % 1000:03}000"}
@@ -94,6 +98,26 @@ class Shapes:
         if "Files" in served:
             shown["files"] = [self.posted_file(room, served, at) for at in range(len(served["Files"]))]
         return shown
+
+    def replies(self, room: bytes, first: Json) -> Json:
+        """The members with which a thread's first message sums up its replies."""
+        replica = self.services.replica
+        replies = replica.replies(room, first["ID"])
+        authors = (
+            self.author(fields | {"ID": id})
+            for id in replies[:REPLIES_READ_MAX]
+            if (fields := replica.stored_fields(room, id)) is not None
+        )
+        users = [*dict.fromkeys(author.get("user") or author["bot_id"] for author in authors)]
+        return {
+            "reply_count": first["Replies"],
+            "latest_reply": message_ts(replica, room, first["LastReplyID"]),
+            "reply_users": users[:_REPLY_USERS_MAX],
+            **({"reply_users_count": len(users)} if len(replies) <= REPLIES_READ_MAX else {}),
+        }
+
+    def permalink(self, room: bytes, message_id: int) -> str:
+        return f"{self.base_url}/#/{quote(room, safe='')}/{message_id}"
 
     def parts(self, served: Json, text: str) -> Json:
         """`blocks`, `attachments` and `metadata` as they were given, and the `text` that came with them."""
@@ -158,17 +182,25 @@ class Shapes:
         return to_mrkdwn(markdown, Names(self._user, self._channel, accounts.begins_name))
 
     def posted_file(self, room: bytes, served: Json, position: int) -> Json:
-        state = self.services.replica.state
         user, time_ms = self.author(served).get("user", ""), time_ms_of(served["PostedAt"])
         shown = self.file(ids.file_id(served["ID"], position), served["Files"][position], user, time_ms)
-        channel, kind = ids.channel_id(state, room), ids.channel_type(state, room)
-        ts = ts_of(served["ID"], time_ms, self.services.replica.state)
-        share = {"ts": ts, "channel_name": room.decode(), "team_id": self.team}
-        return shown | {
-            {"channel": "channels", "im": "ims"}.get(kind, "groups"): [channel],
-            "is_public": kind == "channel",
-            "shares": {"public" if kind == "channel" else "private": {channel: [share]}},
-        }
+        return shown | self.shares([(room, served)])
+
+    def shares(self, posts: Iterable[tuple[bytes, Json]]) -> Json:
+        """The members of a file that say where it was posted. `posts`: rooms, each with a served message."""
+        replica, state = self.services.replica, self.services.replica.state
+        shown: Json = {"channels": [], "groups": [], "ims": [], "shares": {}}
+        for room, served in posts:
+            channel, kind = ids.channel_id(state, room), ids.channel_type(state, room)
+            ts = ts_of(served["ID"], time_ms_of(served["PostedAt"]), state)
+            share = {"ts": ts, "channel_name": room.decode(), "team_id": self.team}
+            if "Thread" in served:
+                share["thread_ts"] = message_ts(replica, room, served["Thread"])
+            by_channel = shown["shares"].setdefault("public" if kind == "channel" else "private", {})
+            if channel not in by_channel:
+                shown[{"channel": "channels", "im": "ims"}.get(kind, "groups")].append(channel)
+            by_channel.setdefault(channel, []).append(share)
+        return shown | {"is_public": bool(shown["channels"])}
 
     def file(self, file_id: str, file: Attachment, user: str, time_ms: int) -> Json:
         """Without the places where it was shared."""

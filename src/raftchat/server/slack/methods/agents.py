@@ -1,4 +1,4 @@
-"""Streamed answers (`chat.startStream`, `appendStream`, `stopStream`), and the methods of `assistant.threads`."""
+"""Streamed answers (`chat.startStream`, `appendStream`, `stopStream`), `assistant.threads` and `agents.sessions`."""
 
 from __future__ import annotations
 
@@ -7,8 +7,9 @@ from typing import Any
 
 from raftchat.server.actions.answering import add_to_answer, give_hint, start_answer
 from raftchat.server.actions.changing import edit
+from raftchat.server.actions.interacting import NEW_THREAD
 from raftchat.server.actions.message_fields import Draft
-from raftchat.server.actions.reach import stored_message, thread_of
+from raftchat.server.actions.reach import thread_of
 from raftchat.server.actions.writing import logged_in_bot
 from raftchat.server.feeds.answers import LINE_MAX, PROMPT_MAX, Hint, Prompt
 from raftchat.server.http.problems import Problem
@@ -17,7 +18,7 @@ from raftchat.server.slack.calls import Call, method
 from raftchat.server.slack.conversion import reading_of, to_message
 from raftchat.server.slack.drafts import draft_of, payload_of
 from raftchat.server.slack.errors import SlackError, invalid_argument
-from raftchat.server.slack.methods.chat import answer_of, destination, share_linked, thread_members
+from raftchat.server.slack.methods.chat import answer_of, destination, served_message, share_linked, thread_members
 from raftchat.server.slack.shapes import Json
 from raftchat.server.views.slack_ts import parent_of
 from raftchat.slack_text.elements import objects_in
@@ -27,6 +28,8 @@ from raftchat.slack_text.mrkdwn import from_markdown, string_of
 
 _ERRORS = {"not_author": "message_not_owned_by_app"}
 _PROMPTS_MAX, _LOADING_MAX = 4, 10
+_SESSION_STATUSES = {"active": "", "processing": "is working…", "suspended": "", "closed": ""}
+"""What the page shows for each, after the bot's name."""
 
 
 @method("chat.startStream", writes=True)
@@ -97,16 +100,39 @@ async def _set_prompts(call: Call) -> Json:
 
 @method("assistant.threads.setTitle", writes=True)
 async def _set_title(call: Call) -> Json:
-    """The title is the text of the thread's first message, unless a person wrote that: then it stays the title."""
-    logged_in_bot(call.writer)
-    title, (room, thread) = _line(call.text("title", required=True)), await _thread(call)
-    if (first := stored_message(call.services, room, thread)) is not None and "Assistant" in first.members:
-
-        async def read_draft() -> Draft:
-            return Draft(literal(title))
-
-        await edit(call.services, call.writer, room, thread, read_draft)
+    await _rename_session(call)
     return {}
+
+
+@method("agents.sessions.setStatus", writes=True)
+async def _set_session_status(call: Call) -> Json:
+    """A session is its thread, and is not stored. As at Slack, `title` does not replace an earlier one."""
+    (room, thread), title = await _thread(call), _line(call.text("title"))
+    if (status := call.text("status", required=True)) not in _SESSION_STATUSES:
+        raise invalid_argument(f"must be one of {', '.join(_SESSION_STATUSES)} [json-pointer:/status]")
+    await _hint(call, room, thread, status=_SESSION_STATUSES[status], loading=[])
+    if title:
+        await _retitle(call, room, thread, title, replaces=False)
+    return {"status": status, "agent_status": status}
+
+
+@method("agents.sessions.rename", writes=True)
+async def _rename_session(call: Call) -> Json:
+    logged_in_bot(call.writer)
+    title = _line(call.text("title", required=True))
+    await _retitle(call, *await _thread(call), title, replaces=True)
+    return {"title": title}
+
+
+async def _retitle(call: Call, room: bytes, thread: int, title: str, *, replaces: bool) -> None:
+    """Make `title` the text of the thread's first message. If a person wrote that message, it stays the title."""
+
+    async def read_draft() -> Draft:
+        return Draft(literal(title))
+
+    first = served_message(call, room, thread)
+    if first is not None and "Assistant" in first and (replaces or first["Message"] == NEW_THREAD):
+        await edit(call.services, call.writer, room, thread, read_draft)
 
 
 async def _thread(call: Call) -> tuple[bytes, int]:

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from urllib.parse import quote
-
 import orjson
 
 from raftchat.server.actions.changing import delete, edit
@@ -42,7 +40,7 @@ async def _update(call: Call) -> Json:
 @method("chat.getPermalink")
 async def _get_permalink(call: Call) -> Json:
     room, message_id = await call.message("message_ts")
-    return {"channel": call.text("channel"), "permalink": f"{call.base_url}/#/{quote(room, safe='')}/{message_id}"}
+    return {"channel": call.text("channel"), "permalink": call.shapes.permalink(room, message_id)}
 
 
 @method("chat.delete", writes=True, errors={"not_author": "cant_delete_message"})

@@ -6,7 +6,9 @@ from its message (`ids.file_id`).
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from hashlib import sha256
+from itertools import islice
 
 from raftchat.chat.errors import Refused
 from raftchat.chat.files.attachments import ALT_MAX_BYTES, ATTACHMENTS_MAX, Attachment, checked_name
@@ -21,10 +23,11 @@ from raftchat.server.slack.cursors import next_cursor
 from raftchat.server.slack.drafts import draft_of, payload_of
 from raftchat.server.slack.errors import SlackError, invalid_argument
 from raftchat.server.slack.methods.chat import destination, served_message, thread_members
-from raftchat.server.slack.shapes import Json
+from raftchat.server.slack.shapes import Json, time_ms_of
 from raftchat.server.slack.upload_urls import TICKET, new_file_id, upload_path
 
 _CHANNELS_MAX = 100
+_SHARES_READ_MAX = 2 * _CHANNELS_MAX
 
 
 @method("files.getUploadURLExternal", writes=True)
@@ -77,7 +80,7 @@ async def _complete_upload(call: Call) -> Json:
 @method("files.info")
 async def _info(call: Call) -> Json:
     file_id = call.text("file", required=True)
-    file = _shown(call, file_id, *_upload(call, file_id)) if file_id.startswith(TICKET) else _posted(call, file_id)
+    file = _uploaded(call, file_id) if file_id.startswith(TICKET) else _posted(call, file_id)
     return {"file": file, "comments": [], **next_cursor(None)}
 
 
@@ -91,6 +94,30 @@ def _upload(call: Call, file_id: str) -> tuple[Attachment, Ticket]:
 
 def _shown(call: Call, file_id: str, file: Attachment, ticket: Ticket) -> Json:
     return call.shapes.file(file_id, file, ids.user_id(call.session.account.id), ticket.time_ms)
+
+
+def _uploaded(call: Call, file_id: str) -> Json:
+    """Return an upload with its shares. No message names a ticket, so these are its owner's later posts of the file."""
+    file, ticket = _upload(call, file_id)
+    posts = [
+        (room, served)
+        for room, served in islice(_posts_since(call, ticket), _SHARES_READ_MAX)
+        if served["User"] == call.session.account.name
+        and "Hook" not in served
+        and any((each["Hash"], each["Name"]) == (ticket.digest, ticket.name) for each in served.get("Files", ()))
+    ]
+    return _shown(call, file_id, file, ticket) | call.shapes.shares(sorted(posts, key=lambda post: post[1]["ID"]))
+
+
+def _posts_since(call: Call, ticket: Ticket) -> Iterator[tuple[bytes, Json]]:
+    """Yield the messages since an upload that have its bytes, and that the caller can read."""
+    state = call.services.replica.state
+    for room in state.files.references.rooms_of(ticket.digest):
+        for message_id in state.files.references.messages_of(room, ticket.digest, state.dead.below(room)):
+            served = served_message(call, room, message_id)
+            if served is None or time_ms_of(served["PostedAt"]) < ticket.time_ms:
+                break
+            yield room, served
 
 
 def _posted(call: Call, file_id: str) -> Json:

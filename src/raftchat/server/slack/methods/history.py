@@ -62,9 +62,8 @@ async def _replies(call: Call) -> Json:
 
 def _tombstone(call: Call, room: bytes, placeholder: Json) -> Json:
     """Return Slack's `tombstone` message, which replaces a thread's deleted or expired first message."""
-    replica, text = call.services.replica, "This message was deleted."
-    ts, latest = (message_ts(replica, room, placeholder[name]) for name in ("ID", "LastReplyID"))
-    thread = {"thread_ts": ts, "reply_count": placeholder["Replies"], "latest_reply": latest}
+    ts, text = message_ts(call.services.replica, room, placeholder["ID"]), "This message was deleted."
+    thread = {"thread_ts": ts, **call.shapes.replies(room, placeholder)}
     return {"type": "message", "subtype": "tombstone", "user": "USLACKBOT", "text": text, "ts": ts, **thread}
 
 

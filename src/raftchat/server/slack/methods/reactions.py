@@ -1,11 +1,13 @@
-"""`reactions.add`, `reactions.remove`, `pins.add` and `pins.remove`. Unlike REST, Slack calls a repeat an error."""
+"""The methods of `reactions` and `pins`. Unlike REST, Slack calls a repeated change an error."""
 
 from __future__ import annotations
 
 from raftchat.chat.team.emoji import is_name
 from raftchat.server.actions.reacting import pin, react
+from raftchat.server.services.time_slices import TimeSlices
 from raftchat.server.slack.calls import Call, method
 from raftchat.server.slack.errors import SlackError
+from raftchat.server.slack.methods.chat import served_message
 from raftchat.server.slack.shapes import Json
 from raftchat.slack_text.emoji_names import emoji_of
 
@@ -28,6 +30,39 @@ async def _add_pin(call: Call) -> Json:
 @method("pins.remove", writes=True)
 async def _remove_pin(call: Call) -> Json:
     return _changed(await pin(call.services, call.writer, *await _item(call), on=False), "no_pin")
+
+
+@method("reactions.get")
+async def _get_reactions(call: Call) -> Json:
+    room, message_id = await _item(call)
+    call.require_invited(room)
+    if (item := _shown_item(call, room, message_id)) is None:
+        raise SlackError("message_not_found")
+    return item
+
+
+@method("pins.list")
+async def _list_pins(call: Call) -> Json:
+    call.require_invited(room := await call.room())
+
+    async def read(slices: TimeSlices) -> list[Json]:
+        items = []
+        for message_id in reversed([*call.services.replica.state.conversation.pins(room)]):
+            if (item := _shown_item(call, room, message_id)) is not None:
+                items.append(item)
+            await slices.pause_if_due()
+        return items
+
+    items = await call.queued(call.services.searches, read)
+    await call.reach(room)  # The right may have ended during a pause.
+    return {"items": items}
+
+
+def _shown_item(call: Call, room: bytes, message_id: int) -> Json | None:
+    if (served := served_message(call, room, message_id)) is None:
+        return None
+    message = call.shapes.message(room, served) | {"permalink": call.shapes.permalink(room, message_id)}
+    return {"type": "message", "channel": call.text("channel"), "message": message}
 
 
 async def _react(call: Call, *, on: bool) -> bool:
