@@ -15,6 +15,7 @@ import pytest
 
 from raftchat.client import Click, Client
 from raftchat.server.services import bot_calls
+from raftchat.server.services.shown_views import ShownViews
 from raftchat.server.slack import ids
 from raftchat.server.slack.delivery.requests import Requests
 from tests.support.blocks import Json, actions, button, field, modal, next_frame, options, plain, section
@@ -268,6 +269,23 @@ def test_forms_are_pushed_and_updated_within_slacks_limits(desk: Desk) -> None:
     for view in (modal(title="a" * 25), modal(*[section("a")] * 101), modal(field("a", "datepicker"), submit=None)):
         assert office.slack("views.update", view_id=first["ID"], view=view)["error"] == "invalid_arguments"
     assert office.slack("views.open", trigger_id="6.1.tab.", view=modal())["error"] == "expired_trigger_id"
+
+
+@pytest.mark.parametrize(("hold_s", "shown"), [(60, ["Ack", "Call"]), (0, ["Call", "Ack"])])
+def test_views_update_follows_the_ack_of_a_submission_unless_the_bot_awaits_the_update(
+    desk: Desk, monkeypatch: pytest.MonkeyPatch, hold_s: int, shown: list[str]
+) -> None:
+    """Bolt starts a lazy listener before it sends the acknowledgement, so the listener's result can arrive first."""
+    office, form, arrived, named = desk.office, desk.open(modal()), threading.Event(), ShownViews.named
+    monkeypatch.setattr("raftchat.server.services.shown_views.HOLD_S", hold_s)
+    monkeypatch.setattr(ShownViews, "named", lambda *given: arrived.set() or named(*given))
+    with ThreadPoolExecutor(2) as pool:
+        pool.submit(office.ask, "POST", "/me/offers", office.zoe, {"Offer": form["Offer"], "Operation": "submit"})
+        envelope = desk.bot.next()
+        update = pool.submit(office.slack, "views.update", view_id=form["ID"], view=modal(title="Call"))
+        assert arrived.wait(20) if hold_s else update.result()["ok"]
+        desk.bot.ack(envelope, response_action="update", view=modal(title="Ack"))
+        assert [next_frame(desk.page, "View")["Title"] for _ in shown] == shown
 
 
 def test_an_ephemeral_message_has_buttons_and_is_replaced_and_withdrawn(desk: Desk) -> None:

@@ -28,6 +28,7 @@ from raftchat.server.services.bot_calls import BotCalls
 from raftchat.server.services.bot_refusals import BotRefusals
 from raftchat.server.services.interaction import Interaction, Offer, Reaction, opened_offer
 from raftchat.server.services.services import Services
+from raftchat.server.services.shown_views import ShownViews
 
 NEW_THREAD = "New conversation"
 
@@ -84,6 +85,8 @@ async def use_offer(services: Services, writer: Writer, sealed: str, operation: 
         for block, control in layout.controls_in(blocks):
             if control.takes_answer and (rooms := given.state.get(block.name, {}).get(control.name)):
                 given.block, given.name, given.room = block.name, control.name, rooms[0]
+        async with ShownViews.of(services).submitting(bot.id, offer.id):
+            return await _tell_with_pass(services, session, bot, given, 0)
     return await _tell_with_pass(services, session, bot, given, 0)
 
 

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import asyncio
 from collections import OrderedDict
-from contextlib import suppress
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager, suppress
 from typing import NamedTuple
 
 from msgspec import convert
@@ -14,6 +15,8 @@ from raftchat.server.services.services import Services
 
 _KEPT_MAX = 10_000
 _ECHO_S = 1.0
+HOLD_S = 0.5
+"""How long an update waits for the acknowledgement of a submission. Bolt gives a listener three seconds for that."""
 
 
 class ShownView(NamedTuple):
@@ -32,6 +35,10 @@ class ShownViews(Feature):
         """By bot and ID, and by bot and `external_id` after a space."""
         self._echoes: dict[tuple[str, int], asyncio.Event] = {}
         services.signals.on("view shown", self._on_signal, int, list)
+        self._submitted: OrderedDict[tuple[int, str], asyncio.Event] = OrderedDict()
+        """The forms whose submission the bot has not acknowledged yet, by bot and ID."""
+        services.signals.on("view submitted", self._on_submitted, int, str)
+        services.signals.on("view acknowledged", self._release, int, str)
 
     def find(self, bot: int, id: str) -> ShownView | None:
         return self._views.get((bot, id))
@@ -41,13 +48,49 @@ class ShownViews(Feature):
 
     async def note(self, bot: int, view: ShownView) -> None:
         """It returns when the signal is back. By then the other workers usually have it too."""
-        echo = self._echoes[view.id, view.revision] = asyncio.Event()
-        self._services.signals.send("view shown", bot, list(view), ordered=True)
+        await self._announce((view.id, view.revision), "view shown", bot, list(view))
+
+    @asynccontextmanager
+    async def submitting(self, bot: int, id: str) -> AsyncIterator[None]:
+        """Tell all workers that a form awaits its bot's acknowledgement until the block ends."""
+        try:
+            await self._announce((id, 0), "view submitted", bot, id)
+            yield
+        finally:
+            self._services.signals.send("view acknowledged", bot, id, ordered=True)
+
+    async def wait_acknowledged(self, bot: int, id: str) -> None:
+        """Hold an update of a submitted form until the acknowledgement has taken effect, or for `HOLD_S`.
+
+        Bolt starts a lazy listener before it sends the acknowledgement, so a result can overtake its waiting text.
+        Ignoring the late acknowledgement would break the bots that update first, and acknowledge with the result.
+        """
+        if (acknowledged := self._submitted.get((bot, id))) is not None:
+            try:
+                await asyncio.wait_for(acknowledged.wait(), HOLD_S)
+            except TimeoutError:
+                self._release(bot, id)
+                self._services.signals.send("view acknowledged", bot, id, ordered=True)  # No worker holds the next.
+
+    async def _announce(self, key: tuple[str, int], name: str, *values: object) -> None:
+        echo = self._echoes.setdefault(key, asyncio.Event())
+        self._services.signals.send(name, *values, ordered=True)
         try:
             with suppress(TimeoutError):
                 await asyncio.wait_for(echo.wait(), _ECHO_S)
         finally:
-            self._echoes.pop((view.id, view.revision), None)
+            self._echoes.pop(key, None)
+
+    def _on_submitted(self, bot: int, id: str) -> None:
+        self._submitted.setdefault((bot, id), asyncio.Event())
+        if len(self._submitted) > _KEPT_MAX:  # Signals can be lost.
+            self._submitted.popitem(last=False)
+        if (echo := self._echoes.get((id, 0))) is not None:
+            echo.set()
+
+    def _release(self, bot: int, id: str) -> None:
+        if (acknowledged := self._submitted.pop((bot, id), None)) is not None:
+            acknowledged.set()
 
     def _on_signal(self, bot: int, values: object) -> None:
         view = convert(values, ShownView)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 
+from raftchat.server.access.identity import require_current
 from raftchat.server.services.shown_views import ShownViews
 from raftchat.server.slack.calls import Call, method
 from raftchat.server.slack.errors import SlackError
@@ -31,6 +32,8 @@ async def _update(call: Call) -> Json:
     id = call.text("view_id") or (named.id if named else "")
     if person_of(id)[0] not in call.services.replica.state.accounts.by_id:
         raise SlackError("not_found")
+    await ShownViews.of(call.services).wait_acknowledged(call.session.account.id, id)
+    require_current(call.services, call.session)
     return {"view": await update_view(call, id, call.object("view"), call.text("hash"))}
 
 
