@@ -72,7 +72,9 @@ def test_every_route_that_changes_refuses_a_read_only_token_and_no_route_writes_
         path = re.sub(r"{(\w+)[^}]*}", lambda found: values.get(found[1], "x"), route.path)
         if route.path.startswith("/raft") and route.method == "GET":
             continue  # The Raft process of these tests does not answer.
-        has_own_rule = route.also_reads or (route.path.startswith("/slack/") and route.access is not Access.USUAL)
+        has_own_rule = route.also_reads or (
+            route.path.startswith(("/slack/", "/api/")) and route.access is not Access.USUAL
+        )
         response = team.ask(route.method, path, token, None if route.method == "GET" else {"Message": "hello"})
         if route.method == "GET":
             assert b"token_read_only" not in response.content or route.path == "/openapi.json", route.request

@@ -2,26 +2,18 @@
 
 from __future__ import annotations
 
-import re
-import subprocess
-import sys
-
 from tests.slack.workspace import Workspace, error_of
-from tests.support.repository import ROOT
-
-PROGRAM = """
-{line}
-import slack_bolt
-token = os.environ["SLACK_BOT_TOKEN"]
-assert slack_sdk.WebClient(token).base_url == os.environ["SLACK_API_URL"]
-print(slack_sdk.WebClient(token).auth_test()["user"], slack_bolt.App().client.auth_test()["user"])
-"""
 
 
 def test_api_test_needs_no_token(space: Workspace) -> None:
     assert space.client("").api_test(a="b")["args"] == {"a": "b"}
     assert space.bot.api_call("api.test", json={"deep": [[1]], "flat": 1})["args"] == {"flat": 1}
     assert error_of(space.bot.api_test, error="mine") == "mine"
+
+
+def test_the_methods_are_also_below_the_teams_url(space: Workspace) -> None:
+    space.bot.base_url = space.bot.auth_test()["url"] + "api/"
+    assert space.bot.auth_test()["user"] == "robot"
 
 
 def test_the_scopes_say_what_a_token_can_do(space: Workspace) -> None:
@@ -47,12 +39,3 @@ def test_a_bot_creates_rooms_and_invites_only_where_it_may(space: Workspace) -> 
     assert error_of(invite, channel=space.vault, users=[space.user("bob")]) == "channel_not_found"
     space.let_in("robot")
     assert error_of(invite, channel=space.vault, users=[space.user("bob")]) == "restricted_action"
-
-
-def test_the_manuals_line_leads_every_python_client_here(space: Workspace) -> None:
-    (line,) = re.findall(r"```python\n(import functools.*?)```", (ROOT / "docs/slack-bots.md").read_text(), re.DOTALL)
-    variables = {"SLACK_API_URL": f"{space.url}/slack/api/", "SLACK_BOT_TOKEN": space.made.token}
-    ran = subprocess.run(
-        [sys.executable, "-c", PROGRAM.format(line=line)], env=variables, capture_output=True, text=True
-    )
-    assert ran.stdout == "robot robot\n", ran.stderr

@@ -27,6 +27,11 @@ class Slack:
 
         return await answer(self._services, request, request.path_params["method"], self._unknown_methods)
 
+    @api.Route("POST /api/{method}", access=api.Access.STATELESS)
+    async def call_at_team_url(self, request: Request) -> Response:
+        """Slack's Web API, for programs that add `api/` to the `url` of `auth.test`."""
+        return await self.call(request)
+
     @api.Route("POST /slack/upload/{secret}", access=api.Access.SECRET_URL)
     async def upload(self, request: Request) -> Response:
         """Receive a file at the URL that `files.getUploadURLExternal` returned."""
