@@ -47,6 +47,9 @@ export type Feeds = {
   claims: {
     Claimed: ClaimedFrame;
   };
+  commands: {
+    Command: CommandFrame;
+  };
   emoji: {
     TeamEmoji: TeamEmojiFrame;
   };
@@ -273,6 +276,7 @@ export type Answers = {
     "rooms/{}/answers/{}": null;
     "rooms/{}/calls": StartedCall;
     "rooms/{}/commands": null;
+    "rooms/{}/ephemeral": null;
     "rooms/{}/hints": null;
     "rooms/{}/hooks": Hook;
     "rooms/{}/hooks/{}/retry": null;
@@ -516,6 +520,10 @@ export type ClusterHealth = {
   Problems: HealthProblem[];
   Hints: HealthHint[];
   Backups: LastBackup[];
+};
+
+export type CommandFrame = {
+  Command: UsedCommand;
 };
 
 export type ConfirmedTotp = {
@@ -1834,6 +1842,14 @@ export type TypingFrame = {
 export type Typist = {
   RoomName: string;
   User: string;
+};
+
+export type UsedCommand = {
+  RoomName: string;
+  User: string;
+  Name: string;
+  Text: string;
+  Thread?: number;
 };
 
 export type View = {

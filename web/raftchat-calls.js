@@ -252,6 +252,14 @@ export class Calls {
     return this.#call("POST", `${roomPath(room)}/commands`, { Command: command, Text: text, Thread: thread, Trigger: trigger });
   }
 
+  /**
+   * As a bot, show a message to one reader of the room. It is not stored.
+   * @param {{ room: string, user: string, text: string, thread?: number }} message
+   */
+  postEphemeral({ room, user, text, thread }) {
+    return this.#call("POST", `${roomPath(room)}/ephemeral`, { User: user, Text: text, Thread: thread });
+  }
+
   // ---- using what a bot offers; each call waits for the bot
 
   /** @param {MessageKey & ControlUse} use */

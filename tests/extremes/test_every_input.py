@@ -54,6 +54,7 @@ BODIES = {
     "put /team/profile": {"Name": "Team"},
     "put /users/{user}/profile": {"Title": "chief"},
     "post /hooks/{id}/{secret}": {"text": "hello"},
+    "post /rooms/{room}/ephemeral": {"User": "bob", "Text": "hello"},
     "post /rooms/{room}/answers": {"Text": "hello"},
     "post /rooms/{room}/messages/{id}/clicks": {"Control": "when", "Values": [TOMORROW]},
     "post /me/bots/{user}/shortcuts": {"Name": "go"},

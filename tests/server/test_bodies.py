@@ -47,6 +47,7 @@ BODIES: dict[tuple[str, str], Any] = {
     ("post", "/rooms/{room}/commands"): {"Command": "/grün"},
     ("post", "/rooms/{room}/answers"): {"Text": "grün"},
     ("post", "/rooms/{room}/answers/{id}"): {"Text": "grün", "End": True},
+    ("post", "/rooms/{room}/ephemeral"): {"User": "zoe", "Text": "grün"},
     ("post", "/rooms/{room}/hints"): {"Status": "grün"},
     ("post", "/rooms/{room}/messages/{id}/clicks"): {"Control": "grün"},
     ("post", "/me/offers"): {"Offer": "grün"},
@@ -147,7 +148,7 @@ class House:
         room = "board" if "members" in path else "a"
         user = "robot" if "bots" in path else "zoe"
         url = self.hook if "{secret}" in path else path.format(room=room, user=user, id=self.id, name="ours")
-        login = self.bot if "/answers" in path or "/hints" in path else self.headers
+        login = self.bot if "/answers" in path or path.endswith(("/hints", "/ephemeral")) else self.headers
         return self.worker.client.request(method, url, content=body, headers={**login, **headers})
 
 

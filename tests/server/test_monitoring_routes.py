@@ -401,6 +401,7 @@ def test_what_routes_answer_is_documented(shared: Worker) -> None:
             (path, "post"): [(path.format(room="a", id=1, user="a"), b"{}", 401)]
             for path in (
                 *(f"/rooms/{{room}}/{end}" for end in ("answers", "answers/{id}", "hints", "messages/{id}/clicks")),
+                "/rooms/{room}/ephemeral",
                 *(
                     f"/me/{end}"
                     for end in ("offers", "bots/{user}/shortcuts", "bots/{user}/home", "bots/{user}/threads")

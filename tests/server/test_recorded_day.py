@@ -208,6 +208,9 @@ def live(day: Day) -> None:
     day.ask("bob", "PUT /me/writing", Marks="slack")
     day.open("notifications", "bob", "notifications=true")
     day.ask("bob", "PUT /me/settings", Keywords=["outage"], Sound="chime")
+    day.open("commands", "robot", "room=lab&commands=true")
+    day.ask("ada", "PATCH /team/bots/robot", Commands=["/go"])
+    day.ask("ada", "POST /rooms/lab/commands", Command="/go", Text=TEXT)
 
 
 def use_a_bot(day: Day) -> None:

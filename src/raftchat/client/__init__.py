@@ -69,6 +69,7 @@ from raftchat.client.types import (
     ThreadChanged,
     TopicChanged,
     Typing,
+    UsedCommand,
 )
 
 __all__ = [
@@ -148,5 +149,6 @@ __all__ = [
     "Typing",
     "Unknown",
     "Unreachable",
+    "UsedCommand",
     "UserHook",
 ]

@@ -82,6 +82,7 @@ class Client(
         ephemeral: bool = False,
         answers: bool = False,
         clicks: bool = False,
+        commands: bool = False,
     ) -> Stream:
         """Live events of `rooms`, or of all rooms. They start after ID `since` of `epoch`, or on entering.
 
@@ -91,6 +92,7 @@ class Client(
         `compact` is for large teams: most reactions come as `Reacted`, and `Stream.mark_read` works.
         `people` adds `PeopleChanged`. `threads` adds `ThreadChanged`. `inbox` adds `AllRead`.
         `ephemeral` adds `Ephemeral`. `answers` adds `Growth`. `clicks` adds `Click`, for a bot.
+        `commands` adds `UsedCommand`: the bot then serves its slash commands in `rooms`.
         """
         backoff = Backoff(self._random)
         return Stream(
@@ -116,6 +118,7 @@ class Client(
             ephemeral=ephemeral,
             answers=answers,
             clicks=clicks,
+            commands=commands,
             heartbeat_s=heartbeat_s,
         )
 

@@ -50,6 +50,11 @@ class InteractionCalls(Connection):
         body = only_given({"Thread": thread, "Status": status, "Prompts": listed})
         await self._request("POST", f"{room_path(room)}/hints", json=body)
 
+    async def post_ephemeral(self, room: str, user: str, text: str, *, thread: int | None = None) -> None:
+        """As a bot, show a message to one reader of the room. It is not stored, so only open pages show it."""
+        body = only_given({"User": user, "Text": text, "Thread": thread})
+        await self._request("POST", f"{room_path(room)}/ephemeral", json=body, idempotent=False)
+
     async def click(
         self, room: str, message_id: int, control: str, *values: str, block: str = "", state: State | None = None
     ) -> None:

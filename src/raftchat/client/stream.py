@@ -46,6 +46,7 @@ from raftchat.client.types import (
     ThreadChanged,
     TopicChanged,
     Typing,
+    UsedCommand,
 )
 
 SILENCE_MAX_S = 60.0
@@ -102,6 +103,7 @@ class Stream:
         ephemeral: bool = False,
         answers: bool = False,
         clicks: bool = False,
+        commands: bool = False,
     ) -> None:
         """`nodes` gives the first node to try; each stream then fails over by itself. `ssl` is for `https://`.
         `on_silent(left, ready)`: the stream has left a silent node for another that `probe` found ready."""
@@ -137,6 +139,7 @@ class Stream:
             "ephemeral": ephemeral,
             "answers": answers,
             "interactions": clicks,
+            "commands": commands,
         }
         self._heartbeat_s = heartbeat_s
         self._frames = _Frames(_AHEAD_MAX)
@@ -383,6 +386,9 @@ class Stream:
             said = frame["Click"]
             use = said["Block"], said["Control"], tuple(said["Values"]), said["State"]
             return Click(said["RoomName"], said["ID"], said["User"], *use)
+        if "Command" in frame:
+            said = frame["Command"]
+            return UsedCommand(said["RoomName"], said["User"], said["Name"], said["Text"], said.get("Thread"))
         if "MyRoom" in frame:
             return MyRoom.from_json(frame["MyRoom"])
         if "Account" in frame:

@@ -213,6 +213,7 @@ class SyncClient:
     run_command = _call(Client.run_command)
     start_answer = _call(Client.start_answer)
     add_to_answer = _call(Client.add_to_answer)
+    post_ephemeral = _call(Client.post_ephemeral)
     give_hint = _call(Client.give_hint)
     click = _call(Client.click)
     use_offer = _call(Client.use_offer)

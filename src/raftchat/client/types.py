@@ -465,6 +465,18 @@ class Click:
 
 
 @dataclass(frozen=True, slots=True)
+class UsedCommand:
+    """For a bot: somebody has just used one of its slash commands. It is not repeated after a reconnect."""
+
+    room: str
+    user: str
+    name: str
+    """With its slash: `/deploy`."""
+    text: str
+    thread: int | None
+
+
+@dataclass(frozen=True, slots=True)
 class Saved:
     """Your account saved a message, or took it off its list. It is not repeated after a reconnect."""
 
@@ -605,6 +617,7 @@ Event = (
     | Ephemeral
     | Growth
     | Click
+    | UsedCommand
     | ThreadChanged
     | AllRead
     | Settings

@@ -14,13 +14,15 @@ from raftchat.server.actions.message_fields import Draft, require_text
 from raftchat.server.actions.reach import reach_room, thread_of
 from raftchat.server.actions.writing import Writer
 from raftchat.server.feeds.ephemeral import EphemeralFeed, EphemeralMessage
-from raftchat.server.http.problems import Kind, Problem, declare
+from raftchat.server.feeds.slash_commands import LEVEL, CommandsFeed, UsedCommand
+from raftchat.server.http.problems import Kind, Problem, declare, upgrade_pending
 from raftchat.server.services.bot_calls import BotCalls
 from raftchat.server.services.interaction import Offer, sealed_offer
 from raftchat.server.services.services import Services
 
 declare("command_not_found", Kind(404, False, "No bot that can read this room has that command."))
 declare("bot_offline", Kind(409, False, "The bot is not connected, and will not learn of this."))
+declare("bot_silent", Kind(409, False, "The bot got it, but gave no answer in time. It may or may not have acted."))
 
 EPHEMERAL = "e"
 """Begins `clicked` for an ephemeral message, before its ID."""
@@ -81,12 +83,27 @@ async def run_command(
     state = services.replica.state
     if (bot := state.bots.by_command(name)) is None or bot not in bots_in(services, writer.session, room):
         raise Problem("command_not_found")
-    holder_of(services, bot)
-    use = Use(
-        *await issue_pass(services, writer.session, bot, room, thread_of(services, room, thread)), name, text, trigger
-    )
-    if not await BotCalls.of(services).tell(holder_of(services, bot), to_builtins(use)):
-        raise offline(bot)
+    thread = thread_of(services, room, thread)
+    try:
+        holder_of(services, bot)
+        use = Use(*await issue_pass(services, writer.session, bot, room, thread), name, text, trigger)
+        if not await BotCalls.of(services).tell(holder_of(services, bot), to_builtins(use)):
+            raise offline(bot)
+    except Problem as problem:
+        # No program for Slack took it.
+        if problem.code != "bot_offline" or not (holder := await CommandsFeed.of(services).find_socket(bot.id, room)):
+            raise
+        command = UsedCommand(room.decode(), writer.session.account.name, name, text, thread or UNSET)
+        await _send_to_own_socket(services, writer, holder, command)
+
+
+async def _send_to_own_socket(services: Services, writer: Writer, holder: int, command: UsedCommand) -> None:
+    if services.replica.state.level < LEVEL:
+        raise upgrade_pending()
+    await reach_room(services, writer, room := command.room_name.encode())  # The right may have ended meanwhile.
+    require_unarchived(services, room)
+    if not await BotCalls.of(services).call(holder, to_builtins(command)):
+        raise Problem("bot_silent", "The bot's connection was lost. The command may or may not have run.")
 
 
 async def show_to(

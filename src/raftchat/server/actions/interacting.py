@@ -33,7 +33,6 @@ from raftchat.server.services.shown_views import ShownViews
 NEW_THREAD = "New conversation"
 
 declare("not_offered", Kind(409, False, "The message, form or bot does not offer that. It may have changed."))
-declare("bot_silent", Kind(409, False, "The bot got it, but gave no answer in time. It may or may not have acted."))
 declare("bot_failed", Kind(409, False, "The bot's answer was refused; `detail` says why."))
 
 

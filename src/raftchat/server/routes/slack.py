@@ -29,7 +29,7 @@ class Slack:
 
     @api.Route("POST /api/{method}", access=api.Access.STATELESS)
     async def call_at_team_url(self, request: Request) -> Response:
-        """Slack's Web API, for programs that add `api/` to the `url` of `auth.test`."""
+        """Slack's Web API, for programs that derive its address from the `url` of `auth.test`."""
         return await self.call(request)
 
     @api.Route("POST /slack/upload/{secret}", access=api.Access.SECRET_URL)

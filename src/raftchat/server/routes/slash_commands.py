@@ -1,4 +1,4 @@
-"""The slash commands that bots offer in a room, and using one."""
+"""The slash commands that bots offer in a room, using one, and answering only the person who used it."""
 
 from __future__ import annotations
 
@@ -9,11 +9,14 @@ from starlette.responses import Response
 
 from raftchat.server.access.identity import caller_of
 from raftchat.server.access.respond import json_response, no_content
-from raftchat.server.actions.commanding import bots_in, run_command
-from raftchat.server.actions.reach import find_room
-from raftchat.server.actions.writing import admit
+from raftchat.server.actions.commanding import bots_in, run_command, show_to
+from raftchat.server.actions.message_fields import Draft
+from raftchat.server.actions.reach import find_room, reach_room
+from raftchat.server.actions.writing import admit, logged_in_bot
+from raftchat.server.feeds.slash_commands import LEVEL
 from raftchat.server.http import api
 from raftchat.server.http.body import read_shape
+from raftchat.server.http.problems import Problem
 from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.routes.interactions import Trigger
 from raftchat.server.routes.request import own_session, query_of, room_of
@@ -30,6 +33,12 @@ class CommandUse(Shape):
     text: Annotated[str, Rule("What was typed after it. It has the limits of a message, but may be empty.")] = ""
     thread: Annotated[api.Id | None, Rule("A message of the thread in which the bot's answers should appear.")] = None
     trigger: Trigger = ""
+
+
+class EphemeralPost(Shape):
+    user: Annotated[str, Rule("The account that sees it. It must be able to read the room.")]
+    text: Annotated[str, Rule("Markdown, with the limits of a message.")]
+    thread: Annotated[api.Id | None, Rule("A message of the thread in which it should appear.")] = None
 
 
 @api.Route(
@@ -67,3 +76,24 @@ async def _run_command(services: Services, request: Request) -> Response:
     use = await read_shape(request, services.config, CommandUse)
     await run_command(services, writer, room, use.command, use.text, use.thread or 0, use.trigger)
     return no_content(services, status=202)
+
+
+@api.Route(
+    "POST /rooms/{room}/ephemeral",
+    "postEphemeral",
+    "Show a message to one person",
+    answers={"204": {"description": "It was sent to the person's open sockets, if any", "headers": api.INDEX_HEADER}},
+    errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503),
+    description="For bots. It comes as an `Ephemeral` frame of `/ws`, and is not stored. It counts for `--post-rate`.",
+    body=api.json_body(EphemeralPost),
+)
+async def _post_ephemeral(services: Services, request: Request) -> Response:
+    own_session(request)
+    writer, room = admit(services, caller_of(request.scope)), room_of(services, request)
+    logged_in_bot(writer)
+    given = await read_shape(request, services.config, EphemeralPost)
+    await reach_room(services, writer, room, level=LEVEL)
+    if (person := services.replica.state.accounts.named(given.user)) is None:
+        raise Problem("account_not_found", "That account cannot read this room.")
+    await show_to(services, writer, room, person, Draft(given.text), given.thread or 0)
+    return no_content(services)
