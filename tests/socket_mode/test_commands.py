@@ -70,7 +70,8 @@ def test_answers_reach_the_person_alone_or_the_room(office: Office) -> None:
         assert (envelope["type"], asked.items() <= payload.items()) == ("slash_commands", True)
         bot.ack(envelope, text="*soon*")
         assert shown(page) == {"RoomName": "hall", "User": "robot", "Text": "**soon**"}
-        assert office.worker.client.post(payload["response_url"], json={"text": "later"}).text == "ok"
+        answer = office.worker.client.post(payload["response_url"], json={"text": "later"})
+        assert (answer.text, answer.headers["content-type"]) == ("ok", "text/html; charset=utf-8")
         assert shown(page)["Text"] == "later"
         assert not frames(released, 0.1) + frames(other, 0.1)
 

@@ -49,7 +49,8 @@ async def answer_response_url(services: Services, request: Request, name: str) -
     except Problem as problem:
         headers = [header for header in problem.headers() if header[0] in (b"retry-after", b"connection")]
         return json_response(services, {"ok": False, "error": name_of(problem)}, problem.status, headers)
-    return Response(b"ok", media_type="text/plain", headers=text_headers(api_headers(services)))
+    # opsdroid fails on any type but this one and JSON.
+    return Response(b"ok", media_type="text/html", headers=text_headers(api_headers(services)))
 
 
 async def respond(services: Services, scope: Scope, name: str, payload: Json) -> None:
