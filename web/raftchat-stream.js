@@ -300,6 +300,7 @@ export class Stream {
       this.#take(frame);
       this.#tell("frame", frame);
     };
+    socket.onerror = () => {}; // `close` follows, but the package ws throws an error that has no listener
     socket.onclose = ({ code, reason } = {}) => {
       if (socket !== this.#socket) return;
       this.#closed(code, opened, reason);
