@@ -22,6 +22,8 @@ _HEAD = (
     "// The WebSocket's frames and REST's answers. `make reference` writes this file from the server's declarations.\n"
 )
 _ANSWERS = "/** By method, and by path with `{}` for each parameter. `null`: the answer has no body. */"
+_BODIES = ["MyRoomChange"]
+"""The bodies of requests that a call of the client takes as they are."""
 _SIMPLE = {"string": "string", "integer": "number", "number": "number", "boolean": "boolean", "null": "null"}
 
 Json = dict[str, Any]
@@ -85,7 +87,7 @@ def render() -> str:
         for frame in feed.frames:
             by_flag.setdefault(feed.flag, {}).setdefault(frame.name(), []).append(frame.__name__)
             names.append(frame.__name__)
-    names = list(dict.fromkeys(names + _referred(answers)))
+    names = list(dict.fromkeys(names + _referred(answers) + _BODIES))
     for name in names:  # It grows by the schemas that these refer to.
         names += [each for each in dict.fromkeys(_referred(schemas[name])) if each not in names]
     feeds = {flag: _object({name: " | ".join(each) for name, each in of.items()}) for flag, of in by_flag.items()}

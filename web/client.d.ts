@@ -1,122 +1,292 @@
-// The type of the client for checked modules: `RaftChat` with typed events, frames and answers.
-// The calls of raftchat-calls.js have their types there. Those of the exempt raftchat*.js get theirs here.
+// The types of the client, for the page's checked modules and for the npm package.
+// The calls of raftchat-calls.js have their types there. Those of the exempt raftchat*.js get theirs here, and
+// tests/web/client-types.d.ts compares them with the sources.
 
 import type * as api from "./protocol.js";
-import type { ResultPage } from "./raftchat-calls.js";
-import type { RaftChat } from "./raftchat.js";
-
-/** The arguments of each event of `RaftChat.on` that checked modules use. A new feed needs no event. */
-type Events = {
-  frame: [frame: object];
-  message: [room: string, message: api.Message];
-  edited: [room: string, message: api.Message];
-  deleted: [room: string, id: number];
-  myroom: [record: api.MyRoom, index: number];
-  hello: [hello: api.StreamStart];
-  reset: [reset: api.StreamGap];
-  state: [state: { name: string; node: URL; retryAt: number | null }];
-  outbox: [entry: { state: string; room: string; ID?: number; linkPreview?: string }];
-  login: [];
-};
+import type { Calls, MessageKey, Query, ResultPage } from "./raftchat-calls.js";
 
 type Unsubscribe = () => void;
 type Get = api.Answers["GET"];
 type Post = api.Answers["POST"];
 type Put = api.Answers["PUT"];
 type LoggedIn = Omit<Post["login"], "Token">;
+type Consistency = { consistency?: "linearizable" | "local"; min_index?: number };
+type Cursor = Consistency & { before?: number; after?: number; around?: number; thread?: number } & Query;
+type RoomQuery = Consistency & { prefix?: string; after?: string; limit?: number } & Query;
+type PageQuery = { limit?: number; before?: number | null; after?: number | null; order?: string };
+type StoredFile = Pick<api.File, "Hash"> & Partial<api.File>;
+type Rendition = { preview?: boolean; thumbnail?: boolean };
+type LinkCodes = { setup?: string; invite?: string };
 
-/**
- * `Class`, whose methods keep their parameters and resolve to the types that `Results` has under their names.
- * The pattern is a method, because no function type matches an untyped JavaScript method that destructures.
- */
-type Resolving<Class, Results> = Omit<Class, keyof Results> & {
-  [Name in keyof Results]: Name extends keyof Class
-    ? Class[Name] extends { method(...given: infer Given): unknown }["method"]
-      ? (...given: Given) => Promise<Results[Name]>
-      : never
-    : never;
+/** After `login` it is that answer, which lacks `Session`, until `identify` asks again. */
+export type OwnAccount = api.Account & Partial<api.Me & LoggedIn>;
+
+export type Options = {
+  /** A base URL, or several with the preferred one first. */
+  nodes: string | URL | readonly (string | URL)[];
+  token?: string | null;
+  /** Stream only these rooms. */
+  rooms?: readonly string[];
+  /** With `epoch`: the `position` at which an earlier client stopped. */
+  since?: number | null;
+  epoch?: number | null;
+  outbox?: Outbox;
+  /** The node that served this page. It gets the browser's cookie instead of a token. */
+  home?: string | URL | null;
+  /** Stream changes to the account's rooms and role. */
+  me?: boolean;
+  team?: boolean;
+  /** Stream changes to reactions, pins, replies and topics. */
+  conversation?: boolean;
+  /** Count as online, and stream who is online and who is typing. */
+  presence?: boolean;
+  pictures?: boolean;
+  saved?: boolean;
+  threads?: boolean;
+  inbox?: boolean;
+  ephemeral?: boolean;
+  settings?: boolean;
+  people?: boolean;
+  /** For large teams: most reactions come as the event `reacted`. */
+  compact?: boolean;
+  /** Seconds between heartbeats. The connection counts as dead when two are missed. */
+  heartbeat?: number;
+  /** Replaces the network, the clock or randomness. */
+  io?: {
+    fetch?(url: URL, options: RequestInit): Promise<Response>;
+    WebSocket?: new (url: string) => { send(text: string): void; close(code?: number): void };
+    setTimeout?(run: () => void, ms?: number): unknown;
+    clearTimeout?(timer: unknown): void;
+    now?(): number;
+    random?(): number;
+    newKey?(): string;
+  };
 };
 
-type TeamResults = {
-  profile: Get["team/profile"];
-  rename: Put["team/profile"];
-  setClosed: Put["team/profile"];
-  check: Post["team/check"];
-  invite: Post["invites"];
-  invites: Get["invites"];
-  revoke: null;
+/** The arguments of each event of `RaftChat.on`. A new feed needs no event: see `onFrame`. */
+export type Events = {
+  account: [account: OwnAccount | null, problem: Problem | null];
+  allread: [upTo: number];
+  changed: [room: string, message: api.Message, index: number];
+  deleted: [room: string, id: number];
+  edited: [room: string, message: api.Message];
+  ephemeral: [message: api.EphemeralMessage];
+  frame: [frame: object];
+  heartbeat: [index: number];
+  hello: [hello: api.StreamStart];
+  login: [problem: Problem];
+  message: [room: string, message: api.Message];
+  myroom: [record: api.MyRoom, index: number];
+  mysettings: [settings: api.OwnSettings];
+  mythread: [thread: api.ThreadCursor];
+  outbox: [entry: OutboxEntry];
+  people: [changes: api.PeopleChanges];
+  pictures: [pictures: api.Pictures];
+  presence: [user: string, isOnline: boolean];
+  public: [room: string];
+  reacted: [room: string, change: api.ReactionChange, index: number];
+  reset: [reset: api.StreamGap];
+  role: [room: string, role: api.RoleFrame["Role"]];
+  saved: [room: string, id: number, isSaved: boolean];
+  settings: [room: string, settings: api.RoomSettings];
+  state: [state: { name: "connecting" | "open" | "waiting" | "login" | "stopped"; node: URL; retryAt: number | null }];
+  team: [team: api.TeamState];
+  topic: [room: string, text: string];
+  typing: [room: string, user: string];
 };
 
-type HookResults = {
-  list: Get["rooms/{}/hooks"];
-  create: Post["rooms/{}/hooks"];
-  remove: null;
-  retry: null;
-  policy: Get["hooks/outgoing"];
-  setPolicy: Put["hooks/outgoing"];
+export type OutgoingMessage = {
+  room: string;
+  text: string;
+  /** A guest's name. An account needs none. */
+  user?: string;
+  replyTo?: number;
+  threadOnly?: boolean;
+  /** Results of `upload`, or their hashes. */
+  files?: readonly (StoredFile | string)[];
+  /** The token from `fetchLinkPreview`. */
+  linkPreview?: string;
+  /** A reply that is posted this many milliseconds late, or more, does not mark its thread as read. */
+  keepUnreadAfter?: number;
+  /** The idempotency key. By default it is random. */
+  key?: string;
 };
 
-type Results = {
-  messages: { messages: Get["rooms/{}"]; hasOlder: boolean; hasNewer: boolean; index: number };
-  message: Get["rooms/{}/messages/{}"];
-  messageAt: Get["rooms/{}/at"]["ID"];
-  search: ResultPage<"search">;
-  mentions: ResultPage<"me/mentions">;
-  pins: { messages: Get["rooms/{}/pins"]; index: number };
-  post: Post["rooms/{}"];
-  edit: api.Answers["PATCH"]["rooms/{}/messages/{}"];
-  delete: null;
-  remove: null;
-  react: null;
-  unreact: null;
-  pin: null;
-  unpin: null;
-  claimNotification: Post["me/notifications"]["Show"];
-
-  rooms: { rooms: api.Room[]; more: boolean; index: number };
-  myRooms: { rooms: Get["me/rooms"]; more: boolean; index: number };
-  setMyRoom: { room: Put["me/rooms/{}"]; index: number };
-  createRoom: Put["rooms/{}"];
-  direct: Post["direct"];
-  setTopic: Put["rooms/{}/topic"];
-
-  upload: Post["files"]["File"];
-  download: Blob;
-  setAvatar: Put["me/avatar"]["Hash"] | null;
-  setLogo: Put["team/logo"]["Hash"] | null;
-  setEmoji: Put["team/emoji/{}"]["Hash"] | null;
-
-  teamProfile: TeamResults["profile"];
-  renameTeam: TeamResults["rename"];
-  setClosed: TeamResults["setClosed"];
-  checkLink: TeamResults["check"];
-  createInvite: TeamResults["invite"];
-  invites: TeamResults["invites"];
-  revokeInvite: TeamResults["revoke"];
-  listHooks: HookResults["list"];
-  createHook: HookResults["create"];
-  deleteHook: HookResults["remove"];
-  retryHook: HookResults["retry"];
-  hookPolicy: HookResults["policy"];
-  setHookPolicy: HookResults["setPolicy"];
-
-  identify: Members["account"];
-  login: LoggedIn;
-  useResetLink: LoggedIn;
-  register: Post["users"];
+export type OutboxEntry = OutgoingMessage & Partial<Post["rooms/{}"]> & {
+  key: string;
+  at: number;
+  state: "sending" | "sent" | "failed" | "discarded";
+  problem: (Pick<Problem, "message" | "code"> & Partial<Problem>) | null;
+  /** It may have been posted. */
+  unsure: boolean;
+  /** It is not posted until `amend` clears this. */
+  waiting?: boolean;
 };
 
-type Members = {
-  /** After `login` it is that answer, which lacks `Session`, until `identify` asks again. */
-  readonly account: (api.Account & Partial<api.Me & LoggedIn>) | null;
-  team: Resolving<RaftChat["team"], TeamResults>;
-  hooks: Resolving<RaftChat["hooks"], HookResults>;
+/** Stores the messages that are not sent yet. */
+export interface Outbox {
+  load(): OutboxEntry[];
+  save(entry: OutboxEntry): void;
+  remove(key: string): void;
+}
+
+export class MemoryOutbox {}
+export interface MemoryOutbox extends Outbox {}
+
+/** What calls reject with: an answer that is not 2xx, or no answer, and then `status` is 0. */
+export class Problem extends Error {
+  constructor(detail: string, facts?: { status?: number; code?: string; retryable?: boolean; retryAfter?: number; timedOut?: boolean });
+  status: number;
+  /** Empty if the answer is not a node's own. */
+  code: string;
+  retryable: boolean;
+  retryAfterMs: number;
+  timedOut: boolean;
+  /** The node is healthy, but too many reads wait there. */
+  readonly busy: boolean;
+  /** Another attempt, or another node, may do better. */
+  readonly passing: boolean;
+}
+
+/** A random delay before the next attempt. */
+export function backoffMs(failures: number, random: () => number, min?: number, max?: number): number;
+/** Splits the text of a search result into the parts that match and those that do not. */
+export function markedParts(result: Pick<api.Found, "Post" | "Marks">): { text: string; marked: boolean }[];
+
+interface TeamCalls {
+  profile(): Promise<Get["team/profile"]>;
+  rename(name: string): Promise<Put["team/profile"]>;
+  setClosed(closed: boolean): Promise<Put["team/profile"]>;
+  check(link: LinkCodes): Promise<Post["team/check"]>;
+  setUp(setup: string): Promise<void>;
+  invite(options?: {
+    expiresIn?: string | number | null;
+    uses?: number | null;
+    rooms?: readonly string[];
+    address?: string;
+    qr?: boolean;
+    external?: boolean;
+    until?: Date | string | null;
+  }): Promise<Post["invites"]>;
+  invites(): Promise<Get["invites"]>;
+  revoke(id: number): Promise<null>;
+}
+
+interface HookCalls {
+  list(room: string): Promise<Get["rooms/{}/hooks"]>;
+  /** Creates an incoming hook, or with `target` an outgoing one. Its URL or secret is not shown again. */
+  create(hook: { room: string; label?: string; target?: string; word?: string }): Promise<Post["rooms/{}/hooks"]>;
+  remove(hook: { room: string; id: number }): Promise<null>;
+  retry(hook: { room: string; id: number }): Promise<null>;
+  policy(): Promise<Get["hooks/outgoing"]>;
+  setPolicy(policy: { allowed?: readonly string[]; enabled?: boolean }): Promise<Put["hooks/outgoing"]>;
+}
+
+export class RaftChat extends Calls {
+  constructor(options: Options);
+
+  /** The stream has delivered everything up to this ID. A later client takes it as `since`. */
+  readonly position: number | null;
+  readonly epoch: number | null;
+  readonly node: URL;
+  readonly nodes: URL[];
+  readonly pictureBase: string;
+  /** Opens the stream, and begins to post what `send` has queued. */
+  start(options?: { since?: number | null }): void;
+  stop(): void;
+  /** Retries now. With `afresh`, an open socket is replaced too. */
+  wake(afresh?: boolean): void;
+  addNodes(urls: readonly (string | URL)[]): void;
+  setNodeNames(urls: readonly string[]): void;
   on<Event extends keyof Events>(event: Event, listener: (...details: Events[Event]) => unknown): Unsubscribe;
+  /** Turns on a flag of /ws, and listens for its frames of that name. */
   onFrame<Flag extends keyof api.Feeds, Name extends keyof api.Feeds[Flag]>(
     flag: Flag,
     name: Name,
     listener: (frame: api.Feeds[Flag][Name]) => unknown,
   ): Unsubscribe;
-};
+  setFlag(flag: string, isOn: boolean): void;
+  resumeWith(rooms: readonly string[]): void;
+  /** Sends a frame if the stream's Hello has the field `confirmed`. Returns whether it did. */
+  sendFrame(confirmed: string, frame: object): boolean;
+  /** Sends a request to the current node. `Answer` is the type of its JSON, which is not checked. */
+  request<Answer = unknown>(
+    path: string,
+    query?: Query,
+    options?: Omit<RequestInit, "headers" | "signal"> & { headers?: Record<string, string> },
+    timeoutMs?: number,
+    node?: URL | null,
+  ): Promise<{ status: number; headers: Headers; json(): Promise<Answer> }>;
 
-export type Chat = Resolving<Omit<RaftChat, keyof Members>, Results> & Members;
+  readonly entries: OutboxEntry[];
+  /** Queues a post and, after `start`, repeats it until a node accepts or refuses it. The event `outbox` tells which. */
+  send(message: OutgoingMessage & { waiting?: boolean }): OutboxEntry;
+  retry(key: string): void;
+  amend(key: string, change: Partial<OutboxEntry>): void;
+  discard(key: string): void;
+  adopt(entries: Iterable<OutboxEntry>): void;
+
+  /** Makes one attempt to post. It is safe to repeat with the same `key`. */
+  post(message: OutgoingMessage): Promise<Post["rooms/{}"]>;
+  edit(change: MessageKey & { text: string; key?: string }): Promise<api.Answers["PATCH"]["rooms/{}/messages/{}"]>;
+  delete(message: MessageKey): Promise<null>;
+  remove(message: MessageKey): Promise<null>;
+  react(reaction: MessageKey & { emoji: string; on?: boolean }): Promise<null>;
+  unreact(reaction: MessageKey & { emoji: string }): Promise<null>;
+  pin(message: MessageKey & { on?: boolean }): Promise<null>;
+  unpin(message: MessageKey): Promise<null>;
+  typing(room: string): void;
+  claimNotification(message: MessageKey & { ifMeant?: boolean }): Promise<Post["me/notifications"]["Show"]>;
+
+  messages(room: string, cursor?: Cursor, limit?: number): Promise<{ messages: Get["rooms/{}"]; hasOlder: boolean; hasNewer: boolean; index: number }>;
+  message(message: MessageKey): Promise<Get["rooms/{}/messages/{}"]>;
+  messageAt(room: string, date: Date): Promise<Get["rooms/{}/at"]["ID"]>;
+  /** Finds messages, newest first. For more, pass `next` as `before`; with `order: "oldest"`, as `after`. */
+  search(query: string, page?: PageQuery): Promise<ResultPage<"search">>;
+  mentions(page?: PageQuery): Promise<ResultPage<"me/mentions">>;
+  pins(room: string): Promise<{ messages: Get["rooms/{}/pins"]; index: number }>;
+
+  rooms(query?: RoomQuery): Promise<{ rooms: api.Room[]; more: boolean; index: number }>;
+  myRooms(query?: RoomQuery): Promise<{ rooms: Get["me/rooms"]; more: boolean; index: number }>;
+  setMyRoom(room: string, change: api.MyRoomChange, options?: { back?: boolean; keepalive?: boolean }): Promise<{ room: Put["me/rooms/{}"]; index: number }>;
+  createRoom(room: string): Promise<Put["rooms/{}"]>;
+  direct(users: readonly string[]): Promise<Post["direct"]>;
+  setTopic(room: string, text: string): Promise<Put["rooms/{}/topic"]>;
+
+  upload(blob: Blob, options?: { name?: string; onProgress?(sent: number, total: number): void; signal?: AbortSignal }): Promise<Post["files"]["File"]>;
+  download(file: StoredFile, options?: Rendition & { range?: readonly [start: number, end: number]; signal?: AbortSignal }): Promise<Blob>;
+  fileUrl(file: StoredFile, options?: Rendition & { download?: boolean }): string;
+  setAvatar(picture: Blob | null): Promise<Put["me/avatar"]["Hash"] | null>;
+  setLogo(picture: Blob | null): Promise<Put["team/logo"]["Hash"] | null>;
+  setEmoji(name: string, picture: Blob | null): Promise<Put["team/emoji/{}"]["Hash"] | null>;
+
+  team: TeamCalls;
+  teamProfile: TeamCalls["profile"];
+  renameTeam: TeamCalls["rename"];
+  setClosed: TeamCalls["setClosed"];
+  checkLink: TeamCalls["check"];
+  setUpTeam: TeamCalls["setUp"];
+  createInvite: TeamCalls["invite"];
+  invites: TeamCalls["invites"];
+  revokeInvite: TeamCalls["revoke"];
+
+  hooks: HookCalls;
+  listHooks: HookCalls["list"];
+  createHook: HookCalls["create"];
+  deleteHook: HookCalls["remove"];
+  retryHook: HookCalls["retry"];
+  hookPolicy: HookCalls["policy"];
+  setHookPolicy: HookCalls["setPolicy"];
+
+  readonly account: OwnAccount | null;
+  readonly token: string | null;
+  identify(): Promise<OwnAccount | null>;
+  /** Logs in. `code` is that of a second factor, and `passkey` the browser's answer to `beginPasskeyLogin`. */
+  login(proof: { user: string; password: string; code?: string } | { passkey: object }): Promise<LoggedIn>;
+  useResetLink(reset: { link: string; password: string; code?: string; passkey?: object | null }): Promise<LoggedIn>;
+  logout(): Promise<void>;
+  register(account: LinkCodes & { user: string; password: string; closed?: boolean }): Promise<Post["users"]>;
+  changePassword(change: { password: string; newPassword: string }): Promise<void>;
+}
+
+export type { RaftChat as Chat };

@@ -1184,6 +1184,14 @@ export type MyRoom = {
   Role?: "owner" | "member" | null;
 };
 
+export type MyRoomChange = {
+  Joined?: boolean;
+  Starred?: boolean;
+  Notify?: "all" | "mentions" | "nothing";
+  ReadID?: number;
+  Section?: string;
+};
+
 export type MyRoomFrame = {
   MyRoom: MyRoom;
   Index: number;

@@ -575,7 +575,7 @@ export class Calls {
 
   /**
    * The device ends with this login. `page`: the address of the web client, which a tap opens.
-   * @param {PushSubscriptionJSON} subscription For the `Key` of `pushSettings`. @param {{ page?: string }} [options]
+   * @param {{ endpoint?: string, keys?: Record<string, string> }} subscription For the `Key` of `pushSettings`. @param {{ page?: string }} [options]
    */
   addDevice({ endpoint, keys }, { page } = {}) {
     return this.#call("POST", "me/devices", { endpoint, keys, Page: page });

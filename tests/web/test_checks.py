@@ -27,17 +27,6 @@ export const read = async (chat) => [
 ];
 """
 CALLS = (ROOT / "web/raftchat-calls.js").read_text()
-# tsc names each call of the client that resolves to `any`, as a new one in an exempt file does.
-ALL_TYPED = """import type { Chat } from "./client.js";
-
-type Untyped<Calls> = {
-  [Name in keyof Calls]: Calls[Name] extends (...given: any) => Promise<infer Result>
-    ? 0 extends 1 & Result ? Name : never
-    : never;
-}[keyof Calls];
-type None<Names extends never> = Names;
-export type Checked = None<Untyped<Omit<Chat, "request">> | Untyped<Chat["team"]> | Untyped<Chat["hooks"]>>;
-"""
 GOOD = """import { RaftChat } from "./raftchat.js";
 
 /** @param {unknown} value */
@@ -70,7 +59,7 @@ def check(project: Path, command: list[str], files: dict[str, str]) -> subproces
 
 @pytest.mark.parametrize("command", [LINT, TYPES], ids=["lint", "types"])
 def test_a_correct_new_file_passes_although_it_imports_an_exempt_one(project: Path, command: list[str]) -> None:
-    done = check(project, command, {"web/new.js": GOOD + LISTENER + READER, "web/typed.d.ts": ALL_TYPED})
+    done = check(project, command, {"web/new.js": GOOD + LISTENER + READER})
     assert done.returncode == 0, done.stdout + done.stderr
 
 
@@ -102,6 +91,18 @@ def test_each_mistake_in_a_new_file_is_reported(project: Path, command: list[str
     reports = re.findall(r"^\S.*(?:\n .*)*", done.stdout, re.M)
     for name, (_, error) in mistakes.items():
         assert any(name in report and error in report for report in reports), f"{name}:\n{done.stdout}"
+
+
+def test_a_call_or_an_option_that_the_clients_types_lack_is_reported(project: Path) -> None:
+    changes = {
+        "web/raftchat.js": ("  unpin(message) {", "  wave() {}\n  unpin(message) {"),
+        "web/raftchat-hooks.js": ("retry({ room, id })", "retry({ room, id, force })"),
+        "web/raftchat-team.js": ("rename(name)", "rename(name, motto)"),
+    }
+    done = check(project, TYPES, {name: (ROOT / name).read_text().replace(*change) for name, change in changes.items()})
+    assert re.findall(r"Type '\"(.*?)\"' does not satisfy", done.stdout) == ["wave", "rename 1", "retry 0.force"], (
+        done.stdout
+    )
 
 
 def test_a_broken_tsconfig_fails(project: Path) -> None:

@@ -20,7 +20,7 @@ export function mountLinks(app) {
   });
   // A node posts a message without its preview rather than refuse it, and only the stored message shows that.
   chat.on("outbox", async ({ state, linkPreview, room, ID }) => {
-    const posted = state === "sent" && linkPreview && (await chat.message({ room, id: ID }).catch(() => null));
+    const posted = state === "sent" && linkPreview && ID && (await chat.message({ room, id: ID }).catch(() => null));
     if (posted && !posted.LinkPreview && !posted.EditedAt) app.notice("Your message was sent, but its link preview could not be added.");
   });
 

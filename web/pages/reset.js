@@ -85,11 +85,11 @@ export class ResetPage {
   async #getIn(password) {
     const { chat } = this.#app;
     try {
-      await chat.useResetLink({ link: this.#code, password, ...(await this.#factor()) });
+      await chat.useResetLink({ link: this.#code ?? "", password, ...(await this.#factor()) });
     } catch (thrown) {
       const problem = /** @type {Problem} */ (thrown);
       if (problem.passing) this.#isUnsure = true;
-      else if (this.#isUnsure && (await chat.login({ user: this.#facts?.User, password }).catch(() => null))) return;
+      else if (this.#isUnsure && (await chat.login({ user: this.#facts?.User ?? "", password }).catch(() => null))) return;
       if (isDeadLink(problem)) this.#problem = problem;
       throw thrown;
     }

@@ -24,7 +24,7 @@ export class SignOn {
     this.label = settings?.Label || "single sign-on";
   }
 
-  /** Only the page's own node has the cookies. @param {string} path @param {RequestInit} [options] */
+  /** Only the page's own node has the cookies. @param {string} path @param {{ method?: string, body?: string }} [options] */
   async #ask(path, options = {}) {
     const response = await this.#app.chat.request(path, {}, options, TIMEOUT_MS, this.#base);
     return /** @type {Response} */ (response).json();

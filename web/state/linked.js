@@ -65,7 +65,7 @@ export class LinkedMessages {
     this.#store.changed("shown", place.room);
     this.#fetching += 1;
     try {
-      const cursor = { after: place.id - 1, ...(!this.#store.ready && { consistency: "local" }) };
+      const cursor = { after: place.id - 1, ...(!this.#store.ready && { consistency: /** @type {const} */ ("local") }) };
       const [message] = (await this.#chat.messages(place.room, cursor, 1)).messages;
       Object.assign(entry, { message: message?.ID === place.id ? message : null, isKnown: true, dueAt: this.#now() + FRESH_MS });
     } catch (problem) {
