@@ -38,7 +38,7 @@ LANE = $(PYTEST) --no-header -o console_output_style=classic $(PLUGINS) --lane=t
 .DEFAULT_GOAL := help
 .PHONY: help install run test test-ci test-deep test-tools prerequisites lint types unit smoke process nodes browser released
 .PHONY: schema wheel-test deep deep-nodes deep-browser fresh package-test wheels wheels-test full sim mutants soak fuzz
-.PHONY: all-released bench bench-team bench-sizing bench-released bench-peers trace times reference pins deb clean
+.PHONY: all-released bench bench-team bench-sizing bench-released bench-peers trace times reference pins deb clients clean
 
 help:
 	@echo "make install         builds raft-chat into the virtual environment $(VENV)"
@@ -66,6 +66,7 @@ help:
 	@echo "make trace           a batch of posts, a lone post and removals, step by step"
 	@echo
 	@echo "make deb             dist/: the package for this Debian or Ubuntu"
+	@echo "make clients         dist/: the Python client's wheel, and the npm package"
 	@echo "make wheels          dist/: x86-64 and aarch64 (PYTHONS=\"python3.11 …\")"
 	@echo "make wheels-test     both, and docs/deploy.md, in empty systems, as root"
 	@echo "make reference       docs/reference/, from the descriptions in the code"
@@ -228,12 +229,15 @@ deep-browser: $(TOOLS) all-released
 fresh: $(VENV)/.installed-test
 	@FRESH=1 $(LANE) -m "hypothesis and not process and not deep"
 
-package-test: $(VENV)/.installed-test
+package-test: $(TOOLS)
 	@sh scripts/prerequisites package
 	@FRESH=1 $(LANE) -n $(WORKERS) --dist worksteal -m "packaging and deep"
 
 wheels: $(VENV)/.installed-wheels
 	$(BIN)/python scripts/wheels.py $(PYTHONS)
+
+clients:
+	@$(PYTHON) scripts/client_packages.py
 
 deb: $(VENV)/.created
 	@sh scripts/prerequisites deb

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import re
+import shlex
 import shutil
 import sys
 from collections.abc import Callable
@@ -11,12 +12,14 @@ from pathlib import Path
 
 import pytest
 
-from tests.packaging.installing import run
+from tests.packaging.installing import install, run
 from tests.support.nodes.cluster import Cluster
+from tests.support.repository import ROOT
 
 pytestmark = [pytest.mark.packaging, pytest.mark.deep]
 
 TOOLS = Path(__file__).with_name("generated_clients")
+PROGRAMS = TOOLS / "openapi_generator"
 
 
 @pytest.fixture
@@ -53,3 +56,44 @@ def test_a_generated_typescript_client_logs_in_posts_reads_uploads_and_downloads
     assert [name for name in operations(cluster) if f'operations["{name}"]' not in types] == []
     run(programs / "tsc", "--strict", "--target", "es2022", "--module", "nodenext", "chat.ts", cwd=tmp_path)
     run("node", "chat.js", url, cwd=tmp_path)
+
+
+@pytest.fixture(scope="module")
+def generator(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """The programs of an environment with OpenAPI Generator, and with what its Python clients need."""
+    return install(tmp_path_factory.mktemp("generator"), "-r", PROGRAMS / "requirements.txt").parent
+
+
+def generate(generator: Path, language: str, url: str, folder: Path, *, portable: bool = True) -> None:
+    """Run the manual's command for that language."""
+    manual = (ROOT / "docs/clients.md").read_text().replace("\\\n", "").replace("http://127.0.0.1:12380", url)
+    (command,) = re.findall(rf"^openapi-generator-cli generate -g {language} .*", manual, re.M)
+    program, *arguments = shlex.split(command if portable else command.replace("?portable=true", ""))
+    # Java's optimising compiler costs more than it saves in so short a run.
+    run(generator / program, *arguments, cwd=folder, JDK_JAVA_OPTIONS="-XX:TieredStopAtLevel=1")
+
+
+def test_openapi_generators_go_client_compiles_posts_and_reads(
+    generator: Path, cluster: Cluster, tmp_path: Path
+) -> None:
+    generate(generator, "go", cluster[1].url, tmp_path)
+    shutil.copy(PROGRAMS / "chat.go", tmp_path)
+    # Without modules, Go takes the client's one dependency from Debian's package.
+    run("go", "run", "chat.go", cluster[1].url, cwd=tmp_path, GO111MODULE="off", GOPATH="/usr/share/gocode")
+
+
+def test_openapi_generators_typescript_client_compiles_posts_and_reads(
+    generator: Path, cluster: Cluster, tmp_path: Path
+) -> None:
+    generate(generator, "typescript-fetch", cluster[1].url, tmp_path)
+    shutil.copy(PROGRAMS / "chat.ts", tmp_path)
+    run(ROOT / "node_modules/.bin/tsc", "--strict", "--module", "nodenext", "chat.ts", cwd=tmp_path)
+    run("node", "chat.js", cluster[1].url, cwd=tmp_path)
+
+
+@pytest.mark.parametrize(("portable", "model"), [(True, "MessageInput"), (False, "NewMessage")])
+def test_openapi_generators_python_client_posts_and_reads_with_either_document(
+    generator: Path, cluster: Cluster, tmp_path: Path, portable: bool, model: str
+) -> None:
+    generate(generator, "python", cluster[1].url, tmp_path, portable=portable)
+    run(generator / "python", PROGRAMS / "chat.py", cluster[1].url, model, PYTHONPATH=str(tmp_path / "client"))

@@ -19,6 +19,8 @@ from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.http.security import API_HEADERS
 from raftchat.server.http.shape import schema_of, shapes_in
+from raftchat.server.openapi_portable import portable
+from raftchat.server.routes.request import query_of
 from raftchat.server.routing import declared_routes
 from raftchat.server.services.services import Services
 from raftchat.units import format_duration
@@ -31,22 +33,35 @@ _COMMON_PATH_PARAMETERS = {
 
 class _Document:
     def __init__(self, services: Services) -> None:
-        self._config = services.config
+        self._services = services
 
     @cached_property
     def _body(self) -> bytes:
-        return orjson.dumps(document(self._config), option=orjson.OPT_INDENT_2)
+        return orjson.dumps(document(self._services.config), option=orjson.OPT_INDENT_2)
+
+    @cached_property
+    def _portable_body(self) -> bytes:
+        return orjson.dumps(portable(document(self._services.config)), option=orjson.OPT_INDENT_2)
 
     @api.Route(
         "GET /openapi.json",
         "openapi",
         "This document",
         answers=api.answer({"type": "object"}, "OK", headers={}),
+        errors=(400,),
+        parameters=[
+            api.flag(
+                "portable",
+                "For OpenAPI Generator: no schema has a name that generated code needs, numbers have 64 bits, texts"
+                " have no patterns, and posts are only JSON.",
+            )
+        ],
         access=api.Access.STATELESS,
     )
     async def get(self, request: Request) -> Response:
         headers = text_headers(API_HEADERS) | {"Cache-Control": "no-cache"}
-        return Response(self._body, media_type="application/json", headers=headers)
+        body = self._portable_body if query_of(self._services, request).flag("portable") else self._body
+        return Response(body, media_type="application/json", headers=headers)
 
 
 def document(config: Config) -> Json:
@@ -123,6 +138,10 @@ def _all_schemas(config: Config) -> Json:
 def _requests(config: Config) -> dict[str, str]:
     """Subject → what holds for every request. The next four have the same form."""
     return {
+        "Generated clients": (
+            "Give OpenAPI Generator `/openapi.json?portable=true`. Its clients for Go and TypeScript compile only from"
+            " that form of the document."
+        ),
         "HTTP": (
             "A node speaks HTTP/1.1, and ignores an offer to upgrade to HTTP/2. A request must have exactly one"
             " `Host`. `HEAD` works wherever `GET` does."

@@ -1,0 +1,73 @@
+"""The clients' packages hold all that they need. `tests/packaging/test_client_packages.py` installs and runs them."""
+
+from __future__ import annotations
+
+import ast
+import re
+import subprocess
+import sys
+import tarfile
+from pathlib import Path
+
+from raftchat import __version__
+from scripts import client_packages
+from tests.support.repository import ROOT
+
+TYPES = (ROOT / "web/client.d.ts").read_text()
+NOT_ON_WINDOWS = {"curses", "fcntl", "grp", "posix", "pty", "pwd", "readline", "resource", "syslog", "termios", "tty"}
+
+
+def test_the_wheel_imports_only_itself_its_dependencies_and_portable_standard_modules() -> None:
+    sources = {path: text for path, text in client_packages.wheel_files().items() if path.endswith(".py")}
+    own = {re.sub(r"^raft-chat-client/|(/__init__)?\.py$", "", path).replace("/", ".") for path in sources}
+    imported = set()
+    for node in (node for text in sources.values() for node in ast.walk(ast.parse(text))):
+        if isinstance(node, ast.Import):
+            imported |= {alias.name for alias in node.names}
+        elif isinstance(node, ast.ImportFrom):
+            imported |= {f"raftchat.{each.name}" for each in node.names} if node.module == "raftchat" else {node.module}
+    foreign = {name.partition(".")[0] for name in imported - own} - (sys.stdlib_module_names - NOT_ON_WINDOWS)
+    assert foreign == set(client_packages.PYTHON_DEPENDENCIES)
+
+
+def test_the_wheel_shares_no_file_with_the_server() -> None:
+    assert not [path for path in client_packages.wheel_files() if (ROOT / "src" / path).exists()]
+
+
+def test_the_npm_package_has_every_file_that_it_imports_and_no_type_is_any(tmp_path: Path) -> None:
+    with tarfile.open(client_packages.build_npm_package(tmp_path)) as archive:
+        files = {Path(each.name).name: archive.extractfile(each).read().decode() for each in archive}
+    assert {"node.js", "client.d.ts"} < files.keys()
+    for name, text in files.items():
+        code, suffix = re.sub(r"(?s:/\*\*.*?\*/)|// .*", "", text), "".join(Path(name).suffixes)
+        assert {stem + suffix for stem in re.findall(r'(?:from |import\()"\./(.*?)\.js"', code)} <= files.keys(), name
+        if suffix == ".d.ts":
+            assert not re.findall(r'.*\bany\b(?!").*', code), name
+
+
+def declared_fields(name: str) -> set[str]:
+    return set(re.findall(r"^  (\w+)\??:", TYPES.partition(f"export type {name} = ")[2].partition("\n};")[0], re.M))
+
+
+def test_the_types_have_every_event_option_and_field_of_a_post() -> None:
+    """`tests/web/client-types.d.ts` compares the rest, but tsc cannot infer these."""
+    source = "".join(path.read_text() for path in ROOT.glob("web/raftchat*.js"))
+    # The client turns the stream's `me` into `account`, and sets `at` itself.
+    assert set(re.findall(r'#tell\("(\w+)"', source)) - {"me"} == declared_fields("Events")
+    (options,) = re.findall(r"constructor\({\n(.*?)\n  }\)", (ROOT / "web/raftchat.js").read_text(), re.S)
+    assert set(re.findall(r"^ +(\w+)", options, re.M)) == declared_fields("Options")
+    (fields,) = re.findall(r"async #post\({(.*)}\)", source)
+    assert {field.split()[0] for field in fields.split(",")} - {"at"} == declared_fields("OutgoingMessage")
+
+
+def test_without_npm_the_wheel_is_built_and_the_error_says_what_is_missing(tmp_path: Path) -> None:
+    command = [sys.executable, "-S", client_packages.__file__, "--out", tmp_path]
+    done = subprocess.run(command, env={"PATH": ""}, capture_output=True, text=True)
+    assert (done.returncode, [path.suffix for path in tmp_path.iterdir()]) == (1, [".whl"])
+    assert done.stderr.startswith("The npm package needs Node.js with npm.")
+    subprocess.run([*command, "--only", "python"], env={"PATH": ""}, check=True)
+
+
+def test_the_manual_installs_the_files_of_this_version() -> None:
+    installed = re.findall(r"(?:pip|npm) install (\S+)", (ROOT / "docs/clients.md").read_text())
+    assert installed == [f"./raft_chat_client-{__version__}-py3-none-any.whl", f"./raft-chat-client-{__version__}.tgz"]
