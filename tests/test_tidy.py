@@ -26,7 +26,7 @@ PACKAGE = ROOT / "src" / "raftchat"
 DRIVERS = {"server.routes", "server.websocket", "server.fast_path", "server.hooks", "server.mcp", "server.slack"}
 BELOW_DRIVERS = {
     *("chat", "slack_text", "ipc", "server.http", "server.services", "server.access"),
-    *("server.actions", "server.views", "server.feeds"),
+    *("server.actions", "server.views", "server.feeds", "server.bot_endpoints"),
 }
 # What each package may import of ours, besides itself and `FOR_ALL`. None of it makes a circle.
 MAY_IMPORT = {
@@ -81,6 +81,7 @@ MAY_IMPORT = {
     },
     "server.access": {"chat", "ipc", "server.http", "server.services"},
     "server.files": {"chat", "datadir", "ipc", "server.http", "server.services", "server.access"},
+    "server.bot_endpoints": {"chat", "datadir", "server.http", "server.services", "server.files"},
     "server.web_bundle": set(),
     "server.feeds": {"chat", "server.http", "server.services", "server.views"},
     "server.factors": {"chat", "server.http", "server.services", "server.access"},
@@ -90,6 +91,7 @@ MAY_IMPORT = {
         "dns_steps",
         "server.mcp",
         "server.links",
+        "server.bot_endpoints",
         "server.health",
         "server.outage",
         "server.turns",
@@ -132,7 +134,7 @@ MAY_IMPORT = {
         "server.outgoing",
     },
     "server.hooks": BELOW_DRIVERS | {"server.outgoing", "server.slack"},
-    "server.slack": BELOW_DRIVERS | {"server.files", "server.websocket", "_log"},
+    "server.slack": BELOW_DRIVERS | {"server.files", "server.websocket", "server.outgoing", "_log"},
     "server.websocket": BELOW_DRIVERS | {"_log"},
     "server.mcp": BELOW_DRIVERS,
     "server.health": BELOW_DRIVERS | {"server.hooks", "server.domain", "datadir", "_log"},
@@ -142,6 +144,7 @@ MAY_IMPORT = {
     "server.domain": {"chat", "certificates", "text_files", "server.http", "server.services", "server.access"},
     "server.fast_path": BELOW_DRIVERS | {"log"},
     "server": {
+        "server.bot_endpoints",
         "dns_steps",
         *("chat", "datadir", "ipc", "certificates", "_log", "console", "server.http", "server.services"),
         *("server.access", "server.routes", "server.websocket", "server.fast_path", "server.hooks"),

@@ -429,6 +429,16 @@ export type Bot = {
   Home: boolean;
   Assistant: boolean;
   Shortcuts: BotShortcut[];
+  RequestURLs?: BotUrls;
+  Address?: string;
+  SigningSecret?: string;
+  Warning?: string;
+};
+
+export type BotHttpStatus = {
+  State: string;
+  Detail: string;
+  NotAllowed: string[];
 };
 
 export type BotOffers = {
@@ -445,11 +455,26 @@ export type BotShortcut = {
   OnMessage?: boolean;
 };
 
+export type BotSocketCounts = {
+  SocketMode: number;
+  Interactions: number;
+  Other: number;
+};
+
 export type BotStatus = {
   Connected: boolean;
   Waiting: number;
   Unacknowledged: number;
   Refused: RefusedCall[];
+  Sockets: BotSocketCounts;
+  Warnings: string[];
+  HTTP?: BotHttpStatus;
+};
+
+export type BotUrls = {
+  Events?: string;
+  Interactivity?: string;
+  Commands?: Record<string, string>;
 };
 
 export type BotWithTokens = {
@@ -464,6 +489,10 @@ export type BotWithTokens = {
   Home: boolean;
   Assistant: boolean;
   Shortcuts: BotShortcut[];
+  RequestURLs?: BotUrls;
+  Address?: string;
+  SigningSecret?: string;
+  Warning?: string;
   Token: string;
   AppToken: string;
 };

@@ -13,7 +13,8 @@ import { pageQuery, resultPage } from "./raftchat-search.js";
 /** @typedef {{ room: string, id: number }} MessageKey */
 /**
  * @typedef {{ commands?: string[], invitedOnly?: boolean, readsEmails?: boolean, home?: boolean, assistant?: boolean,
- *   shortcuts?: import("./protocol.js").BotShortcut[], manifest?: object }} BotSettings `manifest`: of a Slack app.
+ *   shortcuts?: import("./protocol.js").BotShortcut[], manifest?: object, address?: string,
+ *   requestURLs?: import("./protocol.js").BotUrls }} BotSettings `manifest`: of a Slack app.
  */
 /**
  * @typedef {{ block?: string, control?: string, values?: string[], state?: Record<string, Record<string, string[]>>,
@@ -32,8 +33,10 @@ const roomPath = (room) => `rooms/${part(room)}`;
 const userPath = (user) => `users/${part(user)}`;
 /** @type {(name: string) => "team/bots/{}"} */
 const botPath = (name) => `team/bots/${part(name)}`;
-const botBody = (/** @type {BotSettings} */ { commands, invitedOnly, readsEmails, home, assistant, shortcuts, manifest }) =>
-  ({ Commands: commands, InvitedOnly: invitedOnly, ReadsEmails: readsEmails, Home: home, Assistant: assistant, Shortcuts: shortcuts, Manifest: manifest });
+const botBody = (/** @type {BotSettings} */ { commands, invitedOnly, readsEmails, home, assistant, shortcuts, manifest, requestURLs, address }) => ({
+  Commands: commands, InvitedOnly: invitedOnly, ReadsEmails: readsEmails, Home: home, Assistant: assistant, Shortcuts: shortcuts, Manifest: manifest,
+  RequestURLs: requestURLs, Address: address,
+});
 const useBody = (/** @type {ControlUse} */ { block, control, values, state, trigger }) =>
   ({ Block: block, Control: control, Values: values, State: state, Trigger: trigger });
 const accountPath = (/** @type {string | undefined} */ user) => (user === undefined ? "me" : userPath(user));

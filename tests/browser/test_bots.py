@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import threading
 from contextlib import closing
+from pathlib import Path
 
 import httpx2
 import pytest
@@ -19,6 +20,7 @@ from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import enter, open_page, open_room, visit_as
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import ask, register, token_of
+from tests.support.stand_ins.http_bot import HttpBot
 
 pytestmark = [pytest.mark.browser, pytest.mark.process, pytest.mark.deep]
 
@@ -155,3 +157,27 @@ def test_commands_are_offered_for_what_was_typed_before_the_page_knew_their_bot(
     page.locator("#message").press_sequentially("/de")
     ask(node, token_of(node, "Ada"), "POST", "/team/bots", {"Name": "robot", "Commands": ["/deploy"]})
     expect(page.locator("#suggestions bdi")).to_have_text(["/deploy"])
+
+
+def test_a_bot_gets_request_urls_and_its_status_leads_to_the_first_answer(page: Page, tmp_path: Path) -> None:
+    def look(name: str) -> None:
+        for width in (390, 1100):
+            page.set_viewport_size({"width": width, "height": 720})
+            page.screenshot(path=tmp_path / f"{name}-{width}.png")
+        assert_accessible(page)
+
+    create_bot(page, "robot", "deploy")
+    assert "SLACK_SIGNING_SECRET" not in shown_variables(page)
+    with HttpBot() as program:
+        act(page, "Change request URLs")
+        page.fill("#bot-urls-events", "no URL")
+        page.keyboard.press("Enter")
+        expect(page.locator("#bot-urls-dialog")).to_contain_text("Write the URL like")
+        page.fill("#bot-urls-events", program.url)
+        look("urls")
+        page.keyboard.press("Enter")
+        program.secret = shown_variables(page)["SLACK_SIGNING_SECRET"]
+        page.get_by_role("button", name="URL not allowed").click()
+        look("status")
+        page.click("#bot-allow")
+        expect(page.locator("#bot-http")).to_contain_text("It took its last request", timeout=30_000)

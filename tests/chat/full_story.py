@@ -18,7 +18,7 @@ from raftchat.chat.addresses import target_of
 from raftchat.chat.attention import push, quiet, threads
 from raftchat.chat.attention.done_marks import MarkDone
 from raftchat.chat.attention.preferences import SetPreferences
-from raftchat.chat.bots import answers, bot_passes, bot_places, bots
+from raftchat.chat.bots import answers, bot_endpoints, bot_passes, bot_places, bots, request_urls
 from raftchat.chat.bots.options import Options
 from raftchat.chat.commands import KIND_MEMBERSHIP, KIND_NOOP, KIND_POST, Command
 from raftchat.chat.conversation import polls
@@ -105,6 +105,7 @@ class FullStory(Story):
             groups += [self._health, self._trash, self._join_tokens, self._domain, self._habits, self._vacuum]
             groups += [self._schedule, self._externals, self._factors, self._answers] * 2
         groups += [self._domain_names] * (level >= domain_names.LEVEL)
+        groups += [self._bot_endpoints] * (level >= request_urls.LEVEL)
         groups += [self._votes] * (level >= polls.LEVEL)
         groups += [self._audit] * (level >= 5)
         groups += [self._sections] * (level >= sections.LEVEL)
@@ -145,6 +146,7 @@ class FullStory(Story):
             *linked,
             *state.renewals.by_account,
             *state.bot_places.by_bot,
+            *state.bot_endpoints.by_bot,
             *state.push.of,
             *sender,
             *grouped,
@@ -440,6 +442,12 @@ class FullStory(Story):
             ]
             * 2,
             member_rights.ChangeOwnRoom(creator, "::1", pick((None, "T")), pick((None, True, False))).command(key),
+            # It needs the switch and a room of a member, which seldom come together.
+            *[
+                member_rights.ChangeOwnRoom(each.account, "::1", pick("TU")).command(own)
+                for own, each in rights.creators.items()
+            ]
+            * 4,
             member_rights.SetOwnEmoji(self.account, "::1", pick("abc"), pick((None, ("1" * 64, 10)))).command(),
             member_rights.ImportCreator(self.account).command(self.key),
             member_rights.ImportEmojiOwner(self.account, pick("abc")).command(),
@@ -539,6 +547,23 @@ class FullStory(Story):
             bot_places.TakeOver(bot, pick((holder, 0))).command(),
             bot_places.Progress(bot, pick([*numbers, last]), unacknowledged, settled, pick((holder, 0))).command(),
             set_marks([Mark(bot, login.id if login else 1, self.key.decode(), pick((True, False)))]),
+        ]
+
+    def _bot_endpoints(self):
+        pick, state, by = self.random.choice, self.state, accounts.requester(self.by)
+        bot = self._one_of([*state.bots.by_id, *[*state.bot_endpoints.by_bot] * 2])
+        started_at = endpoint.started_at if (endpoint := state.bot_endpoints.by_bot.get(bot)) else 0
+        urls = request_urls.RequestUrls(pick(("", URL, URL)), "", pick(({}, {"/a": URL})))
+        http = request_urls.Http(pick((None, urls, urls)), pick(("", URL)), pick((None, self._digest())))
+        last, error = bot_places.end_of(self.log.last_index), pick(("", "Refused."))
+        tried = pick((None, bot_endpoints.Tried(pick((0, last)), state.applied_time_ms, 1, 500, error)))
+        return [
+            bots.create_bot("bot3", (), bots.Tokens(self._digest(), self._digest()), self.by, http=http),
+            bots.ChangeBot(bot, http=http, **by).command(),
+            bot_endpoints.EventsSent(
+                [bot_endpoints.Sent(bot, started_at, pick((0, last)), not error, tried)]
+            ).command(),
+            bot_endpoints.Called(bot, started_at, URL, error).command(),
         ]
 
     def _answers(self):

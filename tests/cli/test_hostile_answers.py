@@ -60,6 +60,7 @@ ARGUMENTS = {
     "invite revoke": ["4"],
     **{f"bot {name}": [HOSTILE] for name in ("create", "new-tokens", "disable", "enable", "delete", "status")},
     "bot options": [HOSTILE, "--emails"],
+    "bot urls": [HOSTILE, HOSTILE],
     "bot commands": [HOSTILE, HOSTILE],
     **{f"hook {name}": [HOSTILE] for name in ("create", "list")},
     **{f"hook {name}": [HOSTILE, "4"] for name in ("log", "retry", "remove")},

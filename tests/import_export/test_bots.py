@@ -72,3 +72,11 @@ def test_a_bot_from_before_level_4_still_reads_attachments_as_text_after_an_impo
         state = team.moved()[1]
     accounts = map(state.accounts.named, ("older", "newer"))
     assert [state.bots.reads_attachments_as_text(state, each, each.created_ms) for each in accounts] == [True, False]
+
+
+def test_request_urls_survive_and_invalid_ones_are_named(tmp_path):
+    good = {"Commands": [], "RequestURLs": {"Events": "https://bot.example/e", "Commands": {"/a": "https://a.example"}}}
+    accounts = {"Account": "odd", "Bot": {"RequestURLs": {"Events": "no URL"}}}, {"Account": "robot", "Bot": good}
+    done = imported(tmp_path / "team", ("jsonl", lines(tmp_path / "a.jsonl", {"Export": 1}, *accounts)))
+    _, odd, robot = map(json.loads, exported(tmp_path / "team").read_text().splitlines())
+    assert (done.losses["request URLs of a bot: invalid"], odd["Bot"], robot["Bot"]) == (1, {"Commands": []}, good)

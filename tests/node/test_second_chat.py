@@ -32,6 +32,7 @@ KINDS_OF_A_USED_CHAT = {
     77,
     78,
     81,
+    85,
 }
 
 

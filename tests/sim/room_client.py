@@ -15,6 +15,10 @@ from raftchat.chat.accounts.writing import SetWriting
 from raftchat.chat.attention import preferences
 from raftchat.chat.attention.done_marks import MarkDone
 from raftchat.chat.attention.push import WARNING_LEVEL, AddDevice, WarnDevices
+from raftchat.chat.bots.bot_endpoints import Called, EventsSent, Sent, Tried
+from raftchat.chat.bots.bot_places import end_of
+from raftchat.chat.bots.bots import create_bot
+from raftchat.chat.bots.request_urls import Http, RequestUrls
 from raftchat.chat.commands import Command
 from raftchat.chat.messages.saved import save
 from raftchat.chat.offsite import NoteOffsite
@@ -100,8 +104,19 @@ class RoomClient(Client):
             if random.random() < 0.1:
                 batch.append(Post(len(self.tries) + 1, record=pack(*self._renewal())))
                 self.tries.append(batch[-1])
+            if len(self.tries) % 5 == 0:
+                batch.append(Post(len(self.tries) + 1, record=pack(*self._http_bot())))
+                self.tries.append(batch[-1])
         self._send(self._somebody(), batch)
         self._wait(batch, self._act)
+
+    def _http_bot(self) -> Command:
+        """Create a bot with a request URL, and from then on report requests to it."""
+        state, url = self._random.choice(self._simulation.up()).maintenance.state, "https://bot.example"
+        if (endpoint := next(iter(state.bot_endpoints.by_bot.values()), None)) is None:
+            return create_bot("robot", (), None, By(LOCAL_ADMIN, "::1"), http=Http(RequestUrls(url), url, "a" * 64))
+        sent = Sent(endpoint.bot, endpoint.started_at, end_of(state.applied_index), True, Tried(0, 1, 1, 200, ""))
+        return self._random.choice((EventsSent([sent]), Called(*sent[:2], url, "error"))).command()
 
     def _renewal(self) -> Command:
         checksum = domain.Certificate("chain", "key", 0, 0, "url").checksum

@@ -25,7 +25,8 @@ from raftchat.chat.attention.read_before import ReadAll
 from raftchat.chat.attention.threads import BeginThread
 from raftchat.chat.bots.bot_passes import IssuePass
 from raftchat.chat.bots.bot_places import Connect
-from raftchat.chat.bots.bots import KIND_BOT, Tokens, create_bot
+from raftchat.chat.bots.bots import KIND_BOT, ChangeBot, Tokens, create_bot
+from raftchat.chat.bots.request_urls import Http, RequestUrls
 from raftchat.chat.commands import KIND_POST, Command, delete_message, edit_message, remove_room, set_retention
 from raftchat.chat.conversation.commands import react
 from raftchat.chat.dismissals import Dismiss
@@ -142,9 +143,10 @@ COMMANDS += (SetSwitches(9, rooms=True).command(), SetWriting(9, "slack").comman
 COMMANDS += (SetPresent("chat.example").command(),)
 COMMANDS += (TakeOver(1, 1, 2, 100, 1000).command(), CreateToken("b" * 64, 10).command())
 COMMANDS += (TakeTurn(Claim(1, "start", "ticket"), 0).command(), NoteOffsite([1], []).command())
+COMMANDS += (ChangeBot(BOT, http=Http(RequestUrls("https://bot.example")), by=9, address="::1").command(),)
 ONLY_ROWS = ["saved", "threads"]
 STATELESS = ["clock"]
-NO_BOTS = dict.fromkeys(("Bots", "BotPasses", "BotPlaces"))
+NO_BOTS = dict.fromkeys(("Bots", "BotPasses", "BotPlaces", "BotEndpoints"))
 
 
 def document_of(state: ChatState) -> Any:
@@ -227,7 +229,8 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
         ({"Changes": None}, ["changes"]),
         ({"Private": None, "Direct": None, "Trash": None}, ["access", "directs", "trash", "audit"]),
         ({"Conversation": None}, ["conversation"]),
-        (NO_BOTS, ["accounts", "bots", "bot_passes", "bot_places"]),
+        (NO_BOTS, ["accounts", "bots", "bot_passes", "bot_places", "bot_endpoints"]),
+        ({"BotEndpoints": None}, ["bot_endpoints"]),
         ({"BotPasses": None}, ["bot_passes"]),
         ({"BotPlaces": None}, ["bot_places"]),
         ({"Tickets": None}, ["tickets"]),
@@ -258,6 +261,7 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
                 "bots",
                 "bot_passes",
                 "bot_places",
+                "bot_endpoints",
                 "renewals",
                 "trash",
                 "groups",

@@ -11,9 +11,10 @@ import { Form } from "../ui/form.js";
 import { icon } from "../ui/icons.js";
 import { html, keyed } from "../ui/render.js";
 import { BotStatuses } from "./status.js";
+import { ownAddress, urlField, urlsDialog } from "./urls.js";
 
 /** @typedef {import("../protocol.js").Bot} Bot */
-/** @typedef {import("../protocol.js").BotWithTokens} BotWithTokens */
+/** @typedef {Bot & Partial<import("../protocol.js").BotWithTokens>} BotWithSecrets */
 /** @typedef {Record<string, string>} Values */
 /** @typedef {import("../app.js").App} App */
 
@@ -24,11 +25,16 @@ const COMMANDS = {
   hint: "Optional, such as /deploy /rollback. The program must serve them.",
   codes: /^command/,
 };
-
+const REQUEST_URL = {
+  name: "url",
+  label: "Request URL",
+  hint: "Optional, for a program that is called by HTTP instead of using Socket Mode.",
+  codes: /^target/,
+};
 const MANIFEST = {
   name: "manifest",
   label: "Manifest of a Slack app",
-  hint: "Optional. Paste its manifest.json to set its commands, shortcuts, home and assistant.",
+  hint: "Optional. Paste its manifest.json to set its commands, shortcuts, home, assistant and request URLs.",
   codes: /^(manifest|shortcuts)/,
 };
 const OPTIONS = /** @type {const} */ ([
@@ -61,9 +67,12 @@ const commandsField = (form, commands) => form.labelled(COMMANDS, (/** @type {an
   <input id=${id} name="commands" autocomplete="off" autocapitalize="none" spellcheck="false" .value=${commands.join(" ")}
     aria-invalid=${invalid} aria-describedby=${noteID} />`);
 
-/** @param {BotWithTokens} bot */
-const variablesOf = ({ Token, AppToken }) =>
-  `SLACK_BOT_TOKEN=${Token}\nSLACK_APP_TOKEN=${AppToken}\nSLACK_API_URL=${new URL("slack/api/", document.baseURI)}\n`;
+/** @param {BotWithSecrets} bot */
+function variablesOf({ Token, AppToken, SigningSecret, Address }) {
+  const api = Token && `${Address || ownAddress()}/slack/api/`;
+  const all = { SLACK_BOT_TOKEN: Token, SLACK_APP_TOKEN: AppToken, SLACK_SIGNING_SECRET: SigningSecret, SLACK_API_URL: api };
+  return Object.entries(all).map(([name, value]) => (value ? `${name}=${value}\n` : "")).join("");
+}
 
 export class BotsPage {
   #app;
@@ -72,13 +81,14 @@ export class BotsPage {
   #creating;
   #changing;
   #configuring;
+  #addressing;
   #tokens;
   #statuses;
   /** @type {Bot[] | null} */
   #bots = null;
   /** @type {Bot | null} Whose settings are being changed. */
   #chosen = null;
-  /** @type {BotWithTokens | null} */
+  /** @type {BotWithSecrets | null} */
   #made = null;
   /** @type {unknown} */
   #refusal = null;
@@ -96,16 +106,18 @@ export class BotsPage {
       name: "create-bot",
       title: "Create a bot",
       yes: "Create bot",
-      fields: (/** @type {Form} */ form) => [form.field(NAME), commandsField(form, []), manifestField(form)],
+      fields: (/** @type {Form} */ form) => [form.field(NAME), commandsField(form, []), urlField(form, REQUEST_URL), manifestField(form)],
       check: /** @type {any} */ (manifestMistake),
-      send: (/** @type {Values} */ { name, commands, manifest }) =>
+      send: (/** @type {Values} */ { name, commands, url, manifest }) =>
         app.chat.createBot({
           name: cleanName(name),
           commands: commands.trim() ? commandsIn(commands) : undefined,
           manifest: manifestIn(manifest),
+          requestURLs: url.trim() ? { Events: url.trim(), Interactivity: url.trim() } : undefined,
+          address: url.trim() || manifest.trim() ? ownAddress() : undefined,
           invitedOnly: true,
         }),
-      done: (/** @type {Values} */ _, /** @type {BotWithTokens} */ made) => this.#showTokens(made),
+      done: (/** @type {Values} */ _, /** @type {BotWithSecrets} */ made) => this.#showTokens(made),
       failed,
     });
     this.#changing = new FormDialog({
@@ -120,6 +132,8 @@ export class BotsPage {
     });
     const box = (/** @type {typeof OPTIONS[number]} */ [name, field, label]) =>
       html`<label class="form-check"><input name=${name} type="checkbox" .checked=${Boolean(this.#chosen?.[field])} />${label}</label>`;
+    const done = (/** @type {unknown} */ _, /** @type {Bot} */ bot) => (bot.SigningSecret || bot.Warning ? this.#showTokens(bot) : this.enter());
+    this.#addressing = urlsDialog(app.chat, () => this.#chosen, { done, failed });
     this.#configuring = new FormDialog({
       name: "bot-options",
       title: "Change options",
@@ -132,7 +146,7 @@ export class BotsPage {
         const options = Object.fromEntries(changed.map(([name]) => [name, name in values]));
         return app.chat.setBot({ name: this.#chosen?.Name ?? "", manifest: manifestIn(values.manifest), ...options });
       },
-      done: () => this.enter(),
+      done,
       failed,
     });
     this.#statuses = new BotStatuses(app.chat, draw);
@@ -160,15 +174,16 @@ export class BotsPage {
     this.#creating.discard();
     this.#changing.discard();
     this.#configuring.discard();
+    this.#addressing.discard();
     this.#statuses.stop();
     this.#tokens.close();
     this.#form.reset();
   }
 
-  /** @param {BotWithTokens} made */
+  /** @param {BotWithSecrets} made */
   #showTokens(made) {
     this.#made = made;
-    this.#tokens.show("#bot-tokens-copy");
+    this.#tokens.show(variablesOf(made) ? "#bot-tokens-copy" : undefined);
     this.enter();
   }
 
@@ -202,6 +217,7 @@ export class BotsPage {
       { label: "Show status", run: () => this.#statuses.show(name) },
       { label: "Change slash commands", run: change(this.#changing) },
       { label: "Change options", run: change(this.#configuring) },
+      { label: "Change request URLs", run: change(this.#addressing) },
       { label: "Create new tokens", run: renew },
       { label: Disabled ? "Enable" : "Disable", run: toggle },
       { label: "Delete bot", danger: true, run: remove },
@@ -225,15 +241,19 @@ export class BotsPage {
   #tokensView() {
     if (!this.#made) return null;
     const variables = variablesOf(this.#made);
+    const { Name, Token, Warning } = this.#made;
+    if (!variables) return html`${this.#tokens.heading("The other options were saved")}<p id="bot-tokens-about">${Warning}</p>`;
+    const about = Token
+      ? html`Copy them now: they are shown only once, and do not expire. A program that is written with Slack's Bolt needs
+          these variables, and at least Bolt 1.31 for Python or 5.2 for JavaScript. The first token also works with this
+          chat's own API.`
+      : "Copy it now: it is shown only once. The program needs this variable beside its tokens.";
     return html`
-      ${this.#tokens.heading(html`Tokens of <bdi>${this.#made.Name}</bdi>`)}
+      ${this.#tokens.heading(html`${Token ? "Tokens" : "Signing secret"} of <bdi>${Name}</bdi>`)}
       <div class="form">
-        <p class="help" id="bot-tokens-about">
-          Copy them now: they are shown only once, and do not expire. A program that is written with Slack's Bolt needs
-          these three variables, and at least Bolt 1.31 for Python or 5.2 for JavaScript. The first token also works
-          with this chat's own API.
-        </p>
-        <textarea id="bot-tokens-value" aria-label="Variables" rows="8" data-secret readonly spellcheck="false" dir="ltr"
+        <p class="help" id="bot-tokens-about">${about}</p>
+        ${Warning && html`<p role="alert">${Warning}</p>`}
+        <textarea id="bot-tokens-value" aria-label="Variables" rows=${Token ? 8 : 2} data-secret readonly spellcheck="false" dir="ltr"
           .value=${variables}></textarea>
         <div class="buttons trailing">
           <button class="yes" id="bot-tokens-copy" type="button"

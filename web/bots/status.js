@@ -3,6 +3,7 @@
 import { Dialog } from "../dialogs/dialog.js";
 import { errorText } from "../text/words.js";
 import { fullText } from "../ui/element.js";
+import { Form } from "../ui/form.js";
 import { html } from "../ui/render.js";
 
 /** @typedef {import("../protocol.js").BotStatus} BotStatus */
@@ -14,12 +15,31 @@ const COUNTED_MAX = 1000; // by the server
 const counted = (/** @type {number} */ count, /** @type {string} */ one, /** @type {string} */ many) =>
   `${count.toLocaleString()}${count >= COUNTED_MAX ? " or more" : ""} ${count === 1 ? one : many}`;
 
+/** @type {Record<string, string>} */
+const HTTP_STATES = {
+  active: "Answers by HTTP",
+  untried: "Not called yet",
+  unverified: "URL not verified",
+  failing: "Requests fail",
+  not_allowed: "URL not allowed",
+  off: "Outgoing webhooks are off",
+  no_secret: "Needs new tokens",
+};
+
+/** An older server counts none. @param {BotStatus} status */
+const socketsOf = ({ Sockets }) => Object.values(Sockets ?? {}).reduce((sum, count) => sum + count, 0);
+
+/** Whether its request URLs are the only way to it. @param {BotStatus} status */
+const isByHTTP = (status) => Boolean(status.HTTP) && !socketsOf(status);
+
 export class BotStatuses {
   /** @type {Map<string, BotStatus | string>} A string says why it is not known. */
   #known = new Map();
   #chosen = "";
   #rounds = 0;
   #dialog = new Dialog({ name: "bot-status", aboutID: null, view: () => this.#view(), closed: () => void (this.#chosen = "") });
+  /** @type {Form} */
+  #form = new Form("bot-status", () => this.#dialog.draw());
   #chat;
   #draw;
 
@@ -47,6 +67,7 @@ export class BotStatuses {
   /** @param {string} name */
   show(name) {
     this.#chosen = name;
+    this.#form.reset();
     this.#dialog.show();
     this.#load(name);
   }
@@ -56,7 +77,9 @@ export class BotStatuses {
     const status = this.#known.get(name);
     if (typeof status !== "object") return null;
     const parts = [
-      status.Connected ? "Connected" : "Not connected",
+      !isByHTTP(status) && (status.Connected ? "Connected" : "Not connected"),
+      socketsOf(status) > 1 && `${socketsOf(status)} sockets`,
+      status.HTTP && (HTTP_STATES[status.HTTP.State] ?? "Not called by HTTP"),
       status.Waiting > 0 && counted(status.Waiting, "event waits", "events wait"),
       status.Refused.length > 0 && counted(status.Refused.length, "refused call", "refused calls"),
     ];
@@ -74,14 +97,34 @@ export class BotStatuses {
     this.#draw();
   }
 
+  /** @param {string[]} origins */
+  async #allow(origins) {
+    const { hooks } = this.#chat;
+    const name = this.#chosen;
+    await this.#form.run(async () => hooks.setPolicy({ allowed: [...(await hooks.policy()).Allowed, ...origins], enabled: undefined }));
+    await this.#load(name);
+  }
+
+  /** @param {import("../protocol.js").BotHttpStatus} http */
+  #httpView({ State, Detail, NotAllowed }) {
+    return html`<p id="bot-http">Its program has a request URL. ${Detail}</p>
+      ${State === "off" && html`<p class="help">Turn them on under Webhooks, in any room's settings.</p>`}
+      ${State === "not_allowed" && html`<div class="section-head">
+        <p class="help">Members can then send outgoing webhooks there too.</p>
+        <button class="yes" id="bot-allow" type="button" @click=${() => this.#allow(NotAllowed)}>Allow</button>
+      </div>${this.#form.status()}`}`;
+  }
+
   /** @returns {unknown} */
   #view() {
     const status = this.#known.get(this.#chosen) ?? "Loading…";
     const heading = this.#dialog.heading(html`Status of <bdi>${this.#chosen}</bdi>`);
     if (typeof status === "string") return html`${heading}<p class="help" role="status">${status}</p>`;
-    const { Connected, Waiting, Unacknowledged, Refused } = status;
+    const { Connected, Waiting, Unacknowledged, Refused, Warnings = [], HTTP } = status;
     return html`${heading}
-      <p>${Connected ? "Its program is connected." : "Its program has no socket open, so it gets no events, commands or clicks now."}</p>
+      ${!isByHTTP(status) && html`<p>${Connected ? "Its program is connected." : "Its program has no socket open, so it gets no events, commands or clicks now."}</p>`}
+      ${HTTP && this.#httpView(HTTP)}
+      ${Warnings.map((text) => html`<p>${text}</p>`)}
       <p>${counted(Waiting, "event waits", "events wait")} for it. An event is kept for a day.</p>
       ${Unacknowledged > 0 && html`<p class="help">It has not acknowledged ${counted(Unacknowledged, "event", "events")} that it got.
         Bolt for Python acknowledges only those for which the program has a listener.</p>`}

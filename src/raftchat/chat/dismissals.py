@@ -75,6 +75,8 @@ class Dismissals(Part):
         hooks = state.hooks
         if any(hooks.epoch == restoring.epoch if hook.url else not hook.stopped for hook in hooks.by_id.values()):
             self.features_off.add("hooks")
+        if state.bot_endpoints and hooks.epoch == restoring.epoch:  # Their switch is that of hooks.
+            self.features_off.add("hooks")
         if state.push.is_on and state.push.key:
             self.features_off.add("pushes")
         if state.link_previews.is_on:

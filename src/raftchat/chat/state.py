@@ -34,6 +34,7 @@ from raftchat.chat.attention.read_before import ReadBefore
 from raftchat.chat.attention.threads import Threads
 from raftchat.chat.audit.audit import Audit
 from raftchat.chat.bots.answers import Answers
+from raftchat.chat.bots.bot_endpoints import BotEndpoints
 from raftchat.chat.bots.bot_passes import BotPasses
 from raftchat.chat.bots.bot_places import BotPlaces
 from raftchat.chat.bots.bots import Bots
@@ -122,6 +123,7 @@ class ChatState:
     bots: Bots
     bot_passes: BotPasses
     bot_places: BotPlaces
+    bot_endpoints: BotEndpoints
     tickets: Tickets
     renewals: Renewals
     makers: Makers

@@ -5,6 +5,8 @@ from __future__ import annotations
 import json
 import re
 import shlex
+import textwrap
+from contextlib import suppress
 from typing import Any
 from urllib.parse import quote
 
@@ -50,6 +52,7 @@ out_option = click.option(
 )
 
 
+_SECRETS = {"Token": "SLACK_BOT_TOKEN", "AppToken": "SLACK_APP_TOKEN", "SigningSecret": "SLACK_SIGNING_SECRET"}
 _FLAGS = {
     "Disabled": "disabled",
     "InvitedOnly": "must be invited",
@@ -74,7 +77,7 @@ manifest_option = click.option(
     "--manifest",
     type=GivenPath(dir_okay=False),
     callback=_read_manifest,
-    help="A Slack app's manifest.json, for its commands, shortcuts, home and assistant.",
+    help="A Slack app's manifest.json, for its commands, shortcuts, home, assistant and request URLs.",
 )
 
 
@@ -89,10 +92,46 @@ def _with_slashes(commands: tuple[str, ...]) -> list[str]:
 def _variables(url: str, answer: Any, address: str | None) -> str:
     """Lines that a shell, systemd's EnvironmentFile and Docker's --env-file read. Raises RequestFailed."""
     made = api.require_object(url, answer, "Token", "AppToken")
-    if not all(re.fullmatch(r"[\w-]+", str(made[member]), re.ASCII) for member in ("Token", "AppToken")):
+    api_url = shlex.quote(f"{address or made.get('Address') or url}/slack/api/")
+    return "\n".join((*_secrets(url, made), f"SLACK_API_URL={api_url}"))
+
+
+def _secrets(url: str, made: dict[str, Any]) -> list[str]:
+    """A variable for each secret of the answer. Raises RequestFailed."""
+    found = {name: str(made[member]) for member, name in _SECRETS.items() if member in made}
+    if not all(re.fullmatch(r"[\w-]+", secret, re.ASCII) for secret in found.values()):
         raise api.RequestFailed(f"the server at {url} is not raft-chat")
-    api_url = shlex.quote(f"{address or url}/slack/api/")
-    return f"SLACK_BOT_TOKEN={made['Token']}\nSLACK_APP_TOKEN={made['AppToken']}\nSLACK_API_URL={api_url}"
+    return [f"{name}={secret}" for name, secret in found.items()]
+
+
+def _say(text: object, *, err: bool = False, indent: str = "") -> None:
+    for line in textwrap.wrap(str(text), 80 - len(indent), break_long_words=False, break_on_hyphens=False):
+        output.echo(indent + line, err=err)
+
+
+def _show_http_status(url: str, name: str, given: Any, *, err: bool = False) -> None:
+    """Say how the requests to the bot go, and which command removes an obstacle."""
+    http = api.require_object(url, given, "State", "Detail", "NotAllowed")
+    _say(http["Detail"], err=err)
+    remedies = {
+        "not_allowed": ["hook", "outgoing", *(word for each in http["NotAllowed"] for word in ("--allow", str(each)))],
+        "off": ["hook", "outgoing", "--on"],
+        "no_secret": ["bot", "new-tokens", name],
+    }
+    if remedy := remedies.get(http["State"]):
+        output.echo(f"  raft-chat {shlex.join(remedy)}", err=err)
+
+
+def _show_next_steps(url: str, name: str, changed: dict[str, Any]) -> None:
+    """After a change: print a signing secret that came without tokens, and say what keeps the bot from being called."""
+    if "SigningSecret" in changed and "Token" not in changed:
+        click.echo(_secrets(url, changed)[0])
+        _say("Give the program this variable too. It is shown only once.", err=True)
+    _say(changed.get("Warning", ""), err=True)
+    if "RequestURLs" in changed:
+        with suppress(api.RequestFailed):  # The change has succeeded.
+            found = api.require_object(url, api.ask(url, f"{_path(name)}/status"), "HTTP")
+            _show_http_status(url, name, found["HTTP"], err=True)
 
 
 @bot.command(epilog=example("raft-chat bot create deploybot --command /deploy --out deploybot.env"))
@@ -100,6 +139,7 @@ def _variables(url: str, answer: Any, address: str | None) -> str:
 @name_argument
 @click.option("--command", "commands", multiple=True, help="A slash command that it serves. May be repeated.")
 @manifest_option
+@click.option("--request-url", metavar="URL", help="Call its program there by HTTP, instead of by Socket Mode.")
 @click.option("--invited-only", is_flag=True, help="It begins in no room, instead of in all public ones.")
 @address_option
 @out_option
@@ -108,25 +148,31 @@ def create(
     name: str,
     commands: tuple[str, ...],
     manifest: Any,
+    request_url: str | None,
     invited_only: bool,
     address: str | None,
     out: str | None,
 ) -> None:
-    """Create the bot NAME, and print its three variables.
+    """Create the bot NAME, and print its variables.
 
-    A program that is written with Slack's Bolt needs all three. Bolt reads SLACK_API_URL from version 1.31 for Python
+    A program that is written with Slack's Bolt needs them all. Bolt reads SLACK_API_URL from version 1.31 for Python
     and 5.2 for JavaScript; an older one calls slack.com. SLACK_BOT_TOKEN also works as RAFTCHAT_TOKEN.
     """
     check_out(out)
     body: dict[str, Any] = {"Name": name} | ({"InvitedOnly": True} if invited_only else {})
     body |= {} if manifest is None else {"Manifest": manifest}
     body |= {"Commands": _with_slashes(commands)} if commands or manifest is None else {}
+    body |= {"RequestURLs": {"Events": request_url, "Interactivity": request_url}} if request_url else {}
+    body |= {"Address": address or url} if request_url or manifest is not None else {}
     with api.exit_on_error():
         answer = api.send(url, "/team/bots", "POST", body)
         write_token(_variables(url, answer, address), out)
         if invited_only or manifest is not None:
             _require_options(answer, f"{name} was created without these options")
+        if request_url:
+            _require_options(answer, f"{name} was created without request URLs", "RequestURLs")
     output.echo(f"{name} was created. Its tokens are shown only once, and do not expire.", err=True)
+    _show_next_steps(url, name, answer)
 
 
 @bot.command("list", epilog=example("raft-chat bot list"))
@@ -180,6 +226,66 @@ def set_options(url: str, name: str, manifest: Any, invited_only: bool | None, e
     for member, label in _FLAGS.items():
         output.echo(f"{label:<24}{'yes' if found[member] else 'no'}")
     output.echo(f"{'shortcuts':<24}{', '.join(str(each['Label']) for each in shortcuts) or 'none'}")
+    if manifest is not None:
+        with api.exit_on_error():
+            _show_next_steps(url, name, found)
+
+
+@bot.command(
+    "urls",
+    epilog=example(
+        "raft-chat bot urls deploybot https://bot.example.org/slack/events",
+        "raft-chat bot urls deploybot --command /deploy https://ci.example.org/go",
+    ),
+)
+@api.url_option
+@name_argument
+@click.argument("request_url", required=False)
+@click.option("--events", metavar="URL", help="For events. An empty one removes it.")
+@click.option("--interactivity", metavar="URL", help="For clicks, forms, shortcuts, and commands without their own.")
+@click.option("--command", "commands", type=(str, str), metavar="COMMAND URL", multiple=True, help="May be repeated.")
+@click.option("--none", is_flag=True, help="Remove all its URLs, and its signing secret.")
+@address_option
+def set_urls(
+    url: str,
+    name: str,
+    request_url: str | None,
+    events: str | None,
+    interactivity: str | None,
+    commands: tuple[tuple[str, str], ...],
+    none: bool,
+    address: str | None,
+) -> None:
+    """Show or change where the bot NAME is called by HTTP.
+
+    REQUEST_URL replaces all its URLs, and an option changes one. With its first URL, a bot gets a signing secret.
+    """
+    given = {key: value for key, value in (("Events", events), ("Interactivity", interactivity)) if value is not None}
+    if none and (request_url or given or commands):
+        raise click.UsageError("give either URLs or --none")
+    with api.exit_on_error():
+        found = api.require_object(url, api.send(url, _path(name), "PATCH", {}))
+        if is_changed := none or request_url or given or commands or address:
+            urls: dict[str, Any] = {} if none else found.get("RequestURLs", {})
+            urls = ({"Events": request_url, "Interactivity": request_url} if request_url else urls) | given
+            own = urls.get("Commands", {}) | {f"/{command.removeprefix('/')}": to for command, to in commands}
+            body = {"RequestURLs": urls | {"Commands": own}, "Address": address or found.get("Address") or url}
+            found = api.require_object(url, api.send(url, _path(name), "PATCH", body))
+            if request_url or events or interactivity or any(own.values()):
+                _require_options(found, "no request URLs were set", "RequestURLs")
+        _show_urls(url, found, err=bool(is_changed))  # Then only the secret is on stdout, to be added to a file.
+        if is_changed:
+            _show_next_steps(url, name, found)
+
+
+def _show_urls(url: str, found: dict[str, Any], *, err: bool) -> None:
+    if "RequestURLs" not in found:
+        output.echo("It has no request URLs.", err=err)
+        return
+    urls = api.require_object(url, found["RequestURLs"], "Events", "Interactivity", "Commands")
+    rows = {"events": urls["Events"], "interactivity": urls["Interactivity"], **urls["Commands"]}
+    for label, value in (rows | {"reaches the chat at": found.get("Address")}).items():
+        output.echo(f"{label:<20} {value or 'none'}", err=err)
 
 
 @bot.command(epilog=example("raft-chat bot status deploybot"))
@@ -190,18 +296,22 @@ def status(url: str, name: str) -> None:
     with api.exit_on_error():
         found = api.require_object(url, api.ask(url, f"{_path(name)}/status"), "Connected", "Waiting", "Refused")
         refused = api.require_objects(url, found["Refused"], "At", "Call", "Error", "Detail")
-    output.echo(
-        f"{name} is {'connected' if found['Connected'] else 'not connected'}. Waiting events: {found['Waiting']}."
-    )
+        reached = "connected" if found["Connected"] else "not connected"
+        if "HTTP" in found and not any(found["Sockets"].values()):
+            reached = "set up for HTTP"
+        output.echo(f"{name} is {reached}. Waiting events: {found['Waiting']}.")
+        if "HTTP" in found:
+            _show_http_status(url, name, found["HTTP"])
+    for warning in found.get("Warnings", ()):
+        _say(warning)
     for each in refused:
         output.echo(f"{each['At']}  {each['Call']}: {each['Error']}")
-        if each["Detail"]:
-            output.echo(f"  {each['Detail']}")
+        _say(each["Detail"], indent="  ")
 
 
-def _require_options(answer: Any, outcome: str) -> None:
+def _require_options(answer: Any, outcome: str, member: str = "InvitedOnly") -> None:
     """An older node ignores them."""
-    if not isinstance(answer, dict) or "InvitedOnly" not in answer:
+    if not isinstance(answer, dict) or member not in answer:
         raise api.RequestFailed(f"{outcome}: that node is too old for them")
 
 
@@ -214,8 +324,11 @@ def new_tokens(url: str, name: str, address: str | None, out: str | None) -> Non
     """Replace the tokens of the bot NAME, and print its variables."""
     check_out(out)
     with api.exit_on_error():
-        write_token(_variables(url, api.send(url, f"{_path(name)}/tokens", "POST"), address), out)
+        write_token(_variables(url, answer := api.send(url, f"{_path(name)}/tokens", "POST"), address), out)
+        if address and "RequestURLs" in answer:
+            api.send(url, _path(name), "PATCH", {"Address": address})
     output.echo(f"The old tokens of {name} have ended. The new ones are shown only once.", err=True)
+    _show_next_steps(url, name, answer)
 
 
 @bot.command(epilog=example("raft-chat bot disable deploybot"))

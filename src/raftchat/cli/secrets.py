@@ -80,7 +80,7 @@ def _has_bom(path: str) -> bool:
         return file.read(len(codecs.BOM_UTF8)) == codecs.BOM_UTF8
 
 
-_WRITTEN = ("rct_", "SLACK_API_URL=", "SLACK_BOT_TOKEN=", "SLACK_APP_TOKEN=")
+_WRITTEN = ("rct_", "SLACK_API_URL=", "SLACK_BOT_TOKEN=", "SLACK_APP_TOKEN=", "SLACK_SIGNING_SECRET=")
 
 out_option = click.option(
     "--out",

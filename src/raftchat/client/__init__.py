@@ -19,7 +19,7 @@ last delivered ID, on any node. Retries back off with full jitter.
 from __future__ import annotations
 
 from raftchat.client.accounts import Account, NewToken, ResetLink, Session
-from raftchat.client.bots import Bot, BotStatus
+from raftchat.client.bots import Bot, BotStatus, RequestUrls
 from raftchat.client.client import Client
 from raftchat.client.errors import ClientError, Problem, Refused, Unknown, Unreachable
 from raftchat.client.factors import FactorRule, Factors, Passkey, TotpSecret
@@ -126,6 +126,7 @@ __all__ = [
     "Reaction",
     "Refused",
     "Repeat",
+    "RequestUrls",
     "Reset",
     "ResetLink",
     "Room",

@@ -11,6 +11,15 @@ from raftchat.client.paths import segment
 
 
 @dataclass(frozen=True, slots=True)
+class RequestUrls:
+    """Where a bot's program is called by HTTP. A slash command without its own URL goes to `interactivity`."""
+
+    events: str = ""
+    interactivity: str = ""
+    commands: Mapping[str, str] = field(default_factory=dict, hash=False)
+
+
+@dataclass(frozen=True, slots=True)
 class Bot:
     id: int
     """Of its account."""
@@ -25,22 +34,38 @@ class Bot:
     """Likewise. It is for Slack's Socket Mode."""
     invited_only: bool = False
     reads_emails: bool = False
+    request_urls: RequestUrls | None = None
+    address: str | None = None
+    """With `request_urls`: where its program reaches the chat."""
+    signing_secret: str | None = field(default=None, repr=False)
+    """Returned once with its first `request_urls`, and from then on by `renew_bot_tokens`."""
+    warning: str | None = None
+    """Why the request URLs of the manifest were not set."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Bot:
         state, tokens = (value["Disabled"], value["HasTokens"]), (value.get("Token"), value.get("AppToken"))
         options = value.get("InvitedOnly", False), value.get("ReadsEmails", False)
-        return cls(value["ID"], value["Name"], tuple(value["Commands"]), *state, *tokens, *options)
+        listed = value.get("RequestURLs")
+        urls = RequestUrls(listed["Events"], listed["Interactivity"], listed["Commands"]) if listed else None
+        http = urls, value.get("Address"), value.get("SigningSecret"), value.get("Warning")
+        later = (*state, *tokens, *options, *http)
+        return cls(value["ID"], value["Name"], tuple(value["Commands"]), *later)
 
 
 @dataclass(frozen=True, slots=True)
 class BotStatus:
     connected: bool
     waiting: int
-    """Events of Slack's Socket Mode. At most 1,000 are counted."""
+    """Events of Slack's API. At most 1,000 are counted."""
     unacknowledged: int
     refused: tuple[Mapping[str, str], ...] = field(hash=False)
     """`At`, `Call`, `Error` and `Detail` of its last refused calls, newest first."""
+    sockets: Mapping[str, int] = field(default_factory=dict, hash=False)
+    """How many it has open: `SocketMode`, `Interactions` and `Other`."""
+    warnings: tuple[str, ...] = ()
+    http: Mapping[str, Any] | None = field(default=None, hash=False)
+    """`State`, `Detail` and `NotAllowed`, if it has request URLs."""
 
 
 class BotCalls(Connection):
@@ -55,6 +80,8 @@ class BotCalls(Connection):
         commands: Sequence[str] = (),
         invited_only: bool = False,
         manifest: Mapping[str, Any] | None = None,
+        request_urls: RequestUrls | None = None,
+        address: str | None = None,
     ) -> Bot:
         """`commands`: such as "/deploy". `manifest`: of a Slack app. `invited_only`: it begins in no room.
 
@@ -62,6 +89,7 @@ class BotCalls(Connection):
         """
         listed = names(commands) if commands or manifest is None else None
         body = only_given({"Name": name, "Commands": listed, "InvitedOnly": invited_only or None, "Manifest": manifest})
+        body |= _http_members(request_urls, address)
         return Bot.from_json((await self._request("POST", "/team/bots", json=body, idempotent=False)).json())
 
     async def set_bot(
@@ -73,15 +101,24 @@ class BotCalls(Connection):
         invited_only: bool | None = None,
         reads_emails: bool | None = None,
         manifest: Mapping[str, Any] | None = None,
+        request_urls: RequestUrls | None = None,
+        address: str | None = None,
     ) -> Bot:
-        """What is None stays as it is. A disabled bot's tokens work again once it is enabled."""
+        """What is None stays as it is. A disabled bot's tokens work again once it is enabled.
+
+        `RequestUrls()` removes its URLs. After Unknown, `renew_bot_tokens` gives a signing secret.
+        """
         body = only_given({"Commands": None if commands is None else names(commands), "Disabled": disabled})
         body |= only_given({"InvitedOnly": invited_only, "ReadsEmails": reads_emails, "Manifest": manifest})
-        return Bot.from_json((await self._request("PATCH", _bot_path(name), json=body)).json())
+        body |= _http_members(request_urls, address)
+        # A repeat would succeed without the signing secret.
+        answer = await self._request("PATCH", _bot_path(name), json=body, idempotent=request_urls is None)
+        return Bot.from_json(answer.json())
 
     async def bot_status(self, name: str) -> BotStatus:
         value = await self._get(f"{_bot_path(name)}/status")
-        return BotStatus(value["Connected"], value["Waiting"], value["Unacknowledged"], tuple(value["Refused"]))
+        newer = value.get("Sockets", {}), tuple(value.get("Warnings", ())), value.get("HTTP")
+        return BotStatus(value["Connected"], value["Waiting"], value["Unacknowledged"], tuple(value["Refused"]), *newer)
 
     async def renew_bot_tokens(self, name: str) -> Bot:
         """The old tokens end at once."""
@@ -91,6 +128,11 @@ class BotCalls(Connection):
     async def delete_bot(self, name: str) -> None:
         """Its messages stay."""
         await self._request("DELETE", _bot_path(name))
+
+
+def _http_members(urls: RequestUrls | None, address: str | None) -> dict[str, Any]:
+    listed = urls and {"Events": urls.events, "Interactivity": urls.interactivity, "Commands": dict(urls.commands)}
+    return only_given({"RequestURLs": listed, "Address": address})
 
 
 def _bot_path(name: str) -> str:

@@ -104,6 +104,7 @@ class JsonlReader:
             if "Bot" in line:
                 person.bot_commands = [text(name) for name in line["Bot"].get("Commands") or ()]
                 person.bot_options = _picked(line["Bot"], Options.__struct_encode_fields__)
+                person.bot_urls = line["Bot"].get("RequestURLs")
                 person.is_cluster = bool(line["Bot"].get("Cluster"))
             yield person
             yield from (_scheduled(person.name, each) for each in line.get("Scheduled") or ())

@@ -69,6 +69,7 @@ class Person:
     """Their beginning and end, or nothing."""
     bot_commands: list[str] | None = None
     """The slash commands of a bot. None for a person."""
+    bot_urls: Any = None
     bot_options: dict[str, Any] = field(default_factory=dict)
     """As raft-chat's export has them. They may be malformed."""
     paused_until_ms: int = 0

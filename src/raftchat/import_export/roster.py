@@ -29,6 +29,7 @@ from raftchat.chat.attention.preferences import SetPreferences
 from raftchat.chat.bots import bots
 from raftchat.chat.bots.command_names import is_command
 from raftchat.chat.bots.options import Options
+from raftchat.chat.bots.request_urls import Http, RequestUrls, checked_urls
 from raftchat.chat.errors import Refused
 from raftchat.chat.files.commands import LOGO, set_picture
 from raftchat.chat.health import CreateSender
@@ -253,7 +254,7 @@ class Roster:
         elif person.is_cluster and self._state.health.sender is None:
             registration = CreateSender(name, guards(name)).command()
         else:
-            registration = self._bot(name, person.bot_commands, person.bot_options)
+            registration = self._bot(name, person.bot_commands, person.bot_options, person.bot_urls)
         if refusal := self._log.commit(registration):
             self._lose(f"account: {refusal}", person.name)
             return None
@@ -267,7 +268,12 @@ class Roster:
         self._set_picture(account.id, person.avatar)
         return account
 
-    def _bot(self, name: str, wanted: list[str], given: dict[str, Any]) -> commands.Command:
+    def _bot(self, name: str, wanted: list[str], given: dict[str, Any], urls: Any) -> commands.Command:
+        try:
+            http = Http(checked_urls(*msgspec.structs.astuple(msgspec.convert(urls, RequestUrls)))) if urls else None
+        except (msgspec.ValidationError, Refused) as error:
+            http = None
+            self._lose("request URLs of a bot: invalid", f"{name}: {error}")
         try:
             options = msgspec.convert(given, Options)
         except msgspec.ValidationError as error:
@@ -279,7 +285,7 @@ class Roster:
         self._lose("tokens of a bot: create new ones", name)
         # Its marks need a session. No token has this digest, and the new directory begins without tokens.
         digest = (self._log.last_index + 1).to_bytes(DIGEST_SIZE_BYTES).hex()
-        return bots.create_bot(name, free[: bots.COMMANDS_MAX], bots.Tokens(digest, digest), _IMPORT, options)
+        return bots.create_bot(name, free[: bots.COMMANDS_MAX], bots.Tokens(digest, digest), _IMPORT, options, http)
 
     def _set_picture(self, owner: int, file: dict[str, Any] | None) -> None:
         if file is None:

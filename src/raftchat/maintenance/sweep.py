@@ -18,6 +18,7 @@ from raftchat.chat.attention.done_marks import KIND_DONE
 from raftchat.chat.attention.push import KIND_PUSH_WARNING
 from raftchat.chat.attention.read_before import KIND_READ_ALL
 from raftchat.chat.attention.threads import KIND_THREAD
+from raftchat.chat.bots.bot_endpoints import KIND_BOT_REQUESTS
 from raftchat.chat.bots.bot_passes import KIND_BOT_PASS
 from raftchat.chat.bots.bot_places import KIND_BOT_PLACE
 from raftchat.chat.commands import KIND_DELETE, KIND_MEMBERSHIP, KIND_POST, KIND_RETENTION, KIND_TRIM
@@ -62,6 +63,7 @@ _NEITHER_HOLD_NOR_REMOVE = frozenset(
         KIND_DONE,
         KIND_BOT_PLACE,
         KIND_BOT_PASS,
+        KIND_BOT_REQUESTS,
         KIND_PUSH_WARNING,
         KIND_HEALTH,
         KIND_JOIN_TOKEN,

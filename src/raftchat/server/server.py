@@ -31,6 +31,7 @@ from raftchat.ipc.frames import Hello
 from raftchat.server.admin_listener import AdminListener
 from raftchat.server.admission import Admissions
 from raftchat.server.app import App
+from raftchat.server.bot_endpoints.secrets import SigningSecrets
 from raftchat.server.domain.http_port import HttpPort
 from raftchat.server.domain.https_port import HttpsPort
 from raftchat.server.domain.ordering import Ordering
@@ -54,6 +55,7 @@ from raftchat.server.routes.health import Probes
 from raftchat.server.routes.team.links import announce_setup
 from raftchat.server.services.applying.replica import Reader, Replica
 from raftchat.server.services.audit_log import log_actions
+from raftchat.server.services.bot_calls import BotCalls
 from raftchat.server.services.fanout.focus import Focuses
 from raftchat.server.services.fanout.hub import Hub
 from raftchat.server.services.faults import Faults
@@ -65,6 +67,7 @@ from raftchat.server.services.services import Services
 from raftchat.server.services.signals import Signals
 from raftchat.server.services.trusted_time import wait_until_stamps_are_safe
 from raftchat.server.services.visibility import Visibility
+from raftchat.server.slack.http_mode.sending import HttpBots
 from raftchat.server.timer.accounts import AccountDuties
 from raftchat.server.timer.answers import AnswerDuties
 from raftchat.server.timer.timer import Timer
@@ -98,6 +101,7 @@ _OF_ONE_WORKER: dict[Callable[[Services], _Job], str] = {
     Ordering: "ordering certificates",
     HttpPort: "serving port 80",
     TurnWatch: "ending turns to restart",
+    SigningSecrets.of: "storing signing secrets",
 }
 """The background tasks of a node's primary worker, and what each is doing, for `Faults`."""
 _SENDING = "sending hooks and pushes"
@@ -175,13 +179,15 @@ class WorkerServer:
             time_ms=time_ms,
             random_bytes=random_bytes,
         )
-        self._sender = Sender(services, [OutgoingHooks(services), Devices(services)])
+        bots = HttpBots(services)
+        self._sender = Sender(services, [OutgoingHooks(services), Devices(services), bots])
         if is_primary:
             log_actions(replica)
         self._is_primary = is_primary
         app = App(services, web, Probes(services, self._sums, read_vitals))
         self._server = HttpServer(services, app, self._announce, self._tls_context)
         self._features = start_features(services)
+        BotCalls.of(services).by_http = bots.take_call
         if start_id:
             TurnKeeper.of(services).start_id = start_id
         self._stopping = False

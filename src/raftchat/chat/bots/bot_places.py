@@ -6,7 +6,7 @@ the program has no listener, so all that came after such an event would be repea
 
 Messages and edits are read from the log. Other events, such as reactions, are kept here as *notes* until their bots
 have them, because compaction drops their entries, and an entry does not tell whether it had an effect. A note has no
-text. Only bots that have connected once have a place, so other clusters keep nothing.
+text. Only bots that have connected once, or had a URL for events, have a place, so other clusters keep nothing.
 
 The limits below are not settings: nodes with different values would diverge.
 """
@@ -95,6 +95,21 @@ class Progress(PlaceAct, tag="progress"):
     """The socket that has closed."""
 
 
+class Subscribed(NamedTuple):
+    """An event: a bot takes its events by HTTP from this entry on."""
+
+    bot: int
+    entry_index: int
+
+
+class Delivered(NamedTuple):
+    """An event: a bot has taken all its events up to this number by HTTP."""
+
+    bot: int
+    up_to: int
+    entry_index: int
+
+
 class Note(NamedTuple):
     number: int
     time_ms: int
@@ -172,6 +187,16 @@ class BotPlaces(Part):
         elif isinstance(given, TakeOver) and given.replaces == place.holder:
             place.holder = entry.index
         return None
+
+    @on(Subscribed)
+    def _begin(self, state: ChatState, subscribed: Subscribed) -> None:
+        self.by_bot.setdefault(subscribed.bot, Place(end_of(subscribed.entry_index)))
+
+    @on(Delivered)
+    def _settle(self, state: ChatState, delivered: Delivered) -> None:
+        if (place := self.by_bot.get(delivered.bot)) is not None:
+            settled = tuple(number for number in place.unacknowledged if number <= delivered.up_to)
+            self._advance(place, Progress(delivered.bot, delivered.up_to, settled=settled), delivered.entry_index)
 
     def _advance(self, place: Place, given: Progress, index: int) -> None:
         before, open_before = place.up_to, place.unacknowledged

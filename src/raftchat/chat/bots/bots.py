@@ -36,6 +36,7 @@ from raftchat.chat.accounts.accounts import (
 from raftchat.chat.accounts.names import guards
 from raftchat.chat.audit.record import AuditRecord, Values
 from raftchat.chat.bots.options import Options, OptionsSet
+from raftchat.chat.bots.request_urls import Http, HttpSet
 from raftchat.chat.commands import Command
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
@@ -85,6 +86,7 @@ class CreateBot(BotAct, tag="create"):
     commands: Commands
     tokens: Omittable[Tokens] = None
     options: Omittable[Options] = None
+    http: Omittable[Http] = None
 
 
 class ChangeBot(BotAct, tag="change"):
@@ -95,14 +97,20 @@ class ChangeBot(BotAct, tag="change"):
     disabled: Omittable[bool] = None
     tokens: Omittable[Tokens] = None
     options: Omittable[Options] = None
+    http: Omittable[Http] = None
 
 
 def create_bot(
-    name: str, commands: Iterable[str], tokens: Tokens | None, by: By, options: Options | None = None
+    name: str,
+    commands: Iterable[str],
+    tokens: Tokens | None,
+    by: By,
+    options: Options | None = None,
+    http: Http | None = None,
 ) -> Command:
-    """Options other than the defaults need feature level 4."""
+    """Options other than the defaults need feature level 4, and `http` needs level 5."""
     given = None if options == Options() else options
-    return CreateBot(name, tuple(guards(name)), tuple(commands), tokens, given, **requester(by)).command()
+    return CreateBot(name, tuple(guards(name)), tuple(commands), tokens, given, http, **requester(by)).command()
 
 
 class BotChanged(NamedTuple):
@@ -202,6 +210,8 @@ class Bots(Part):
         bot = self._add(state.accounts.by_id[entry.index], given.commands, given.tokens)
         if given.options is not None:
             self._set_options(state, bot, given.options)
+        if given.http is not None:
+            state.tell(HttpSet(bot.id, entry.index, given.http, has_new_tokens=True))
         self._begin_session(state, entry, bot)
         self._record(state, entry, given, bot, "create bot")
         return None
@@ -219,6 +229,10 @@ class Bots(Part):
             accounts.end_sessions(bot.account)
             self._set_tokens(bot, given.tokens)
             done.append("new tokens")
+        elif given.http is not None:
+            done.append("set request URLs")
+        if given.tokens is not None or given.http is not None:
+            state.tell(HttpSet(bot.id, entry.index, given.http or Http(), given.tokens is not None))
         if given.disabled not in (None, bot.account.disabled):
             act = (Disable if given.disabled else Enable)(bot.id, by=given.by, address=given.address)
             accounts.apply(entry, act)
@@ -237,6 +251,8 @@ class Bots(Part):
         values: Values = {} if given.commands is None else {"Commands": list(bot.commands)}
         if given.options is not None:
             values |= given.options.audit_values()
+        if given.http is not None and given.http.urls is not None:
+            values["Origins"] = given.http.urls.origins()  # A path may be a password.
         state.audit.append(AuditRecord(entry.index, entry.time_ms, by, given.address, what, bot.account.name, values))
         self._journal.note(BotChanged(bot.id))
 

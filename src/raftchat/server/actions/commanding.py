@@ -13,6 +13,7 @@ from raftchat.server.access.rights import login_required, require_unarchived
 from raftchat.server.actions.message_fields import Draft, require_text
 from raftchat.server.actions.reach import reach_room, thread_of
 from raftchat.server.actions.writing import Writer
+from raftchat.server.bot_endpoints.status import is_called
 from raftchat.server.feeds.ephemeral import EphemeralFeed, EphemeralMessage
 from raftchat.server.feeds.slash_commands import LEVEL, CommandsFeed, UsedCommand
 from raftchat.server.http.problems import Kind, Problem, declare, upgrade_pending
@@ -88,7 +89,7 @@ async def run_command(
         holder_of(services, bot)
         use = Use(*await issue_pass(services, writer.session, bot, room, thread), name, text, trigger)
         if not await BotCalls.of(services).tell(holder_of(services, bot), to_builtins(use)):
-            raise offline(bot)
+            raise offline(services, bot)
     except Problem as problem:
         # No program for Slack took it.
         if problem.code != "bot_offline" or not (holder := await CommandsFeed.of(services).find_socket(bot.id, room)):
@@ -140,12 +141,16 @@ async def show_to(
 
 
 def holder_of(services: Services, bot: Bot) -> int:
-    """Of its socket of Socket Mode. Raises Problem `bot_offline`."""
+    """Of its socket of Socket Mode, or of its request URLs. Raises Problem `bot_offline`."""
+    if is_called(services, bot.id):
+        return BotCalls.of(services).http_holder(bot.id)
     place = services.replica.state.bot_places.by_bot.get(bot.id)
     if place is None or not place.holder or bot.session is None:
-        raise offline(bot)
+        raise offline(services, bot)
     return place.holder
 
 
-def offline(bot: Bot) -> Problem:
+def offline(services: Services, bot: Bot) -> Problem:
+    if bot.id in services.replica.state.bot_endpoints.by_bot:
+        return Problem("bot_offline", f"{bot.account.name} is not connected. Administrators see why in its status.")
     return Problem("bot_offline", f"{bot.account.name} is not connected. Try again when its program runs.")

@@ -22,6 +22,7 @@ from raftchat.server.actions.commanding import EPHEMERAL, holder_of, issue_pass,
 from raftchat.server.actions.reach import Message, reach_message, reach_room
 from raftchat.server.actions.rooms import open_direct
 from raftchat.server.actions.writing import Writer, logged_in
+from raftchat.server.bot_endpoints.status import is_called
 from raftchat.server.feeds.interactions import holder_of_clicks
 from raftchat.server.http.problems import Kind, Problem, declare
 from raftchat.server.services.bot_calls import BotCalls
@@ -33,7 +34,7 @@ from raftchat.server.services.shown_views import ShownViews
 NEW_THREAD = "New conversation"
 
 declare("not_offered", Kind(409, False, "The message, form or bot does not offer that. It may have changed."))
-declare("bot_failed", Kind(409, False, "The bot's answer was refused; `detail` says why."))
+declare("bot_failed", Kind(409, False, "The bot failed, or its answer was refused; `detail` says why."))
 
 
 class Choice(NamedTuple):
@@ -56,7 +57,8 @@ async def click(services: Services, writer: Writer, room: bytes, message_id: int
     )
     given = _click(services, session, offer, choice)
     given.message, bot = message_id, _author(services, room, found)
-    if (place := services.replica.state.bot_places.by_bot.get(bot.id)) is not None and place.holder:
+    place = services.replica.state.bot_places.by_bot.get(bot.id)
+    if (place is not None and place.holder) or is_called(services, bot.id):
         await _tell_with_pass(services, session, bot, given, thread)
     else:
         await _tell(services, bot, given, holder_of_clicks(bot.id))
@@ -166,7 +168,7 @@ def _author(services: Services, room: bytes, found: Message) -> Bot:
 
 def _require_reader(services: Services, bot: Bot, room: bytes) -> None:
     if bot.session is None:
-        raise offline(bot)
+        raise offline(services, bot)
     if not services.visibility.sees(bot.session, room):
         raise Problem("bot_offline", f"{bot.account.name} cannot read this room. One of its owners can add it.")
 
@@ -207,8 +209,12 @@ async def _tell(services: Services, bot: Bot, given: Interaction, holder: int) -
     answer = await BotCalls.of(services).ask(holder, to_builtins(given))
     reaction = convert(answer, Reaction) if answer else Reaction("offline" if answer is None else "silent")
     match reaction.outcome:
+        case "offline" if reaction.detail:
+            raise Problem("bot_offline", f"{bot.account.name} {reaction.detail}, and did not get this.")
+        case "failed":
+            raise Problem("bot_failed", f"{bot.account.name} {reaction.detail}. It may or may not have acted.")
         case "offline":
-            raise offline(bot)
+            raise offline(services, bot)
         case "frozen":
             why = "Its socket is open, but answered no ping."
             BotRefusals.of(services).note(

@@ -18,6 +18,7 @@ from raftchat.server.http import api
 from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.services.applying.applied import Slice
 from raftchat.server.services.bot_calls import READING_S, BotCalls, Call
+from raftchat.server.services.bot_sockets import BotSockets
 from raftchat.server.services.interaction import Interaction, Reaction
 from raftchat.server.services.services import Services
 
@@ -103,6 +104,7 @@ class InteractionsFeed(AccountFeed):
         super().__init__(services)
         self._calls = BotCalls.of(services)
         self._tasks: set[asyncio.Task[None]] = set()
+        BotSockets.of(services).counters["interactions"] = lambda bot: len(self._by_account.get(bot, ()))
         services.signals.on("view", self._on_view, int, dict)
         services.signals.on("withdrawn", self._on_withdrawn, int, str)
 

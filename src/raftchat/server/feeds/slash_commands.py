@@ -20,6 +20,8 @@ from raftchat.server.http.problems import Problem
 from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.services import bot_calls
 from raftchat.server.services.bot_calls import BotCalls, Call
+from raftchat.server.services.bot_sockets import BotSockets
+from raftchat.server.services.services import Services
 
 LEVEL = 5
 _HOLDERS = -(1 << 50)
@@ -41,6 +43,10 @@ class CommandFrame(Frame):
 
 class CommandsFeed(AccountFeed):
     flag, frames = "commands", (CommandFrame,)
+
+    def __init__(self, services: Services) -> None:
+        super().__init__(services)
+        BotSockets.of(services).counters["commands"] = lambda bot: len(self._by_account.get(bot, ()))
 
     async def find_socket(self, bot: int, room: bytes) -> int | None:
         """Return the holder at which a socket of the bot waits for one `UsedCommand`. None if no socket volunteers."""

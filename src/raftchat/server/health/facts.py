@@ -54,6 +54,8 @@ class Facts(Struct, frozen=True):
     """The outgoing hooks that nobody has turned off."""
     dns: Sequence[DnsFault]
     setbacks: Sequence[Setback] = ()
+    failing_bots: Mapping[str, str] = {}
+    """By name: why the requests to a bot fail."""
 
     def setback(self, work: Work, node: int = 0) -> str:
         """Return why `work` keeps failing on `node`, or an empty string. Node 0 stands for the leader."""

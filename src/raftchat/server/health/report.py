@@ -9,6 +9,7 @@ import msgspec
 from raftchat._log import LogError
 from raftchat.chat.dismissals import DISMISSIBLE
 from raftchat.chat.health import ProblemID
+from raftchat.server.bot_endpoints.status import failing_bots
 from raftchat.server.domain.names import DnsFaults
 from raftchat.server.health.checks import CODES, findings
 from raftchat.server.health.facts import Facts, Finding
@@ -75,6 +76,7 @@ def assess(services: Services, report: dict[str, Any]) -> Assessment:
         hooks,
         DnsFaults.of(services).found,
         setbacks=Setbacks.of(services).current(),
+        failing_bots=failing_bots(services),
     )
     found = findings(facts, services.faults)
     return Assessment(facts, found, Onsets.of(services).note(finding.id for finding in found))

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+import math
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from enum import Enum, auto
 from typing import NamedTuple, Protocol, TypeVar
 
@@ -29,6 +30,8 @@ class Receiver(Protocol):
 
 
 R = TypeVar("R", bound=Receiver)
+Post = Callable[[Headers, bytes], Awaitable[Answer]]
+"""Sends one request to the receiver."""
 
 
 class Verdict(Enum):
@@ -64,7 +67,7 @@ class Report(NamedTuple):
 
 
 class Kind(Protocol[R]):
-    """Its methods read the worker's chat state. Only `run` and `prepare` wait."""
+    """Its methods read the worker's chat state. Only `run`, `prepare` and `exchange` wait."""
 
     name: str
     """One word for a receiver, in log lines."""
@@ -74,6 +77,11 @@ class Kind(Protocol[R]):
     """Requests and searches of all its receivers, so that the worker stays free for the chat."""
     reports_max: int = 20
     """In one entry, which must fit into a record."""
+    unreported_max: int = 10_000
+    """How far a position may move without a report if nothing was sent. A new leader searches these again."""
+    gives_up: bool = True
+    """A receiver that fails for days is stopped."""
+    reads_bodies: bool = False
     reads_reasons: bool = False
     """An attempt's error quotes the receiver's refusal."""
     keeps_connections: bool = False
@@ -83,6 +91,10 @@ class Kind(Protocol[R]):
 
     async def run(self, wake: Callable[[], None]) -> None:
         """Work of its own, for as long as the sender runs. `wake()`: something is due now."""
+        return
+
+    def begin(self, receiver: R) -> None:
+        """Called when this leader starts, or starts again, at the receiver's `cursor`."""
         return
 
     async def prepare(self, receiver: R) -> None:
@@ -113,7 +125,18 @@ class Kind(Protocol[R]):
     def request(self, receiver: R, message: int, time_ms: int) -> tuple[Headers, bytes]:
         """The headers and the body of one attempt."""
 
+    async def exchange(
+        self, receiver: R, message: int, post: Post, headers: Headers, body: bytes
+    ) -> tuple[Answer, Verdict]:
+        """Make one attempt. A kind that cannot judge an answer by itself may ask the receiver more."""
+        answer = await post(headers, body)
+        return answer, self.verdict(answer)
+
     def verdict(self, answer: Answer) -> Verdict: ...
+
+    def pause_max_s(self, attempts: int) -> float:
+        """Shortens the sender's pause after so many attempts, unless the receiver asks for a longer one."""
+        return math.inf
 
     def report(self, reports: Sequence[Report]) -> Command:
         """The command that stores them."""

@@ -1,7 +1,7 @@
 """One POST from this node to a receiver whose address an administrator has allowed.
 
-Unless the caller asks for a refusal's reason, the answer's body is not read, so nobody who names a receiver learns what
-an internal service says.
+Unless the caller asks for it, the answer's body is not read, so no member who names a receiver learns what an internal
+service says.
 """
 
 from __future__ import annotations
@@ -40,6 +40,9 @@ class Answer(NamedTuple):
     retry_after_s: float = 0
     headers: Mapping[str, str] = {}
     """By their names in lower case."""
+    body: bytes = b""
+    was_sent: bool = True
+    """False: the receiver certainly did not get the request."""
 
 
 class Pool:
@@ -85,17 +88,23 @@ async def post(
     body: bytes,
     *,
     reads_reason: bool = False,
+    reads_body: bool = False,
     pool: Pool | None = None,
+    timeout_s: float | None = None,
 ) -> Answer:
     """`reads_reason`: the error of a refusal quotes the beginning of its body. `pool`: keeps the connection."""
+    was_sent = False
 
     async def ask(connection: Connection) -> Answer:
-        is_kept = False
+        nonlocal was_sent
+        was_sent, is_kept = True, False
         try:
             closing = [("Connection", "close")] if pool is None else []
             answer = _answer_of(await connection.ask("POST", target, [*closing, *headers], body))
             if reads_reason and answer.error and (reason := await _reason(connection, target, answer)):
                 return answer._replace(error=f"{answer.error} It said: {reason}")
+            if reads_body:
+                answer = answer._replace(body=await _body(connection))
             is_kept = pool is not None and not answer.error and pool.keep(target, allowed, connection)
             return answer
         finally:
@@ -103,17 +112,27 @@ async def post(
                 connection.close()
 
     if not is_allowed(allowed, target):
-        return Answer(0, f"An administrator has to allow {target.origin}.")
+        return Answer(0, f"An administrator has to allow {target.origin}.", was_sent=False)
     try:
-        async with calling("receiver", TIMEOUT_S):
+        async with calling("receiver", timeout_s or TIMEOUT_S):
             if pool is not None and (idle := pool.take(target, allowed)) is not None:
                 with suppress(ConnectionError, h11.RemoteProtocolError):  # The server may just have closed it.
                     return await ask(idle)
             return await ask(await connect(config, target, partial(may_connect, allowed, target)))
     except InternalAddress as address:
-        return Answer(0, f"The name leads to {address}. An administrator has to allow this internal address.")
+        return Answer(
+            0, f"The name leads to {address}. An administrator has to allow this internal address.", was_sent=False
+        )
     except Failed as failure:
-        return Answer(0, str(failure))
+        return Answer(0, str(failure), was_sent=was_sent)
+
+
+async def _body(connection: Connection) -> bytes:
+    data = bytearray()
+    while part := await connection.read():
+        data += part
+        await asyncio.sleep(0)  # Thousands of tiny chunks can arrive at once.
+    return bytes(data)
 
 
 async def _reason(connection: Connection, target: Target, answer: Answer) -> str:

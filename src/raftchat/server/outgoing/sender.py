@@ -36,8 +36,6 @@ _POLL_INTERVAL_PER_RUN_S = 0.001
 _REPORT_INTERVAL_S = 1.0
 _REPORTED_ATTEMPTS_MAX = 20
 """In one report, which must fit into a record."""
-_UNREPORTED_MAX = 10_000
-"""How far a position may move without a report if nothing was sent. A new leader searches these again."""
 
 
 def pause_s(attempts: int, retry_after_s: float) -> float:
@@ -128,6 +126,7 @@ class _Lane(Generic[R]):
                 task.cancel()
             run = None
         if run is None and receiver is not None and self._may_send(receiver):
+            self._kind.begin(receiver)
             run = self._runs[id] = _Run(
                 receiver, receiver.started_at, receiver.cursor, self._kind.last_attempt(receiver)
             )
@@ -180,20 +179,22 @@ class _Lane(Generic[R]):
             self._record(run, Attempt(message, time_ms, 1, 0, "It was skipped after an internal error."))
             run.cursor = message
             return 0
-        pool = self.pool if kind.keeps_connections else None
-        answer = await request.post(
-            self._services.config, target, kind.allowed(), headers, body, reads_reason=kind.reads_reasons, pool=pool
-        )
+        answer, verdict = await kind.exchange(run.receiver, message, partial(self._post, target), headers, body)
         attempts = run.last.attempts + 1 if run.last is not None and run.last.message == message else 1
         self._record(run, Attempt(message, time_ms, attempts, answer.status, answer.error))
-        verdict = kind.verdict(answer)
         if verdict is Verdict.NEXT:
-            run.cursor = message
+            run.cursor = max(run.cursor, message)
             return 0
-        run.stopped = verdict is Verdict.STOP or attempts % ATTEMPTS_MAX == 0
+        run.stopped = verdict is Verdict.STOP or (kind.gives_up and attempts % ATTEMPTS_MAX == 0)
         if run.stopped and kind.warns_of_stops:
             log.warning("An outgoing %s is stopped: %s", kind.name, answer.error, extra={kind.name: run.receiver.id})
-        return pause_s(attempts, answer.retry_after_s)
+        return min(pause_s(attempts, answer.retry_after_s), max(kind.pause_max_s(attempts), answer.retry_after_s))
+
+    async def _post(self, target: Target, headers: request.Headers, body: bytes) -> request.Answer:
+        kind = self._kind
+        pool = self.pool if kind.keeps_connections else None
+        given = self._services.config, target, kind.allowed(), headers, body
+        return await request.post(*given, reads_reason=kind.reads_reasons, reads_body=kind.reads_bodies, pool=pool)
 
     @staticmethod
     def _record(run: _Run[R], attempt: Attempt) -> None:
@@ -204,7 +205,8 @@ class _Lane(Generic[R]):
         while True:
             await asyncio.sleep(_REPORT_INTERVAL_S)
             self._changed.set()  # Leadership can change, and a message become due, without an entry.
-            due = [r for r in self._runs.values() if r.unreported or r.cursor > r.receiver.cursor + _UNREPORTED_MAX]
+            unreported_max = self._kind.unreported_max
+            due = [r for r in self._runs.values() if r.unreported or r.cursor > r.receiver.cursor + unreported_max]
             with suppress(Problem):  # The rest is reported next time.
                 for start in range(0, len(due), self._kind.reports_max):
                     await self._commit(due[start : start + self._kind.reports_max])

@@ -9,6 +9,7 @@ from __future__ import annotations
 import asyncio
 from collections import OrderedDict
 from collections.abc import Callable
+from functools import partial
 from itertools import count
 from typing import Any
 
@@ -31,16 +32,26 @@ Call = dict[str, Any]
 
 
 class BotCalls(Feature):
+    by_http: Callable[[int, Call], None]
+    """Posts a call to a bot's request URL. The worker sets it at its start."""
+
     def __init__(self, services: Services) -> None:
         super().__init__(services)
         self.holders: dict[int, Callable[[Call], None]] = {}
         """This worker's. Their functions must neither wait nor raise."""
+        self._http_holders: dict[int, int] = {}
         self._signals = signals = services.signals
         self._names = (f"{signals.worker}-{number}" for number in count())
         self._waiting: dict[str, asyncio.Event] = {}
         self._taken: OrderedDict[str, None] = OrderedDict()
         signals.on("bot call", self._on_call, int, str, dict)
         signals.on("bot call taken", self._on_taken, str)
+
+    def http_holder(self, bot: int) -> int:
+        """Where this worker itself takes the calls for a bot with request URLs."""
+        if bot not in self._http_holders:
+            self._http_holders[bot] = self._new_asker(partial(self.by_http, bot))
+        return self._http_holders[bot]
 
     async def ask(self, holder: int, call: Call) -> Call | None:
         """The answer for `call["asker"]`. Empty if none came in time, and None if the call was not confirmed."""

@@ -67,7 +67,7 @@ class Interaction(Struct, omit_defaults=True):
 class Reaction(Struct):
     """What came of an interaction."""
 
-    outcome: Literal["taken", "offline", "frozen", "silent", "refused"]
+    outcome: Literal["taken", "offline", "frozen", "silent", "refused", "failed"]
     detail: str = ""
     mistakes: dict[str, str] = field(default_factory=dict)
     closes: Literal["", "form", "all"] = ""

@@ -7,6 +7,7 @@ import logging
 
 from raftchat.chat.bots.answers import Answer
 from raftchat.server.actions.answering import abandon_answer
+from raftchat.server.bot_endpoints.status import status_of
 from raftchat.server.http.problems import Problem
 from raftchat.server.services.answer_tails import AnswerTails
 from raftchat.server.services.faults import Postponed
@@ -51,5 +52,7 @@ class AnswerDuties:
     def _is_over(self, id: int, answer: Answer) -> bool:
         replica = self._services.replica
         place = replica.state.bot_places.by_bot.get(answer.bot)
-        patience_s = CONNECTED_IDLE_S if place is not None and place.holder else IDLE_S
+        endpoint = replica.state.bot_endpoints.by_bot.get(answer.bot)
+        is_active = endpoint is not None and status_of(self._services, endpoint).state == "active"
+        patience_s = CONNECTED_IDLE_S if is_active or (place is not None and place.holder) else IDLE_S
         return self._tails.idle_s(id) >= patience_s or replica.log_time_ms - answer.begun_ms >= AGE_MAX_MS

@@ -71,6 +71,9 @@ class SocketLogins:
         self._guests.discard(login)
         self._open.discard(login)
 
+    def count(self, account: int) -> int:
+        return sum(login.session is not None and login.session.account.id == account for login in self._open)
+
     def _close_ended(self, applied: Slice) -> None:
         """Close the sockets of revoked sessions and of unwanted guests."""
         while self._guests and self._replica.state.team.closed:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 
+from raftchat.server.services.bot_sockets import BotSockets
 from raftchat.server.services.fanout.reaction_frames import ReactionFrames
 from raftchat.server.services.feature import Feature
 from raftchat.server.services.services import Services
@@ -18,6 +19,7 @@ class OpenSockets(Feature):
         super().__init__(services)
         self.logins = SocketLogins(services.replica)
         services.replica.faults.close_all_sockets = self.logins.fail_all
+        BotSockets.of(services).counters["all"] = self.logins.count
         self.audience = Audience(services.hub, services.replica, services.visibility, services.focuses)
         self.reactions = ReactionFrames(
             services.replica, services.visibility, self.audience.sockets_of, services.focuses.gets

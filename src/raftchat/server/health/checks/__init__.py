@@ -58,6 +58,7 @@ CODES = {
     "offsite_ended": "The only member with `--after-backup` was removed, or was replaced or restored without it.",
     "pushes_failing": "Most pushes to a push service fail.",
     "hooks_failing": "Outgoing hooks cannot deliver.",
+    "bots_failing": "Bots do not take the requests at their URLs.",
     "ping_failing": "A member's requests of `--ping-url` fail.",
     "pings_paused": "`--ping-url` is not requested since a restore.",
     "schedule_stuck": "Scheduled messages or reminders are overdue.",

@@ -1,4 +1,4 @@
-"""Checks that pushes and outgoing hooks arrive, and that a restore has left nothing off."""
+"""Checks that pushes, outgoing hooks and requests to bots arrive, and that a restore has left nothing off."""
 
 from __future__ import annotations
 
@@ -55,10 +55,21 @@ def _hooks(facts: Facts) -> Iterator[Finding]:
         )
 
 
+def _bots(facts: Facts) -> Iterator[Finding]:
+    if failing := [f"{name}: {why}" for name, why in sorted(facts.failing_bots.items())]:
+        yield Finding(
+            "bots_failing",
+            0,
+            f"Requests to bots fail: {listed(failing)}",
+            "Repair the program; `raft-chat bot status NAME` shows more. This ends with the next request that it takes "
+            "at that URL. Or run `raft-chat bot disable NAME`.",
+        )
+
+
 def _still_off(facts: Facts) -> Iterator[tuple[str, str]]:
     """Yield each thing that a restore has turned off, with the step that turns it on."""
     state, hooks, features = facts.state, facts.state.hooks, facts.state.dismissals.features_off
-    if "hooks" in features and hooks.by_id and hooks.epoch != facts.status.epoch:
+    if "hooks" in features and (hooks.by_id or state.bot_endpoints) and hooks.epoch != facts.status.epoch:
         yield "hooks", "run `raft-chat hook outgoing --on`, which also starts incoming hooks"
     if "pushes" in features:
         yield "pushes", "turn pushes on under Team settings › Push services"
@@ -82,4 +93,4 @@ def _restore(facts: Facts) -> Iterator[Finding]:
 
 
 OF_MEMBER = ()
-OF_CLUSTER = (_pushes, _hooks, _restore)
+OF_CLUSTER = (_pushes, _hooks, _bots, _restore)

@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from functools import partial
 from typing import Annotated, Any, Self
 from urllib.parse import quote
 
-from msgspec import UNSET, Meta, UnsetType, ValidationError, convert, to_builtins
-from msgspec.structs import replace
+from msgspec import UNSET, Meta, UnsetType, ValidationError, convert, field, to_builtins
+from msgspec.structs import astuple, replace
 from starlette.requests import Request
 from starlette.responses import Response
 
@@ -22,23 +21,22 @@ from raftchat.server.access.administration import administrator, require_passwor
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import TOKEN_SIZE_BYTES, caller_of, digest_of, session_of
 from raftchat.server.access.respond import json_response, no_content
-from raftchat.server.feeds.interactions import BotShortcut, holder_of_clicks, shortcuts_of
+from raftchat.server.feeds.interactions import BotShortcut, shortcuts_of
 from raftchat.server.http import api
 from raftchat.server.http.body import read_shape
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.query import user_of_segment
 from raftchat.server.http.shape import Rule, Shape, given
 from raftchat.server.routes.own_account import check_name
-from raftchat.server.routes.request import client_of, query_of
-from raftchat.server.services.bot_calls import BotCalls
-from raftchat.server.services.bot_refusals import KEPT_MAX, BotRefusals
+from raftchat.server.routes.request import query_of
+from raftchat.server.routes.team.bot_status import BotStatus, bot_status
+from raftchat.server.routes.team.bot_urls import BotUrls, HttpChange, check_address, http_change, with_new_secret
 from raftchat.server.services.link.pending import rfc3339
 from raftchat.server.services.services import Services
 from raftchat.server.views.accounts import Token, UserName
 from raftchat.slack_text.manifest import read_manifest
 
 _ERRORS = (400, 401, 403, 404, 503, 507)
-_COUNTED_MAX = 1000
 _BODY_ERRORS = (409, 413, 415, 422)
 _SHOWN_ONCE = f"{api.ADMINISTRATORS} An API token may not do this. The tokens are shown only once, and do not expire."
 
@@ -51,13 +49,22 @@ _COMMANDS = Rule(
 
 
 _MANIFEST = Rule(
-    "Of a Slack app, as an object. It sets `Commands`, `Home`, `Assistant` and `Shortcuts`, unless they are given.",
+    "Of a Slack app, as an object. It sets `Commands`, `Home`, `Assistant` and `Shortcuts`, unless they are given."
+    " One that is not for Socket Mode sets `RequestURLs` too.",
     check=lambda manifest, config: read_manifest(manifest),
     schema={"required": ["display_information"], "properties": {"display_information": {"type": "object"}}},
     sent_as=dict[str, Any],
 )
 _INVITED_ONLY = Rule("It is only in the public rooms that it was added to, or has joined.", restricts=True)
 _READS_EMAILS = Rule("Slack's API shows it everybody's e-mail address, and finds people by it.")
+_URLS = Rule(
+    "Its program is called at these, as by Slack, once `PUT /hooks/outgoing` allows their origins. `{}` removes them."
+    " An API token may not set them."
+)
+_ADDRESS = Rule(
+    "With `RequestURLs`: where its program reaches the chat, for `response_url`. At first, where this request went.",
+    check=check_address,
+)
 
 
 class BotSettings(Shape, kw_only=True):
@@ -68,6 +75,8 @@ class BotSettings(Shape, kw_only=True):
     assistant: Annotated[bool | UnsetType, Rule("Each conversation in its direct rooms is a thread.")] = UNSET
     shortcuts: Annotated[list[BotShortcut], Meta(max_length=SHORTCUTS_MAX)] | UnsetType = UNSET
     manifest: Annotated[Any, _MANIFEST] = UNSET
+    request_urls: Annotated[BotUrls | UnsetType, _URLS] = field(default=UNSET, name="RequestURLs")
+    address: Annotated[str | UnsetType, _ADDRESS] = UNSET
 
 
 class NewBot(BotSettings):
@@ -78,7 +87,7 @@ class BotChange(BotSettings):
     disabled: Annotated[bool | UnsetType, Rule("Its tokens do not work meanwhile.", restricts=True)] = UNSET
 
 
-class BotShape(Shape):
+class BotShape(Shape, kw_only=True):
     id: Annotated[int, Rule("The ID of the bot's account.")]
     name: UserName
     commands: Sequence[str]
@@ -90,32 +99,38 @@ class BotShape(Shape):
     home: bool
     assistant: bool
     shortcuts: Sequence[BotShortcut]
+    request_urls: BotUrls | UnsetType = field(default=UNSET, name="RequestURLs")
+    address: Annotated[str | UnsetType, Rule("With `RequestURLs`: where its program reaches the chat.")] = UNSET
+    signing_secret: Annotated[
+        str | UnsetType, Rule("Shown only once: with its first `RequestURLs`, and from then on with new tokens.")
+    ] = UNSET
+    warning: Annotated[str | UnsetType, Rule("Why the request URLs of the `Manifest` were not set.")] = UNSET
 
     @classmethod
-    def of(cls, bot: Bot, **more: Any) -> Self:
-        account, created_at = bot.account, rfc3339(bot.account.created_ms).decode()
-        about, options = (bot.id, account.name, bot.commands, account.disabled, bot.tokens is not None), bot.options
-        flags = options.invited_only, options.reads_emails, options.home, options.assistant
-        return cls(*about, created_at, *flags, shortcuts_of(options), **more)
+    def of(cls, services: Services, bot: Bot, change: HttpChange | None = None, **more: Any) -> Self:
+        if (endpoint := services.replica.state.bot_endpoints.by_bot.get(bot.id)) is not None:
+            more |= {"request_urls": BotUrls(*astuple(endpoint.urls)), "address": endpoint.address}
+        if change is not None:
+            more |= {"signing_secret": change.secret or UNSET, "warning": change.warning or UNSET}
+        return cls(
+            id=bot.id,
+            name=bot.account.name,
+            commands=bot.commands,
+            disabled=bot.account.disabled,
+            has_tokens=bot.tokens is not None,
+            created_at=rfc3339(bot.account.created_ms).decode(),
+            invited_only=bot.options.invited_only,
+            reads_emails=bot.options.reads_emails,
+            home=bot.options.home,
+            assistant=bot.options.assistant,
+            shortcuts=shortcuts_of(bot.options),
+            **more,
+        )
 
 
-class BotWithTokens(BotShape):
+class BotWithTokens(BotShape, kw_only=True):
     token: Token
     app_token: Annotated[str, Rule("For Slack's Socket Mode. It is shown only once.")]
-
-
-class RefusedCall(Shape):
-    at: api.Time
-    call: Annotated[str, Rule("A method of Slack's API, or a request.")]
-    error: str
-    detail: str
-
-
-class BotStatus(Shape):
-    connected: Annotated[bool, Rule("It has a socket of Slack's Socket Mode, or one with `interactions=true`.")]
-    waiting: Annotated[int, Rule(f"Events of Socket Mode that it has not received. At most {_COUNTED_MAX:,}.")]
-    unacknowledged: Annotated[int, Rule("Events that it has received, and will get again.")]
-    refused: Annotated[list[RefusedCall], Rule(f"The last {KEPT_MAX} since this node started, newest first.")]
 
 
 @api.Route(
@@ -130,7 +145,7 @@ class BotStatus(Shape):
 async def _get_bots(services: Services, request: Request) -> Response:
     await settled_administrator(services, caller_of(request.scope), query_of(services, request))
     bots = sorted(services.replica.state.bots.by_id.values(), key=lambda bot: bot.account.name)
-    return json_response(services, [BotShape.of(bot) for bot in bots])
+    return json_response(services, [BotShape.of(services, bot) for bot in bots])
 
 
 @api.Route(
@@ -151,20 +166,21 @@ async def _create_bot(services: Services, request: Request) -> Response:
     new = await read_shape(request, services.config, NewBot)
     shown, tokens = _new_tokens(services)
     commands, options = await _settings(services, new, Options())
-    command = create_bot(new.name, commands or (), tokens, by, options)
+    called = await _http(services, request, new, None)
+    command = create_bot(new.name, commands or (), tokens, by, options, called.http)
     bot = services.replica.state.bots.by_id.get(
         await commit_account_change(services, session_of(request.scope), command)
     )
     if bot is None:
         raise Problem("bot_not_found", "The bot was created, but somebody else deleted it at once.")
     location = (b"location", f"/users/{quote(new.name, safe='')}".encode())
-    return json_response(services, BotWithTokens.of(bot, **shown), 201, [location])
+    return json_response(services, BotWithTokens.of(services, bot, called, **shown), 201, [location])
 
 
 @api.Route(
     "PATCH /team/bots/{user}",
     "changeBot",
-    "Set a bot's slash commands and options, or disable or enable it",
+    "Set a bot's slash commands, options and request URLs, or disable or enable it",
     answers=api.answer(BotShape),
     errors=(*_ERRORS, *_BODY_ERRORS),
     description=f"{api.ADMINISTRATORS} Fields that are left out keep their values.",
@@ -175,15 +191,16 @@ async def _change_bot(services: Services, request: Request) -> Response:
     change = await read_shape(request, services.config, BotChange)
     by, bot = await _admin_and_bot(services, request)
     commands, options = await _settings(services, change, bot.options)
-    command = ChangeBot(bot.id, commands, given(change.disabled), options=options, **requester(by)).command()
+    called = await _http(services, request, change, bot)
+    command = ChangeBot(bot.id, commands, given(change.disabled), None, options, called.http, **requester(by)).command()
     await commit_account_change(services, session_of(request.scope), command)
-    return json_response(services, BotShape.of(bot))
+    return json_response(services, BotShape.of(services, bot, called))
 
 
 @api.Route(
     "POST /team/bots/{user}/tokens",
     "renewBotTokens",
-    "Replace both tokens of a bot",
+    "Replace both tokens of a bot, and its signing secret if it has one",
     answers=api.answer(BotWithTokens, status=201),
     errors=(*_ERRORS, 409),
     description=f"{_SHOWN_ONCE} The old ones end at once, and their sockets are closed.",
@@ -192,9 +209,11 @@ async def _renew_tokens(services: Services, request: Request) -> Response:
     by, bot = await _admin_and_bot(services, request)
     require_password_login(by, caller_of(request.scope))
     shown, tokens = _new_tokens(services)
-    command = ChangeBot(bot.id, tokens=tokens, **requester(by)).command()
+    endpoint = services.replica.state.bot_endpoints.by_bot.get(bot.id)
+    called = await with_new_secret(services, request, None, endpoint.address) if endpoint else HttpChange()
+    command = ChangeBot(bot.id, tokens=tokens, http=called.http, **requester(by)).command()
     await commit_account_change(services, session_of(request.scope), command)
-    return json_response(services, BotWithTokens.of(bot, **shown), 201)
+    return json_response(services, BotWithTokens.of(services, bot, called, **shown), 201)
 
 
 @api.Route(
@@ -222,19 +241,13 @@ async def _delete_bot(services: Services, request: Request) -> Response:
 )
 async def _get_status(services: Services, request: Request) -> Response:
     _, bot = await _admin_and_bot(services, request)
-    place, waiting = services.replica.state.bot_places.by_bot.get(bot.id), 0
-    # The log still names the socket of a node that has failed.
-    holder = place.holder if place is not None and place.holder else holder_of_clicks(bot.id)
-    connected = await BotCalls.of(services).call(holder, {}, attempts=1)
-    if place is not None and (session := bot.session) is not None:
-        from raftchat.server.slack.delivery.events import count_waiting
+    return json_response(services, await bot_status(services, request, bot))
 
-        waiting = await services.searches.run(
-            client_of(request), partial(count_waiting, services, session, _COUNTED_MAX)
-        )
-    refusals = reversed(BotRefusals.of(services).by_bot.get(bot.id, ()))
-    refused = [RefusedCall(rfc3339(time_ms).decode(), *rest) for time_ms, *rest in refusals]
-    return json_response(services, BotStatus(connected, waiting, len(place.unacknowledged) if place else 0, refused))
+
+async def _http(services: Services, request: Request, new: BotSettings, bot: Bot | None) -> HttpChange:
+    old = None if bot is None else services.replica.state.bot_endpoints.by_bot.get(bot.id)
+    listed = None if new.manifest is UNSET else new.manifest[2]
+    return await http_change(services, request, old, given(new.request_urls), listed, given(new.address) or "")
 
 
 async def _settings(
@@ -243,7 +256,7 @@ async def _settings(
     """The commands and the options. None: they stay. Raises Problem."""
     commands, members = given(new.commands), to_builtins(old)
     if new.manifest is not UNSET:
-        listed, offers = new.manifest
+        listed, offers, _ = new.manifest
         commands = listed if commands is None else commands
         members |= {"Home": offers.home, "Assistant": offers.assistant, "Shortcuts": to_builtins(offers.shortcuts)}
     chosen = to_builtins(replace(new, manifest=UNSET))

@@ -7,8 +7,9 @@ from __future__ import annotations
 
 import asyncio
 import logging
+from collections.abc import Coroutine
 from contextlib import suppress
-from typing import Protocol
+from typing import Any, Literal, Protocol
 
 from msgspec import UNSET, convert, to_builtins
 from starlette.types import Scope
@@ -33,6 +34,18 @@ from raftchat.slack_text.layout import label_of
 log = logging.getLogger(__name__)
 
 
+class NotTaken(Exception):
+    """A request failed, and the transport knows why."""
+
+    def __init__(self, outcome: Literal["offline", "failed"], why: str, detail: str) -> None:
+        """`offline`: the program did not get it.
+
+        `why` is for the person, and follows the bot's name. `detail` is for the bot's status.
+        """
+        super().__init__(detail)
+        self.outcome, self.why, self.detail = outcome, why, detail
+
+
 class Transport(Protocol):
     """The way to one bot's program."""
 
@@ -44,9 +57,10 @@ class Transport(Protocol):
         """False if the program is known to be frozen. It would act on the request long after the person gave up."""
 
     async def ask(self, envelope: str, kind: str, payload: Json) -> Json:
-        """Send a request. Returns the payload of its acknowledgement, which may be empty. Raises TimeoutError.
+        """Send a request. Returns the payload of its acknowledgement, which may be empty.
 
         `envelope`: its unique name. `kind`: `slash_commands`, `interactive` or `events_api`.
+        Raises TimeoutError or NotTaken.
         """
 
 
@@ -63,7 +77,10 @@ class Requests:
             if "operation" in call
             else self._command(to, convert(call, Use))
         )
-        self._tasks.add(task := asyncio.create_task(serve))
+        self.start(serve)
+
+    def start(self, work: Coroutine[Any, Any, None]) -> None:
+        self._tasks.add(task := asyncio.create_task(work))
         task.add_done_callback(self._tasks.discard)
 
     def _note(self, to: Transport, what: str, error: Problem | SlackError | None) -> None:
@@ -99,6 +116,10 @@ class Requests:
         except TimeoutError:
             self._note(to, use.command, None)
             tell(f"`{use.command}` got no answer in time. It may or may not have run.")
+        except NotTaken as error:
+            BotRefusals.of(services).note(session, use.command, "request_failed", error.detail)
+            result = "did not run" if error.outcome == "offline" else "may or may not have run"
+            tell(f"`{use.command}` {result}: the bot {error.why}.")
         except (Problem, SlackError) as error:
             # An acknowledgement gets no answer, so the bot cannot be told.
             if (name := name_of(error)) != "no_text":
@@ -119,6 +140,9 @@ class Requests:
         except TimeoutError:
             self._note(to, what, None)
             reaction = Reaction("silent")
+        except NotTaken as error:
+            BotRefusals.of(services).note(to.shapes.session, what, "request_failed", error.detail)
+            reaction = Reaction(error.outcome, error.why)
         except (Problem, SlackError) as error:
             self._note(to, what, error)
             reaction = Reaction("refused", f"{name_of(error)} {error.detail}".rstrip())

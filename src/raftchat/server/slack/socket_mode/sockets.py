@@ -18,6 +18,7 @@ from raftchat.server.access.respond import reject_socket
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.query import Query
 from raftchat.server.services.applying.applied import Slice
+from raftchat.server.services.bot_sockets import BotSockets
 from raftchat.server.services.fanout.hub import text_frame
 from raftchat.server.services.services import Services
 from raftchat.server.slack import ids
@@ -44,6 +45,7 @@ class Sockets:
         self._open: Counter[int] = Counter()
         """By bot, from the handshake on."""
         services.replica.subscribe(self._wake, posts_too=True)
+        BotSockets.of(services).counters["socket mode"] = lambda bot: sum(each.bot == bot for each in self._connections)
 
     def _wake(self, applied: Slice) -> None:
         for connection in self._connections:

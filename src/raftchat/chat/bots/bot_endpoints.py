@@ -1,0 +1,156 @@
+"""The bots that are called by HTTP: their request URLs, and how the last requests went (kind 85).
+
+Their events wait at the same place as those of Socket Mode (`bot_places.py`). Knows only the hashes of signing secrets.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from msgspec import convert, to_builtins
+
+from raftchat.chat.bots.bot_places import Delivered, Subscribed
+from raftchat.chat.bots.request_urls import LEVEL, HttpSet, RequestUrls
+from raftchat.chat.entries import Entry
+from raftchat.chat.events import (
+    AccountDeleted,
+    AccountExported,
+    MessageDeleted,
+    MessagesRemoved,
+    ReadersChanged,
+    Restored,
+    RoomRemoved,
+)
+from raftchat.chat.journal import Journal
+from raftchat.chat.part import Part, command, on
+from raftchat.chat.values import Natural, Positive, Value
+
+if TYPE_CHECKING:
+    from raftchat.chat.state import ChatState
+
+KIND_BOT_REQUESTS = 85
+
+
+class Tried(NamedTuple):
+    """The last attempt to send one event."""
+
+    event: Natural
+    """Its number. 0: the URL check."""
+    time_ms: int
+    attempts: Natural
+    status: int
+    error: str
+
+
+class Sent(NamedTuple):
+    bot: Positive
+    started_at: Natural
+    up_to: Natural
+    was_taken: bool
+    """A request has succeeded since the last report."""
+    last: Tried | None
+
+
+class RequestsAct(Value, tag_field="Act"):
+    kind = KIND_BOT_REQUESTS
+
+
+class EventsSent(RequestsAct, tag="sent"):
+    """The leader's report. It can be repeated, and may come from a former leader."""
+
+    bots: list[Sent]
+
+
+class Called(RequestsAct, tag="called"):
+    """A slash command or an interaction went otherwise than the one before it at this URL."""
+
+    bot: Positive
+    started_at: Natural
+    url: str
+    error: str
+
+
+@dataclass(slots=True)
+class Endpoint:
+    bot: int
+    urls: RequestUrls
+    address: str
+    secret: str
+    """The SHA-256 of the signing secret. Empty after a restore or an import."""
+    started_at: int
+    """Index of the entry that last changed the fields above."""
+    is_verified: bool = False
+    """The URL for events has passed its check."""
+    last: Tried | None = None
+    calls: dict[str, str] = field(default_factory=dict)
+    """By URL: why its last slash command or interaction failed. Empty if it was taken."""
+
+
+def _looks_like_report(key_size: int, body: bytes) -> bool:
+    return not key_size and body.startswith((b'{"Act":"sent","Bots":', b'{"Act":"called","Bot":'))
+
+
+class BotEndpoints(Part):
+    member = "BotEndpoints"
+    unaffected_by = (ReadersChanged, MessageDeleted, MessagesRemoved, RoomRemoved)
+
+    def __init__(self, journal: Journal) -> None:
+        super().__init__(journal)
+        self.by_bot: dict[int, Endpoint] = {}
+
+    def __len__(self) -> int:
+        return len(self.by_bot)
+
+    @on(HttpSet)
+    def _set(self, state: ChatState, given: HttpSet) -> None:
+        bot, http = given.bot, given.http
+        old = self.by_bot.pop(bot, None) or Endpoint(bot, RequestUrls(), "", "", 0)
+        urls, secret = http.urls or old.urls, http.secret or ("" if given.has_new_tokens else old.secret)
+        if urls.all():
+            self.by_bot[bot] = Endpoint(bot, urls, http.address or old.address, secret, given.entry_index)
+        if urls.events and secret:
+            state.tell(Subscribed(bot, given.entry_index))
+
+    @command(KIND_BOT_REQUESTS, since_level=LEVEL, may_change_rights=False, dispensable_if=_looks_like_report)
+    def _apply(self, state: ChatState, entry: Entry) -> None:
+        match given := RequestsAct.parse(entry):
+            case Called():
+                if (endpoint := self._unchanged(given)) is not None and given.url in endpoint.urls.all():
+                    endpoint.calls[given.url] = given.error
+            case EventsSent():
+                for sent in given.bots:
+                    state.tell(Delivered(sent.bot, sent.up_to, entry.index))
+                    if (endpoint := self._unchanged(sent)) is not None:
+                        endpoint.last = sent.last or endpoint.last
+                        if sent.was_taken:
+                            endpoint.is_verified = True
+                            endpoint.calls.pop(endpoint.urls.events, None)
+
+    def _unchanged(self, report: Sent | Called) -> Endpoint | None:
+        """The bot's endpoint, unless the report is about earlier URLs or an earlier secret."""
+        endpoint = self.by_bot.get(report.bot)
+        return endpoint if endpoint is not None and endpoint.started_at == report.started_at else None
+
+    @on(AccountDeleted)
+    def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:
+        self.by_bot.pop(deleted.account, None)
+
+    @on(Restored)
+    def _forget_secrets(self, state: ChatState, restored: Restored) -> None:
+        """The address goes too, since a restored chat often has another one."""
+        self.by_bot = {bot: Endpoint(bot, old.urls, "", "", 0) for bot, old in self.by_bot.items()}
+
+    @on(AccountExported)
+    def _export(self, state: ChatState, exported: AccountExported) -> None:
+        if (endpoint := self.by_bot.get(exported.account)) is not None:
+            exported.line["Bot"]["RequestURLs"] = to_builtins(endpoint.urls)
+
+    def to_json(self) -> Iterable[Any]:
+        return (to_builtins(endpoint) for endpoint in self.by_bot.values())
+
+    def load(self, value: Any, state: ChatState) -> None:
+        self.by_bot = {endpoint.bot: endpoint for endpoint in convert(value, list[Endpoint])}
+        if not self.by_bot.keys() <= state.bots.by_id.keys():
+            raise ValueError("not a chat state: request URLs have no bot")

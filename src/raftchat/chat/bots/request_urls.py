@@ -1,0 +1,66 @@
+"""The URLs at which a bot's program takes its events, slash commands and interactions, from feature level 5 on."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from msgspec import field
+
+from raftchat.chat.addresses import target_of
+from raftchat.chat.bots.command_names import checked_commands
+from raftchat.chat.errors import Refused
+from raftchat.chat.values import Digest, Omittable, Value
+
+LEVEL = 5
+_SIZE_MAX = 16_000
+"""Characters in all URLs and commands of one bot, which must fit into a record."""
+
+
+class RequestUrls(Value):
+    """Empty: the bot gets no such requests."""
+
+    events: str = ""
+    interactivity: str = ""
+    commands: dict[str, str] = field(default_factory=dict)
+
+    def __post_init__(self) -> None:
+        for url in self.all():
+            target_of(url)
+
+    def all(self) -> list[str]:
+        """Each URL once."""
+        return list(dict.fromkeys(filter(None, (self.events, self.interactivity, *self.commands.values()))))
+
+    def origins(self) -> list[str]:
+        return sorted({target_of(url).origin for url in self.all()})
+
+    def of_command(self, name: str) -> str:
+        """Most programs have one URL for everything, so a command that is added later needs none of its own."""
+        return self.commands.get(name) or self.interactivity or self.events
+
+
+def checked_urls(events: str, interactivity: str, commands: dict[str, str]) -> RequestUrls:
+    """Raises Refused."""
+    checked_commands(commands)
+    if sum(map(len, (events, interactivity, *commands, *commands.values()))) > _SIZE_MAX:
+        raise Refused("target_invalid", f"A bot's request URLs may have {_SIZE_MAX:,} characters together.")
+    return RequestUrls(events, interactivity, {name: url for name, url in sorted(commands.items()) if url})
+
+
+class Http(Value):
+    """A member of the commands that create and change a bot. What is missing stays as it is."""
+
+    urls: Omittable[RequestUrls] = None
+    address: str = ""
+    """Of the chat, as the program reaches it. The URLs in its payloads begin with it."""
+    secret: Omittable[Digest] = None
+    """The SHA-256 of the signing secret."""
+
+
+class HttpSet(NamedTuple):
+    """An event: a bot got other settings for HTTP, or new tokens, which end its signing secret."""
+
+    bot: int
+    entry_index: int
+    http: Http
+    has_new_tokens: bool

@@ -1,0 +1,280 @@
+"""Bots with request URLs, and the status of all bots, on one worker."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from typing import Any
+
+import httpx2
+import pytest
+
+from raftchat.chat.bots.bot_places import TakeOver
+from raftchat.chat.state import ChatState
+from raftchat.datadir import signing_secrets
+from raftchat.server.bot_endpoints.status import failing_bots
+from raftchat.server.outgoing import sender
+from raftchat.server.services import bot_calls
+from raftchat.server.slack.http_mode import sending, transport
+from tests.support.blocks import Json, actions, button, next_frame
+from tests.support.server.people import FAST
+from tests.support.server.socket_mode import Office
+from tests.support.server.worker import running
+from tests.support.stand_ins.http_bot import HttpBot, Reply
+from tests.support.waiting import wait_for
+
+NO_LISTENER = Reply(404, '{"error": "unhandled request"}')
+
+
+class HttpOffice(Office):
+    def patch(self, token: str = "", **body: Any) -> httpx2.Response:
+        return self.ask("PATCH", "/team/bots/robot", token or self.admin, body)
+
+    def policy(self, **body: Any) -> None:
+        assert self.ask("PUT", "/hooks/outgoing", self.admin, body).is_success
+
+    def status(self) -> Json:
+        return self.ask("GET", "/team/bots/robot/status", self.admin).json()
+
+    def wait_state(self, state: str, words: str = "") -> None:
+        wait_for(state, lambda: (http := self.status()["HTTP"])["State"] == state and words in http["Detail"])
+
+    def failing(self) -> dict[str, str]:
+        return self.worker.call(lambda: failing_bots(self.worker.server._services))
+
+    def click(self) -> httpx2.Response:
+        assert self.slack("chat.postMessage", channel="hall", text="Choose", blocks=[actions(button("go"))])["ok"]
+        path = f"/rooms/hall/messages/{self.state.rooms[b'hall'].last_id}/clicks"
+        return self.ask("POST", path, self.zoe, {"Block": "row", "Control": "go"})
+
+    def deploy(self) -> str:
+        """Use the command, and return what the person is shown."""
+        with self.socket(self.zoe, "?ephemeral=true") as page:
+            self.wait_subscribed(1)
+            assert self.ask(
+                "POST", "/rooms/hall/commands", self.zoe, {"Command": "/deploy", "Text": "a&b=ü"}
+            ).is_success
+            return next_frame(page, "Ephemeral")["Text"]
+
+
+@pytest.fixture
+def level() -> int:
+    return 5
+
+
+@pytest.fixture
+def office(tmp_path: Path, level: int, monkeypatch: pytest.MonkeyPatch) -> Iterator[HttpOffice]:
+    monkeypatch.setattr(sender, "pause_s", lambda attempts, retry_after_s: 0.02)
+    monkeypatch.setattr(sender, "_REPORT_INTERVAL_S", 0.05)
+    monkeypatch.setattr(sending, "SOCKET_CHECK_S", 0.1)
+    monkeypatch.setattr(bot_calls, "REPEAT_S", 0.1)
+    with running(tmp_path, config=FAST) as worker:
+        yield (office := HttpOffice(worker, level))
+        encoded = worker.call(office.state.encode)
+        assert ChatState.decode(encoded).encode() == encoded
+
+
+@pytest.fixture
+def program(office: HttpOffice) -> Iterator[HttpBot]:
+    with HttpBot() as program:
+        urls = {"Events": f"{program.url}/events", "Interactivity": f"{program.url}/clicks"}
+        program.secret = office.patch(RequestURLs=urls).json()["SigningSecret"]
+        office.policy(Allowed=[program.url])
+        office.wait_state("active")
+        yield program
+
+
+def manifest(url: str, **settings: Any) -> Json:
+    settings |= {"event_subscriptions": {"request_url": f"{url}/e"}, "interactivity": {"request_url": f"{url}/i"}}
+    features = {"slash_commands": [{"command": "/deploy", "url": f"{url}/d"}]}
+    return {"display_information": {}, "features": features, "settings": settings}
+
+
+def test_a_manifests_urls_are_called_once_they_are_allowed_and_the_program_has_its_secret(office: HttpOffice) -> None:
+    with HttpBot() as program:
+        secret = office.patch(Manifest=manifest(program.url), Address="https://chat.example/a/").json()["SigningSecret"]
+        office.write("early")
+        assert (office.status()["HTTP"]["NotAllowed"], program.calls) == ([program.url], 0)
+        program.proxy_reply = Reply(200, "It works!")
+        office.policy(Allowed=[program.url])
+        office.wait_state("unverified", "lacks the challenge")
+        program.proxy_reply = None
+        office.wait_state("unverified", "SLACK_SIGNING_SECRET")
+        assert (office.status()["Connected"], office.status()["Waiting"]) == (False, 1)
+        program.secret, program.reply = secret, lambda request: Reply(200, "On *it*")
+        assert program.texts_until("early") == ["early"]
+        assert (office.deploy(), office.click().status_code) == ("On **it**", 204)
+    event, command, *later = program.got
+    assert (event.path, command.path, command.payload["text"]) == ("/e", "/d", "a&b=ü")
+    assert [each.payload["type"] for each in later if each.path == "/i"] == ["block_actions"]
+    assert command.payload["response_url"].startswith("https://chat.example/a/slack/commands/")
+    assert "X-Slack-Retry-Num" not in event.headers
+    assert secret not in office.ask("GET", "/team/bots", office.admin).text
+
+
+def test_a_manifest_for_socket_mode_or_with_placeholders_sets_no_urls(office: HttpOffice) -> None:
+    leftover = office.patch(Manifest=manifest("https://bot.example", socket_mode_enabled=True)).json()
+    assert not {"RequestURLs", "SigningSecret", "Warning"} & leftover.keys()
+    placeholder = office.patch(Manifest=manifest("https://<your host>")).json()
+    assert ("RequestURLs" in placeholder, "were not set" in placeholder["Warning"]) == (False, True)
+
+
+def test_wrong_urls_and_api_tokens_are_refused(office: HttpOffice) -> None:
+    many = {f"/c{number}": "https://bot.example/" + "a" * 1900 for number in range(9)}
+    for urls in ({"Events": "ftp://a"}, {"Event": "https://a"}, {"Commands": {"x": "https://a"}}, {"Commands": many}):
+        assert office.patch(RequestURLs=urls).status_code == 422
+    token = office.ask("POST", "/me/tokens", office.admin, {"Label": "script"}).json()["Token"]
+    assert office.patch(token, RequestURLs={"Events": "https://bot.example"}).json()["code"] == "api_token"
+    assert "Warning" in office.patch(token, Manifest=manifest("https://bot.example")).json()
+    assert not office.state.bot_endpoints
+
+
+@pytest.mark.deep
+@pytest.mark.parametrize("level", [4])
+def test_request_urls_wait_for_the_upgrade(office: HttpOffice) -> None:
+    answer = office.patch(RequestURLs={"Events": "https://bot.example"}, Commands=[])
+    assert (answer.json()["code"], office.state.bots.by_id[office.bot.id].commands) == ("upgrade_pending", ("/deploy",))
+
+
+@pytest.mark.parametrize(
+    ("reply", "retries", "noted"),
+    [
+        (NO_LISTENER, [None], []),
+        (Reply(500), [None, "1", "2", "3"], ["given_up"]),
+        (Reply(500, "", "X-Slack-No-Retry: 1\r\n"), [None], ["given_up"]),
+    ],
+)
+def test_an_event_that_a_running_program_refuses_does_not_block_the_next(
+    office: HttpOffice, program: HttpBot, reply: Reply, retries: list[str | None], noted: list[str]
+) -> None:
+    program.reply = lambda request: reply if request.text == "bad" else Reply()
+    office.write("bad")
+    office.write("good")
+    program.texts_until("good")
+    assert [each.headers.get("X-Slack-Retry-Num") for each in program.got] == [*retries, None]
+    assert len({each.payload["event_id"] for each in program.got}) == 2
+    assert [each["Error"] for each in office.status()["Refused"]] == noted
+
+
+@pytest.mark.parametrize("status", [404, 502])
+def test_events_wait_while_only_a_proxy_answers(office: HttpOffice, program: HttpBot, status: int) -> None:
+    program.proxy_reply = Reply(status)
+    office.change("PUT", f"{office.write('first')}/reactions/👍")
+    office.write("second")
+    wait_for("more than three retries", lambda: program.calls > 12)
+    office.wait_state("failing", str(status))
+    assert (list(office.failing()), office.status()["Waiting"]) == (["robot"], 3)
+    program.proxy_reply = None
+    program.texts_until("second")
+    assert [each.text or each.payload["event"]["type"] for each in program.got] == ["first", "reaction_added", "second"]
+    assert program.got[0].headers["X-Slack-Retry-Reason"] == "http_error"
+    wait_for("the report", lambda: not office.failing() and not office.state.bot_places.notes(0, 2**64))
+
+
+def test_a_failure_ends_without_a_further_event_when_the_program_is_back(office: HttpOffice, program: HttpBot) -> None:
+    program.proxy_reply = Reply(502)
+    office.write("for members")
+    office.wait_state("failing")
+    assert office.ask("PUT", "/me/rooms/hall", office.bot.token, {"Joined": False}).is_success
+    calls = program.calls
+    wait_for("a later attempt", lambda: program.calls > calls + 2)
+    program.proxy_reply = None
+    office.wait_state("active")
+    assert program.got == []
+
+
+def test_a_person_is_told_what_came_of_a_click_or_a_command(office: HttpOffice, program: HttpBot) -> None:
+    def told(reply: Reply) -> tuple[str, str]:
+        program.reply = lambda request: reply if request.path == "/clicks" else Reply()
+        found = office.click().json()
+        return found["code"], found["detail"]
+
+    assert told(Reply(500)) == ("bot_failed", "robot answered with the error 500. It may or may not have acted.")
+    office.wait_state("failing", "click failed")
+    assert told(NO_LISTENER)[0] == "bot_silent"
+    office.wait_state("active")
+    program.stop()
+    assert told(Reply()) == ("bot_offline", "robot cannot be reached, and did not get this.")
+    assert office.deploy() == "`/deploy` did not run: the bot cannot be reached."
+    assert "Connection refused" in office.status()["Refused"][0]["Detail"]
+    office.patch(RequestURLs={"Events": program.url})
+    assert "has no request URL for this" in told(Reply())[1]
+
+
+def test_a_hanging_program_gets_a_limited_number_of_clicks(
+    office: HttpOffice, program: HttpBot, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(transport, "OPEN_MAX", 1)
+    program.answers.clear()
+    with ThreadPoolExecutor(1) as pool:
+        first = pool.submit(office.click)
+        wait_for("the click", lambda: any(each.path == "/clicks" for each in program.got))
+        assert office.click().json()["detail"] == "robot is busy, and did not get this."
+        program.answers.set()
+        assert first.result().status_code == 204
+    monkeypatch.setattr(bot_calls, "ANSWER_S", 0.5)
+    program.answers.clear()
+    assert office.click().json()["detail"] == "robot gave no answer. It may or may not have acted."
+
+
+@pytest.mark.parametrize(("change", "state"), [({"Allowed": []}, "not_allowed"), ({"Enabled": False}, "off")])
+def test_the_policy_of_hooks_stops_all_requests(office: HttpOffice, program: HttpBot, change: Json, state: str) -> None:
+    office.policy(**change)
+    assert office.click().json()["code"] == "bot_offline"
+    assert (office.status()["HTTP"]["State"], program.got, office.failing()) == (state, [], {})
+    office.policy(Allowed=[program.url], Enabled=True)
+    assert program.texts_until("Choose") == ["Choose"]
+
+
+def test_new_tokens_replace_the_secret_and_new_urls_do_not(office: HttpOffice, program: HttpBot) -> None:
+    assert "SigningSecret" not in office.patch(RequestURLs={"Events": program.url}).json()
+    office.wait_state("active")
+    renewed = office.ask("POST", "/team/bots/robot/tokens", office.admin).json()
+    office.write("meanwhile")
+    office.wait_state("unverified", "401")
+    program.secret = renewed["SigningSecret"]
+    assert program.texts_until("meanwhile") == ["meanwhile"]
+    assert "RequestURLs" not in office.patch(RequestURLs={}).json()
+
+
+def test_a_socket_goes_first_and_its_unacknowledged_events_follow_by_http(office: HttpOffice, program: HttpBot) -> None:
+    with office.connect() as socket:
+        office.write("unacknowledged")
+        office.write("acknowledged")
+        socket.until("acknowledged", ack=False)
+        assert (office.status()["HTTP"]["State"], program.got) == ("socket", [])
+    office.wait_closed()
+    wait_for("the report", lambda: not office.place.unacknowledged)
+    office.commit(TakeOver(office.bot.id, 0).command())  # As a socket whose node has failed.
+    office.write("end")
+    assert program.texts_until("end") == ["unacknowledged", "end"]
+
+
+def test_the_status_counts_sockets_of_each_kind_and_warns_of_two(office: HttpOffice) -> None:
+    def shows(counts: list[int], warning: str) -> None:
+        status = wait_for(warning, lambda: [*(found := office.status())["Sockets"].values()] == counts and found)
+        assert (status["Connected"], warning in "".join(status["Warnings"])) == (any(counts), True)
+
+    own = office.bot.token, "?interactions=true"
+    with office.socket(office.bot.token, ""):
+        shows([0, 0, 1], "has not opened /ws with commands=true")
+    with office.socket(office.bot.token, "?commands=true"):
+        wait_for("no warning", lambda: (found := office.status())["Connected"] and not found["Warnings"])
+    with office.socket(*own), office.socket(*own):
+        shows([0, 2, 0], "2 sockets with interactions=true")
+    with office.connect(), office.connect():
+        shows([2, 0, 0], "The newest gets every")
+    shows([0, 0, 0], "")
+
+
+def test_only_old_and_unused_secrets_are_removed_and_a_damaged_one_counts_as_missing(tmp_path: Path) -> None:
+    digests = {secret: signing_secrets.digest_of(secret) for secret in ("used", "unused", "new", "damaged")}
+    for secret, digest in digests.items():
+        signing_secrets.write(str(tmp_path), secret)
+        if secret.endswith("used"):
+            os.utime(tmp_path / signing_secrets.FOLDER / digest, (0, 0))
+    (tmp_path / signing_secrets.FOLDER / digests["damaged"]).write_text("other")
+    signing_secrets.remove_unused(str(tmp_path), {digests["used"]}, 600)
+    assert [signing_secrets.read(str(tmp_path), each) for each in digests.values()] == ["used", None, "new", None]
