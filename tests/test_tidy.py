@@ -90,6 +90,7 @@ MAY_IMPORT = {
     "server.routes": {
         "dns_steps",
         "server.mcp",
+        "server.oauth",
         "server.links",
         "server.bot_endpoints",
         "server.health",
@@ -137,6 +138,7 @@ MAY_IMPORT = {
     "server.slack": BELOW_DRIVERS | {"server.files", "server.websocket", "server.outgoing", "_log"},
     "server.websocket": BELOW_DRIVERS | {"_log"},
     "server.mcp": BELOW_DRIVERS,
+    "server.oauth": BELOW_DRIVERS,
     "server.health": BELOW_DRIVERS | {"server.hooks", "server.domain", "datadir", "_log"},
     "server.outage": BELOW_DRIVERS | {"datadir", "server.files", "server.health", "server.outgoing", "server.push"},
     "server.turns": BELOW_DRIVERS | {"server.health"},

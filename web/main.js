@@ -1,5 +1,6 @@
 // Composes the page: makes the parts and starts them.
 
+import { mountAssistants } from "./assistants/index.js";
 import { mountBots } from "./bots/index.js";
 import { mountCalls } from "./calls/index.js";
 import { mountCluster } from "./cluster/index.js";
@@ -63,6 +64,7 @@ mountFiles(app);
 mountPeople(app);
 
 // The features. The page works without any of these lines.
+mountAssistants(app);
 mountBots(app);
 mountCalls(app);
 mountCluster(app);

@@ -187,6 +187,7 @@ export type Answers = {
     "rooms/{}/settings": RoomSettings;
     "rooms/{}/topic": Topic;
     "search": Found[];
+    "team/assistants": AssistantSettings;
     "team/bots": Bot[];
     "team/bots/{}/status": BotStatus;
     "team/calls": CallService;
@@ -237,6 +238,8 @@ export type Answers = {
     "login/shared": null;
     "logout": null;
     "mcp": Record<string, unknown> | Record<string, unknown>[] | null;
+    "me/assistants": GivenConsent;
+    "me/assistants/check": AskingAssistant;
     "me/bots/{}/home": null;
     "me/bots/{}/shortcuts": null;
     "me/bots/{}/threads": AssistantThread;
@@ -326,6 +329,7 @@ export type Answers = {
     "rooms/{}/retention": RoomRetention | DryRun;
     "rooms/{}/settings": RoomSettings;
     "rooms/{}/topic": Topic;
+    "team/assistants": AssistantSettings;
     "team/calls": CallService;
     "team/emoji/{}": Emoji;
     "team/factors": FactorRuleStatus;
@@ -410,6 +414,19 @@ export type AllReadFrame = {
 
 export type AllReadMark = {
   UpTo: number;
+};
+
+export type AskingAssistant = {
+  Name: string;
+  Host: string;
+  Local: boolean;
+  DenyURL: string;
+};
+
+export type AssistantSettings = {
+  OAuth: boolean;
+  URL: string;
+  Connected: number;
 };
 
 export type AssistantThread = {
@@ -735,6 +752,10 @@ export type FrameProblem = {
   code: string;
   detail: string;
   retryable: boolean;
+};
+
+export type GivenConsent = {
+  URL: string;
 };
 
 export type Grant = {

@@ -203,6 +203,15 @@ export class Calls {
     return this.#call("PUT", "me/writing", { Marks: marks });
   }
 
+  assistantSettings() {
+    return this.#call("GET", "team/assistants");
+  }
+
+  /** @param {{ oauth: boolean }} settings Off disconnects all assistants that have logged in by OAuth. */
+  setAssistantSettings({ oauth }) {
+    return this.#call("PUT", "team/assistants", { OAuth: oauth });
+  }
+
   callService() {
     return this.#call("GET", "team/calls");
   }

@@ -23,9 +23,9 @@ export type PageEntry = {
   needsAccount?: boolean;
   /** The navigation lists it only while this holds. */
   isListed?(): boolean;
-  /** Its address is #//NAME/CODE, and it needs no login. */
+  /** Its address is #//NAME/CODE. It needs no login; with `needsAccount`, the login is shown in its place first. */
   isLink?: boolean;
-  /** While this holds, it is shown in place of any other page that is no link. */
+  /** While this holds, it is shown in place of any other page, except a link that needs no account. */
   isForced?(): boolean;
   /** It is loaded ahead, so that it opens while the node is down. */
   preloads?: boolean;

@@ -16,6 +16,8 @@ from tests.support.bots import MadeBot, make_bot
 from tests.support.nodes.aged import AUTHOR, FILE, PASSWORD, ROOM, TEXTS, age, compact
 from tests.support.nodes.cluster import Cluster, Node, command
 from tests.support.nodes.files import PNG
+from tests.support.nodes.people import token_of
+from tests.support.server.oauth import Assistant
 from tests.support.server.socket_mode import Socket, gists
 from tests.support.stand_ins.hook_receiver import Receiver
 from tests.support.stand_ins.push_service import Phone, PushService
@@ -109,6 +111,7 @@ def take_up_habits(cluster: Cluster) -> dict[str, Any]:
     with SyncClient(cluster[1].url) as chat:
         chat.set_group("team", [AUTHOR])
         chat.set_emoji("ship-it", PNG)
+        chat.set_assistant_settings(oauth=True)
         chat.set_call_service("https://meet.example.org/{id}")
         chat.login(AUTHOR, PASSWORD)
         first = chat.post("plans", "first").id
@@ -124,8 +127,12 @@ def take_up_habits(cluster: Cluster) -> dict[str, Any]:
         chat.set_settings(quiet_days=["sunday"])
     habits = habits_of(cluster[1])
     assert (habits["reminded"], all(habits["calls"])) == ([True], True)
-    compact(cluster, cluster[1].must_post("news", "after the habits"))
-    cluster.replace_disk(cluster[1])
+    with httpx2.Client(base_url=cluster[1].url, timeout=30) as http:
+        helper = Assistant(http)
+        tokens = helper.connect(token_of(cluster[1], AUTHOR))
+        compact(cluster, cluster[1].must_post("news", "after the habits"))
+        cluster.replace_disk(cluster[1])
+        assert helper.works(helper.refresh(tokens))
     assert habits_of(cluster[1]) == habits
     return habits
 
@@ -133,7 +140,7 @@ def take_up_habits(cluster: Cluster) -> dict[str, Any]:
 def habits_of(node: Node) -> dict[str, Any]:
     """Without IDs, which an import changes."""
     with SyncClient(node.url) as chat:
-        service = chat.call_service()
+        service = chat.call_service(), chat.assistant_settings().oauth
         chat.login(AUTHOR, PASSWORD)
         (first,) = chat.history("plans")
         return {

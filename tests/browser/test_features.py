@@ -20,6 +20,7 @@ from tests.support.web_layers import features
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 
 SIGNS = {
+    "assistants": "#assistants-page",
     "bots": "#bots-page",
     "calls": "#to-call",
     "cluster": "#cluster-page",

@@ -52,6 +52,7 @@ from raftchat.chat.vacuum import VacuumStep
 from raftchat.config import Config
 from tests.chat.account_story import DAY_MS
 from tests.chat.random_story import ROOMS, TEXT, URL, Story
+from tests.support.chat.assistant_commands import about_assistants
 from tests.support.chat.identity_commands import about_externals, about_factors
 
 SHAPES = values._shapes()
@@ -107,7 +108,7 @@ class FullStory(Story):
         groups += [self._domain_names] * (level >= domain_names.LEVEL)
         groups += [self._bot_endpoints] * (level >= request_urls.LEVEL)
         groups += [self._votes] * (level >= polls.LEVEL)
-        groups += [self._audit] * (level >= 5)
+        groups += [self._audit, self._assistants, self._assistants] * (level >= 5)
         groups += [self._sections] * (level >= sections.LEVEL)
         found = [each for each in random.choice(groups)() if _level_for(each) <= level]
         if not found:
@@ -145,6 +146,7 @@ class FullStory(Story):
         return [
             *linked,
             *state.renewals.by_account,
+            *state.assistants.by_account,
             *state.bot_places.by_bot,
             *state.bot_endpoints.by_bot,
             *state.push.of,
@@ -305,6 +307,10 @@ class FullStory(Story):
             sign_on.Import(self.account, URL, pick("1234")).command(),
             *[reset_links.RevokeLink(linked, *self.by).command()] * (state.level >= accounts.MAKERS_LEVEL),
         ]
+
+    def _assistants(self):
+        logins = [(each.account.id, each.id) for each in self.state.accounts.sessions.values()]
+        return about_assistants(self.random, self.state, self.random.choice([None, *logins]), self.by.account)
 
     def _arrival(self):
         pick, login = self.random.choice, reset_links.NewLogin(self._digest(), "browser", DAY_MS)

@@ -42,6 +42,7 @@ WITHOUT_A_CALL = {
     **dict.fromkeys(
         ("GET /login/oidc", "POST /login/oidc", "GET /login/oidc/callback", "GET /me/sign-on"), "only browsers sign on"
     ),
+    **dict.fromkeys(("POST /me/assistants", "POST /me/assistants/check"), "only people consent, in a browser"),
     "POST /mcp": "for assistants, which have clients of their own",
     "GET /openapi.json": "for generators of other clients",
     **dict.fromkeys(("GET /livez", "GET /readyz", "GET /metrics"), "about one node, but a client changes nodes"),

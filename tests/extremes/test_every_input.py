@@ -63,7 +63,7 @@ BODIES = {
 }
 """What a route needs besides its required fields."""
 NOT_REACHED = {
-    "post /me/link-previews",
+    *("post /me/link-previews", "post /me/assistants", "post /me/assistants/check"),
     *("get /login/oidc", "get /login/oidc/callback", "post /login/oidc", "post /login/share", "post /login/shared"),
     *("post /login", "post /login/reset", "post /login/reset/check", "post /me/passkeys", "put /me/totp"),
     *("post /team/check", "post /team/setup", "post /me/devices", "post /me/offers", "post /raft/transfer"),

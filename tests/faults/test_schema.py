@@ -49,6 +49,7 @@ CANNOT_BE_SAID = {
     "retention_out_of_range",  # of quantities with a unit
     "url_invalid",  # a port above 65535
     "call_url_invalid",
+    "oauth_request_invalid",
     "user_space",  # which names may be registered (chat/accounts/names.py)
     "user_dot",
     "user_mixed_scripts",

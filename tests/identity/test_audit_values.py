@@ -82,6 +82,7 @@ ACTS = [
     ("PUT /team/link-previews", {"Allowed": ["10.0.0.0/8"]}, "allow link previews", {"Allowed": ["10.0.0.0/8"]}),
     ("PUT /team/member-rights", {"Emoji": False}, "member emoji off", {"Emoji": False}),
     ("POST /team/health/dismiss", {"Code": "off_since_restore"}, "dismiss", {"Code": "off_since_restore"}),
+    ("PUT /team/assistants", {"OAuth": True}, "turn oauth", {"OAuth": True}),
     ("PUT /team/calls", {"URL": CALLS}, "set calls", {"URL": CALLS}),
     ("PUT /team/push", {"On": False}, "turn pushes", {"On": False}),
     ("PUT /team/push", {"Contact": "mailto:it@example.org"}, "set push contact", {"Contact": "mailto:it@example.org"}),

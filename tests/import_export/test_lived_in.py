@@ -11,6 +11,7 @@ import pytest
 
 from raftchat.chat.accounts import account_commands
 from raftchat.chat.accounts.account_commands import bind_to_session
+from raftchat.chat.accounts.assistants import SetOAuth
 from raftchat.chat.accounts.names import guards
 from raftchat.chat.accounts.writing import SetWriting
 from raftchat.chat.attention.preferences import SetPreferences
@@ -157,3 +158,9 @@ def test_members_keep_their_rights_rooms_emoji_and_marks(team):
     assert rights.switches == (True, False, True)
     assert [rights.may_change_room(state, bob, room) for room in rooms] == [True, True, False]
     assert (rights.emoji_of(bob), state.writing.marks_of(bob)) == (["ship-it"], "slack")
+
+
+@pytest.mark.parametrize("is_on", [True, False])
+def test_the_switch_for_assistants_moves_with_the_team(team, is_on):
+    team.do(SetOAuth(ADMIN.account, is_on).command())
+    assert team.moved()[1].assistants.is_on is is_on

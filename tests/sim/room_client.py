@@ -31,6 +31,7 @@ from raftchat.chat.rooms.trash import ExpireRoom, RestoreRoom, TrashRoom
 from raftchat.chat.team import commands as team
 from raftchat.chat.team import member_rights
 from tests.reference_log.log import pack
+from tests.support.chat.assistant_commands import about_assistants
 
 from .client import Client
 from .logins import about_logins
@@ -106,6 +107,11 @@ class RoomClient(Client):
                 self.tries.append(batch[-1])
             if len(self.tries) % 5 == 0:
                 batch.append(Post(len(self.tries) + 1, record=pack(*self._http_bot())))
+                self.tries.append(batch[-1])
+            if sessions:
+                state = random.choice(simulation.up()).maintenance.state
+                commands = about_assistants(random, state, sessions[-1], LOCAL_ADMIN)
+                batch.append(Post(len(self.tries) + 1, record=pack(*random.choice(commands))))
                 self.tries.append(batch[-1])
         self._send(self._somebody(), batch)
         self._wait(batch, self._act)

@@ -9,6 +9,7 @@ import pytest
 
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts.account_commands import LOOPBACK, By, Role, SessionKind
+from raftchat.chat.accounts.assistants import SetOAuth
 from raftchat.chat.accounts.factor_commands import AddPasskey, Challenge, Credential
 from raftchat.chat.accounts.profiles import SetProfile, set_profile
 from raftchat.chat.accounts.purges import begin_purge
@@ -139,7 +140,7 @@ COMMANDS += (
 )
 COMMANDS += (AddSection(9, "Projects").command(),)
 COMMANDS += (Dismiss(9, "backups_on_same_disk").command(),)
-COMMANDS += (SetSwitches(9, rooms=True).command(), SetWriting(9, "slack").command())
+COMMANDS += (SetSwitches(9, rooms=True).command(), SetWriting(9, "slack").command(), SetOAuth(9, True).command())
 COMMANDS += (SetPresent("chat.example").command(),)
 COMMANDS += (TakeOver(1, 1, 2, 100, 1000).command(), CreateToken("b" * 64, 10).command())
 COMMANDS += (TakeTurn(Claim(1, "start", "ticket"), 0).command(), NoteOffsite([1], []).command())
@@ -238,6 +239,7 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
         ({"Topics": None}, ["topics"]),
         ({"LinkPreviews": None}, ["link_previews"]),
         ({"MemberRights": None, "Writing": None}, ["member_rights", "writing"]),
+        ({"Assistants": None}, ["assistants"]),
         ({"Dismissals": None}, ["dismissals"]),
         ({"OffsiteCopies": None}, ["offsite_copies"]),
         ({"Takeovers": None}, ["takeovers"]),

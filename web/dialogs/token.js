@@ -3,6 +3,7 @@
 import { cleanName, resolveName } from "../text/names.js";
 import { checkbox, copyField } from "../ui/controls.js";
 import { momentText } from "../ui/element.js";
+import { lifetimeField } from "../ui/lifetime-field.js";
 import { html } from "../ui/render.js";
 import { Dialog } from "./dialog.js";
 import { FormDialog } from "./form-dialog.js";
@@ -72,15 +73,6 @@ const fieldsView = (form, isAdmin) => html`
   ${form.labelled(ROOMS, ({ id, invalid, noteID }) => html`
     <textarea id=${id} name="rooms" rows="2" dir="auto" aria-invalid=${invalid} aria-describedby=${noteID}></textarea>
   `)}
-  ${form.labelled({ name: "expires", label: "Valid for" }, ({ id }) => html`
-    <select id=${id} name="expires">
-      <option value="1d">1 day</option>
-      <option value="7d">7 days</option>
-      <option value="30d">30 days</option>
-      <option value="90d" selected>90 days</option>
-      <option value="365d">1 year</option>
-      <option value="3650d">10 years</option>
-    </select>
-  `)}
+  ${lifetimeField(form)}
   ${checkbox("readonly", "Read only: it cannot post or change anything")}
 `;

@@ -105,6 +105,7 @@ const WORDINGS = Object.entries({
   "remove group": "asked to remove the group {of}",
   dismiss: "asked to dismiss {of} in the cluster’s health",
   "set calls": "asked to set the service for calls to {of}|asked to turn calls off",
+  "turn oauth": "asked to turn OAuth for assistants {of}",
   "turn link previews": "asked to turn link previews {of}",
   "allow link previews": "asked to change which private addresses get link previews",
   "turn pushes": "asked to turn push notifications {of}",

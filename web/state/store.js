@@ -104,7 +104,9 @@ export class Store {
 
   // The page to show: the login page if nothing else is allowed.
   get shown() {
-    if (pageNamed(this.page)?.isLink) return this.page;
+    const { isLink, needsAccount } = pageNamed(this.page) ?? {};
+    if (isLink && !needsAccount) return this.page;
+    if (isLink && !this.account) return "account";
     return slots.pages.items.find((page) => page.isForced?.())?.name ?? (this.barred ? "account" : this.page);
   }
 

@@ -14,7 +14,7 @@ def ended_by_restore(state: ChatState) -> Iterator[str]:
     """Lines for the user. `state` is that of the copy, before the event. What had expired by then is not counted."""
     now_ms = state.applied_time_ms
     sessions = Counter(
-        "bot" if session.account.is_bot else session.kind
+        "bot" if session.account.is_bot else "assistant" if state.assistants.of(session) else session.kind
         for session in state.accounts.sessions.values()
         if session.expires_ms > now_ms
     )
@@ -24,6 +24,7 @@ def ended_by_restore(state: ChatState) -> Iterator[str]:
     for what, count, remedy in (
         ("logins", sessions[SessionKind.LOGIN], "people log in again"),
         ("API tokens", sessions[SessionKind.API], "replace them with `raft-chat token create`"),
+        ("assistants' logins", sessions["assistant"], "people connect them again"),
         ("bots' tokens", sessions["bot"], "replace them with `raft-chat bot new-tokens`"),
         ("invites", invites, "replace them with `raft-chat invite create`"),
         ("reset links", links, "replace them under Team settings › Users"),

@@ -16,6 +16,7 @@ import xxhash
 from raftchat.chat import keyspaces
 from raftchat.chat.accounts.accounts import Accounts
 from raftchat.chat.accounts.alerts import Alerts
+from raftchat.chat.accounts.assistants import Assistants
 from raftchat.chat.accounts.externals import Externals
 from raftchat.chat.accounts.factors import Factors
 from raftchat.chat.accounts.makers import Makers
@@ -148,6 +149,7 @@ class ChatState:
     link_previews: LinkPreviews
     member_rights: MemberRights
     writing: Writing
+    assistants: Assistants
     takeovers: Takeovers
     offsite_copies: OffsiteCopies
     dismissals: Dismissals

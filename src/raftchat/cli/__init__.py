@@ -34,6 +34,7 @@ COMMANDS = {
     "key": "raftchat.cli.key",
     "member": "raftchat.cli.member",
     "post": "raftchat.cli.post",
+    "assistants": "raftchat.cli.assistants",
     "previews": "raftchat.cli.previews",
     "recover": "raftchat.cli.recover",
     "rights": "raftchat.cli.rights",
@@ -55,7 +56,7 @@ COMMANDS = {
 """Subcommand → its module, which defines the command under its own name."""
 COMMAND_GROUPS = {
     "Chat": ("post", "tail", "search", "room", "emoji", "previews", "rights"),
-    "People and programs": ("invite", "user", "factor", "token", "hook", "bot"),
+    "People and programs": ("invite", "user", "factor", "token", "hook", "bot", "assistants"),
     "Nodes": (
         "serve",
         "status",

@@ -19,6 +19,7 @@ last delivered ID, on any node. Retries back off with full jitter.
 from __future__ import annotations
 
 from raftchat.client.accounts import Account, NewToken, ResetLink, Session
+from raftchat.client.assistants import AssistantSettings
 from raftchat.client.bots import Bot, BotStatus, RequestUrls
 from raftchat.client.client import Client
 from raftchat.client.errors import ClientError, Problem, Refused, Unknown, Unreachable
@@ -78,6 +79,7 @@ __all__ = [
     "AccountChanged",
     "AllRead",
     "Arrival",
+    "AssistantSettings",
     "Backoff",
     "Bot",
     "BotStatus",

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from functools import cached_property
 
 from raftchat.client.accounts import AccountCalls
+from raftchat.client.assistants import AssistantCalls
 from raftchat.client.bots import BotCalls
 from raftchat.client.cluster import ClusterCalls
 from raftchat.client.conversation import Conversation
@@ -36,6 +37,7 @@ class Client(
     ScheduleCalls,
     HabitCalls,
     LinkPreviewCalls,
+    AssistantCalls,
     MemberRightsCalls,
     FactorCalls,
     PushCalls,

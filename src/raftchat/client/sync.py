@@ -248,6 +248,8 @@ class SyncClient:
     remove_link_preview = _call(Client.remove_link_preview)
     link_preview_settings = _call(Client.link_preview_settings)
     set_link_preview_settings = _call(Client.set_link_preview_settings)
+    assistant_settings = _call(Client.assistant_settings)
+    set_assistant_settings = _call(Client.set_assistant_settings)
     call_service = _call(Client.call_service)
     set_call_service = _call(Client.set_call_service)
     start_call = _call(Client.start_call)

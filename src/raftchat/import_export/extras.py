@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import msgspec
 
+from raftchat.chat.accounts.account_commands import LOCAL_ADMIN
+from raftchat.chat.accounts.assistants import SetOAuth
 from raftchat.chat.accounts.names import check_account_name
 from raftchat.chat.accounts.profile_texts import fitted_time_zone
 from raftchat.chat.conversation.mentions import means_everybody
@@ -49,6 +51,10 @@ class Extras:
             if why := self._add_scheduled(source, item):
                 self._lose(f"scheduled message or reminder: {why}", f"{item.user}, {rfc3339(item.at_ms).decode()}")
         add_preview_settings(self._log, (team.link_previews for _, team in staging.items(Team)), self._lose)
+        if (switches := {team.assistants_oauth for _, team in staging.items(Team)}) == {True}:
+            self._log.append(SetOAuth(LOCAL_ADMIN, True).command())
+        elif True in switches:
+            self._lose("setting: off, because not all exports have it on", "OAuth for assistants")
         if template := next((team.call_url for _, team in staging.items(Team) if team.call_url), ""):
             try:
                 self._log.append(calls.set_calls(template).command())

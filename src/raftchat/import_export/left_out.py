@@ -12,6 +12,7 @@ _WHAT = {
     "Trash": "room in the trash: not exported, and its name stays private",
     "Hooks": "hook: not exported, so create it again",
     "Tokens": "API token: not exported, so create a new one",
+    "Assistants": "assistant's login: not exported, so connect it again",
     "Invites": "invite: not exported, so create a new one",
     "Audit": "audit log: not exported, so keep a backup",
 }
@@ -24,6 +25,7 @@ def left_out_of(state: ChatState) -> dict[str, list[str]]:
         f"{session.account.name}: {session.label}".removesuffix(": ")
         for session in accounts.sessions.values()
         if session.kind is SessionKind.API and session.expires_ms > now_ms and not session.account.is_bot
+        if not state.assistants.of(session)
     ]
     # If an import wrote the newest record, it wrote all, and the next import writes them again.
     has_records = any(each.address != IMPORT_ADDRESS for each in state.audit.records(limit=1, newest_first=True))
@@ -31,6 +33,7 @@ def left_out_of(state: ChatState) -> dict[str, list[str]]:
         "Trash": [key.decode() for key in state.trash.rooms],
         "Hooks": [f"{hook.room}: {hook.label}".removesuffix(": ") for hook in state.hooks.by_id.values()],
         "Tokens": tokens,
+        "Assistants": [f"{each.account.name}: {each.label}" for each in state.assistants.sessions(state, now_ms)],
         "Invites": [f"ID {each.id}" for each in state.team.invites.values() if not each.refusal(accounts, now_ms)],
         "Audit": ["all records"] if has_records else [],
     }

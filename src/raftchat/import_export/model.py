@@ -40,6 +40,7 @@ class Team:
     closed: bool = False
     """As `Closed` of `/team/profile`."""
     call_url: str = ""
+    assistants_oauth: bool = False
     require_factor: str = ""
     barred_sign_ons: list[str] = field(default_factory=list)
     """As `SignOn.barred`."""

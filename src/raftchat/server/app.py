@@ -38,6 +38,7 @@ from raftchat.server.http.paths import ROOM_PREFIX, is_room, with_adjusted_links
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.query import Query
 from raftchat.server.http.security import Headers
+from raftchat.server.oauth import endpoints as oauth
 from raftchat.server.routes.health import Probes
 from raftchat.server.routes.static import WebClient
 from raftchat.server.routing import Resource, Router
@@ -97,7 +98,12 @@ class App:
             return
         to_change = scope["method"] not in SAFE_METHODS
         access, credential = self._router.access(path), None
+        if path == b"/mcp":
+            send = oauth.with_challenge(self._services, scope, send)
         try:
+            endpoint = oauth.ENDPOINTS.get((scope["method"], path))
+            if endpoint and await oauth.serve_if_on(self._services, endpoint, scope, receive, send):
+                return
             if access is not Access.STATELESS:
                 await self._services.wait_started(to_change=to_change)
                 credential = await self._authenticate(scope, access, to_change=to_change)
@@ -129,6 +135,8 @@ class App:
         if access is Access.LOGIN or scope["method"] == "OPTIONS":
             return None
         credential = credential_in(services, scope)
+        if scope["raw_path"] == b"/mcp":
+            credential = await oauth.assistant_credential(services, scope) or credential
         try:
             session = await session_or_guest(
                 services, credential, to_change=to_change, before_factor=self._is_before_factor(scope)

@@ -105,12 +105,14 @@ def _lifetimes(config: Config) -> str:
     )
 
 
+TokenLifetime = Annotated[LifetimeMs, Rule(_lifetimes)]
+TokenRooms = Annotated[Annotated[list[str], Meta(min_length=1)] | None, ROOMS, Rule("Only these rooms. null: all.")]
+
+
 class TokenWish(Shape):
     label: Annotated[api.Label, Rule(check=check_label)] = ""
-    lifetime_ms: Annotated[LifetimeMs, Rule(_lifetimes)] = field(default=None, name="ExpiresIn")
-    rooms: Annotated[Annotated[list[str], Meta(min_length=1)] | None, ROOMS, Rule("Only these rooms. null: all.")] = (
-        None
-    )
+    lifetime_ms: TokenLifetime = field(default=None, name="ExpiresIn")
+    rooms: TokenRooms = None
     read_only: Annotated[bool, _READ_ONLY] = False
 
 

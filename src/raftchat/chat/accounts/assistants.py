@@ -1,0 +1,177 @@
+"""Assistants that people have connected by OAuth, and the team's switch for that (kind 83).
+
+A consent begins an API session whose own token nobody has. So the session is listed and ended like any other, and only
+`/mcp`, which looks here, can turn an access token into it. Knows only digests: `server/oauth/` makes the secrets.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+import msgspec
+
+from raftchat.chat.accounts.account_commands import BeginSession, Requester, Revoke, SessionKind, requester
+from raftchat.chat.accounts.accounts import Session
+from raftchat.chat.entries import Entry
+from raftchat.chat.events import (
+    AccountDeleted,
+    MessageDeleted,
+    MessagesRemoved,
+    ReadersChanged,
+    Restored,
+    RoomRemoved,
+    TeamExported,
+)
+from raftchat.chat.journal import Journal
+from raftchat.chat.part import Part, command, on
+from raftchat.chat.values import Digest, Positive, Requested
+
+if TYPE_CHECKING:
+    from raftchat.chat.state import ChatState
+
+KIND_ASSISTANT = 83
+LEVEL = 5
+CODE_AGE_MS = 5 * 60_000
+
+
+class Tokens(NamedTuple):
+    access: Digest
+    refresh: Digest
+    family: Digest
+    """Of the secret that all refresh tokens of a consent share. It tells a replayed token from a guessed one."""
+
+
+class AssistantAct(Requested, tag_field="Act"):
+    kind = KIND_ASSISTANT
+
+
+class SetOAuth(AssistantAct, tag="switch"):
+    """Turn OAuth on or off. Turning it off ends every assistant's session."""
+
+    by: Requester
+    is_on: bool
+
+
+class GiveConsent(AssistantAct, tag="consent"):
+    """Begin an assistant's session for the account of the login that the command is bound to."""
+
+    digest: Digest
+    """The session's. It is random, so no token has it."""
+    code: Digest
+    resource: str
+    label: str
+    rooms: list[str] | None
+    read_only: bool
+    lifetime_ms: Positive
+
+
+class IssueTokens(AssistantAct, tag="tokens"):
+    """Replace the code or the tokens of the session that the command is bound to. It is safe to repeat."""
+
+    spent: Digest
+    """The code or refresh token. The command has no effect if another has spent it first."""
+    tokens: Tokens
+
+
+class Consent(NamedTuple):
+    code: Digest
+    resource: str
+    expires_ms: int
+    """The log time at which the session expires, once the code is spent."""
+    tokens: Tokens | None = None
+    spent: str = ""
+    """What `tokens` were issued for."""
+    issued_ms: int = 0
+
+    @property
+    def unspent(self) -> str:
+        """The digest of the code or refresh token that the next tokens are issued for."""
+        return self.tokens.refresh if self.tokens else self.code
+
+
+class Assistants(Part):
+    member = "Assistants"
+    unaffected_by = (ReadersChanged, MessageDeleted, MessagesRemoved, RoomRemoved)
+
+    def __init__(self, journal: Journal) -> None:
+        super().__init__(journal)
+        self.is_on = False
+        self.by_account: dict[int, dict[int, Consent]] = {}
+        """By the IDs of account and session. Those of ended sessions stay until the account's next consent."""
+
+    def __bool__(self) -> bool:
+        return self.is_on
+
+    def of(self, session: Session) -> Consent | None:
+        return self.by_account.get(session.account.id, {}).get(session.id)
+
+    def sessions(self, state: ChatState, time_ms: float) -> Iterator[Session]:
+        """All assistants' sessions that have not ended by this log time."""
+        for account in self.by_account:
+            own = state.accounts.by_id[account].sessions.values()
+            yield from (session for session in own if self.of(session) and session.expires_ms > time_ms)
+
+    @command(KIND_ASSISTANT, since_level=LEVEL)
+    def _apply(self, state: ChatState, entry: Entry) -> str | None:
+        given = AssistantAct.parse(entry)
+        if state.accounts.session_ended(given.session, entry.time_ms):
+            return "token_invalid"
+        if isinstance(given, SetOAuth):
+            return self._switch(state, entry, given)
+        if given.session is None:
+            return "token_invalid"
+        session = state.accounts.by_id[given.session[0]].sessions[given.session[1]]
+        if isinstance(given, GiveConsent):
+            return self._consent(state, entry, given, session)
+        assert isinstance(given, IssueTokens)
+        if (consent := self.of(session)) is not None and consent.unspent == given.spent:
+            if consent.tokens is None:
+                state.accounts.set_expiry(session, consent.expires_ms)
+            issued = consent._replace(tokens=given.tokens, spent=given.spent, issued_ms=entry.time_ms)
+            self.by_account[session.account.id][session.id] = issued
+        return None
+
+    def _switch(self, state: ChatState, entry: Entry, given: SetOAuth) -> str | None:
+        if not state.accounts.may_administer(given.by):
+            return "forbidden"
+        self.is_on = given.is_on
+        if not self.is_on:
+            for account, consents in self.by_account.items():
+                state.accounts.apply(entry, Revoke(account, list(consents), **requester(None)))
+            self.by_account.clear()
+        return None
+
+    def _consent(self, state: ChatState, entry: Entry, given: GiveConsent, login: Session) -> str | None:
+        if not self.is_on:
+            return "oauth_off"
+        account, age_ms = login.account, min(CODE_AGE_MS, given.lifetime_ms)
+        limits = given.label, given.rooms, age_ms, given.read_only
+        begin = BeginSession(account.id, None, given.digest, SessionKind.API, *limits, **requester(None))
+        if refusal := state.accounts.apply(entry, begin):
+            return refusal
+        live = {id: each for id, each in self.by_account.get(account.id, {}).items() if id in account.sessions}
+        live[entry.index] = Consent(given.code, given.resource, entry.time_ms + given.lifetime_ms)
+        self.by_account[account.id] = live
+        return None
+
+    @on(AccountDeleted)
+    def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:
+        self.by_account.pop(deleted.account, None)
+
+    @on(Restored)
+    def _forget_all(self, state: ChatState, restored: Restored) -> None:
+        self.by_account.clear()
+
+    @on(TeamExported)
+    def _export(self, state: ChatState, exported: TeamExported) -> None:
+        exported.line["AssistantsOAuth"] = self.is_on
+
+    def to_json(self) -> Any:
+        return ((id, msgspec.to_builtins(self.by_account[id], str_keys=True)) for id in sorted(self.by_account))
+
+    def load(self, value: Any, state: ChatState) -> None:
+        self.is_on = True  # Only then does a snapshot have the member.
+        self.by_account = dict(msgspec.convert(row, tuple[int, dict[int, Consent]], str_keys=True) for row in value)
+        if not self.by_account.keys() <= state.accounts.by_id.keys():
+            raise ValueError("corrupt snapshot: assistant of an unknown account")

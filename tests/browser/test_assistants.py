@@ -1,0 +1,170 @@
+"""People connect assistants by OAuth: the official MCP clients, the consent page, and the team's switch."""
+
+import contextlib
+import subprocess
+import sys
+from pathlib import Path
+from urllib.parse import urlencode
+
+import httpx2
+import pytest
+from playwright.sync_api import expect
+
+from tests.browser.looks import PHONE, looks_right
+from tests.browser.round_robin import round_robin
+from tests.support.browser.page import open_page, visit_as
+from tests.support.nodejs import NODEJS
+from tests.support.nodes.people import PASSWORD, ask, register, token_of
+from tests.support.server.oauth import CALLBACK, Assistant, parameters_of
+from tests.support.stand_ins.authenticator import app_code
+from tests.support.stand_ins.oidc_provider import SECRET, serving
+
+pytestmark = [pytest.mark.browser, pytest.mark.process]
+
+HERE = Path(__file__).parent
+PROGRAMS = {
+    "Python": [sys.executable, HERE / "oauth_assistant.py"],
+    "TypeScript": [NODEJS, HERE / "oauth_assistant.mjs"],
+}
+
+
+def submit_login(page, user):
+    page.locator("#login").get_by_label("Name").fill(user)
+    page.locator("#login").get_by_label("Password").fill(PASSWORD)
+    page.keyboard.press("Enter")
+
+
+def answer(page, button):
+    """Click it, and return the parameters with which the browser reaches the assistant."""
+    page.get_by_role("button", name=button).click()
+    page.wait_for_url(f"{CALLBACK}?*")
+    return parameters_of(page.url)
+
+
+def tell(programs, line):
+    for program in programs:
+        print(line, file=program.stdin, flush=True)
+    return [program.stdout.readline().strip() for program in programs]
+
+
+@pytest.mark.parametrize("prefix", ["", pytest.param("/chat", marks=pytest.mark.deep)])
+def test_official_clients_connect_through_a_second_factor_and_refresh_in_a_failover(three_nodes, new_context, prefix):
+    node, programs = three_nodes[1], []
+    register(node, "ada", Role="admin")
+    ask(node, ada := token_of(node, "ada"), "PUT", "/team/profile", {"Closed": True})
+    ask(node, ada, "PUT", "/team/assistants", {"OAuth": True})
+    ask(node, ada, "POST", "/rooms/general", {"Message": "hello"})
+    with round_robin(three_nodes) as url, contextlib.ExitStack() as stack:
+        for name, command in PROGRAMS.items():
+            pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "text": True}
+            programs.append(program := stack.enter_context(subprocess.Popen([*command, f"{url}{prefix}/mcp"], **pipes)))
+            stack.callback(program.kill)
+            register(node, name, token=ada)
+            secret = ask(node, login := token_of(node, name), "POST", "/me/totp", {"Password": PASSWORD})["Secret"]
+            ask(node, login, "PUT", "/me/totp", {"Code": app_code(secret)})
+
+            page = new_context().pages[0]
+            page.goto(program.stdout.readline())
+            submit_login(page, name)
+            page.get_by_label("Code", exact=True).fill(app_code(secret, 1))
+            page.keyboard.press("Enter")
+            expect(page.locator("#connect-name")).to_have_text(f"{name} helper")
+            expect(page.locator("#connect-who")).to_contain_text("A program on this computer")
+            page.get_by_label("It may also post").check()
+            page.get_by_role("button", name="Allow").click()
+            assert tell([program], "before") == ["posted"]
+            page.close()
+
+        three_nodes[node.get("/readyz").json()["Leader"]].kill()
+        assert tell(programs, "refresh") == ["refreshed"] * 2
+        assert tell(programs, "after") == ["posted"] * 2
+    survivor = next(each for each in three_nodes if each.running())
+    posts = [(each["User"], each["Message"]) for each in ask(survivor, ada, "GET", "/rooms/general")[1:]]
+    assert sorted(posts) == [(name, text) for name in PROGRAMS for text in ("after", "before")]
+
+
+def test_a_person_sets_up_a_required_factor_denies_chooses_rooms_and_revokes(node, new_context, tmp_path):
+    register(node, "ada", Role="admin")
+    register(node, "bob")
+    for room in ("general", "plans"):
+        node.must_post(room, "hello")
+    admin = visit_as(new_context().pages[0], node, "ada")
+    open_page(admin, "assistants")
+    admin.get_by_role("button", name="Turn on").click()
+    expect(admin.locator("#assistants-url-value")).to_have_value(f"{node.url}/mcp")
+    expect(admin.locator("#assistants-warning")).to_have_count(0)
+    looks_right(admin)
+    admin.screenshot(path=tmp_path / "switch.png")
+    secret = ask(node, ada := token_of(node, "ada"), "POST", "/me/totp", {"Password": PASSWORD})["Secret"]
+    ask(node, ada, "PUT", "/me/totp", {"Code": app_code(secret)})
+    ask(node, ada, "PUT", "/team/factors", {"Required": "everybody"})
+
+    with httpx2.Client(base_url=node.url, timeout=30) as http:
+        helper = Assistant(http, name := f"<img src=x onerror=alert(1)>{'W' * 50}")
+        assert helper.consent(token_of(node, "bob")).json()["code"] == "factor_required"
+        page, url = new_context(**PHONE).pages[0], f"{node.url}/login/oauth/authorize?{helper.query()}"
+        page.route(
+            f"{CALLBACK}?*", lambda route: route.fulfill(content_type="text/html", body=f'<a href="{url}">Again</a>')
+        )
+        page.goto(url)
+        submit_login(page, "bob")
+        page.click("#add-app")
+        page.get_by_label("Your password").fill(PASSWORD)
+        page.keyboard.press("Enter")
+        page.get_by_label("The app’s code").fill(app_code(page.locator("#totp-secret-value").input_value()))
+        page.keyboard.press("Enter")
+        page.get_by_role("button", name="I have kept them").click()
+        expect(page.locator("#connect-name")).to_have_text(name)
+        assert answer(page, "Deny") == {"error": "access_denied", "iss": node.url, "state": "a b&ü"}
+
+        page.get_by_role("link", name="Again").click()  # From another site, so this request lacks the cookie.
+        expect(page.locator("#connect-who")).to_have_text("assistant.example wants to read the chat as bob.")
+        page.get_by_label("Only the rooms that I choose").check()
+        page.get_by_role("button", name="Allow").click()
+        expect(page.locator("#connect-status")).to_have_text("Choose at least one room.")
+        page.locator("#connect").get_by_label("plans").check()
+        looks_right(page)
+        assert page.locator("#connect-page").evaluate("(page) => page.scrollWidth <= page.clientWidth")
+        page.screenshot(path=tmp_path / "phone.png")
+        page.set_viewport_size({"width": 1280, "height": 900})
+        page.screenshot(path=tmp_path / "desktop.png")
+        assert helper.works(tokens := helper.redeem(answer(page, "Allow")["code"]))
+
+        page.goto(f"{node.url}/#//account")
+        row = page.locator("#own-sessions li", has_text=f"{name} (assistant.example)")
+        expect(row).to_contain_text("Read-only API token for plans")
+        row.get_by_role("button").click()
+        page.locator("dialog[open]").get_by_role("button", name="Revoke").click()
+        expect(row).to_have_count(0)
+        assert not helper.works(tokens)
+
+        page.goto(url)
+        expect(page.locator("#connect-who")).to_be_visible()
+        ask(node, ada, "PUT", "/team/assistants", {"OAuth": False})
+        page.get_by_role("button", name="Allow").click()
+        expect(page.locator("#connect-status")).to_contain_text("No administrator has allowed assistants")
+
+
+@pytest.mark.deep
+def test_single_sign_on_returns_to_the_consent_page_with_a_long_request(tmp_path, new_cluster, new_context):
+    (tmp_path / "secret").write_text(SECRET)
+    client = ("--oidc-client-id", "chat", "--oidc-client-secret-file", str(tmp_path / "secret"))
+    with serving() as provider:
+        node = new_cluster(1, "--auth", "required", "--oidc-issuer", provider.issuer, *client).start()[1]
+        register(node, "ada", Role="admin")
+        ask(node, token_of(node, "ada"), "PUT", "/team/assistants", {"OAuth": True})
+        with httpx2.Client(base_url=node.url, timeout=30) as http:
+            query = Assistant(http).query(state="s" * 4000)
+
+        def sign_on(route):
+            returned = urlencode(provider.authorize(route.request.url, "1", preferred_username="ann"))
+            route.fulfill(content_type="text/html", body=f'<a href="{node.url}/login/oidc/callback?{returned}">Go</a>')
+
+        page = new_context().pages[0]
+        page.route(f"{provider.issuer}/auth?*", sign_on)
+        page.route(f"{CALLBACK}?*", lambda route: route.fulfill(body="Done"))
+        page.goto(f"{node.url}/login/oauth/authorize?{query}")
+        page.get_by_role("button", name="Continue with single sign-on").click()
+        page.get_by_role("link", name="Go", exact=True).click()
+        expect(page.locator("#connect-who")).to_contain_text("as ann")
+        assert answer(page, "Allow")["state"] == "s" * 4000

@@ -1,0 +1,93 @@
+// Asks whether an assistant may use this account, and sends the browser back to it with the answer.
+
+import { logOut } from "../frame/log-out.js";
+import { logo, teamName } from "../team/brand.js";
+import { Form } from "../ui/form.js";
+import { lifetimeField } from "../ui/lifetime-field.js";
+import { html } from "../ui/render.js";
+import { RoomChoice } from "./room-choice.js";
+
+const TIMEOUT_MS = 20_000;
+
+export class ConsentPage {
+  #app;
+  #form;
+  #rooms;
+  #request;
+  /** The request that is shown. Only it is answered, whatever the address says by then. */
+  #shown = "";
+  /** @type {import("../protocol.js").AskingAssistant | null} */
+  #assistant = null;
+
+  /** @param {import("../app.js").App} app @param {() => void} draw @param {() => string} request */
+  constructor(app, draw, request) {
+    this.#app = app;
+    this.#request = request;
+    this.#form = new Form("connect", draw);
+    this.#rooms = new RoomChoice(app, draw);
+    app.store.on("team", draw);
+    addEventListener("hashchange", () => app.store.shown === "connect" && request() !== this.#shown && this.enter());
+  }
+
+  /** Asks the page's own host, because no other gets the login's cookie. @param {string} path @param {object} [more] */
+  async #post(path, more) {
+    const options = { method: "POST", body: JSON.stringify({ Request: this.#shown, ...more }) };
+    const response = await this.#app.chat.request(path, {}, options, TIMEOUT_MS, new URL("./", document.baseURI));
+    return /** @type {Response} */ (response).json();
+  }
+
+  enter() {
+    this.leave();
+    this.#shown = this.#request();
+    this.#form.run(async (/** @type {() => boolean} */ isCurrent) => {
+      const assistant = await this.#post("me/assistants/check");
+      if (isCurrent()) this.#assistant = assistant;
+    });
+  }
+
+  leave() {
+    this.#assistant = null;
+    this.#rooms.reset();
+    this.#form.reset();
+  }
+
+  /** @param {{ writes?: string, expires: string }} values */
+  async #allow({ writes, expires }) {
+    const rooms = this.#rooms.chosen;
+    if (rooms?.length === 0) return this.#form.setStatus("Choose at least one room.", true);
+    await this.#form.run(async () => {
+      location.replace((await this.#post("me/assistants", { Rooms: rooms, ReadOnly: !writes, ExpiresIn: expires })).URL);
+    }, "Returning to the assistant…");
+  }
+
+  view() {
+    const [{ store }, form] = [this.#app, this.#form];
+    if (store.shown !== "connect") return null;
+    const failure = form.bad && html`<p class="help">Nothing got access. If this stays, begin again in your assistant.</p>
+      <button type="button" @click=${() => this.enter()}>Try again</button>`;
+    return html`<div class="entrance form">
+      ${logo(store)}
+      <h2>Connect an assistant to <bdi>${teamName(store)}</bdi>?</h2>
+      ${this.#assistant ? this.#question(this.#assistant) : [form.status(), failure]}
+    </div>`;
+  }
+
+  /** @param {import("../protocol.js").AskingAssistant} assistant */
+  #question({ Name, Host, Local, DenyURL }) {
+    const form = this.#form;
+    return html`
+      <p id="connect-who"><strong>${Local ? `A program on this computer (${Host})` : Host}</strong> wants to read the chat
+        as <strong><bdi>${this.#app.store.account.User}</bdi></strong>.</p>
+      <p class="help">It calls itself “<bdi id="connect-name">${Name}</bdi>”, but anybody can choose a name. Allow it only if you
+        have just begun this yourself${!Local && ", and trust that site"}. What it reads may go to the provider of its model.</p>
+      ${form.view((/** @type {any} */ values) => this.#allow(values), html`
+        ${this.#rooms.view()}
+        <label class="form-check"><input name="writes" type="checkbox" />It may also post and react as me</label>
+        ${lifetimeField(form)}
+        ${form.status()}
+        ${form.submitButton("Allow")}
+        <button type="button" @click=${() => location.replace(DenyURL)}>Deny</button>`)}
+      <p class="help">You can end its access under Settings › Account.</p>
+      <button type="button" @click=${() => form.run(() => logOut(this.#app))}>Use another account</button>`;
+  }
+}

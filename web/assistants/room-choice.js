@@ -1,0 +1,66 @@
+// Which rooms an assistant may read: all, or those that the person ticks.
+
+import { titleOf } from "../frame/rooms.js";
+import { searchField } from "../ui/controls.js";
+import { html, keyed } from "../ui/render.js";
+
+const FOUND_MAX = 100;
+
+export class RoomChoice {
+  #store;
+  #draw;
+  #query = "";
+  /** @type {Set<string> | null} */
+  #chosen = null;
+
+  /** @param {import("../app.js").App} app @param {() => void} draw */
+  constructor({ store }, draw) {
+    this.#store = store;
+    this.#draw = draw;
+    store.on("rooms", () => this.#chosen && draw());
+  }
+
+  /** The rooms' names. Null: all rooms. */
+  get chosen() {
+    return this.#chosen && [...this.#chosen];
+  }
+
+  reset() {
+    [this.#chosen, this.#query] = [null, ""];
+  }
+
+  view() {
+    const option = (/** @type {boolean} */ isLimited, /** @type {string} */ label) => {
+      const choose = () => {
+        this.#chosen = isLimited ? new Set() : null;
+        this.#draw();
+      };
+      return html`<label class="form-check">
+        <input type="radio" name="reach" .checked=${isLimited === Boolean(this.#chosen)} @change=${choose} />${label}</label>`;
+    };
+    return html`<div class="form" role="radiogroup" aria-label="What it may read">
+        ${option(false, "All that I can read, also private rooms and direct messages")}${option(true, "Only the rooms that I choose")}
+      </div>
+      ${this.#chosen && this.#list(this.#chosen)}`;
+  }
+
+  /** @param {Set<string>} chosen */
+  #list(chosen) {
+    const title = (/** @type {string} */ name) => titleOf(this.#store, name);
+    const found = [...this.#store.rooms.keys()].filter((name) => title(name).toLowerCase().includes(this.#query.trim().toLowerCase()));
+    const shown = [...new Set([...chosen, ...found.slice(0, FOUND_MAX)])].sort((a, b) => title(a).localeCompare(title(b)));
+    const search = (/** @type {string} */ query) => {
+      this.#query = query;
+      this.#draw();
+    };
+    const row = (/** @type {string} */ name) => html`<li><label class="form-check">
+      <input type="checkbox" .checked=${chosen.has(name)} @change=${() => chosen.delete(name) || chosen.add(name)} /><bdi>${title(name)}</bdi>
+    </label></li>`;
+    // Enter in the search field would submit the form, and so give the consent.
+    return html`<div class="form" @keydown=${(/** @type {KeyboardEvent} */ event) => event.key === "Enter" && event.preventDefault()}>
+      ${searchField("connect-find", "Find a room", this.#query, search)}
+      <ul class="entries grouped" aria-label="Rooms">${keyed(shown, (/** @type {string} */ name) => name, row)}</ul>
+      ${found.length > FOUND_MAX && html`<p class="help">Search to find the other rooms.</p>`}
+    </div>`;
+  }
+}
