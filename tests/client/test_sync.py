@@ -231,7 +231,6 @@ def test_the_thread_ends_with_its_client_even_if_nobody_closes_it() -> None:
 WAITING = """
 import asyncio, os, signal, sys
 from raftchat.client import SyncClient
-from raftchat.client.loop_thread import Call
 
 signal.signal(signal.SIGINT, signal.default_int_handler)
 
@@ -239,7 +238,7 @@ async def in_a_loop(stream):
     wait(stream)
 
 def wait(stream):
-    chat._loop.start(Call(say))
+    chat._loop.start(say())
     next(stream)
 
 async def say():

@@ -6,15 +6,17 @@ The caller's thread only waits. So it may have a running loop itself, and stream
 from __future__ import annotations
 
 import asyncio
+import concurrent.futures
 import contextlib
 import os
 import queue
 import threading
 import time
 import weakref
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Coroutine
+from concurrent.futures import Future
 from math import inf
-from typing import Generic, TypeVar
+from typing import Any, Generic, TypeVar
 
 T = TypeVar("T")
 
@@ -60,18 +62,11 @@ class Call(Generic[T]):
 
     def wait(self, timeout_s: float | None = None) -> bool:
         """Whether the work ended in time. It goes on if not."""
-        try:
-            caller = asyncio.current_task()
-        except RuntimeError:
-            caller = None
-        cancels = caller.cancelling() if caller else 0
-        end_s = time.monotonic() + (inf if timeout_s is None else timeout_s)
-        while not self.ended and (left_s := end_s - time.monotonic()) > 0:
-            # Under `asyncio.run`, Ctrl-C raises nothing. It cancels the main task, which is blocked here.
-            if caller and caller.cancelling() > cancels:
-                raise asyncio.CancelledError
-            with contextlib.suppress(queue.Empty):
-                self._wakeup.get(timeout=min(_LOOK_S, left_s))
+        return self.ended or _poll(self._ends_within, timeout_s)
+
+    def _ends_within(self, pause_s: float) -> bool:
+        with contextlib.suppress(queue.Empty):
+            self._wakeup.get(timeout=pause_s)
         return self.ended
 
     def result(self) -> T:
@@ -92,8 +87,7 @@ class LoopThread:
         self._stop = weakref.finalize(self, self._loop.call_soon_threadsafe, self._loop.stop)
         self._stop.atexit = False
 
-    def start(self, call: Call[T]) -> None:
-        """Begin the call, unless it has begun. Raises Closed, and RuntimeError where the caller would wait for ever."""
+    def _hand_over(self, schedule: Callable[[], T]) -> T:
         if os.getpid() != self._pid:
             raise RuntimeError("a SyncClient does not survive a fork: create one in each process")
         if threading.current_thread() is self._thread:
@@ -101,13 +95,25 @@ class LoopThread:
         with self._lock:
             if not self._stop.alive:
                 raise Closed
-            self._loop.call_soon_threadsafe(call._begin)
+            return schedule()
 
-    def run(self, work: Callable[[], Awaitable[T]]) -> T:
-        """Wait for the result. Ctrl-C cancels the work."""
-        call = Call(work)
+    def begin(self, call: Call[T]) -> None:
+        """Begin the call, unless it has begun. Raises Closed, and RuntimeError where the caller would wait for ever."""
+        self._hand_over(lambda: self._loop.call_soon_threadsafe(call._begin))
+
+    def start(self, work: Coroutine[Any, Any, T]) -> Future[T]:
+        """Like `begin`, but not safe from Ctrl-C. It stays, with `wait` and `result`, because releases have it."""
         try:
-            self.start(call)
+            return self._hand_over(lambda: asyncio.run_coroutine_threadsafe(work, self._loop))
+        except RuntimeError:
+            work.close()
+            raise
+
+    def run(self, work: Callable[[], Awaitable[T]] | Coroutine[Any, Any, T]) -> T:
+        """Wait for the result. Ctrl-C cancels the work."""
+        call = Call(work if callable(work) else lambda: work)
+        try:
+            self.begin(call)
             call.wait()
         finally:
             if not call.ended:
@@ -125,3 +131,32 @@ class LoopThread:
 def _serve(loop: asyncio.AbstractEventLoop) -> None:
     with asyncio.Runner(loop_factory=lambda: loop):
         loop.run_forever()
+
+
+def _poll(ends_within: Callable[[float], object], timeout_s: float | None) -> bool:
+    """Wait in short steps. Raises CancelledError if the caller is a task, and is cancelled meanwhile."""
+    try:
+        caller = asyncio.current_task()
+    except RuntimeError:
+        caller = None
+    cancels = caller.cancelling() if caller else 0
+    end_s = time.monotonic() + (inf if timeout_s is None else timeout_s)
+    while (left_s := end_s - time.monotonic()) > 0:
+        # Under `asyncio.run`, Ctrl-C raises nothing. It cancels the main task, which is blocked here.
+        if caller and caller.cancelling() > cancels:
+            raise asyncio.CancelledError
+        if ends_within(min(_LOOK_S, left_s)):
+            return True
+    return False
+
+
+def wait(future: Future[Any], timeout_s: float | None = None) -> bool:
+    """`Call.wait` for what `LoopThread.start` returns."""
+    return future.done() or _poll(lambda pause_s: concurrent.futures.wait([future], pause_s).done, timeout_s)
+
+
+def result(future: Future[T]) -> T:
+    """`Call.result` for what `LoopThread.start` returns."""
+    if future.cancelled():
+        raise Closed
+    return future.result()

@@ -89,7 +89,7 @@ class SyncStream:
         """The next event. Raises TimeoutError, after which the stream goes on, and StopIteration if it is closed."""
         try:
             coming = self._coming = self._coming or Call(functools.partial(_next, self._stream))
-            self._loop.start(coming)
+            self._loop.begin(coming)
             if not coming.wait(timeout_s):
                 raise TimeoutError(f"no event within {timeout_s} s")
             self._coming = None
