@@ -149,7 +149,7 @@ MAY_IMPORT = {
         "server.bot_endpoints",
         "dns_steps",
         *("chat", "datadir", "ipc", "certificates", "_log", "console", "server.http", "server.services"),
-        *("server.access", "server.routes", "server.websocket", "server.fast_path", "server.hooks"),
+        *("server.access", "server.routes", "server.websocket", "server.fast_path", "server.hooks", "server.oauth"),
         *("server.slack", "server.monitoring", "server.outgoing", "server.push", "server.oidc", "search"),
         *("server.files", "server.health", "server.domain", "server.timer", "server.outage", "server.turns"),
     },

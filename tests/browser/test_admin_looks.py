@@ -28,6 +28,7 @@ SETTINGS = {
     "login-rules": "[name=required]",
     "groups": "#add-group",
     "emoji": "#add-emoji",
+    "assistants": "#assistants-switch",
     "calls": "#calls-url",
     "links": "#links-allowed",
     "audit": "#audit li",

@@ -101,7 +101,6 @@ def test_a_person_sets_up_a_required_factor_denies_chooses_rooms_and_revokes(nod
 
     with httpx2.Client(base_url=node.url, timeout=30) as http:
         helper = Assistant(http, name := f"<img src=x onerror=alert(1)>{'W' * 50}")
-        assert helper.consent(token_of(node, "bob")).json()["code"] == "factor_required"
         page, url = new_context(**PHONE).pages[0], f"{node.url}/login/oauth/authorize?{helper.query()}"
         page.route(
             f"{CALLBACK}?*", lambda route: route.fulfill(content_type="text/html", body=f'<a href="{url}">Again</a>')
@@ -124,7 +123,6 @@ def test_a_person_sets_up_a_required_factor_denies_chooses_rooms_and_revokes(nod
         expect(page.locator("#connect-status")).to_have_text("Choose at least one room.")
         page.locator("#connect").get_by_label("plans").check()
         looks_right(page)
-        assert page.locator("#connect-page").evaluate("(page) => page.scrollWidth <= page.clientWidth")
         page.screenshot(path=tmp_path / "phone.png")
         page.set_viewport_size({"width": 1280, "height": 900})
         page.screenshot(path=tmp_path / "desktop.png")
@@ -138,8 +136,11 @@ def test_a_person_sets_up_a_required_factor_denies_chooses_rooms_and_revokes(nod
         expect(row).to_have_count(0)
         assert not helper.works(tokens)
 
-        page.goto(url)
-        expect(page.locator("#connect-who")).to_be_visible()
+        # The end of a host's name says whose it is, so it must not lie beyond the screen.
+        lookalike = Assistant(http, name, f"https://assistant.example{'.w' * 60}.test/")
+        page.goto(f"{node.url}/login/oauth/authorize?{lookalike.query()}")
+        expect(page.locator("#connect-who")).to_contain_text(".w.test wants")
+        assert page.locator("#connect-page").evaluate("(page) => page.scrollWidth <= page.clientWidth")
         ask(node, ada, "PUT", "/team/assistants", {"OAuth": False})
         page.get_by_role("button", name="Allow").click()
         expect(page.locator("#connect-status")).to_contain_text("No administrator has allowed assistants")

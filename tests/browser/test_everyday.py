@@ -46,6 +46,7 @@ def test_settings_are_in_two_places(new_context, node):
             "Login rules",
             "Groups",
             "Bots",
+            "Assistants",
             "Emoji",
             "Calls",
             "Link previews",

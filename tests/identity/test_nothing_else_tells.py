@@ -157,6 +157,7 @@ def test_the_walk_gets_past_the_checks_of_the_requests(company):
         *("POST /login", "POST /login/passkey", "POST /login/reset", "POST /login/reset/check", "POST /users"),
         *("POST /team/check", "POST /team/setup", "PUT /me/password", "PUT /me/totp", "POST /me/passkeys"),
         *("PUT /me/avatar", "POST /me/devices", "PUT /me/activity", "POST /mcp"),
+        *("POST /me/assistants", "POST /me/assistants/check"),
     }
 
 

@@ -12,6 +12,7 @@ from raftchat.chat.accounts.account_commands import SessionKind
 from raftchat.chat.team.commands import code_digest
 from raftchat.server.routing import declared_routes
 from tests.support.rest import bearer
+from tests.support.server.oauth import Assistant
 from tests.support.server.people import PASSWORD
 from tests.support.server.sign_on import code_of, who
 from tests.support.server.sockets import frames_until_closed
@@ -54,9 +55,20 @@ def test_these_modules_begin_sessions():
     found = {str(path.relative_to(root)) for path in root.rglob("*.py") if begins.search(path.read_text())}
     assert found == {
         *("chat/accounts/account_commands.py", "chat/accounts/reset_links.py", "chat/accounts/sign_on.py"),
-        *("chat/bots/bots.py", "import_export/memberships.py"),
+        *("chat/accounts/assistants.py", "chat/bots/bots.py", "import_export/memberships.py"),
         *("server/actions/login.py", "server/oidc/entering.py", "server/routes/sessions.py"),
     }
+
+
+def test_a_login_that_lacks_a_required_factor_connects_no_assistant(new_company):
+    company = new_company(level=5)
+    company.add_app(company.ada)
+    company.must("PUT", "/team/assistants", company.ada, {"OAuth": True})
+    company.must("PUT", "/team/factors", company.ada, {"Required": "everybody"})
+    helper = Assistant(company.worker.client)
+    assert helper.consent(company.bob).json()["code"] == "factor_required"
+    company.add_app(company.bob)
+    assert helper.works(helper.connect(company.bob))
 
 
 def test_the_log_refuses_a_login_from_a_node_that_did_not_know_of_the_factor(company):

@@ -81,7 +81,7 @@ export class ConsentPage {
       <p class="help">It calls itself “<bdi id="connect-name">${Name}</bdi>”, but anybody can choose a name. Allow it only if you
         have just begun this yourself${!Local && ", and trust that site"}. What it reads may go to the provider of its model.</p>
       ${form.view((/** @type {any} */ values) => this.#allow(values), html`
-        ${this.#rooms.view()}
+        <div class="form" @change=${() => form.bad && form.setStatus("")}>${this.#rooms.view()}</div>
         <label class="form-check"><input name="writes" type="checkbox" />It may also post and react as me</label>
         ${lifetimeField(form)}
         ${form.status()}

@@ -22,7 +22,7 @@ export function mountAssistants(app) {
     load: async (draw) => new (await import("./consent-page.js")).ConsentPage(app, draw, request),
   });
   slots.pages.add({
-    name: "assistants", title: "Assistants", icon: "link", place: "team",
+    name: "assistants", title: "Assistants", icon: "star", place: "team",
     load: async (draw) => new (await import("./team-page.js")).AssistantsPage(app, draw),
-  }, 85);
+  }, 55);
 }

@@ -1,7 +1,8 @@
 // Which rooms an assistant may read: all, or those that the person ticks.
 
-import { titleOf } from "../frame/rooms.js";
+import { roomIconName, roomOf, titleOf } from "../frame/rooms.js";
 import { searchField } from "../ui/controls.js";
+import { icon } from "../ui/icons.js";
 import { html, keyed } from "../ui/render.js";
 
 const FOUND_MAX = 100;
@@ -54,7 +55,8 @@ export class RoomChoice {
       this.#draw();
     };
     const row = (/** @type {string} */ name) => html`<li><label class="form-check">
-      <input type="checkbox" .checked=${chosen.has(name)} @change=${() => chosen.delete(name) || chosen.add(name)} /><bdi>${title(name)}</bdi>
+      <input type="checkbox" .checked=${chosen.has(name)} @change=${() => chosen.delete(name) || chosen.add(name)} />
+      ${icon(roomIconName(roomOf(this.#store, name)))}<bdi>${title(name)}</bdi>
     </label></li>`;
     // Enter in the search field would submit the form, and so give the consent.
     return html`<div class="form" @keydown=${(/** @type {KeyboardEvent} */ event) => event.key === "Enter" && event.preventDefault()}>

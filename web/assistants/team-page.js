@@ -68,7 +68,7 @@ export class AssistantsPage {
       <p class="help">With OAuth, people connect assistants such as ChatGPT or Claude by logging in. Each person chooses the
         rooms, and whether the assistant may post. What it reads may go to the provider of its model.</p>
       <p class="help">API tokens work either way. But once OAuth is on, some assistants ignore their token and ask for a login.</p>
-      <p id="assistants-state" role="status">${OAuth ? `OAuth is on. People have connected ${countText(Connected, "assistant")}.` : "OAuth is off."}</p>
+      <p id="assistants-state" role="status">${OAuth ? `OAuth is on, with ${countText(Connected, "connected assistant")}. People give theirs this address:` : "OAuth is off."}</p>
       ${warning && html`<p class="status-line bad" id="assistants-warning">${warning}</p>`}
       ${OAuth && copyField("assistants-url", "The address to give an assistant", new URL("mcp", document.baseURI).href)}
       <div class="buttons"><button id="assistants-switch" type="button" class=${OAuth ? "" : "yes"} aria-disabled=${this.#form.busy}
