@@ -12,6 +12,7 @@ import httpx2
 import pytest
 
 from raftchat.chat.bots.bot_places import TakeOver
+from raftchat.chat.events import AccountExported
 from raftchat.chat.state import ChatState
 from raftchat.datadir import signing_secrets
 from raftchat.server.bot_endpoints.status import failing_bots
@@ -19,7 +20,7 @@ from raftchat.server.outgoing import sender
 from raftchat.server.services import bot_calls
 from raftchat.server.slack.http_mode import sending, transport
 from tests.support.blocks import Json, actions, button, next_frame
-from tests.support.server.people import FAST
+from tests.support.server.people import FAST, member
 from tests.support.server.socket_mode import Office
 from tests.support.server.worker import running
 from tests.support.stand_ins.http_bot import HttpBot, Reply
@@ -278,3 +279,29 @@ def test_only_old_and_unused_secrets_are_removed_and_a_damaged_one_counts_as_mis
     (tmp_path / signing_secrets.FOLDER / digests["damaged"]).write_text("other")
     signing_secrets.remove_unused(str(tmp_path), {digests["used"]}, 600)
     assert [signing_secrets.read(str(tmp_path), each) for each in digests.values()] == ["used", None, "new", None]
+
+
+def test_request_urls_stay_among_their_makers_grants_until_they_are_revoked(office: HttpOffice) -> None:
+    def listed(token: str) -> list[Json]:
+        return [each for each in office.ask("GET", "/me/grants", token).json() if each["Kind"] == "request-urls"]
+
+    leaver = member(office.worker, "leaver", token=office.admin, Role="admin")
+    assert office.patch(leaver, RequestURLs={"Events": "https://leaver.example/secret"}).is_success
+    assert office.ask("POST", "/team/bots/robot/tokens", office.admin).is_success
+    (grant,) = listed(leaver)
+    assert (grant["Description"], grant["StoppedBy"]) == ("Request URLs of the bot robot at https://leaver.example", [])
+    assert listed(office.admin) == []
+    assert office.ask("DELETE", "/users/leaver", office.admin).is_success
+    assert [each["Orphaned"] for each in listed(office.admin)] == [True]
+    assert office.ask("DELETE", f"/team/grants/{grant['ID']}", office.admin).is_success
+    assert "HTTP" not in office.status()
+    assert office.patch(RequestURLs={"Events": "https://team.example/"}).is_success
+    assert [each["Orphaned"] for each in listed(office.admin)] == [False]
+
+
+@pytest.mark.parametrize("is_whole", [True, False])
+def test_only_a_whole_export_has_request_urls(office: HttpOffice, is_whole: bool) -> None:
+    assert office.patch(RequestURLs={"Events": "https://bot.example/secret"}).is_success
+    exported = AccountExported({}, is_whole, None, office.account("robot"))
+    office.worker.call(lambda: office.state.tell(exported))
+    assert ("bot.example" in str(exported.line)) is is_whole

@@ -8,7 +8,7 @@ import { html, keyed } from "../ui/render.js";
 /** @typedef {import("../protocol.js").Grant} Grant */
 /** @typedef {import("../app.js").App} App */
 
-const ABOUT = "Revoke what a thief or a leaver may still use. For a bot that you need, create new tokens instead.";
+const ABOUT = "Revoke what a thief or a leaver may still use. For a bot that you need, create new tokens instead, and check its request URLs.";
 const UNLISTED = "What the account made for others could not be listed, and may go on working.";
 const REVOKED = new Map([
   ["account", "The account is disabled. Check the access that it has given, too."],

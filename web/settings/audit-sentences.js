@@ -77,6 +77,7 @@ const WORDINGS = Object.entries({
   "create bot": "created the bot {of}",
   "set commands": "changed the commands of the bot {of}",
   "set options": "changed the options of the bot {of}",
+  "set request URLs": "changed the request URLs of the bot {of}",
   "allow e-mail addresses": "let the bot {of} read e-mail addresses",
   "new tokens": "replaced the tokens of the bot {of}",
 

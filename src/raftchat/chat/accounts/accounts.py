@@ -189,6 +189,7 @@ class Means(StrEnum):
 
     TOKEN = "token"
     BOT_TOKENS = "bot tokens"
+    REQUEST_URLS = "request URLs"
     CREATED = "created"
     INVITED = "invited"
     PASSWORD = "password set"

@@ -1,4 +1,4 @@
-"""Which administrator gave access to which other account: by a token, a bot's tokens, a password, a link or a role.
+"""Which administrator gave access to which other account: by tokens, a bot's URLs, a password, a link or a role.
 
 Invites, reset links and hooks know their makers themselves. Below feature level 4 nothing is stored here, and the audit
 log tells as much as it still knows. `server/views/grants.py` lists all of these together.
@@ -22,6 +22,7 @@ from raftchat.chat.accounts.accounts import (
 )
 from raftchat.chat.audit.audit import LISTED_MAX
 from raftchat.chat.audit.record import AuditRecord
+from raftchat.chat.bots.request_urls import HttpSet
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import OF_EVERY_PART, AccountDeleted
 from raftchat.chat.feature_level import LevelRaised
@@ -36,7 +37,8 @@ UNKNOWN = -2
 DELETED = -3
 """In place of one whose account was deleted by then."""
 
-_TOKENS = (Means.TOKEN, Means.BOT_TOKENS)
+_OF_BOTS = (Means.BOT_TOKENS, Means.REQUEST_URLS)
+_OF_PROGRAMS = (Means.TOKEN, *_OF_BOTS)
 _AUDITED = {
     "session": Means.TOKEN,
     "create bot": Means.BOT_TOKENS,
@@ -114,7 +116,7 @@ class Makers(Part):
             # If the maker left before the upgrade, the upgrade stops no member's program.
             if state.level >= MAKERS_LEVEL and (accounts.may_administer(made.by) or account.is_admin):
                 made = _bound(made, token)
-        elif made.means is not Means.BOT_TOKENS and (account.is_bot or made.by not in accounts.by_id):
+        elif made.means not in _OF_BOTS and (account.is_bot or made.by not in accounts.by_id):
             return
 
         def is_outdated(old: Made) -> bool:
@@ -181,14 +183,24 @@ class Makers(Part):
         if ended:
             state.audit.join(AuditRecord(entry.index, entry.time_ms, "", "", f"end token {', '.join(ended)}", ""))
 
+    @on(HttpSet)
+    def _forget_removed_urls(self, state: ChatState, given: HttpSet) -> None:
+        """Until a bot has no URL left, everybody who has changed one stays their maker."""
+        if given.bot in state.bot_endpoints.by_bot:
+            return
+        if kept := [made for made in self._rows.get(given.bot, ()) if made.means is not Means.REQUEST_URLS]:
+            self._rows[given.bot] = kept
+        else:
+            self._rows.pop(given.bot, None)
+
     @on(AccountDeleted)
     def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:
         """The makers of a deleted account inherit the accounts that it made.
 
         Otherwise a thief could create an administrator, create a second one as the first, and delete the first.
         """
-        heirs = sorted({made.by for made in self._rows.pop(deleted.account, ()) if made.means not in _TOKENS})
-        for made in [made for made in self.rows() if made.by == deleted.account and made.means not in _TOKENS]:
+        heirs = sorted({made.by for made in self._rows.pop(deleted.account, ()) if made.means not in _OF_PROGRAMS})
+        for made in [made for made in self.rows() if made.by == deleted.account and made.means not in _OF_PROGRAMS]:
             self._rows[made.account].remove(made)
             for heir in heirs:
                 self._add(state, made._replace(by=heir, is_inherited=True))

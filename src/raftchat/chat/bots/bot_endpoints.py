@@ -144,7 +144,7 @@ class BotEndpoints(Part):
 
     @on(AccountExported)
     def _export(self, state: ChatState, exported: AccountExported) -> None:
-        if (endpoint := self.by_bot.get(exported.account)) is not None:
+        if exported.is_whole and (endpoint := self.by_bot.get(exported.account)):  # A path may be a password.
             exported.line["Bot"]["RequestURLs"] = to_builtins(endpoint.urls)
 
     def to_json(self) -> Iterable[Any]:

@@ -247,6 +247,9 @@ class Bots(Part):
     def _record(self, state: ChatState, entry: Entry, given: CreateBot | ChangeBot, bot: Bot, what: str) -> None:
         if given.tokens is not None:
             state.tell(Granted(bot.id, Means.BOT_TOKENS, given.by, entry))
+        # The address counts too, since the program sends its answers there. New tokens only repeat it.
+        if given.http and (given.http.urls or given.tokens is None) and bot.id in state.bot_endpoints.by_bot:
+            state.tell(Granted(bot.id, Means.REQUEST_URLS, given.by, entry))
         by = state.accounts.by_id[given.by].name if given.by in state.accounts.by_id else ""
         values: Values = {} if given.commands is None else {"Commands": list(bot.commands)}
         if given.options is not None:

@@ -10,6 +10,8 @@ from raftchat.chat.accounts.account_commands import MAKERS_LEVEL, By, SessionKin
 from raftchat.chat.accounts.factor_commands import RemovePasskey
 from raftchat.chat.accounts.reset_links import RevokeLink
 from raftchat.chat.accounts.sign_on import unlink
+from raftchat.chat.bots.bots import ChangeBot
+from raftchat.chat.bots.request_urls import Http, RequestUrls
 from raftchat.chat.commands import Command
 from raftchat.chat.hooks.commands import remove_hook
 from raftchat.chat.team import commands as team
@@ -75,7 +77,8 @@ async def _get_grants(services: Services, request: Request) -> Response:
     errors=(400, 401, 403, 404, 409, 503, 507),
     description=(
         "An API token may not do this. Members revoke their own tokens, hooks, invites and sign-on. Administrators"
-        " revoke any grant, also after its maker was deleted. A bot loses its tokens, and an account is disabled."
+        " revoke any grant, also after its maker was deleted. A bot loses its tokens or its request URLs, and an"
+        " account is disabled."
     ),
     parameters=[api.path("id", {"type": "string"}, "The grant's ID.")],
 )
@@ -122,6 +125,8 @@ async def _revocation(services: Services, caller: Caller, by: By | None, kind: s
                     return RemovePasskey(owner, by.address, id, by.account).command()
         case GrantKind.BOT if by and id in state.bots.by_id:
             return commands.revoke(id, None, by)
+        case GrantKind.REQUEST_URLS if by and id in state.bot_endpoints.by_bot:
+            return ChangeBot(id, http=Http(RequestUrls()), **commands.requester(by)).command()
         case GrantKind.ACCOUNT if by and id in state.accounts.by_id:
             return commands.disable(id, by)
     raise Problem("grant_not_found")

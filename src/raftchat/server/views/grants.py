@@ -25,6 +25,7 @@ class GrantKind(StrEnum):
     RESET_LINK = "reset-link"
     HOOK = "hook"
     BOT = "bot"
+    REQUEST_URLS = "request-urls"
     SIGN_ON = "sign-on"
     ACCOUNT = "account"
     PASSKEY = "passkey"
@@ -139,6 +140,7 @@ def _links(state: ChatState, account: Account, now_ms: float) -> Iterator[Grant]
 def _for_others(state: ChatState, account: Account, now_ms: float) -> Iterator[Grant]:
     by_id = state.accounts.by_id
     let_in: dict[int, list[Made]] = {}
+    urls: dict[int, Grant] = {}
     for made in state.makers.known(state).rows():
         # Tokens that nobody answers for are listed with every administrator.
         is_orphan = made.by not in by_id and made.by not in (LOOPBACK, LOCAL_ADMIN)
@@ -153,8 +155,14 @@ def _for_others(state: ChatState, account: Account, now_ms: float) -> Iterator[G
             if (bot := state.bots.by_id[made.account]).tokens is not None:
                 text = f"Tokens of the bot {bot.account.name}{note}"
                 yield _grant(GrantKind.BOT, bot.id, text, made.time_ms, orphaned=is_orphan)
+        elif made.means is Means.REQUEST_URLS:
+            id, origins = made.account, ", ".join(state.bot_endpoints.by_bot[made.account].urls.origins())
+            text = f"Request URLs of the bot {by_id[id].name} at {origins}{note}"
+            if not is_orphan or id not in urls:
+                urls[id] = _grant(GrantKind.REQUEST_URLS, id, text, made.time_ms, orphaned=is_orphan)
         elif not is_orphan and not by_id[made.account].disabled:
             let_in.setdefault(made.account, []).append(made)
+    yield from urls.values()
     for id, rows in let_in.items():
         noun = "Administrator" if by_id[id].is_admin else "Account"
         means = ", ".join(made.means + " by a deleted account" * made.is_inherited for made in rows)
