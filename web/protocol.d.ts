@@ -760,7 +760,7 @@ export type GivenConsent = {
 
 export type Grant = {
   ID: string;
-  Kind: "account" | "bot" | "hook" | "invite" | "passkey" | "reset-link" | "sign-on" | "token";
+  Kind: "account" | "bot" | "hook" | "invite" | "passkey" | "request-urls" | "reset-link" | "sign-on" | "token";
   Description: string;
   CreatedAt: string | null;
   StoppedBy: ("delete" | "demote" | "disable" | "reset")[];

@@ -1,5 +1,6 @@
 """OAuth for assistants, on a worker in process. The official clients are in `tests/browser/test_assistants.py`."""
 
+import re
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 
@@ -179,6 +180,9 @@ def test_an_invalid_authorization_request_is_shown_to_the_person_and_redirects_n
 def test_the_resource_may_be_another_address_of_the_chat(office, helper):
     given = helper.consent(office.zoe, helper.query(resource="https://n2.example/mcp"))
     assert parameters_of(given.json()["URL"])["iss"] == "https://n2.example"
+    helper.http.headers["X-Forwarded-Prefix"] = "/chat"  # Then the rest of that host is another application's.
+    for path, status in (("/mcp", 422), ("/chat/mcp", 201)):
+        assert helper.consent(office.zoe, helper.query(resource=f"https://n2.example{path}")).status_code == status
 
 
 def test_only_https_and_loopback_are_registered_and_loopback_may_change_its_port(office):
@@ -207,10 +211,12 @@ def test_a_clients_name_becomes_one_short_visible_line(office):
         assert office.ask("POST", "/me/assistants/check", office.zoe, question).json()["Name"] == shown
 
 
-def test_a_code_that_is_used_twice_ends_its_tokens(office, helper):
+def test_a_code_that_is_used_twice_ends_its_tokens_and_the_person_is_told(office, helper):
     tokens = helper.redeem(code := helper.code(office.zoe))
     assert helper.redeem(code) == helper.refresh(tokens) == "invalid_grant"
     assert not helper.works(tokens)
+    (item,) = wait_for("the alert", lambda: office.ask("GET", "/me/inbox", office.zoe).json())
+    assert re.search("Helper.* was disconnected", item["Post"]["Message"])
 
 
 @pytest.mark.parametrize(("seconds", "rotations", "survives"), [(0, 1, True), (61, 1, False), (0, 2, False)])
@@ -225,14 +231,25 @@ def test_a_replayed_refresh_token_gets_nothing_and_ends_the_consent_unless_it_ra
     assert (helper.works(first), helper.works(last)) == (False, survives)
 
 
-def test_of_two_requests_that_spend_a_code_at_once_only_one_gets_tokens(office, helper):
-    code, raft, before = helper.code(office.zoe), office.worker.raft, entries(office)
+@pytest.mark.parametrize("is_code", [True, False])
+def test_two_requests_at_once_get_one_pair_of_tokens_which_ends_if_they_spent_a_code(office, helper, is_code):
+    request = (helper.redeem, helper.code(office.zoe)) if is_code else (helper.refresh, helper.connect(office.zoe))
+    raft, before = office.worker.raft, entries(office)
     raft.commit_at_once = False
     with ThreadPoolExecutor() as threads:
-        answers = [threads.submit(helper.redeem, code) for _ in range(2)]
+        answers = [threads.submit(*request) for _ in range(2)]
         wait_for("both are proposed", lambda: entries(office) == before + 2)
+        raft.commit_at_once = True
         office.worker.call(raft.commit)
-    assert [answer.result() for answer in answers].count("invalid_grant") == 1
+    assert [helper.works(each.result()) for each in answers if each.result() != "invalid_grant"] == [not is_code]
+
+
+@pytest.mark.parametrize("office", [{"allow_origins": ("https://page.example",)}], indirect=True)
+def test_a_client_in_an_allowed_page_can_read_the_challenge_and_ask_for_the_metadata(office):
+    page = {"Origin": "https://page.example"}
+    assert "WWW-Authenticate" in office.ask("POST", "/mcp", **page).headers["access-control-expose-headers"]
+    preflight = office.ask("OPTIONS", "/.well-known/oauth-authorization-server", **page)
+    assert "MCP-Protocol-Version" in preflight.headers["access-control-allow-headers"]
 
 
 @pytest.mark.parametrize("office", [{"request_timeout_ms": 2000, "leader_wait_max_ms": 0}], indirect=True)

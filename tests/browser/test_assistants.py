@@ -147,7 +147,7 @@ def test_a_person_sets_up_a_required_factor_denies_chooses_rooms_and_revokes(nod
 
 
 @pytest.mark.deep
-def test_single_sign_on_returns_to_the_consent_page_with_a_long_request(tmp_path, new_cluster, new_context):
+def test_single_sign_on_returns_to_a_long_request_also_after_a_cancelled_attempt(tmp_path, new_cluster, new_context):
     (tmp_path / "secret").write_text(SECRET)
     client = ("--oidc-client-id", "chat", "--oidc-client-secret-file", str(tmp_path / "secret"))
     with serving() as provider:
@@ -166,6 +166,9 @@ def test_single_sign_on_returns_to_the_consent_page_with_a_long_request(tmp_path
         page.route(f"{CALLBACK}?*", lambda route: route.fulfill(body="Done"))
         page.goto(f"{node.url}/login/oauth/authorize?{query}")
         page.get_by_role("button", name="Continue with single sign-on").click()
+        page.wait_for_url(f"{provider.issuer}/auth?*")
+        page.goto(f"{node.url}/login/oidc/callback?error=access_denied&state={parameters_of(page.url)['state']}")
+        page.click("#sign-on-again")
         page.get_by_role("link", name="Go", exact=True).click()
         expect(page.locator("#connect-who")).to_contain_text("as ann")
         assert answer(page, "Allow")["state"] == "s" * 4000

@@ -3,20 +3,25 @@
 import { slots } from "../slots.js";
 import { storedAs } from "../state/storage.js";
 
-/** The authorization request in the address. The tab also keeps it, because single sign-on returns without it. */
-function request() {
-  const [key, given] = [storedAs("connect"), /^#\/\/connect\/(.+)/.exec(location.hash)?.[1] ?? ""];
+/** The authorization request in the address. */
+const request = () => /^#\/\/connect\/(.+)/.exec(location.hash)?.[1] ?? "";
+
+/** Keeps a request in the tab until its person is in: single sign-on ends in a room. @param {import("../app.js").App} app */
+function resumeAfterLogin({ store }) {
+  const key = storedAs("connect");
   try {
-    if (given) sessionStorage.setItem(key, given);
-    return sessionStorage.getItem(key) ?? "";
+    const kept = sessionStorage.getItem(key);
+    if (!store.account && request()) sessionStorage.setItem(key, request());
+    else if (store.shown === "connect") sessionStorage.removeItem(key);
+    else if (kept && store.account && store.page === "room") location.replace(`#//connect/${kept}`);
   } catch {
-    return given;
+    // Without storage, the person begins again in the assistant.
   }
 }
 
 /** @param {import("../app.js").App} app */
 export function mountAssistants(app) {
-  app.store.on("page", request);
+  app.store.on("page", () => resumeAfterLogin(app));
   slots.pages.add({
     name: "connect", title: "Connect an assistant", isLink: true, needsAccount: true,
     load: async (draw) => new (await import("./consent-page.js")).ConsentPage(app, draw, request),

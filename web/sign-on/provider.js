@@ -1,6 +1,5 @@
 // The way to the provider of single sign-on, and what the node knows of the present login.
 
-import { pageNamed } from "../slots.js";
 import { read } from "../state/storage.js";
 import { permalink } from "../ui/element.js";
 import { html } from "../ui/render.js";
@@ -39,10 +38,7 @@ export class SignOn {
   /** Leaves the page. Throws Problem, and stays, if the provider is down. @param {Wish} [wish] */
   async begin({ purpose = "login", code, invite, password, factor } = {}) {
     const stays = this.#app.store.page === "room" || (purpose !== "login" && !code);
-    const page = pageNamed(this.#app.store.page);
-    // Such a page keeps its code itself, which may be too long for the sign-on's cookie.
-    const waiting = page?.isLink && page.needsAccount && `#//${page.name}/`;
-    const hash = waiting || (stays ? location.hash : permalink(read("room", "general")));
+    const hash = stays ? location.hash : permalink(read("room", "general"));
     const given = await factor?.();
     const proof = { Password: password, FactorCode: given?.code, Passkey: given?.passkey };
     const body = JSON.stringify({ Return: this.#base.href + hash, Purpose: purpose, Code: code, Invite: invite, ...proof });

@@ -1,6 +1,6 @@
 """Random commands about assistants, for the simulator and for random logs."""
 
-from raftchat.chat.accounts.assistants import GiveConsent, IssueTokens, SetOAuth, Tokens
+from raftchat.chat.accounts.assistants import EndReplayed, GiveConsent, IssueTokens, SetOAuth, Tokens
 
 
 def about_assistants(random, state, login, by):
@@ -18,4 +18,5 @@ def about_assistants(random, state, login, by):
         for spent in (known.unspent, known.unspent, known.code):
             tokens = Tokens(digest(), digest(), digest())
             commands.append(IssueTokens(spent, tokens, session=(session.account.id, session.id)).command())
+        commands.append(EndReplayed("::1", session=(session.account.id, session.id)).command())
     return commands

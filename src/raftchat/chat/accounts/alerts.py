@@ -36,6 +36,8 @@ class Alert(StrEnum):
     ALL_REMOVED = "remove second factors"
     WRONG_CODES = "guess codes"
     SIGN_ON_LINKED = "link sign-on"
+    ASSISTANT_REPLAYED = "replay assistant's token"
+    """From feature level 5 on."""
     SIGNED_UP = "sign up"
     """Single sign-on created the account. Only administrators get this alert. From feature level 5 on."""
 

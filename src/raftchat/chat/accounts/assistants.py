@@ -13,6 +13,7 @@ import msgspec
 
 from raftchat.chat.accounts.account_commands import BeginSession, Requester, Revoke, SessionKind, requester
 from raftchat.chat.accounts.accounts import Session
+from raftchat.chat.accounts.alerts import Alert, Alerting
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
@@ -74,6 +75,15 @@ class IssueTokens(AssistantAct, tag="tokens"):
     tokens: Tokens
 
 
+class EndReplayed(AssistantAct, tag="replayed"):
+    """End the session that the command is bound to, and alert its owner: a spent code or refresh token has come again.
+
+    Two parties may have had it, and either may be a thief (OAuth 2.1 sections 4.1.3 and 4.3.1).
+    """
+
+    address: str
+
+
 class Consent(NamedTuple):
     code: Digest
     resource: str
@@ -124,6 +134,9 @@ class Assistants(Part):
         session = state.accounts.by_id[given.session[0]].sessions[given.session[1]]
         if isinstance(given, GiveConsent):
             return self._consent(state, entry, given, session)
+        if isinstance(given, EndReplayed):
+            state.tell(Alerting(session.account.id, Alert.ASSISTANT_REPLAYED, entry, given.address, session.label))
+            return state.accounts.apply(entry, Revoke(session.account.id, [session.id], **requester(None)))
         assert isinstance(given, IssueTokens)
         if (consent := self.of(session)) is not None and consent.unspent == given.spent:
             if consent.tokens is None:

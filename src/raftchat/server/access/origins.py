@@ -125,7 +125,8 @@ def preflight_headers(services: Services, scope: Scope) -> Headers:
     origin = header_of(scope, b"origin") or b""
     if _is_listed(services, origin):
         methods, headers = b"GET, POST, PUT, PATCH, DELETE", b"Authorization, Content-Type, Idempotency-Key"
-        if scope["raw_path"] == b"/mcp":
+        is_discovery = services.replica.state.assistants.is_on and scope["raw_path"].startswith(b"/.well-known/")
+        if scope["raw_path"] == b"/mcp" or is_discovery:
             headers += b", MCP-Protocol-Version, Mcp-Method, Mcp-Name"
     elif _is_post_or_upload(scope) and not login_is_on(services):
         origin, methods, headers = b"*", b"POST", b"Content-Type, Idempotency-Key"

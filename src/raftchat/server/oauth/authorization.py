@@ -8,6 +8,7 @@ from urllib.parse import urlencode
 
 from starlette.types import Scope
 
+from raftchat.server.http.paths import proxy_prefix
 from raftchat.server.oauth.clients import Client, Redirect
 from raftchat.server.oauth.protocol import OAuthError, Parameters, canonical, issuer_of
 from raftchat.server.services.services import Services
@@ -49,6 +50,11 @@ def parse_authorization(services: Services, scope: Scope, given: Parameters) -> 
 
 def _addresses(services: Services, scope: Scope) -> list[str]:
     """All addresses of this chat. The client may know it by another than the browser, such as a former domain."""
-    domain = services.replica.state.domain
-    certified = [f"https://{name}" for name in domain.names if services.config.domain and domain.certificate(name)]
-    return [issuer_of(services, scope), *map(canonical, services.config.public_urls), *certified]
+    domain, prefix = services.replica.state.domain, proxy_prefix(scope["headers"]).decode()
+    # A former domain whose certificate has ended may be somebody else's by now.
+    certified = [
+        f"https://{name}"
+        for name in domain.names
+        if services.config.domain and (held := domain.certificate(name)) and held.ends_ms > services.time_ms()
+    ]
+    return [issuer_of(services, scope), *(canonical(url + prefix) for url in services.config.public_urls), *certified]

@@ -12,7 +12,7 @@ from starlette.requests import Request
 from starlette.responses import PlainTextResponse, Response
 from starlette.types import Message, Receive, Scope, Send
 
-from raftchat.server.access.identity import Credential
+from raftchat.server.access.identity import Credential, caller_of
 from raftchat.server.access.origins import header_of
 from raftchat.server.access.respond import api_headers, json_response, no_content, text_headers
 from raftchat.server.http.body import ClientGone, read_body
@@ -98,7 +98,7 @@ async def _authorize(services: Services, request: Request) -> Response:
 
 
 async def _token(services: Services, request: Request) -> Response:
-    return json_response(services, await tokens.exchange(services, await _form(request)))
+    return json_response(services, await tokens.exchange(services, await _form(request), caller_of(request.scope).host))
 
 
 async def _revoke(services: Services, request: Request) -> Response:
@@ -163,7 +163,8 @@ def with_challenge(services: Services, scope: Scope, send: Send) -> Send:
             error = 'error="invalid_token", ' if header_of(scope, b"authorization") else ""
             challenge = f'Bearer {error}resource_metadata="{url}", scope="{_SCOPE}"'.encode()
             headers = [header for header in message["headers"] if header[0] != b"www-authenticate"]
-            message = {**message, "headers": [*headers, (b"www-authenticate", challenge)]}
+            headers += [(b"www-authenticate", challenge), (b"access-control-expose-headers", b"WWW-Authenticate")]
+            message = {**message, "headers": headers}
         await send(message)
 
     return send_challenge

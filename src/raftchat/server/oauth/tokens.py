@@ -8,27 +8,26 @@ a wrong verifier, redirect URI or client is simply unknown.
 from __future__ import annotations
 
 import asyncio
-import logging
 import re
 from collections.abc import Awaitable, Callable
 from hashlib import sha256
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 import orjson
 
 from raftchat.chat.accounts.account_commands import revoke
 from raftchat.chat.accounts.accounts import Session
-from raftchat.chat.accounts.assistants import Consent, GiveConsent, IssueTokens, Tokens
+from raftchat.chat.accounts.assistants import Consent, EndReplayed, GiveConsent, IssueTokens, Tokens
+from raftchat.chat.commands import Command
 from raftchat.server.access.commits import commit_account_change, commit_change
 from raftchat.server.access.identity import TOKEN_SIZE_BYTES
+from raftchat.server.http.api import Json
 from raftchat.server.http.problems import Problem
 from raftchat.server.oauth.authorization import Authorization
 from raftchat.server.oauth.protocol import OAuthError, Parameters, canonical
 from raftchat.server.services.sealing import base64url
 from raftchat.server.services.services import Services
 from raftchat.server.services.web_sessions import end_of, is_alive
-
-log = logging.getLogger(__name__)
 
 ACCESS_AGE_MS = 3_600_000
 RACE_MS = 60_000
@@ -63,7 +62,7 @@ async def issue_code(
     return f"rcc.{login.account.id}.{await commit_account_change(services, login, consent.command())}.{secret}"
 
 
-async def exchange(services: Services, form: Parameters) -> dict[str, Any]:
+async def exchange(services: Services, form: Parameters, address: str) -> Json:
     """Spend a code or a refresh token, and return the answer with new tokens. Raises OAuthError, Problem."""
     is_code = form["grant_type"] == "authorization_code"
     if not is_code and form["grant_type"] != "refresh_token":
@@ -77,27 +76,32 @@ async def exchange(services: Services, form: Parameters) -> dict[str, Any]:
     spent = _digest(secret, client_id, *proof)
     if not (spent == consent.code if is_code else presented.is_of_family(client_id)):
         raise _invalid_grant()
-    if spent != consent.unspent:
-        if is_code or spent != consent.spent or services.replica.log_time_ms > consent.issued_ms + RACE_MS:
-            # Two parties have had it, and either may be a thief (OAuth 2.1 sections 4.1.3 and 4.3.1).
-            await _end(services, session)
-            about = {"user": session.account.name, "label": session.label}
-            log.warning("An assistant was disconnected, because its code or refresh token came twice", extra=about)
-        raise _invalid_grant()
+    if spent == consent.unspent:
+        _require_resource(form, consent)
+        if answer := await _issue(services, session, spent, client_id, _secret(services) if is_code else family):
+            return answer
+        has_raced = True
+    else:
+        has_raced = spent == consent.spent and services.replica.log_time_ms <= consent.issued_ms + RACE_MS
+    if is_code or not has_raced:
+        await _commit(services, EndReplayed(address, session=(session.account.id, session.id)).command())
+    raise _invalid_grant()
+
+
+def _require_resource(form: Parameters, consent: Consent) -> None:
     if canonical(form.get("resource", consent.resource)).removesuffix("/mcp") != consent.resource.removesuffix("/mcp"):
         raise OAuthError("invalid_target", "The resource is not the one that the person has consented to.")
-    return await _issue(services, session, spent, client_id, _secret(services) if is_code else family)
 
 
-async def _issue(services: Services, session: Session, spent: str, client_id: str, family: str) -> dict[str, Any]:
+async def _issue(services: Services, session: Session, spent: str, client_id: str, family: str) -> Json | None:
+    """Commit new tokens, and return the answer. None: another request was first, or the session has ended."""
     access, refresh = _secret(services), _secret(services)
     tokens = Tokens(_digest(access), _digest(refresh, client_id), _digest(family, client_id))
-    command = IssueTokens(spent, tokens, session=(session.account.id, session.id)).command()
-    await _through_election(services, lambda: commit_change(services, command))
+    await _commit(services, IssueTokens(spent, tokens, session=(session.account.id, session.id)).command())
     ids = f"{session.account.id}.{session.id}"
     issued = _find(services, f"rca.{ids}.{access}")
     if issued is None or not issued.is_access_token:
-        raise _invalid_grant()
+        return None
     return {
         "token_type": "Bearer",
         "access_token": f"rca.{ids}.{access}",
@@ -111,7 +115,7 @@ async def revoke_token(services: Services, form: Parameters) -> None:
     await services.wait_current()
     presented = _find(services, form["token"])
     if presented and (presented.is_access_token or presented.is_of_family(form["client_id"])):
-        await _end(services, presented.session)
+        await _commit(services, revoke(presented.session.account.id, [presented.session.id]))
 
 
 async def session_by_access_token(services: Services, text: str) -> Session | None:
@@ -135,8 +139,8 @@ def _find(services: Services, text: str) -> _Presented | None:
     return _Presented(session, consent, found[3] or "", found[4])
 
 
-async def _end(services: Services, session: Session) -> None:
-    await _through_election(services, lambda: commit_change(services, revoke(session.account.id, [session.id])))
+async def _commit(services: Services, command: Command) -> None:
+    await _through_election(services, lambda: commit_change(services, command))
 
 
 async def _through_election(services: Services, step: Callable[[], Awaitable[object]]) -> None:

@@ -31,6 +31,10 @@ _TEXTS = {
     Alert.SIGN_ON_LINKED: "Single sign-on as {} was connected to your account.",
 }
 _ADVICE = "If you did not expect this, change your password, check Settings › Two-step login and tell an administrator."
+_REPLAYED = (
+    "🔐 Your assistant “{}” was disconnected, because one of its single-use tokens came again, from {}. A lost"
+    " connection can cause that, and so can a stolen token. If you trust the assistant, connect it again."
+)
 _SIGNED_UP = (
     "🔐 Single sign-on created the member's account {} for the provider's user {}. If that is one of your external"
     " people, delete it, and ask them to choose Connect in their external account. To stop these notices, set"
@@ -39,6 +43,8 @@ _SIGNED_UP = (
 
 
 def alert_text(pending: Pending) -> str:
+    if pending.alert is Alert.ASSISTANT_REPLAYED:
+        return _REPLAYED.format(as_text(pending.detail), as_text(pending.address))
     origin = f" The request came from {as_text(pending.address)}." if pending.address else ""
     if pending.alert is Alert.TOTP_ADDED and pending.detail:
         origin = f" Your earlier recovery codes no longer work.{origin}"
