@@ -12,6 +12,7 @@ import sys
 import threading
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import nullcontext
 from pathlib import Path
 
 import httpx2
@@ -331,3 +332,19 @@ def test_a_type_checker_knows_arguments_and_results(tmp_path: Path) -> None:
     (program := tmp_path / "program.py").write_text(TYPED)
     done = subprocess.run([sys.executable, "-m", "mypy", program], cwd=ROOT, capture_output=True, text=True)
     assert done.returncode == 0, done.stdout + done.stderr
+
+
+@pytest.mark.parametrize(
+    ("settings", "error"), [({}, nullcontext()), ({"interactivity": {"request_url": "x"}}, pytest.raises(Unknown))]
+)
+def test_a_manifest_is_not_sent_again_if_its_lost_answer_may_have_had_a_signing_secret(settings, error) -> None:
+    requests = []
+
+    def answer(request: httpx2.Request) -> httpx2.Response:
+        requests.append(request)
+        if len(requests) == 1:
+            raise httpx2.ReadError("reset")
+        return httpx2.Response(200, json={"ID": 1, "Name": "a", "Commands": [], "Disabled": False, "HasTokens": True})
+
+    with SyncClient("http://a:1", transport=httpx2.MockTransport(answer)) as chat, error:
+        assert chat.set_bot("a", manifest={"settings": settings}).id == 1

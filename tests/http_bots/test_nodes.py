@@ -18,6 +18,8 @@ from tests.support.blocks import next_frame
 from tests.support.bolt_programs import bolt, team_of
 from tests.support.bots import MadeBot
 from tests.support.nodes.cluster import Cluster, Node, command, free_port
+from tests.support.nodes.disaster import lose_all_but
+from tests.support.server.oauth import Assistant
 from tests.support.stand_ins.http_bot import HttpBot
 from tests.support.waiting import wait_for
 
@@ -178,3 +180,17 @@ def test_no_copy_has_the_secret_and_a_restored_chat_calls_nobody_unasked(
             bot = admin.set_bot("robot")
             assert bot.request_urls == RequestUrls(program.url, program.url, {"/go": f"{program.url}/go"})
             assert (bot.address, admin.set_bot("robot", request_urls=RequestUrls()).request_urls) == (node.url, None)
+
+
+@pytest.mark.deep
+def test_a_bot_and_an_assistant_go_on_after_recover(three_nodes: Cluster) -> None:
+    survivor = three_nodes.followers()[0]
+    with team_of(survivor.url) as zoe, HttpBot() as program:
+        program.secret = create(zoe, "robot", program.url)[1]
+        zoe.put("/team/assistants", json={"OAuth": True}).raise_for_status()
+        helper = Assistant(zoe)
+        tokens = helper.connect(zoe.headers["Authorization"].removeprefix("Bearer "))
+        lose_all_but(three_nodes, survivor)
+        write(zoe, "recovered")
+        assert program.texts_until("recovered") == ["recovered"]
+        assert helper.works(helper.refresh(tokens))

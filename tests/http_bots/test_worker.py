@@ -11,11 +11,13 @@ from typing import Any
 import httpx2
 import pytest
 
+from raftchat.backup.ended import ended_by_restore
 from raftchat.chat.bots.bot_places import TakeOver
 from raftchat.chat.events import AccountExported
 from raftchat.chat.state import ChatState
 from raftchat.datadir import signing_secrets
 from raftchat.server.bot_endpoints.status import failing_bots
+from raftchat.server.domain.former_users import users_of
 from raftchat.server.outgoing import sender
 from raftchat.server.services import bot_calls
 from raftchat.server.slack.http_mode import sending, transport
@@ -305,3 +307,11 @@ def test_only_a_whole_export_has_request_urls(office: HttpOffice, is_whole: bool
     exported = AccountExported({}, is_whole, None, office.account("robot"))
     office.worker.call(lambda: office.state.tell(exported))
     assert ("bot.example" in str(exported.line)) is is_whole
+
+
+def test_a_change_of_domain_and_a_restore_name_the_bots_that_they_affect(office: HttpOffice) -> None:
+    assert office.patch(RequestURLs={"Events": "https://bot.example/"}, Address="https://old.example").is_success
+    assert [user.text for user in users_of(office.state, "old.example")] == ["the bot robot"]
+    assert office.patch(Address="https://new.example").is_success
+    assert users_of(office.state, "old.example") == []
+    assert any("raft-chat hook outgoing --on" in line for line in ended_by_restore(office.state))

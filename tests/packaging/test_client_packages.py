@@ -8,7 +8,6 @@ import shutil
 import socket
 import subprocess
 import sys
-import time
 from pathlib import Path
 
 import httpx2
@@ -18,6 +17,7 @@ from scripts.client_packages import WS_VERSION
 from tests.packaging.installing import ENVIRONMENT, PINS, Packages, install, run, unpack
 from tests.support.nodejs import NODEJS
 from tests.support.repository import ROOT
+from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.packaging, pytest.mark.deep]
 
@@ -74,14 +74,15 @@ def require_pong(node, name: str, *command: object, cwd: Path) -> None:
         dead.bind(("127.0.0.1", 0))
         given = {"RAFTCHAT_URL": f"http://127.0.0.1:{dead.getsockname()[1]},{node.url}", "RAFTCHAT_TOKEN": token}
         with subprocess.Popen(command, cwd=cwd, env=ENVIRONMENT | given) as bot:
+
+            def ping() -> list:
+                """A bot hears only what is posted after it has connected."""
+                assert bot.poll() is None, "the bot has ended"
+                node.must_post(name, "!ping")
+                return [each for each in node.get(f"/rooms/{name}").json() if "ReplyTo" in each]
+
             try:
-                # A bot hears only what is posted after it has connected.
-                while True:
-                    node.must_post(name, "!ping")
-                    time.sleep(0.2)
-                    if answers := [each for each in node.get(f"/rooms/{name}").json() if "ReplyTo" in each]:
-                        break
-                    assert bot.poll() is None, "the bot has ended"
+                answers = wait_for("an answer", ping, 90, 0.2)
             finally:
                 bot.kill()
     assert (answers[0]["User"], answers[0]["Message"]) == (name, "pong")

@@ -15,7 +15,8 @@ from raftchat.chat.retention.policy import Policy
 from raftchat.chat.state import ChatState
 from raftchat.ipc.frames import encode_dropped
 from raftchat.server.slack import ids
-from raftchat.server.slack.socket_mode import connection, events, window
+from raftchat.server.slack.delivery import events
+from raftchat.server.slack.socket_mode import connection, window
 from tests.support.server.faults import plant
 from tests.support.server.manual_maintenance import ManualMaintenance, compact_all
 from tests.support.server.socket_mode import Office, Socket, event_of, gists

@@ -32,14 +32,19 @@ def level() -> int:
     return 5
 
 
-def test_each_command_reaches_one_socket_of_its_bot_and_is_not_logged(office: Office) -> None:
+def test_each_command_reaches_one_socket_of_its_bot_and_is_not_logged(office: Office, monkeypatch) -> None:
+    monkeypatch.setattr(bot_calls, "REPEAT_S", 0.5)
     bot, flag, thread = office.bot.token, "?commands=true", office.write("root")
     with office.socket(bot, flag) as one, office.socket(bot, flag) as two, office.socket(office.yan, flag) as person:
         office.wait_subscribed(3)
         index = office.state.applied_index
         answer = office.ask("POST", "/rooms/hall/commands", office.zoe, DEPLOY | {"Text": "7", "Thread": thread})
         assert (answer.status_code, office.state.applied_index) == (202, index)
-        got = [frame["Command"] for each in (one, two, person) for frame in frames(each, 0.1) if "Command" in frame]
+
+        def commands() -> list:
+            return [got["Command"] for each in (one, two, person) for got in frames(each, 0.1) if "Command" in got]
+
+        got = wait_for("the command", commands) + commands()
     assert got == [{"RoomName": "hall", "User": "zoe", "Name": "/deploy", "Text": "7", "Thread": thread}]
 
 
@@ -63,6 +68,24 @@ def test_socket_mode_goes_first(office: Office) -> None:
         assert office.ask("POST", "/rooms/hall/commands", office.zoe, DEPLOY).status_code == 202
         assert slack.next()["type"] == "slash_commands"
         assert not [frame for frame in frames(own, 0.1) if "Command" in frame]
+
+
+@pytest.mark.parametrize("asks_in_time", [True, False])
+def test_a_socket_that_did_not_confirm_a_command_runs_it_only_if_no_other_will(office: Office, asks_in_time) -> None:
+    """Before it delivers a command, a socket's worker asks whether it is still wanted."""
+
+    async def outcomes() -> tuple[bool, bool]:
+        calls = bot_calls.BotCalls.of(office.worker.server._services)
+        telling = asyncio.create_task(calls.tell(7, {"command": "/deploy"}))
+        await asyncio.sleep(0)
+        asker = max(calls.holders)
+        if asks_in_time:
+            calls._on_call(asker, "its question", {})
+        return await telling, asker in calls.holders
+
+    task = office.worker.call(lambda: asyncio.create_task(outcomes()))
+    wait_for("both outcomes", task.done)
+    assert task.result() == (asks_in_time, asks_in_time)
 
 
 def test_only_a_bot_sends_ephemeral_messages_and_only_to_readers_of_its_rooms(office: Office) -> None:

@@ -40,6 +40,8 @@ def ended_by_restore(state: ChatState) -> Iterator[str]:
         )
     if state.hooks.by_id:
         yield f"turned off: hooks ({len(state.hooks.by_id)}); `raft-chat hook outgoing --on` also starts incoming ones"
+    if bots := len(state.bot_endpoints):
+        yield f"turned off: requests to bots ({bots}); after their new tokens, run `raft-chat hook outgoing --on`"
     if state.push.is_on and state.push.key:
         yield "turned off: pushes; turn them on in the web client, under Team settings › Push services"
     if state.link_previews.is_on:

@@ -45,7 +45,7 @@ address_option = click.option(
     "--address",
     metavar="URL",
     callback=lambda ctx, param, url: url and api.checked_url(ctx, param, url),
-    help="Where the bot reaches the chat.  [default: --url]",
+    help="Where the bot reaches the chat.  [default: its stored address, or --url]",
 )
 out_option = click.option(
     "--out", type=GivenPath(dir_okay=False), help="Write the variables to this file instead of stdout."

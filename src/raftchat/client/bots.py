@@ -112,7 +112,8 @@ class BotCalls(Connection):
         body |= only_given({"InvitedOnly": invited_only, "ReadsEmails": reads_emails, "Manifest": manifest})
         body |= _http_members(request_urls, address)
         # A repeat would succeed without the signing secret.
-        answer = await self._request("PATCH", _bot_path(name), json=body, idempotent=request_urls is None)
+        may_set_urls = request_urls is not None or _lists_urls(manifest or {})
+        answer = await self._request("PATCH", _bot_path(name), json=body, idempotent=not may_set_urls)
         return Bot.from_json(answer.json())
 
     async def bot_status(self, name: str) -> BotStatus:
@@ -128,6 +129,13 @@ class BotCalls(Connection):
     async def delete_bot(self, name: str) -> None:
         """Its messages stay."""
         await self._request("DELETE", _bot_path(name))
+
+
+def _lists_urls(part: object) -> bool:
+    """Whether a manifest, or a part of one, has a request URL."""
+    if isinstance(part, Mapping):
+        return "request_url" in part or "url" in part or any(map(_lists_urls, part.values()))
+    return isinstance(part, list) and any(map(_lists_urls, part))
 
 
 def _http_members(urls: RequestUrls | None, address: str | None) -> dict[str, Any]:

@@ -24,7 +24,7 @@ class User(NamedTuple):
     name: str
     """The hook's label or the account's name. Empty for guests."""
     seen_ms: int = 0
-    """The log time of the last use that was noted. 0 for passkeys and devices, which are tied to the name."""
+    """The log time of the last use that was noted. 0 for what is tied to the name, such as a passkey."""
     room: str = ""
 
     @property
@@ -51,6 +51,11 @@ def _users(state: ChatState, domain: str) -> Iterator[User]:
             yield User("bot" if account and account.is_bot else use.kind, account.name if account else "", seen_ms)
         elif hook := state.hooks.by_id.get(use.id):
             yield User("hook", hook.label or str(hook.id), seen_ms, hook.room)
+    # Its `response_url` and its links to files have that address.
+    seen = {use.id for use in state.domain_names.uses if use.domain == domain}
+    for bot, endpoint in state.bot_endpoints.by_bot.items():
+        if bot not in seen and _belongs_to(domain, endpoint.address.removeprefix("https://").partition("/")[0]):
+            yield User("bot", accounts[bot].name)
     for owner, factors in state.factors.by_account.items():
         if any(_belongs_to(domain, passkey.credential.site) for passkey in factors.passkeys):
             yield User("passkey", accounts[owner].name)

@@ -40,6 +40,7 @@ class BotCalls(Feature):
         self.holders: dict[int, Callable[[Call], None]] = {}
         """This worker's. Their functions must neither wait nor raise."""
         self._http_holders: dict[int, int] = {}
+        self._unasked: set[int] = set()
         self._signals = signals = services.signals
         self._names = (f"{signals.worker}-{number}" for number in count())
         self._waiting: dict[str, asyncio.Event] = {}
@@ -67,10 +68,19 @@ class BotCalls(Feature):
             del self.holders[asker]
 
     async def tell(self, holder: int, call: Call) -> bool:
-        """Like `call`, with an `asker` that stays for as long as the call is still wanted."""
-        asker = self._new_asker(lambda _: None)
-        asyncio.get_running_loop().call_later(_WANTED_S, self.holders.pop, asker)
-        return await self.call(holder, call | {"asker": asker})
+        """Like `call`, with an `asker` that stays for as long as the call is still wanted.
+
+        The socket's worker asks there before it delivers the call. So after False, the call is never delivered.
+        """
+        self._unasked.add(asker := self._new_asker(lambda _: None))
+        asyncio.get_running_loop().call_later(_WANTED_S, self.holders.pop, asker, None)
+        try:
+            if await self.call(holder, call | {"asker": asker}) or asker not in self._unasked:
+                return True
+            self.holders.pop(asker, None)
+            return False
+        finally:
+            self._unasked.discard(asker)
 
     def _new_asker(self, take: Callable[[Call], None]) -> int:
         self.holders[asker := _ASKERS + int.from_bytes(self._services.random_bytes(6))] = take
@@ -95,6 +105,7 @@ class BotCalls(Feature):
     def _on_call(self, holder: int, name: str, call: Call) -> None:
         if (take := self.holders.get(holder)) is None:
             return
+        self._unasked.discard(holder)
         self._signals.send("bot call taken", name)
         if call and name not in self._taken:
             self._taken[name] = None
