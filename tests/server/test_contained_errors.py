@@ -357,7 +357,8 @@ def test_error_in_a_request_is_counted_each_time_and_logged_once(team, caplog, o
 def test_each_background_task_starts_again_after_an_error(tmp_path, monkeypatch):
     monkeypatch.setattr(faults, "RESTART_S", 0)
     starts = {}
-    jobs = [(job, "run") for job in (*server._OF_ONE_WORKER, server.Sender, server.HttpsPort)]
+    classes = [getattr(job, "__self__", job) for job in server._OF_ONE_WORKER]  # A feature is listed by its `of`.
+    jobs = [(job, "run") for job in (*classes, server.Sender, server.HttpsPort)]
     for owner, name in (*jobs, (server.WorkerServer, "_sweep"), (server.WorkerServer, "_send_heartbeats")):
         starts[owner, name] = calls = []
         plant(monkeypatch, owner, name, lambda _, calls=calls: calls.append(None) or len(calls) == 1)

@@ -82,6 +82,7 @@ class Node:
         self.services = SimpleNamespace(
             config=config, replica=self, hub=self._hub, visibility=visibility, clock_s=lambda: 0.0, features={}
         )
+        self.services.signals = SimpleNamespace(on=lambda *_: None)
         self.services.focuses = Focuses(replica)
         self.ids: dict[str, list[int]] = {"a": [], "b": []}
 
