@@ -115,6 +115,7 @@ def test_an_administrators_access_token_works_only_at_mcp(office, helper):
     assert office.ask("GET", "/mcp", token, Accept="text/event-stream").status_code == 405
     for request in ("GET /me", "GET /audit", "GET /rooms/hall", "POST /rooms/hall", "DELETE /mcp"):
         assert office.ask(*request.split(), token).status_code == 401, request
+    assert "only at /mcp" in office.ask("GET", "/rooms", token).json()["detail"]
     assert office.ask("POST", "/slack/api/auth.test", token).json()["error"] == "invalid_auth"
     with pytest.raises(InvalidStatus, match="401"):
         office.socket(token)

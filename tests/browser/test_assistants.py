@@ -1,6 +1,7 @@
 """People connect assistants by OAuth: the official MCP clients, the consent page, and the team's switch."""
 
 import contextlib
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -122,6 +123,7 @@ def test_a_person_sets_up_a_required_factor_denies_chooses_rooms_and_revokes(nod
         page.get_by_role("button", name="Allow").click()
         expect(page.locator("#connect-status")).to_have_text("Choose at least one room.")
         page.locator("#connect").get_by_label("plans").check()
+        page.locator("#connect").get_by_label("raft-chat (direct)").check()  # It has the alert about the new factor.
         looks_right(page)
         page.screenshot(path=tmp_path / "phone.png")
         page.set_viewport_size({"width": 1280, "height": 900})
@@ -130,7 +132,7 @@ def test_a_person_sets_up_a_required_factor_denies_chooses_rooms_and_revokes(nod
 
         page.goto(f"{node.url}/#//account")
         row = page.locator("#own-sessions li", has_text=f"{name} (assistant.example)")
-        expect(row).to_contain_text("Read-only API token for plans")
+        expect(row).to_contain_text(re.compile(r"Read-only API token for direct messages \(.*raft-chat.*\), plans"))
         row.get_by_role("button").click()
         page.locator("dialog[open]").get_by_role("button", name="Revoke").click()
         expect(row).to_have_count(0)

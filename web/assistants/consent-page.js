@@ -88,6 +88,6 @@ export class ConsentPage {
         ${form.submitButton("Allow")}
         <button type="button" @click=${() => location.replace(DenyURL)}>Deny</button>`)}
       <p class="help">You can end its access under Settings › Account.</p>
-      <button type="button" @click=${() => form.run(() => logOut(this.#app))}>Use another account</button>`;
+      <button type="button" @click=${() => form.run(() => logOut(this.#app))}>Log out to use another account</button>`;
   }
 }

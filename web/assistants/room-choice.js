@@ -56,7 +56,7 @@ export class RoomChoice {
     };
     const row = (/** @type {string} */ name) => html`<li><label class="form-check">
       <input type="checkbox" .checked=${chosen.has(name)} @change=${() => chosen.delete(name) || chosen.add(name)} />
-      ${icon(roomIconName(roomOf(this.#store, name)))}<bdi>${title(name)}</bdi>
+      ${icon(roomIconName(roomOf(this.#store, name)))}<bdi>${title(name)}</bdi>${roomOf(this.#store, name).direct && " (direct)"}
     </label></li>`;
     // Enter in the search field would submit the form, and so give the consent.
     return html`<div class="form" @keydown=${(/** @type {KeyboardEvent} */ event) => event.key === "Enter" && event.preventDefault()}>

@@ -23,6 +23,7 @@ export class SessionList {
     this.#draw = draw;
     this.#form = new Form(id, draw);
     this.#revoked = revoked;
+    app.store.on("rooms", () => this.#sessions?.some(({ Rooms }) => Rooms) && draw());
   }
 
   reset(user) {
@@ -59,12 +60,16 @@ export class SessionList {
     const name = (isLogin ? deviceText(Label ?? "") : Label) || "Unnamed";
     const what = isLogin ? "this login" : "this token";
     const kind = isLogin ? "Logged in" : `${ReadOnly ? "Read-only " : ""}API token`;
+    const roomName = (room) => {
+      const people = this.#app.store.rooms.get(room)?.direct;
+      return people ? `direct messages (${people.join(", ")})` : room;
+    };
     const revoke = () => this.#revoke(what, () => this.#app.chat.revokeSession({ id: ID, user }));
     const times = `since ${momentText(new Date(CreatedAt))} · expires ${momentText(new Date(ExpiresAt))}`;
     return html`<li>
       <div>
         <bdi class="label" title=${Label}>${name}</bdi>
-        <small>${kind}${Rooms && ` for ${sortedNames(Rooms).join(", ")}`} ${times}</small>
+        <small>${kind}${Rooms && ` for ${sortedNames(Rooms.map(roomName)).join(", ")}`} ${times}</small>
         ${CreatedBy !== undefined && html`<small>Created by <bdi>${CreatedBy || "an administrator"}</bdi></small>`}
       </div>
       ${Current

@@ -142,6 +142,7 @@ class App:
                 services, credential, to_change=to_change, before_factor=self._is_before_factor(scope)
             )
         except Problem as problem:
+            oauth.refuse_access_token(services, scope)
             # The page that sets up the factor shows the team's name and logo, as a guest's does.
             is_public = access is Access.GUESTS and not to_change and scope["raw_path"].startswith(b"/team/")
             if problem.code != "factor_required" or not is_public:

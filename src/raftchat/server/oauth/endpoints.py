@@ -154,6 +154,13 @@ async def assistant_credential(services: Services, scope: Scope) -> Credential |
     return None if session is None else Credential(session.digest)
 
 
+def refuse_access_token(services: Services, scope: Scope) -> None:
+    """Raises Problem `token_invalid` with the true reason, if an assistant's token has come to another path."""
+    is_access_token = (header_of(scope, b"authorization") or b"").lower().startswith(b"bearer rca.")
+    if is_access_token and services.replica.state.assistants.is_on and scope["raw_path"] != b"/mcp":
+        raise Problem("token_invalid", "A token from OAuth works only at /mcp. Create an API token for this.")
+
+
 def with_challenge(services: Services, scope: Scope, send: Send) -> Send:
     """Wrap `send` so that, while OAuth is on, a 401 of `/mcp` tells the client where to log in (RFC 9728 section 5)."""
 

@@ -6,7 +6,7 @@
 | `calls`, `errors` | what a method is given; Slack's names for our problems |
 | `methods/` | the methods, a module for each family |
 | `delivery/` | a bot's events, slash commands and interactions |
-| `socket_mode/` | sends these over a bot's socket |
+| `socket_mode/`, `http_mode/` | send these over a bot's socket, or to its request URLs |
 | `responses`, `views` | a bot's answers at `response_url`; its forms and its home |
 | `ids` | Slack's IDs, which are computed and never stored, like a `ts` (`views/slack_ts.py`) |
 | `shapes`, `people`, `mrkdwn`, `emoji_names` | messages, files, users, texts and emoji as Slack sends them |
