@@ -147,6 +147,8 @@ def bots(root: Root) -> None:
     assert (root.status_of_post(old), root.status_of_post(new)) == (401, 201)
     root("bot commands robot /deploy")
     assert "/deploy" in root("bot list")
+    assert "SLACK_SIGNING_SECRET=" in root("bot urls robot https://bot.example/events")
+    root("bot urls robot --none")
     for action in ("options --emails", "status", "disable", "enable", "delete"):
         root(f"bot {action} robot")
     assert root.status_of_post(new) == 401
@@ -160,6 +162,8 @@ def settings(root: Root) -> None:
     root("rights --invites")
     assert root.as_alice("GET", "/team/member-rights")["Invites"]
     root("previews --on")
+    root("assistants --oauth")
+    assert root.as_alice("GET", "/team/assistants")["OAuth"]
     root("factor require nobody")
     for line in ("certificate list", "domain list", "dns"):
         root(line)
