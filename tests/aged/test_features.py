@@ -11,7 +11,7 @@ from typing import Any
 import httpx2
 import pytest
 
-from raftchat.client import SyncClient
+from raftchat.client import RequestUrls, SyncClient
 from tests.support.bots import MadeBot, make_bot
 from tests.support.nodes.aged import AUTHOR, FILE, PASSWORD, ROOM, TEXTS, age, compact
 from tests.support.nodes.cluster import Cluster, Node, command
@@ -20,6 +20,7 @@ from tests.support.nodes.people import token_of
 from tests.support.server.oauth import Assistant
 from tests.support.server.socket_mode import Socket, gists
 from tests.support.stand_ins.hook_receiver import Receiver
+from tests.support.stand_ins.http_bot import HttpBot
 from tests.support.stand_ins.push_service import Phone, PushService
 from tests.support.waiting import wait_for
 
@@ -61,14 +62,17 @@ def check_history(node: Node) -> None:
 
 
 def check_backlogs(cluster: Cluster) -> None:
-    """What waits for a phone, a hook and a bot is compacted, and then another node leads."""
+    """What waits for a phone, a hook and both kinds of bots is compacted, and then another node leads."""
     node, waiting, fresh = cluster[1], f"@{AUTHOR} waiting", f"@{AUTHOR} fresh"
-    with PushService() as service, Receiver() as receiver, SyncClient(node.url) as chat:
+    with PushService() as service, Receiver() as receiver, HttpBot() as program, SyncClient(node.url) as chat:
         with httpx2.Client(base_url=node.url) as http:
             bot, phone = make_bot(http), Phone(service)
         node.must_post("news", "first")
         chat.set_push_settings(allowed=[service.url])
-        chat.set_hook_policy(allowed=[receiver.url])
+        chat.set_hook_policy(allowed=[receiver.url, program.url])
+        called = chat.create_bot("called", request_urls=RequestUrls(events=program.url))
+        with SyncClient(node.url, token=called.token) as own:
+            own.set_my_room("news", joined=True)
         chat.create_hook("news", target=receiver.url)
         chat.login(AUTHOR, PASSWORD)
         chat.add_device(phone.subscription)
@@ -79,9 +83,11 @@ def check_backlogs(cluster: Cluster) -> None:
         command("member", "transfer", "--url", node.url)
         pushed, sent = len(phone.texts), len(receiver.got)
         service.status = receiver.status = 201
+        program.secret = called.signing_secret  # Without it, the program has refused all requests.
         node.must_post("news", fresh)
         wait_for("both pushes", lambda: {waiting, fresh} <= set(phone.texts[pushed:]), 60, 0.1)
         wait_for("both requests", lambda: {waiting, fresh} <= set(receiver.texts[sent:]), 60)
+        wait_for("the bot's backlog", lambda: "for the bot" in [each.text for each in program.got], 60)
     node.must_post("news", "last")
     with socket_of(bot, node) as socket:
         assert "message for the bot" in gists(socket.until("last"))

@@ -11,6 +11,7 @@ from websockets.exceptions import InvalidStatus
 from raftchat.backup.ended import ended_by_restore
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts.assistants import SetOAuth
+from raftchat.chat.domain import Certificate, Name
 from raftchat.chat.feature_level import raise_level
 from raftchat.cli.assistants import assistants
 from raftchat.client import SyncClient
@@ -184,6 +185,15 @@ def test_the_resource_may_be_another_address_of_the_chat(office, helper):
     helper.http.headers["X-Forwarded-Prefix"] = "/chat"  # Then the rest of that host is another application's.
     for path, status in (("/mcp", 422), ("/chat/mcp", 201)):
         assert helper.consent(office.zoe, helper.query(resource=f"https://n2.example{path}")).status_code == status
+
+
+@pytest.mark.parametrize("office", [{"domain": "new.example"}], indirect=True)
+def test_a_former_domain_is_a_resource_only_until_its_certificate_ends(office, helper):
+    services = office.worker.server._services
+    for left_ms, status in ((60_000, 201), (-1, 422)):
+        certificate = Certificate("chain", "key", 0, services.time_ms() + left_ms, "https://ca.example")
+        services.replica.state.domain.names["old.example"] = Name(certificate)
+        assert helper.consent(office.zoe, helper.query(resource="https://old.example/mcp")).status_code == status
 
 
 def test_only_https_and_loopback_are_registered_and_loopback_may_change_its_port(office):
