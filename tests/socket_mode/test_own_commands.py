@@ -72,7 +72,7 @@ def test_socket_mode_goes_first(office: Office) -> None:
 
 @pytest.mark.parametrize("asks_in_time", [True, False])
 def test_a_socket_that_did_not_confirm_a_command_runs_it_only_if_no_other_will(office: Office, asks_in_time) -> None:
-    """Before it delivers a command, a socket's worker asks whether it is still wanted."""
+    """A slow socket must not run a slash command that has meanwhile gone to another socket."""
 
     async def outcomes() -> tuple[bool, bool]:
         calls = bot_calls.BotCalls.of(office.worker.server._services)

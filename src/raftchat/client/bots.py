@@ -36,7 +36,7 @@ class Bot:
     reads_emails: bool = False
     request_urls: RequestUrls | None = None
     address: str | None = None
-    """With `request_urls`: where its program reaches the chat."""
+    """The chat's base URL as the bot's program reaches it. Only a bot with `request_urls` has one."""
     signing_secret: str | None = field(default=None, repr=False)
     """Returned once with its first `request_urls`, and from then on by `renew_bot_tokens`."""
     warning: str | None = None
@@ -57,12 +57,12 @@ class Bot:
 class BotStatus:
     connected: bool
     waiting: int
-    """Events of Slack's API. At most 1,000 are counted."""
+    """How many events of Slack's API wait for the bot. At most 1,000 are counted."""
     unacknowledged: int
     refused: tuple[Mapping[str, str], ...] = field(hash=False)
     """`At`, `Call`, `Error` and `Detail` of its last refused calls, newest first."""
     sockets: Mapping[str, int] = field(default_factory=dict, hash=False)
-    """How many it has open: `SocketMode`, `Interactions` and `Other`."""
+    """How many sockets the bot has open: `SocketMode`, `Interactions` and `Other`."""
     warnings: tuple[str, ...] = ()
     http: Mapping[str, Any] | None = field(default=None, hash=False)
     """`State`, `Detail` and `NotAllowed`, if it has request URLs."""
@@ -104,7 +104,7 @@ class BotCalls(Connection):
         request_urls: RequestUrls | None = None,
         address: str | None = None,
     ) -> Bot:
-        """What is None stays as it is. A disabled bot's tokens work again once it is enabled.
+        """Change a bot. What is None stays as it is. A disabled bot's tokens work again once it is enabled.
 
         `RequestUrls()` removes its URLs. After Unknown, `renew_bot_tokens` gives a signing secret.
         """

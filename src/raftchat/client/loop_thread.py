@@ -151,12 +151,12 @@ def _poll(ends_within: Callable[[float], object], timeout_s: float | None) -> bo
 
 
 def wait(future: Future[Any], timeout_s: float | None = None) -> bool:
-    """`Call.wait` for what `LoopThread.start` returns."""
+    """Block until a future from `LoopThread.start` is done, or the wait times out."""
     return future.done() or _poll(lambda pause_s: concurrent.futures.wait([future], pause_s).done, timeout_s)
 
 
 def result(future: Future[T]) -> T:
-    """`Call.result` for what `LoopThread.start` returns."""
+    """Return the result of a finished future from `LoopThread.start`."""
     if future.cancelled():
         raise Closed
     return future.result()

@@ -20,7 +20,7 @@ def digest_of(secret: str) -> str:
 
 
 def read(data_dir: str, digest: str) -> str | None:
-    """None if the file is missing, unreadable or damaged."""
+    """Return the secret with this digest, or None if its file is missing, unreadable or damaged."""
     try:
         secret = Path(data_dir, FOLDER, digest).read_text()
     except (OSError, ValueError):

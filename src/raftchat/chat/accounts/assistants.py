@@ -40,7 +40,10 @@ class Tokens(NamedTuple):
     access: Digest
     refresh: Digest
     family: Digest
-    """Of the secret that all refresh tokens of a consent share. It tells a replayed token from a guessed one."""
+    """The digest of the secret that all refresh tokens of a consent share.
+
+    It tells a replayed token from a guessed one.
+    """
 
 
 class AssistantAct(Requested, tag_field="Act"):
@@ -58,7 +61,7 @@ class GiveConsent(AssistantAct, tag="consent"):
     """Begin an assistant's session for the account of the login that the command is bound to."""
 
     digest: Digest
-    """The session's. It is random, so no token has it."""
+    """The session's token digest. It is random, so no token has it."""
     code: Digest
     resource: str
     label: str
@@ -91,7 +94,7 @@ class Consent(NamedTuple):
     """The log time at which the session expires, once the code is spent."""
     tokens: Tokens | None = None
     spent: str = ""
-    """What `tokens` were issued for."""
+    """The digest of the code or refresh token that `tokens` were issued for."""
     issued_ms: int = 0
 
     @property
@@ -108,7 +111,7 @@ class Assistants(Part):
         super().__init__(journal)
         self.is_on = False
         self.by_account: dict[int, dict[int, Consent]] = {}
-        """By the IDs of account and session. Those of ended sessions stay until the account's next consent."""
+        """Consents by the IDs of account and session. Those of ended sessions stay until the account's next consent."""
 
     def __bool__(self) -> bool:
         return self.is_on

@@ -185,7 +185,7 @@ class Makers(Part):
 
     @on(HttpSet)
     def _forget_removed_urls(self, state: ChatState, given: HttpSet) -> None:
-        """Until a bot has no URL left, everybody who has changed one stays their maker."""
+        """Forget who set a bot's URLs once it has none. Until then, everybody who has changed one stays their maker."""
         if given.bot in state.bot_endpoints.by_bot:
             return
         if kept := [made for made in self._rows.get(given.bot, ()) if made.means is not Means.REQUEST_URLS]:

@@ -37,7 +37,7 @@ class Tried(NamedTuple):
     """The last attempt to send one event."""
 
     event: Natural
-    """Its number. 0: the URL check."""
+    """The event's number. 0: the URL check."""
     time_ms: int
     attempts: Natural
     status: int
@@ -58,13 +58,16 @@ class RequestsAct(Value, tag_field="Act"):
 
 
 class EventsSent(RequestsAct, tag="sent"):
-    """The leader's report. It can be repeated, and may come from a former leader."""
+    """The leader's report of the events that it sent to a bot.
+
+    It can be repeated, and may come from a former leader.
+    """
 
     bots: list[Sent]
 
 
 class Called(RequestsAct, tag="called"):
-    """A slash command or an interaction went otherwise than the one before it at this URL."""
+    """Records that slash commands or interactions at this URL began to fail, or to succeed again."""
 
     bot: Positive
     started_at: Natural
@@ -139,7 +142,7 @@ class BotEndpoints(Part):
 
     @on(Restored)
     def _forget_secrets(self, state: ChatState, restored: Restored) -> None:
-        """The address goes too, since a restored chat often has another one."""
+        """Clear each bot's signing secret, and the chat's address, which a restore often changes."""
         self.by_bot = {bot: Endpoint(bot, old.urls, "", "", 0) for bot, old in self.by_bot.items()}
 
     @on(AccountExported)

@@ -17,7 +17,7 @@ _SIZE_MAX = 16_000
 
 
 class RequestUrls(Value):
-    """Empty: the bot gets no such requests."""
+    """A bot's request URLs. Where one is empty, the bot gets no such requests."""
 
     events: str = ""
     interactivity: str = ""
@@ -35,12 +35,12 @@ class RequestUrls(Value):
         return sorted({target_of(url).origin for url in self.all()})
 
     def of_command(self, name: str) -> str:
-        """Most programs have one URL for everything, so a command that is added later needs none of its own."""
+        """Return a slash command's own URL, or else that for interactivity: most programs have only one."""
         return self.commands.get(name) or self.interactivity or self.events
 
 
 def checked_urls(events: str, interactivity: str, commands: dict[str, str]) -> RequestUrls:
-    """Raises Refused."""
+    """Validate a bot's request URLs, and return them. Raises Refused."""
     checked_commands(commands)
     if sum(map(len, (events, interactivity, *commands, *commands.values()))) > _SIZE_MAX:
         raise Refused("target_invalid", f"A bot's request URLs may have {_SIZE_MAX:,} characters together.")
@@ -52,7 +52,7 @@ class Http(Value):
 
     urls: Omittable[RequestUrls] = None
     address: str = ""
-    """Of the chat, as the program reaches it. The URLs in its payloads begin with it."""
+    """The chat's base URL, as the program reaches it. The URLs in its payloads begin with it."""
     secret: Omittable[Digest] = None
     """The SHA-256 of the signing secret."""
 

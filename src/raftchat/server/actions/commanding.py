@@ -141,7 +141,7 @@ async def show_to(
 
 
 def holder_of(services: Services, bot: Bot) -> int:
-    """Of its socket of Socket Mode, or of its request URLs. Raises Problem `bot_offline`."""
+    """Return where a bot takes calls: at its socket of Socket Mode, or by HTTP. Raises Problem `bot_offline`."""
     if is_called(services, bot.id):
         return BotCalls.of(services).http_holder(bot.id)
     place = services.replica.state.bot_places.by_bot.get(bot.id)

@@ -20,7 +20,7 @@ log = logging.getLogger(__name__)
 UNUSED_S = 600.0
 """A secret that no bot has is kept at least this long, because it is stored before its entry is committed."""
 _SIZE_BYTES = 16
-"""As Slack's."""
+"""The size of a signing secret, as at Slack."""
 _STORE_INTERVAL_S = 1.0
 
 

@@ -20,7 +20,10 @@ STATES = {
     "no_secret": "this node lacks its signing secret",
 }
 _CHECKS_FOR_SETUP = 120
-"""About ten minutes. A program cannot run before it has its secret, so its first checks fail."""
+"""How many URL checks of a new bot may fail before that is a problem: about ten minutes.
+
+A program cannot run before it has its secret, so its first checks fail.
+"""
 
 
 class Status(NamedTuple):

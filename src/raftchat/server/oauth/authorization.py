@@ -32,7 +32,7 @@ class Authorization(NamedTuple):
 
 
 def parse_authorization(services: Services, scope: Scope, given: Parameters) -> Authorization:
-    """`scope`: of a request by the person's browser. Raises OAuthError."""
+    """Validate an authorization request that the person's browser has brought in `scope`. Raises OAuthError."""
     client, redirect = Client.parse(given["client_id"]), Redirect.parse(given["redirect_uri"])
     if redirect is None or redirect.hash not in client.redirects:
         raise OAuthError("invalid_request", "The client has not registered this redirect_uri.")

@@ -24,7 +24,7 @@ _NAME_MAX_BYTES = 80
 _HASH_BYTES = 12
 _HOST = r"[a-z0-9.-]{1,150}|\[[0-9a-f:]{2,39}\]"
 _URI = re.compile(rf"(https?)://({_HOST})(:\d{{1,5}})?([/?][\w.~%!$&'()*+,;=:@/?-]{{0,2000}})?", re.I | re.ASCII)
-"""Narrow, so that a browser cannot find another host in it than this does."""
+"""The form of a redirect URI. It is narrow, so that a browser cannot find another host in it than this does."""
 _LOOPBACK = ("localhost", "127.0.0.1", "[::1]")
 
 
@@ -63,7 +63,7 @@ class Client(NamedTuple):
 
     @classmethod
     def parse(cls, id: str) -> Self:
-        """Raises OAuthError."""
+        """Read a client from its ID. Raises OAuthError."""
         with suppress(ValueError, msgspec.DecodeError):
             client = msgspec.msgpack.decode(base64.urlsafe_b64decode(f"{id}=="), type=cls)
             if client.name == _readable(client.name):

@@ -28,7 +28,7 @@ _SCOPE = "mcp"
 
 
 async def _resource_metadata(services: Services, request: Request) -> Response:
-    """RFC 9728."""
+    """The metadata of `/mcp` as a protected resource (RFC 9728)."""
     issuer = issuer_of(services, request.scope)
     metadata = {
         "resource": f"{issuer}/mcp",
@@ -40,7 +40,7 @@ async def _resource_metadata(services: Services, request: Request) -> Response:
 
 
 async def _server_metadata(services: Services, request: Request, **more: object) -> Response:
-    """RFC 8414."""
+    """The authorization server's metadata (RFC 8414)."""
     issuer = issuer_of(services, request.scope)
     metadata = {
         "issuer": issuer,

@@ -12,7 +12,7 @@ from raftchat.server.http.paths import proxy_prefix
 from raftchat.server.services.services import Services
 
 SIZE_MAX_BYTES = 16 * 1024
-"""Of a query, a form or a registration."""
+"""The largest size of a query, a form or a registration."""
 _URL = re.compile(r"(https?)://([^/?#]+)([^?#]*)", re.IGNORECASE)
 _DEFAULT_PORTS = {"http": ":80", "https": ":443"}
 

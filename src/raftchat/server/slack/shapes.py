@@ -25,9 +25,12 @@ Json = dict[str, Any]
 
 _STREAMING_STATES = {OPEN: "in_progress", ENDED: "completed"}
 REPLIES_READ_MAX = 200
-"""For `reply_users`. No index has the authors of a thread, so each reply costs a read of the log."""
+"""How many replies are read to fill `reply_users`.
+
+No index has the authors of a thread, so each reply costs a read of the log.
+"""
 _REPLY_USERS_MAX = 5
-"""As at Slack."""
+"""How many authors `reply_users` lists, as at Slack."""
 _EPOCH = datetime.fromtimestamp(0, UTC)
 
 

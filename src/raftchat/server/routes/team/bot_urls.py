@@ -36,7 +36,7 @@ class BotUrls(Shape, forbid_unknown_fields=True):
 class HttpChange(NamedTuple):
     http: Http | None = None
     secret: str = ""
-    """A new one, to be shown once."""
+    """A new signing secret, to be shown once."""
     warning: str = ""
 
 
@@ -86,7 +86,7 @@ async def _change(
 
 
 async def with_new_secret(services: Services, request: Request, urls: RequestUrls | None, address: str) -> HttpChange:
-    """Without an `address`, that of the request counts. Raises Problem."""
+    """Add a new signing secret to a change. Without an `address`, that of the request counts. Raises Problem."""
     secret, digest = await SigningSecrets.of(services).create()
     own = request_origin(services.config, request.scope) + proxy_prefix(request.scope["headers"]).decode()
     return HttpChange(Http(urls, address or own, digest), secret)

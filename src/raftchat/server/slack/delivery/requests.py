@@ -65,7 +65,7 @@ class Transport(Protocol):
 
 
 class Requests:
-    """Those that one worker has sent."""
+    """The slash commands and interactions that one worker has sent to bots."""
 
     def __init__(self, services: Services) -> None:
         self._services = services

@@ -39,7 +39,10 @@ if TYPE_CHECKING:
 log = logging.getLogger(__name__)
 
 RETRY_AFTER_S = (1, 10, 60)
-"""For an event that a running program refuses. Slack also retries three times, but there no later event waits."""
+"""The pauses between retries of an event that a running program refuses.
+
+Slack also retries three times, but there no later event waits.
+"""
 SOCKET_CHECK_S = 2.0
 _CHECK = 0
 """Stands for the URL check among the numbers of events."""
@@ -64,7 +67,7 @@ class _Program:
     """The failures after which the program passed the URL check."""
     reason: str = ""
     numbers: list[int] = field(default_factory=list)
-    """Those that may be its next events, up to `found_up_to`."""
+    """The event numbers that may be due to the bot, up to `found_up_to`."""
     found_up_to: int = 0
 
     @property
@@ -81,7 +84,7 @@ class _Program:
 
     @property
     def cursor(self) -> int:
-        """Before the events that a socket has left unacknowledged."""
+        """Return where sending starts: before the events that a socket has left unacknowledged."""
         return min(self.place.unacknowledged, default=self.place.up_to + 1) - 1
 
 
@@ -93,7 +96,7 @@ class HttpBots(Kind[_Program]):
     unreported_max = Kind.unreported_max * SLOTS
     reads_bodies = True
     gives_up = False
-    """Its events expire instead."""
+    """A failing bot is never stopped; its events expire instead."""
 
     def __init__(self, services: Services) -> None:
         self._services = services
@@ -103,7 +106,7 @@ class HttpBots(Kind[_Program]):
         self._calls: HttpCalls | None = None
 
     def take_call(self, bot: int, call: Call) -> None:
-        """For `BotCalls.by_http`."""
+        """Post a slash command or an interaction to a bot. It serves as `BotCalls.by_http`."""
         from raftchat.server.slack.http_mode.transport import HttpCalls
 
         self._calls = self._calls or HttpCalls(self._services)
@@ -148,11 +151,14 @@ class HttpBots(Kind[_Program]):
         return None if program.endpoint.last is None else Attempt(*program.endpoint.last)
 
     def last_due(self, program: _Program) -> int:
-        """One beyond the log while a URL check is due."""
+        """The last log index that the bot may need, or one beyond the log while a URL check is due."""
         return end_of(self._replica.applied_index) + self._needs_check(program)
 
     def _needs_check(self, program: _Program) -> bool:
-        """A bot that has failed is checked until it answers, so that its status is true without further events."""
+        """Whether a URL check is due.
+
+        A bot that has failed is checked until it answers, so that its status is true without further events.
+        """
         return not program.is_verified or program.is_failing
 
     def search(self, program: _Program, cursor: int) -> tuple[int, int | None]:
@@ -241,7 +247,10 @@ class HttpBots(Kind[_Program]):
         return self.may_send(program) and not (await _check(post, *self.request(program, _CHECK, 0))).error
 
     def pause_max_s(self, attempts: int) -> float:
-        """Short at first, because somebody is probably starting the program and waits for its first answer."""
+        """The longest pause between attempts.
+
+        It is short at first, because somebody is probably starting the program and waits for its first answer.
+        """
         return _QUICK_PAUSE_S if attempts <= _QUICK_ATTEMPTS else _SLOW_PAUSE_S
 
     def report(self, reports: Sequence[Report]) -> Command:

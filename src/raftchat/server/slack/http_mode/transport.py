@@ -32,7 +32,7 @@ UNHANDLED_S = 2.9
 
 
 class HttpCalls:
-    """Those of one worker."""
+    """The slash commands and interactions that one worker posts to request URLs."""
 
     def __init__(self, services: Services) -> None:
         self._services = services

@@ -29,7 +29,7 @@ from raftchat.slack_text.mrkdwn import from_markdown, string_of
 _ERRORS = {"not_author": "message_not_owned_by_app"}
 _PROMPTS_MAX, _LOADING_MAX = 4, 10
 _SESSION_STATUSES = {"active": "", "processing": "is working…", "suspended": "", "closed": ""}
-"""What the page shows for each, after the bot's name."""
+"""For each status of an agent's session, the text that the page shows after the bot's name."""
 
 
 @method("chat.startStream", writes=True)
@@ -106,7 +106,10 @@ async def _set_title(call: Call) -> Json:
 
 @method("agents.sessions.setStatus", writes=True)
 async def _set_session_status(call: Call) -> Json:
-    """A session is its thread, and is not stored. As at Slack, `title` does not replace an earlier one."""
+    """Show an agent's status in a thread.
+
+    A session is its thread, and is not stored. As at Slack, `title` does not replace an earlier one.
+    """
     (room, thread), title = await _thread(call), _line(call.text("title"))
     if (status := call.text("status", required=True)) not in _SESSION_STATUSES:
         raise invalid_argument(f"must be one of {', '.join(_SESSION_STATUSES)} [json-pointer:/status]")

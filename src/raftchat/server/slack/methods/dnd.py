@@ -12,7 +12,7 @@ from raftchat.server.slack.errors import SlackError
 from raftchat.server.slack.shapes import Json
 
 _NO_SPAN = 1, 1
-"""As Slack gives it."""
+"""The start and end that Slack reports for a person without quiet times."""
 _PAUSE_BEGAN_S = 60
 """A pause's start is not stored. It is dated back, so that it has begun by the bot's clock too."""
 

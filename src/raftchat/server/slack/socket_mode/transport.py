@@ -15,7 +15,10 @@ from raftchat.server.slack.shapes import Json, Shapes
 from raftchat.server.websocket.protocol import SocketProtocol
 
 Awaited = dict[tuple[int, str], asyncio.Future[Any]]
-"""By bot and envelope. A worker's sockets share it: a client may acknowledge on a new socket what an old one got."""
+"""Pending acknowledgements, by bot and envelope.
+
+A worker's sockets share it: a client may acknowledge on a new socket what an old one got.
+"""
 
 
 @dataclass
