@@ -38,7 +38,7 @@ LANE = $(PYTEST) --no-header -o console_output_style=classic $(PLUGINS) --lane=t
 .DEFAULT_GOAL := help
 .PHONY: help install run test test-ci test-deep test-tools prerequisites lint types unit smoke process nodes browser released
 .PHONY: schema wheel-test deep deep-nodes deep-browser fresh package-test wheels wheels-test full sim mutants soak fuzz
-.PHONY: all-released bench bench-team bench-sizing bench-released bench-peers trace times reference pins deb clients clean
+.PHONY: all-released bench bench-team bench-sizing bench-released bench-peers trace times reference catalogs pins deb clients clean
 
 help:
 	@echo "make install         builds raft-chat into the virtual environment $(VENV)"
@@ -69,6 +69,7 @@ help:
 	@echo "make clients         dist/: the Python client's wheel, and the npm package"
 	@echo "make wheels          dist/: x86-64 and aarch64 (PYTHONS=\"python3.11 …\")"
 	@echo "make wheels-test     both, and docs/deploy.md, in empty systems, as root"
+	@echo "make catalogs        extracts the texts, and lists those without a translation"
 	@echo "make reference       docs/reference/, from the descriptions in the code"
 	@echo "make pins            constraints.txt, with the newest allowed versions"
 	@echo "make clean           removes what was built, and no node's data"
@@ -161,6 +162,7 @@ lint: $(TOOLS)
 	$(BIN)/ruff check
 	$(BIN)/ruff format --check
 	node_modules/.bin/eslint
+	$(BIN)/python scripts/catalogs.py check
 
 types: $(TOOLS)
 	$(BIN)/mypy
@@ -303,6 +305,10 @@ trace: $(VENV)/.installed-test
 bench-peers: $(VENV)/.installed-test
 	@sh scripts/prerequisites bench
 	@$(BIN)/python -m bench.peers.run
+
+catalogs: $(TOOLS)
+	$(BIN)/python scripts/catalogs.py update
+	$(BIN)/python scripts/catalogs.py missing
 
 reference: $(VENV)/.installed
 	$(BIN)/python scripts/reference.py

@@ -39,6 +39,7 @@ MAY_IMPORT = {
     "console": set(),
     "config": set(),
     "units": set(),
+    "languages": set(),
     "spreadsheet": set(),
     "join_token": set(),
     "way_back": set(),
@@ -162,6 +163,7 @@ MAY_IMPORT = {
     "__init__": set(),
 }
 FOR_ALL = {
+    "languages",
     "config",
     "spreadsheet",
     "units",

@@ -14,6 +14,9 @@ const FIRST_LOAD_ONLY = "X-First-Load-Only"; // this header marks a page that wa
 const ASSET_NAME = /[\w-]+\.[0-9a-f]{16}\.\w+/g;
 const ANY_ENCODING = { cacheName: CACHE, ignoreVary: true };
 
+/** Marks a text. The server translates it while it serves this file. @param {string} text */
+const t = (text) => text;
+
 /** A push can name any address. @param {unknown} link @returns {string} The fragment, if it is our page's. */
 const fragmentOf = (link) => (typeof link === "string" && link.startsWith(`${HOME}#`) ? link.slice(HOME.length) : "");
 
@@ -33,7 +36,7 @@ function parse(data) {
 async function show({ notification, app_badge: count }) {
   const { title, body, tag, navigate, silent, requireInteraction } = notification ?? {};
   const options = { body, tag, silent, requireInteraction, icon: `${HOME}web/push/icon-192.png`, data: { fragment: fragmentOf(navigate) } };
-  await worker.registration.showNotification(title || "New message", options);
+  await worker.registration.showNotification(title || t("New message"), options);
   if (Number.isInteger(count)) await worker.navigator.setAppBadge?.(count).catch(() => {});
 }
 

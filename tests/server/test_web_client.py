@@ -101,7 +101,8 @@ def test_gzip_goes_only_to_those_who_accept_it(shared: Worker) -> None:
         assert (answer.headers["etag"] != plain.headers["etag"]) == (value in accepting)
         again = shared.client.get("/", headers={"Accept-Encoding": value, "If-None-Match": answer.headers["etag"]})
         assert again.status_code == 304
-        assert answer.headers["vary"] == again.headers["vary"] == "Accept-Encoding"
+        assert answer.headers["vary"] == again.headers["vary"]
+        assert "Accept-Encoding" in answer.headers["vary"].split(", ")
 
 
 def test_the_page_is_linked_once_at_first_use_and_off_the_loop(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -11,12 +11,18 @@
     }
   }
 
+  /** @param {string} text @returns {string} */
+  function t(text) {
+    var catalog = /** @type {any} */ (self).raftchatCatalog;
+    return ((catalog && catalog.texts[text]) || [text])[0];
+  }
+
   var notice = document.getElementById("not-loaded");
   if (!notice || isNewEnough()) return;
   var title = document.createElement("strong");
   var advice = document.createElement("p");
-  title.textContent = "This browser is too old for the chat";
-  advice.textContent = "Update it, or use Safari 16.4, Firefox 121, Chrome 111, Edge 111 or a later version.";
+  title.textContent = t("This browser is too old for the chat");
+  advice.textContent = t("Update it, or use Safari 16.4, Firefox 121, Chrome 111, Edge 111 or a later version.");
   notice.className = "not-loaded certain too-old";
   notice.textContent = "";
   notice.appendChild(title);

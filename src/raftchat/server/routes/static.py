@@ -22,12 +22,15 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.config import Config
+from raftchat.languages.choice import closest, negotiate, offered
+from raftchat.languages.po_file import load
 from raftchat.server.access.respond import text_headers
 from raftchat.server.http import api
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.security import PAGE_HEADERS, content_security_policy
 from raftchat.server.web_bundle.bundle import ASSETS, PAGE, SERVICE_WORKER, bundle
 from raftchat.server.web_bundle.linker import LinkError
+from raftchat.server.web_bundle.translated import CATALOG, translated
 from raftchat.slack_text.emoji_names import all_names
 
 _TYPES = {
@@ -41,6 +44,8 @@ _TYPES = {
 """Types for which `mimetypes` depends on the machine's tables. Browsers refuse modules of a wrong type."""
 
 _EMOJI_NAMES = "emoji-names.json"
+LANGUAGE_COOKIE = "raft-chat-language"
+"""The page sets it when a person chooses a language, because the page is served without looking at the login."""
 _IMMUTABLE = "public, max-age=31536000, immutable"
 _GZIP_FORMAT = 16 + zlib.MAX_WBITS
 
@@ -90,6 +95,13 @@ def accepts_gzip(request: Request) -> bool:
     return weight > 0 and weight >= weights.get("identity", 0)
 
 
+def language_of(request: Request) -> str:
+    """Return the language that was chosen in this browser, or else the best for the browser's own."""
+    # Where clusters share a host, the cookie with the longest path comes first.
+    chosen = re.search(rf"(?:^|;) *{LANGUAGE_COOKIE}=([\w-]*)", ";".join(request.headers.getlist("cookie")))
+    return (chosen and closest(chosen[1])) or negotiate(request.headers.get("accept-language", ""))
+
+
 class WebClient:
     def __init__(self, directory: Traversable, config: Config) -> None:
         # Read at start: an upgrade may replace the directory while this process runs.
@@ -98,7 +110,9 @@ class WebClient:
         if config.oidc_issuer:
             settings["SignOn"] = {"Label": config.oidc_label, "Only": config.oidc_only}
         self._sources["settings.json"] = orjson.dumps(settings)
+        self._sources["languages.json"] = orjson.dumps(offered())
         self._bundling: asyncio.Future[dict[str, _File]] | None = None
+        self._translating: dict[str, asyncio.Future[dict[str, _File]]] = {}
         self._emoji_names: asyncio.Future[_File] | None = None
         self._headers = text_headers(PAGE_HEADERS)
         self._headers["Content-Security-Policy"] = content_security_policy(config.public_urls, config.domain)
@@ -115,19 +129,23 @@ class WebClient:
         # After a 304, Chrome takes the page to come from the address of its cached copy. If that was public and the
         # name now leads to a private one (split DNS), it blocks the page's WebSocket. Browsers ask for HTML by name.
         is_navigation = "text/html" in request.headers.get("accept", "")
-        return self._serve(request, (await self._bundled())[PAGE], always_whole=is_navigation)
+        return await self._serve_translated(request, PAGE, always_whole=is_navigation)
 
     @api.Route("GET /web/{path:path}", access=api.Access.STATELESS, extra_slashes=True)
     async def file(self, request: Request) -> Response:
         """Serve a file of the web client."""
         # Looked up among known names: no path from outside ever reaches the file system.
         name = request.path_params["path"]
-        if name in self._sources:
-            response = self._serve(request, _File(name, self._sources[name]))
-            if name == SERVICE_WORKER:
-                # Its scope is the page's folder, wherever a proxy has put that.
-                response.headers["Service-Worker-Allowed"] = "../"
+        if name == SERVICE_WORKER:
+            response = await self._serve_translated(request, name)
+            # Its scope is the page's folder, wherever a proxy has put that.
+            response.headers["Service-Worker-Allowed"] = "../"
             return response
+        if name in self._sources:
+            return self._serve(request, _File(name, self._sources[name]))
+        language = name.startswith(CATALOG) and closest(name.removeprefix(CATALOG).partition(".")[0])
+        if language and (catalog := (await self._translated(language)).get(name)):
+            return self._serve(request, catalog)
         if name == _EMOJI_NAMES:
             self._emoji_names = self._emoji_names or asyncio.get_running_loop().run_in_executor(None, _emoji_names)
             return self._serve(request, await asyncio.shield(self._emoji_names))
@@ -147,6 +165,23 @@ class WebClient:
 
     def _bundle(self) -> dict[str, _File]:
         return {name: _File(name, body, compress=True) for name, body in bundle(self._sources).items()}
+
+    async def _translated(self, language: str) -> dict[str, _File]:
+        """Return the files of one language. They are made at first use."""
+        page = (await self._bundled())[PAGE].body
+
+        def translate() -> dict[str, _File]:
+            files = translated(page, self._sources[SERVICE_WORKER], load(language))
+            return {name: _File(name, body, compress=True) for name, body in files.items()}
+
+        if language not in self._translating:
+            self._translating[language] = asyncio.get_running_loop().run_in_executor(None, translate)
+        return await asyncio.shield(self._translating[language])
+
+    async def _serve_translated(self, request: Request, name: str, *, always_whole: bool = False) -> Response:
+        response = self._serve(request, (await self._translated(language_of(request)))[name], always_whole=always_whole)
+        response.headers.add_vary_header("Accept-Language, Cookie")
+        return response
 
     def _serve(self, request: Request, file: _File, *, always_whole: bool = False) -> Response:
         gzipped = file.gzipped if accepts_gzip(request) else None

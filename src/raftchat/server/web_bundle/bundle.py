@@ -42,6 +42,12 @@ def bundle(files: Mapping[str, bytes]) -> dict[str, bytes]:
     return _Bundler(files).run()
 
 
+def versioned_name(name: str, body: bytes) -> str:
+    """Return the name of a file as an asset, with a hash of its content."""
+    stem, suffix = posixpath.splitext(posixpath.basename(name))
+    return f"{ASSETS}{stem}.{sha256(body).hexdigest()[:16]}{suffix}"
+
+
 class _Bundler:
     def __init__(self, files: Mapping[str, bytes]) -> None:
         self._files = files
@@ -64,8 +70,7 @@ class _Bundler:
         return {PAGE: page.encode(), **self._assets}
 
     def _add(self, name: str, body: bytes) -> str:
-        stem, suffix = posixpath.splitext(posixpath.basename(name))
-        versioned = f"{ASSETS}{stem}.{sha256(body).hexdigest()[:16]}{suffix}"
+        versioned = versioned_name(name, body)
         self._assets[versioned] = body
         return versioned
 
