@@ -113,7 +113,7 @@ def test_a_person_sets_up_a_required_factor_denies_chooses_rooms_and_revokes(nod
         page.keyboard.press("Enter")
         page.get_by_label("The app’s code").fill(app_code(page.locator("#totp-secret-value").input_value()))
         page.keyboard.press("Enter")
-        page.get_by_role("button", name="I have kept them").click()
+        page.get_by_role("button", name="I have saved them").click()
         expect(page.locator("#connect-name")).to_have_text(name)
         assert answer(page, "Deny") == {"error": "access_denied", "iss": node.url, "state": "a b&ü"}
 

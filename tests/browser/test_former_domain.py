@@ -45,7 +45,7 @@ def test_cached_page_is_redirected_can_stay_and_the_administrator_drops_its_doma
         page.click("#invite-server")
         expect(page.locator("#dns-steps")).to_contain_text(f"Add n2.{NEW}, with the public address of the new server.")
         section = page.locator(".former-domain")
-        expect(section).to_contain_text("a browser of ada, last seen", timeout=30_000)
+        expect(section).to_contain_text("ada's browser · last seen", timeout=30_000)
         section.get_by_role("button").click()
         page.get_by_role("button", name="Drop domain").click()
         expect(section).to_have_count(0)

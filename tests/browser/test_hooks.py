@@ -85,7 +85,7 @@ def test_hooks_from_adding_to_removing(new_context: NewContext, node: Node) -> N
 @pytest.mark.deep
 def test_a_hook_says_that_it_waits_for_a_streamed_answer(page: Page, node: Node) -> None:
     register(node, "root", Role="admin")
-    root, line = token_of(node, "root"), page.get_by_text("Waits for the end of a bot's answer.")
+    root, line = token_of(node, "root"), page.get_by_text("Waiting for a bot to finish its answer.")
     with Receiver() as receiver, SyncClient(node.url, token=root) as admin:
         admin.post("ops", "a question")
         admin.set_hook_policy(allowed=[receiver.url])

@@ -56,7 +56,7 @@ def keep_codes(page):
     expect(codes).to_have_count(10)
     looks_right(page)
     kept = codes.all_inner_texts()
-    page.get_by_role("button", name="I have kept them").click()
+    page.get_by_role("button", name="I have saved them").click()
     return kept
 
 
@@ -147,7 +147,7 @@ def test_the_rule_leads_an_open_page_through_the_setup_and_back(node, new_contex
             ada.get_by_label("Everybody who has a password").check()
             ada.get_by_role("button", name="Apply").click()
             expect(ada.locator("#factor-missing")).to_have_text("bob")
-            expect(bob.locator("#two-step-state")).to_have_text("Set up two-step login to go on")
+            expect(bob.locator("#two-step-state")).to_have_text("Set up two-step login to continue")
             bob.reload()
     enter(bob, "after")
     expect(bob.locator("#log .message[data-id] .text")).to_have_text(["before", "after"])
@@ -169,7 +169,7 @@ def test_the_rule_leads_an_open_page_through_the_setup_and_back(node, new_contex
     ada.locator("#confirm-yes").click()
     expect(bob.locator("#account-status")).to_contain_text("Your login has ended")
     submit_login(bob, node.url, "bob")
-    expect(bob.locator("#two-step-state")).to_have_text("Set up two-step login to go on")
+    expect(bob.locator("#two-step-state")).to_have_text("Set up two-step login to continue")
 
 
 def test_the_rule_does_not_move_a_page_to_another_node(new_cluster, new_context):
@@ -183,7 +183,7 @@ def test_the_rule_does_not_move_a_page_to_another_node(new_cluster, new_context)
     ask(cluster[1], token, "PUT", "/me/totp", {"Code": app_code(secret)})
     page.on("request", lambda request: asked_for.append(request.url))
     ask(cluster[1], token, "PUT", "/team/factors", {"Required": "everybody"})
-    expect(page.locator("#two-step-state")).to_have_text("Set up two-step login to go on")
+    expect(page.locator("#two-step-state")).to_have_text("Set up two-step login to continue")
     assert [url for url in asked_for if url.endswith("/me/factors")] == [f"{cluster[1].url}/me/factors"]
 
 

@@ -142,7 +142,7 @@ def test_every_screen(new_context: NewContext, node: Node) -> None:
     look("empty", "phone")
     visit(page, node, "/#//cluster")
     expect(page.locator("#members li")).to_have_count(1)
-    page.get_by_role("button", name="Actions for server 1").click()
+    page.get_by_role("button", name="Actions for Server 1").click()
     look("node-menu", "phone")
     page.get_by_role("menuitem", name="Remove server").click()
     screens.look_and_close("question")

@@ -109,7 +109,7 @@ def test_an_owner_makes_a_room_private_and_open_again_and_others_see_it(
 
     # Bob has the dialog open too, and is told that it is for owners; then the room is everybody's while he looks.
     theirs = settings(bob)
-    expect(theirs.locator("#settings-more")).to_have_text("Owners and administrators can change more.")
+    expect(theirs.locator("#settings-more")).to_have_text("Owners and administrators can change more settings.")
     expect(theirs.locator("#settings-facts button")).to_have_text(["Add a topic", "Members", "Webhooks"])
     expect(theirs.get_by_role("button", name="Edit limits")).to_have_count(0)
     # Or NEVER_AGAIN no longer knows how often the dialog asks, and what follows shows nothing.
@@ -140,7 +140,7 @@ def test_a_room_in_use_that_an_administrator_closes_and_opens_again(new_context:
     log_in(ada, node, "Ada")
     ada.goto(f"{node.url}/#/hall")
     dialog = settings(ada)
-    expect(dialog.locator("#settings-more")).to_have_text("Administrators can change more.")
+    expect(dialog.locator("#settings-more")).to_have_text("Administrators can change more settings.")
     expect(dialog.locator("#settings-facts button")).to_have_text(["Add a topic", "Webhooks"])
     ada.keyboard.press("Escape")
     expect(ada.locator("#to-settings")).to_be_focused()

@@ -183,7 +183,7 @@ def first_and_later_logins(company: Company, ann: Page) -> None:
 def linking(company: Company, phone: Page) -> None:
     company.know("m1", preferred_username="maren")
     sign_on(phone, "m1")
-    expect(phone.locator("#sign-on-page")).to_contain_text("You are in as maren-2")
+    expect(phone.locator("#sign-on-page")).to_contain_text("You are logged in as maren-2")
     looks_right(phone)
     phone.goto(company.links["maren"])
     expect(phone.locator("#reset-about")).to_contain_text("This link is for maren")
@@ -233,7 +233,7 @@ def renewal(company: Company, ann: Page) -> None:
     ann.unroute("**/me/sign-on")
     with ann.context.expect_page() as opened:
         ann.get_by_role("link", name="Stay logged in").click()
-    expect(opened.value.locator("#sign-on-page")).to_contain_text("You stay logged in")
+    expect(opened.value.locator("#sign-on-page")).to_contain_text("You will stay logged in")
     opened.value.close()
     ann.get_by_role("region", name="Your login").get_by_role("button", name="Not now").click()
     expect(ann.locator("#renewal")).to_be_hidden()

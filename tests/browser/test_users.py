@@ -62,7 +62,7 @@ def test_the_first_administrator_is_made_here_and_then_it_is_for_administrators(
     with SyncClient(node.url, token=token_of(node, "root")) as chat:
         chat.add_node(2, f"http://127.0.0.1:{free_port()}", learner=True)
     expect(page.locator("#members li")).to_have_count(2, timeout=15_000)
-    act(page, "server 2", "Remove")
+    act(page, "Server 2", "Remove")
     answer(page, "Remove server")
     expect(page.locator("#members li")).to_have_count(1, timeout=15_000)
 

@@ -2,6 +2,7 @@
 
 import { logOut } from "../frame/log-out.js";
 import { logo, teamName } from "../team/brand.js";
+import { isolated, sentences, t, tx } from "../text/i18n.js";
 import { Form } from "../ui/form.js";
 import { lifetimeField } from "../ui/lifetime-field.js";
 import { html } from "../ui/render.js";
@@ -54,20 +55,20 @@ export class ConsentPage {
   /** @param {{ writes?: string, expires: string }} values */
   async #allow({ writes, expires }) {
     const rooms = this.#rooms.chosen;
-    if (rooms?.length === 0) return this.#form.setStatus("Choose at least one room.", true);
+    if (rooms?.length === 0) return this.#form.setStatus(t("Choose at least one room."), true);
     await this.#form.run(async () => {
       location.replace((await this.#post("me/assistants", { Rooms: rooms, ReadOnly: !writes, ExpiresIn: expires })).URL);
-    }, "Returning to the assistant…");
+    }, t("Returning to the assistant…"));
   }
 
   view() {
     const [{ store }, form] = [this.#app, this.#form];
     if (store.shown !== "connect") return null;
-    const failure = form.bad && html`<p class="help">Nothing got access. If this stays, begin again in your assistant.</p>
-      <button type="button" @click=${() => this.enter()}>Try again</button>`;
+    const failure = form.bad && html`<p class="help">${t("No access was granted. If the problem persists, start again from your assistant.")}</p>
+      <button type="button" @click=${() => this.enter()}>${t("Try again")}</button>`;
     return html`<div class="entrance form">
       ${logo(store)}
-      <h2>Connect an assistant to <bdi>${teamName(store)}</bdi>?</h2>
+      <h2>${t("Connect an assistant to {team}?", { team: teamName(store) })}</h2>
       ${this.#assistant ? this.#question(this.#assistant) : [form.status(), failure]}
     </div>`;
   }
@@ -75,19 +76,24 @@ export class ConsentPage {
   /** @param {import("../protocol.js").AskingAssistant} assistant */
   #question({ Name, Host, Local, DenyURL }) {
     const form = this.#form;
+    const b = (/** @type {unknown} */ content) => html`<strong>${content}</strong>`;
+    const [user, name] = [this.#app.store.account.User, html`<bdi id="connect-name">${Name}</bdi>`];
+    const who = Local
+      ? tx("<b>A program on this computer ({host})</b> wants to read the chat as {user}.", { b, host: Host, user: b(isolated(user)) })
+      : tx("<b>{host}</b> wants to read the chat as {user}.", { b, host: Host, user: b(isolated(user)) });
+    const advice = Local ? t("Allow access only if you just started this yourself.") : t("Allow access only if you just started this yourself, and trust that site.");
     return html`
-      <p id="connect-who"><strong>${Local ? `A program on this computer (${Host})` : Host}</strong> wants to read the chat
-        as <strong><bdi>${this.#app.store.account.User}</bdi></strong>.</p>
-      <p class="help">It calls itself “<bdi id="connect-name">${Name}</bdi>”, but anybody can choose a name. Allow it only if you
-        have just begun this yourself${!Local && ", and trust that site"}. What it reads may go to the provider of its model.</p>
+      <p id="connect-who">${who}</p>
+      <p class="help">${/* Translators: "It" is an AI assistant. */ tx("It calls itself “{name}”, but anybody can choose a name.", { name })}
+        ${sentences(advice, t("What the assistant reads may be sent to its AI provider."))}</p>
       ${form.view((/** @type {any} */ values) => this.#allow(values), html`
         <div class="form" @change=${() => form.bad && form.setStatus("")}>${this.#rooms.view()}</div>
-        <label class="form-check"><input name="writes" type="checkbox" />It may also post and react as me</label>
+        <label class="form-check"><input name="writes" type="checkbox" />${/* Translators: "It" is an AI assistant. */ t("It may also post and react as me")}</label>
         ${lifetimeField(form)}
         ${form.status()}
-        ${form.submitButton("Allow")}
-        <button type="button" @click=${() => location.replace(DenyURL)}>Deny</button>`)}
-      <p class="help">You can end its access under Settings › Account.</p>
-      <button type="button" @click=${() => form.run(() => logOut(this.#app))}>Log out to use another account</button>`;
+        ${form.submitButton(t("Allow"))}
+        <button type="button" @click=${() => location.replace(DenyURL)}>${t("Deny")}</button>`)}
+      <p class="help">${t("You can revoke the assistant's access under Settings › Account.")}</p>
+      <button type="button" @click=${() => form.run(() => logOut(this.#app))}>${t("Log out to use another account")}</button>`;
   }
 }

@@ -2,6 +2,7 @@
 
 import { slots } from "../slots.js";
 import { storedAs } from "../state/storage.js";
+import { t } from "../text/i18n.js";
 
 /** The authorization request in the address. */
 const request = () => /^#\/\/connect\/(.+)/.exec(location.hash)?.[1] ?? "";
@@ -23,11 +24,11 @@ function resumeAfterLogin({ store }) {
 export function mountAssistants(app) {
   app.store.on("page", () => resumeAfterLogin(app));
   slots.pages.add({
-    name: "connect", title: "Connect an assistant", isLink: true, needsAccount: true,
+    name: "connect", title: t("Connect an assistant"), isLink: true, needsAccount: true,
     load: async (draw) => new (await import("./consent-page.js")).ConsentPage(app, draw, request),
   });
   slots.pages.add({
-    name: "assistants", title: "Assistants", icon: "star", place: "team",
+    name: "assistants", title: /* Translators: AI assistants. */ t("Assistants"), icon: "star", place: "team",
     load: async (draw) => new (await import("./team-page.js")).AssistantsPage(app, draw),
   }, 55);
 }

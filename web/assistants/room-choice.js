@@ -1,6 +1,7 @@
 // Which rooms an assistant may read: all, or those that the person ticks.
 
 import { roomIconName, roomOf, titleOf } from "../frame/rooms.js";
+import { t } from "../text/i18n.js";
 import { searchField } from "../ui/controls.js";
 import { icon } from "../ui/icons.js";
 import { html, keyed } from "../ui/render.js";
@@ -39,8 +40,8 @@ export class RoomChoice {
       return html`<label class="form-check">
         <input type="radio" name="reach" .checked=${isLimited === Boolean(this.#chosen)} @change=${choose} />${label}</label>`;
     };
-    return html`<div class="form" role="radiogroup" aria-label="What it may read">
-        ${option(false, "All that I can read, also private rooms and direct messages")}${option(true, "Only the rooms that I choose")}
+    return html`<div class="form" role="radiogroup" aria-label=${t("What the assistant may read")}>
+        ${option(false, t("Everything I can read, including private rooms and direct messages"))}${option(true, t("Only the rooms that I choose"))}
       </div>
       ${this.#chosen && this.#list(this.#chosen)}`;
   }
@@ -56,13 +57,15 @@ export class RoomChoice {
     };
     const row = (/** @type {string} */ name) => html`<li><label class="form-check">
       <input type="checkbox" .checked=${chosen.has(name)} @change=${() => chosen.delete(name) || chosen.add(name)} />
-      ${icon(roomIconName(roomOf(this.#store, name)))}<bdi>${title(name)}</bdi>${roomOf(this.#store, name).direct && " (direct)"}
+      ${icon(roomIconName(roomOf(this.#store, name)))}${roomOf(this.#store, name).direct
+        ? /* Translators: Marks a direct conversation in a list of rooms. */ t("{name} (direct)", { name: title(name) })
+        : html`<bdi>${title(name)}</bdi>`}
     </label></li>`;
     // Enter in the search field would submit the form, and so give the consent.
     return html`<div class="form" @keydown=${(/** @type {KeyboardEvent} */ event) => event.key === "Enter" && event.preventDefault()}>
-      ${searchField("connect-find", "Find a room", this.#query, search)}
-      <ul class="entries grouped" aria-label="Rooms">${keyed(shown, (/** @type {string} */ name) => name, row)}</ul>
-      ${found.length > FOUND_MAX && html`<p class="help">Search to find the other rooms.</p>`}
+      ${searchField("connect-find", t("Find a room"), this.#query, search)}
+      <ul class="entries grouped" aria-label=${t("Rooms")}>${keyed(shown, (/** @type {string} */ name) => name, row)}</ul>
+      ${found.length > FOUND_MAX && html`<p class="help">${t("Search to find the other rooms.")}</p>`}
     </div>`;
   }
 }

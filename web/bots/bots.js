@@ -5,12 +5,13 @@ import { partnerOf, roomOf } from "../frame/rooms.js";
 import { shownName } from "../state/people.js";
 import { isDirect } from "../state/room-settings.js";
 import { newTrigger, takeTrigger } from "../state/triggers.js";
+import { isolated, t, tc } from "../text/i18n.js";
 import { errorText } from "../text/words.js";
 import { iconButton } from "../ui/controls.js";
 import { html } from "../ui/render.js";
 import { Answers } from "./answers.js";
 
-const NOT_LOADED = "A bot's buttons and forms could not be loaded. Reload the page to try again.";
+const NOT_LOADED = t("A bot's buttons and forms could not be loaded. Reload the page to try again.");
 
 /** @typedef {import("../protocol.js").BotOffers} BotOffers */
 /** @typedef {import("../protocol.js").Message} Message */
@@ -64,7 +65,7 @@ export class Bots {
     const { chat } = this.#app;
     return this.#offers.flatMap(({ User: bot, Shortcuts }) =>
       Shortcuts.filter(({ OnMessage = false }) => OnMessage === Boolean(message)).map(({ Label, Name: name }) => ({
-        label: `${Label} (${shownName(bot)})`,
+        label: `${isolated(Label)} (${isolated(shownName(bot))})`,
         icon: "bot",
         run: () => this.#attempt(chat.useShortcut({ bot, name, room, id: message?.ID, trigger: newTrigger() })),
       })));
@@ -75,8 +76,8 @@ export class Bots {
     const { Home, Assistant } = this.#offers.find(({ User }) => User === partner) ?? {};
     const openHome = () => this.#use((surfaces) => surfaces.openHome(partner));
     return html`
-      ${Assistant && iconButton({ id: "bot-thread", sign: "plus", label: "New conversation", run: () => this.#begin(partner) })}
-      ${Home && html`<button id="bot-home" type="button" aria-haspopup="dialog" @click=${openHome}>Home</button>`}`;
+      ${Assistant && iconButton({ id: "bot-thread", sign: "plus", label: t("New conversation"), run: () => this.#begin(partner) })}
+      ${Home && html`<button id="bot-home" type="button" aria-haspopup="dialog" @click=${openHome}>${tc("a bot's start page", "Home")}</button>`}`;
   }
 
   /** Tells an assistant which room the user has seen since. @param {Message | null | undefined} first Of the open thread. */

@@ -2,6 +2,7 @@
 
 import { titleOf } from "../frame/rooms.js";
 import { people, shownName } from "../state/people.js";
+import { t, tx } from "../text/i18n.js";
 import { byName } from "../text/names.js";
 import { icon } from "../ui/icons.js";
 import { showMenu } from "../ui/menu.js";
@@ -67,7 +68,7 @@ const buttons = ({ control: { Options = [] }, values, isOff, tabIndex, choose })
 /** @param {Use} use */
 function menu({ control: { Options = [] }, isOff, tabIndex, choose }) {
   const items = Options.map(({ Label, Value, URL }) => ({ label: Label, run: () => choose([Value], URL) }));
-  return html`<button type="button" aria-haspopup="menu" aria-label="More options" tabindex=${tabIndex} ?disabled=${isOff}
+  return html`<button type="button" aria-haspopup="menu" aria-label=${t("More options")} tabindex=${tabIndex} ?disabled=${isOff}
     @click=${(/** @type {Event} */ event) => showMenu(event.currentTarget, items)}>${icon("more")}</button>`;
 }
 
@@ -98,13 +99,13 @@ function select(use) {
   };
   const chip = (/** @type {string} */ value) => {
     const text = options.find(({ Value }) => Value === value)?.Label ?? value;
-    return html`<button class="chosen" type="button" aria-label="Remove ${text}" tabindex=${tabIndex} ?disabled=${isOff}
+    return html`<button class="chosen" type="button" aria-label=${t("Remove {name}", { name: text })} tabindex=${tabIndex} ?disabled=${isOff}
       @click=${() => choose(values.filter((each) => each !== value))}><bdi>${text}</bdi>${icon("close")}</button>`;
   };
   return html`${Multiple && values.map(chip)}
     <select id=${id} aria-label=${label} aria-invalid=${isWrong} tabindex=${tabIndex} @change=${pick} @keydown=${onKey} @blur=${finish}
       ?disabled=${isOff || (Multiple && values.length >= (Most || Infinity))}>
-      <option value="" .selected=${Multiple || !values.length}>${control.Label || "Choose…"}</option>
+      <option value="" .selected=${Multiple || !values.length}>${control.Label || t("Choose…")}</option>
       ${[...new Set(offered.map(({ Group }) => Group))].map(group)}
     </select>`;
 }
@@ -157,7 +158,9 @@ function localTime(instant) {
 
 /** @param {string} [name] As Slack calls it. */
 export const unsupportedView = (name) =>
-  html`<p class="note unsupported">This chat cannot show the bot's <code>${name || "control"}</code> here.</p>`;
+  html`<p class="note unsupported">${name
+    ? /* Translators: {type} is the technical name of a control. */ tx("This chat cannot show the bot's {type} here.", { type: html`<code>${name}</code>` })
+    : t("This chat cannot show the bot's control here.")}</p>`;
 
 const VIEWS = { button, buttons, menu, lines, checkboxes: boxes, radios: boxes };
 

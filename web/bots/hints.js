@@ -2,6 +2,7 @@
 
 import { shownName } from "../state/people.js";
 import { postRefusal } from "../state/room-settings.js";
+import { t, tx } from "../text/i18n.js";
 import { html } from "../ui/render.js";
 
 /** @typedef {import("../protocol.js").Hint} Hint */
@@ -9,8 +10,8 @@ import { html } from "../ui/render.js";
 
 /** @param {{ Streaming?: string }} message */
 export function streamingView({ Streaming }) {
-  if (Streaming === "open") return html`<span class="working" role="img" aria-label="Still writing"></span>`;
-  return Streaming === "interrupted" && html`<p class="note">The bot stopped before the end of this answer.</p>`;
+  if (Streaming === "open") return html`<span class="working" role="img" aria-label=${/* Translators: A bot has not finished its answer. */ t("Still writing")}></span>`;
+  return Streaming === "interrupted" && html`<p class="note">${t("The bot stopped before the end of this answer.")}</p>`;
 }
 
 /** The style sheet shows `Loading` in turn. @param {import("../app.js").App} app @param {Hint} hint @param {number} thread */
@@ -19,7 +20,7 @@ function statusView({ beside }, { User, Status, Loading = [], Thread = 0 }, thre
     <span class="turns turns-${Loading.length}" aria-hidden="true">${Loading.map((text) => html`<bdi>${text}</bdi>`)}</span>`;
   return html`<p class="bot-status">
     <span class="working"></span><b><bdi>${shownName(User)}</bdi></b> ${turns || html`<bdi>${Status}</bdi>`}
-    ${Thread !== thread && html`<button type="button" @click=${() => beside.open(Thread)}>Open thread</button>`}
+    ${Thread !== thread && html`<button type="button" @click=${() => beside.open(Thread)}>${t("Open thread")}</button>`}
   </p>`;
 }
 
@@ -27,8 +28,11 @@ function statusView({ beside }, { User, Status, Loading = [], Thread = 0 }, thre
 function promptsView({ session }, { User, Title, Prompts = [] }, timeline) {
   const { room, thread } = timeline;
   const send = (/** @type {string} */ text) => session.send(text, room, thread ? { replyTo: thread, thread, threadOnly: true } : {}, timeline);
-  return html`<div class="bot-prompts" role="group" aria-label="Suggested prompts">
-    <p class="note"><b><bdi>${shownName(User)}</bdi></b> suggests${Title && html`: <bdi>${Title}</bdi>`}</p>
+  const bot = html`<b><bdi>${shownName(User)}</bdi></b>`;
+  // Translators: Heads a list of prompts for an AI assistant.
+  const heading = !Title ? tx("{bot} suggests", { bot }) : tx("{bot} suggests: {title}", { bot, title: Title });
+  return html`<div class="bot-prompts" role="group" aria-label=${t("Suggested prompts")}>
+    <p class="note">${heading}</p>
     ${Prompts.map(({ Label, Text }) => html`<button type="button" dir="auto" title=${Text} @click=${() => send(Text)}>${Label}</button>`)}
   </div>`;
 }

@@ -2,6 +2,7 @@
 
 import { roomOf } from "../frame/rooms.js";
 import { slots } from "../slots.js";
+import { t } from "../text/i18n.js";
 import { Bots } from "./bots.js";
 import { hintsView, streamingView } from "./hints.js";
 
@@ -19,7 +20,7 @@ export function mountBots(app) {
   slots.messageActions.add((room, message) => (store.account && !roomOf(store, room).archived ? bots.shortcuts(room, message) : []));
   slots.invitedOnly.add((user) => bots.isInvitedOnly(user));
   slots.pages.add({
-    name: "bots", title: "Bots", icon: "bot", place: "team", needsAccount: true,
+    name: "bots", title: t("Bots"), icon: "bot", place: "team", needsAccount: true,
     load: async (draw) => new (await import("./page.js")).BotsPage(app, draw),
   }, 50);
 }

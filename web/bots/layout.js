@@ -3,6 +3,7 @@
 import { richText } from "../room/rich.js";
 import { people } from "../state/people.js";
 import { newTrigger } from "../state/triggers.js";
+import { t } from "../text/i18n.js";
 import { plainText } from "../text/markdown.js";
 import { errorText } from "../text/words.js";
 import { element } from "../ui/element.js";
@@ -25,6 +26,12 @@ const OPENS = /^(https?:\/\/|mailto:)/;
 const TYPED = /^(line|email|url|integer|decimal)/;
 const NONE = /** @type {string[]} */ ([]);
 const keyOf = (/** @type {Block} */ block, /** @type {Control} */ control) => JSON.stringify([block.Name ?? "", control.Name]);
+/** The server's own complaints come among the bot's, and have no code. */
+const SERVER_MISTAKES = new Map(/* untranslated */ [
+  ["Fill in this field.", t("Fill in this field.")],
+  ["This field cannot be shown here.", t("This field cannot be shown here.")],
+  ["This field does not take that value.", t("This field does not take that value.")],
+]);
 let count = 0;
 
 export class LayoutView {
@@ -117,11 +124,11 @@ export class LayoutView {
     const id = (/** @type {number} */ at) => `${this.#id}-${place}-${at}`;
     const controls = Controls.length > 0 && html`<div class="controls">${Controls.map((each, at) => this.#control(block, each, id(at), mistake))}</div>`;
     const heading = Type === "input"
-      ? html`<label for=${id(0)} dir="auto">${Text}${Optional && html` <span class="optional">(optional)</span>`}</label>`
+      ? html`<label for=${id(0)} dir="auto">${Text}${Optional && html` <span class="optional">${/* Translators: Follows the label of a form field. */ t("(optional)")}</span>`}</label>`
       : Text && html`<div class="words">${this.#words(Text)}</div>`;
     return html`<div class="block is-${Type} ${mistake && "is-wrong"}" data-block=${Name}>
       ${heading}${controls}
-      ${mistake ? html`<small class="form-error" role="alert" dir="auto">${mistake}</small>` : Hint && html`<small dir="auto">${Hint}</small>`}
+      ${mistake ? html`<small class="form-error" role="alert" dir="auto">${SERVER_MISTAKES.get(mistake) ?? mistake}</small>` : Hint && html`<small dir="auto">${Hint}</small>`}
     </div>`;
   }
 
@@ -141,7 +148,7 @@ export class LayoutView {
       id,
       tabIndex,
       store: this.#app.store,
-      label: (block.Type === "input" ? block.Text : control.Label) || "Choose",
+      label: (block.Type === "input" ? block.Text : control.Label) || t("Choose"),
       values: this.#valuesOf(block, control),
       isOff: Boolean(refusal),
       isWrong: Boolean(mistake),
@@ -163,13 +170,13 @@ export class LayoutView {
   /** @param {Block} block @param {Control} control @param {string[]} values */
   async #choose(block, control, values, url = "") {
     const { Title, Text = "", Yes, No } = control.Confirm ?? {};
-    const question = { explain: plainText(Text), yes: Yes || "Yes", no: No || "Cancel", danger: control.Style === "danger" };
+    const question = { explain: plainText(Text), yes: Yes || t("Yes"), no: No || t("Cancel"), danger: control.Style === "danger" };
     const [key, isCommand] = [keyOf(block, control), /^(button|menu)/.test(control.Type) && !url];
     if (this.#pressed.has(key)) return; // A double click must not order twice.
     const before = this.#settled.get(key) ?? this.#valuesOf(block, control);
     const undo = () => TYPED.test(control.Type) || this.#set(block, control, before);
     this.#settled.delete(key);
-    if (control.Confirm && !(await this.#app.ask(Title || "Are you sure?", question))) return void undo();
+    if (control.Confirm && !(await this.#app.ask(Title || t("Are you sure?"), question))) return void undo();
     if (OPENS.test(url)) window.open(url, "_blank", "noopener,noreferrer");
     this.#set(block, control, values);
     if ((block.Type === "input" && !block.Sends) || this.#shown.refusal) return;

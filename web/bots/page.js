@@ -3,6 +3,7 @@
 import { Dialog } from "../dialogs/dialog.js";
 import { FormDialog } from "../dialogs/form-dialog.js";
 import { isRefusal } from "../state/rights.js";
+import { isolated, t, tc } from "../text/i18n.js";
 import { cleanName } from "../text/names.js";
 import { avatar } from "../ui/avatar.js";
 import { refusalView, rowMenu } from "../ui/controls.js";
@@ -18,30 +19,30 @@ import { ownAddress, urlField, urlsDialog } from "./urls.js";
 /** @typedef {Record<string, string>} Values */
 /** @typedef {import("../app.js").App} App */
 
-const NAME = { name: "name", label: "Name", maxlength: 255, codes: /^(user_|name_|account_)/ };
+const NAME = { name: "name", label: t("Name"), maxlength: 255, codes: /^(user_|name_|account_)/ };
 const COMMANDS = {
   name: "commands",
-  label: "Slash commands",
-  hint: "Optional, such as /deploy /rollback. The program must serve them.",
+  label: t("Slash commands"),
+  hint: t("Optional, such as {examples}. The program must handle them.", { examples: "/deploy /rollback" }),
   codes: /^command/,
 };
 const REQUEST_URL = {
   name: "url",
-  label: "Request URL",
-  hint: "Optional, for a program that is called by HTTP instead of using Socket Mode.",
+  label: t("Request URL"),
+  hint: t("Optional, for a program that is called by HTTP instead of using Socket Mode."),
   codes: /^target/,
 };
 const MANIFEST = {
   name: "manifest",
-  label: "Manifest of a Slack app",
-  hint: "Optional. Paste its manifest.json to set its commands, shortcuts, home, assistant and request URLs.",
+  label: t("Manifest of a Slack app"),
+  hint: t("Optional. Paste its manifest.json to set its commands, shortcuts, home, assistant and request URLs."),
   codes: /^(manifest|shortcuts)/,
 };
 const OPTIONS = /** @type {const} */ ([
-  ["invitedOnly", "InvitedOnly", "It hears only the rooms to which it was added, or that it joins"],
-  ["home", "Home", "It has a home"],
-  ["assistant", "Assistant", "It is an assistant, which answers direct messages in threads"],
-  ["readsEmails", "ReadsEmails", "It may read everybody's e-mail address"],
+  ["invitedOnly", "InvitedOnly", /* Translators: "It" is the bot. */ t("It hears only the rooms that it joins or is added to")],
+  ["home", /* untranslated */ "Home", /* Translators: "It" is the bot. */ t("It has a home page")],
+  ["assistant", /* untranslated */ "Assistant", /* Translators: "It" is the bot. */ t("It is an assistant, which answers direct messages in threads")],
+  ["readsEmails", "ReadsEmails", /* Translators: "It" is the bot. */ t("It may read everybody's e-mail address")],
 ]);
 
 /** @param {Values} values */
@@ -49,7 +50,7 @@ function manifestMistake({ manifest }) {
   try {
     return manifest.trim() && JSON.parse(manifest) && null;
   } catch {
-    return { manifest: "This is not JSON. Slack's page of the app shows the manifest in that form too." };
+    return { manifest: t("This is not JSON. Copy the manifest in JSON format from the app's settings in Slack.") };
   }
 }
 
@@ -104,8 +105,8 @@ export class BotsPage {
     this.#tokens = new Dialog({ name: "bot-tokens", aboutID: "bot-tokens-about", view: () => this.#tokensView(), closed });
     this.#creating = new FormDialog({
       name: "create-bot",
-      title: "Create a bot",
-      yes: "Create bot",
+      title: t("Create a bot"),
+      yes: t("Create bot"),
       fields: (/** @type {Form} */ form) => [form.field(NAME), commandsField(form, []), urlField(form, REQUEST_URL), manifestField(form)],
       check: /** @type {any} */ (manifestMistake),
       send: (/** @type {Values} */ { name, commands, url, manifest }) =>
@@ -122,8 +123,8 @@ export class BotsPage {
     });
     this.#changing = new FormDialog({
       name: "bot-commands",
-      title: "Change slash commands",
-      yes: "Save",
+      title: t("Change slash commands"),
+      yes: t("Save"),
       fields: (/** @type {Form} */ form) => commandsField(form, this.#chosen?.Commands ?? []),
       send: (/** @type {Values} */ { commands }) =>
         app.chat.setBot({ name: this.#chosen?.Name ?? "", commands: commandsIn(commands) }),
@@ -136,8 +137,8 @@ export class BotsPage {
     this.#addressing = urlsDialog(app.chat, () => this.#chosen, { done, failed });
     this.#configuring = new FormDialog({
       name: "bot-options",
-      title: "Change options",
-      yes: "Save",
+      title: t("Change options"),
+      yes: t("Save"),
       fields: (/** @type {Form} */ form) => [OPTIONS.map(box), manifestField(form)],
       check: /** @type {any} */ (manifestMistake),
       send: (/** @type {Values} */ values) => {
@@ -199,39 +200,39 @@ export class BotsPage {
       dialog.show();
     };
     const renew = async () => {
-      const options = { explain: "The program stops until it has the new ones.", yes: "Replace tokens", danger: true };
-      if (HasTokens && !(await ask(`Replace the tokens of ${name}?`, options))) return;
+      const options = { explain: t("The program stops until it has the new tokens."), yes: t("Replace tokens"), danger: true };
+      if (HasTokens && !(await ask(t("Replace the tokens of {bot}?", { bot: name }), options))) return;
       await this.#form.run(async (/** @type {() => boolean} */ isCurrent) => {
         const made = await chat.renewBotTokens(name);
         if (isCurrent()) this.#showTokens(made);
       });
     };
     const toggle = () =>
-      run(() => chat.setBot({ name, disabled: !Disabled }), `${name} is ${Disabled ? "enabled" : "disabled"}.`);
+      run(() => chat.setBot({ name, disabled: !Disabled }), Disabled ? t("{bot} is enabled.", { bot: name }) : t("{bot} is disabled.", { bot: name }));
     const remove = async () => {
-      const explain = "This cannot be undone. Its messages stay, but private rooms with no other member are deleted.";
-      if (!(await ask(`Delete ${name}?`, { explain, yes: "Delete bot", danger: true }))) return;
-      await run(() => chat.deleteBot(name), `${name} was deleted.`);
+      const explain = t("This cannot be undone. The bot's messages stay, but private rooms with no other member are deleted.");
+      if (!(await ask(t("Delete {bot}?", { bot: name }), { explain, yes: t("Delete bot"), danger: true }))) return;
+      await run(() => chat.deleteBot(name), t("{bot} was deleted.", { bot: name }));
     };
     return [
-      { label: "Show status", run: () => this.#statuses.show(name) },
-      { label: "Change slash commands", run: change(this.#changing) },
-      { label: "Change options", run: change(this.#configuring) },
-      { label: "Change request URLs", run: change(this.#addressing) },
-      { label: "Create new tokens", run: renew },
-      { label: Disabled ? "Enable" : "Disable", run: toggle },
-      { label: "Delete bot", danger: true, run: remove },
+      { label: t("Show status"), run: () => this.#statuses.show(name) },
+      { label: t("Change slash commands"), run: change(this.#changing) },
+      { label: t("Change options"), run: change(this.#configuring) },
+      { label: t("Change request URLs"), run: change(this.#addressing) },
+      { label: t("Create new tokens"), run: renew },
+      { label: Disabled ? t("Enable") : t("Disable"), run: toggle },
+      { label: t("Delete bot"), danger: true, run: remove },
     ];
   }
 
   /** @param {Bot} bot */
   #row(bot) {
     const { Name, Commands, Disabled, HasTokens } = bot;
-    const obstacle = Disabled ? "Disabled" : !HasTokens && "Needs new tokens";
+    const obstacle = Disabled ? tc("state of a bot", "Disabled") : !HasTokens && t("Needs new tokens");
     return html`<li>
       <div class="who">
         ${avatar(Name)}
-        <div><bdi>${Name}</bdi><small>${Commands.join(" ") || "No slash commands"}</small>${!obstacle && this.#statuses.summary(Name)}</div>
+        <div><bdi>${Name}</bdi><small>${isolated(Commands.join(" ")) || t("No slash commands")}</small>${!obstacle && this.#statuses.summary(Name)}</div>
       </div>
       ${obstacle && html`<span class="tag bad">${obstacle}</span>`}
       ${rowMenu(Name, this.#form.busy, () => this.#menu(bot))}
@@ -242,22 +243,21 @@ export class BotsPage {
     if (!this.#made) return null;
     const variables = variablesOf(this.#made);
     const { Name, Token, Warning } = this.#made;
-    if (!variables) return html`${this.#tokens.heading("The other options were saved")}<p id="bot-tokens-about">${Warning}</p>`;
+    if (!variables) return html`${this.#tokens.heading(t("The other options were saved"))}<p id="bot-tokens-about" lang="en" dir="ltr">${Warning}</p>`;
     const about = Token
-      ? html`Copy them now: they are shown only once, and do not expire. A program that is written with Slack's Bolt needs
-          these variables, and at least Bolt 1.31 for Python or 5.2 for JavaScript. The first token also works with this
-          chat's own API.`
-      : "Copy it now: it is shown only once. The program needs this variable beside its tokens.";
+      ? t("Copy the tokens now: they are shown only once, and do not expire. A program written with Slack's Bolt needs these variables, " +
+        "and at least Bolt 1.31 for Python or 5.2 for JavaScript. The first token also works with this chat's own API.")
+      : t("Copy the secret now: it is shown only once. The program needs this variable in addition to its tokens.");
     return html`
-      ${this.#tokens.heading(html`${Token ? "Tokens" : "Signing secret"} of <bdi>${Name}</bdi>`)}
+      ${this.#tokens.heading(Token ? t("Tokens for {bot}", { bot: Name }) : t("Signing secret for {bot}", { bot: Name }))}
       <div class="form">
         <p class="help" id="bot-tokens-about">${about}</p>
-        ${Warning && html`<p role="alert">${Warning}</p>`}
-        <textarea id="bot-tokens-value" aria-label="Variables" rows=${Token ? 8 : 2} data-secret readonly spellcheck="false" dir="ltr"
+        ${Warning && html`<p role="alert" lang="en" dir="ltr">${Warning}</p>`}
+        <textarea id="bot-tokens-value" aria-label=${/* Translators: Environment variables. */ t("Variables")} rows=${Token ? 8 : 2} data-secret readonly spellcheck="false" dir="ltr"
           .value=${variables}></textarea>
         <div class="buttons trailing">
           <button class="yes" id="bot-tokens-copy" type="button"
-            @click=${(/** @type {Event} */ event) => copy(variables, event.currentTarget)}>Copy</button>
+            @click=${(/** @type {Event} */ event) => copy(variables, event.currentTarget)}>${t("Copy")}</button>
         </div>
       </div>`;
   }
@@ -268,16 +268,16 @@ export class BotsPage {
     return html`
       <div class="section-head">
         <div>
-          <h2>The team's bots</h2>
-          <p class="help">A new bot is in no room. Add it to one as you would add a person, or write to it directly.</p>
+          <h2>${t("The team's bots")}</h2>
+          <p class="help">${t("A new bot is in no room. Add it to one as you would add a person, or write to it directly.")}</p>
         </div>
         <button class="yes" id="to-create-bot" type="button" aria-haspopup="dialog"
-          @click=${() => this.#creating.show()}>${icon("plus")}Create bot</button>
+          @click=${() => this.#creating.show()}>${icon("plus")}${t("Create bot")}</button>
       </div>
       ${this.#form.status()}
       <ul class="entries sessions" id="bot-list">
         ${keyed(this.#bots, (/** @type {Bot} */ { ID }) => ID, (/** @type {Bot} */ bot) => this.#row(bot))}
       </ul>
-      ${!this.#bots.length && html`<p class="help">There are no bots yet.</p>`}`;
+      ${!this.#bots.length && html`<p class="help">${t("There are no bots yet.")}</p>`}`;
   }
 }

@@ -1,6 +1,7 @@
 // For a bot's author: whether it is connected, what waits for it, and its refused calls.
 
 import { Dialog } from "../dialogs/dialog.js";
+import { sentences, t, tc, tn } from "../text/i18n.js";
 import { errorText } from "../text/words.js";
 import { fullText } from "../ui/element.js";
 import { Form } from "../ui/form.js";
@@ -12,19 +13,22 @@ const PAUSE_MS = 4000;
 const LISTED_MAX = 30; // further bots are asked for only in their dialog
 const COUNTED_MAX = 1000; // by the server
 
-const counted = (/** @type {number} */ count, /** @type {string} */ one, /** @type {string} */ many) =>
-  `${count.toLocaleString()}${count >= COUNTED_MAX ? " or more" : ""} ${count === 1 ? one : many}`;
+const waitingText = (/** @type {number} */ count) => (count >= COUNTED_MAX
+  ? tn("{count} or more event waiting", "{count} or more events waiting", count)
+  : tn("{count} event waiting", "{count} events waiting", count));
 
 /** @type {Record<string, string>} */
 const HTTP_STATES = {
-  active: "Answers by HTTP",
-  untried: "Not called yet",
-  unverified: "URL not verified",
-  failing: "Requests fail",
-  not_allowed: "URL not allowed",
-  off: "Outgoing webhooks are off",
-  no_secret: "Needs new tokens",
+  active: tc("state of a bot", "Answers by HTTP"),
+  untried: /* Translators: It has had no HTTP request. */ tc("state of a bot", "Not called yet"),
+  unverified: t("URL not verified"),
+  failing: t("Requests fail"),
+  not_allowed: t("URL not allowed"),
+  off: t("Outgoing webhooks are off"),
+  no_secret: t("Needs new tokens"),
 };
+
+const httpStateText = (/** @type {string} */ state) => HTTP_STATES[state] ?? tc("state of a bot", "Not called by HTTP");
 
 /** An older server counts none. @param {BotStatus} status */
 const socketsOf = ({ Sockets }) => Object.values(Sockets ?? {}).reduce((sum, count) => sum + count, 0);
@@ -77,11 +81,11 @@ export class BotStatuses {
     const status = this.#known.get(name);
     if (typeof status !== "object") return null;
     const parts = [
-      !isByHTTP(status) && (status.Connected ? "Connected" : "Not connected"),
-      socketsOf(status) > 1 && `${socketsOf(status)} sockets`,
-      status.HTTP && (HTTP_STATES[status.HTTP.State] ?? "Not called by HTTP"),
-      status.Waiting > 0 && counted(status.Waiting, "event waits", "events wait"),
-      status.Refused.length > 0 && counted(status.Refused.length, "refused call", "refused calls"),
+      !isByHTTP(status) && (status.Connected ? tc("state of a bot", "Connected") : tc("state of a bot", "Not connected")),
+      socketsOf(status) > 1 && /* Translators: Open WebSocket connections. */ tn("{count} socket", "{count} sockets", socketsOf(status)),
+      status.HTTP && httpStateText(status.HTTP.State),
+      status.Waiting > 0 && waitingText(status.Waiting),
+      status.Refused.length > 0 && /* Translators: API calls. */ tn("{count} refused call", "{count} refused calls", status.Refused.length),
     ];
     return html`<button class="bot-summary ${status.Connected && "is-connected"}" type="button" aria-haspopup="dialog"
       @click=${() => this.show(name)}>${parts.filter(Boolean).join(" · ")}</button>`;
@@ -107,34 +111,39 @@ export class BotStatuses {
 
   /** @param {import("../protocol.js").BotHttpStatus} http */
   #httpView({ State, Detail, NotAllowed }) {
-    return html`<p id="bot-http">Its program has a request URL. ${Detail}</p>
-      ${State === "off" && html`<p class="help">Turn them on under Webhooks, in any room's settings.</p>`}
+    return html`<p id="bot-http">${t("The bot's program has a request URL.")}
+        <b>${httpStateText(State)}</b><br /><span lang="en" dir="ltr">${Detail}</span></p>
+      ${State === "off" && html`<p class="help">${t("Turn on outgoing webhooks under Webhooks, in any room's settings.")}</p>`}
       ${State === "not_allowed" && html`<div class="section-head">
-        <p class="help">Members can then send outgoing webhooks there too.</p>
-        <button class="yes" id="bot-allow" type="button" @click=${() => this.#allow(NotAllowed)}>Allow</button>
+        <p class="help">${t("If you allow this address, members can send outgoing webhooks there too.")}</p>
+        <button class="yes" id="bot-allow" type="button" @click=${() => this.#allow(NotAllowed)}>${t("Allow")}</button>
       </div>${this.#form.status()}`}`;
   }
 
   /** @returns {unknown} */
   #view() {
-    const status = this.#known.get(this.#chosen) ?? "Loading…";
-    const heading = this.#dialog.heading(html`Status of <bdi>${this.#chosen}</bdi>`);
+    const status = this.#known.get(this.#chosen) ?? t("Loading…");
+    const heading = this.#dialog.heading(t("Status of {bot}", { bot: this.#chosen }));
     if (typeof status === "string") return html`${heading}<p class="help" role="status">${status}</p>`;
     const { Connected, Waiting, Unacknowledged, Refused, Warnings = [], HTTP } = status;
     return html`${heading}
-      ${!isByHTTP(status) && html`<p>${Connected ? "Its program is connected." : "Its program has no socket open, so it gets no events, commands or clicks now."}</p>`}
+      ${!isByHTTP(status) && html`<p>${Connected
+        ? t("The bot's program is connected.")
+        : t("The bot's program has no socket open, so it gets no events, commands or clicks now.")}</p>`}
       ${HTTP && this.#httpView(HTTP)}
-      ${Warnings.map((text) => html`<p>${text}</p>`)}
-      <p>${counted(Waiting, "event waits", "events wait")} for it. An event is kept for a day.</p>
-      ${Unacknowledged > 0 && html`<p class="help">It has not acknowledged ${counted(Unacknowledged, "event", "events")} that it got.
-        Bolt for Python acknowledges only those for which the program has a listener.</p>`}
+      ${Warnings.map((text) => html`<p lang="en" dir="ltr">${text}</p>`)}
+      <p>${waitingText(Waiting)} · ${t("Events are kept for a day.")}</p>
+      ${Unacknowledged > 0 && html`<p class="help">${sentences(
+        tn("The bot has not acknowledged {count} event that it received.", "The bot has not acknowledged {count} events that it received.", Unacknowledged),
+        t("Bolt for Python acknowledges only events for which the program has a listener."),
+      )}</p>`}
       <section>
-        <h3>Refused calls</h3>
+        <h3>${/* Translators: API calls. */ t("Refused calls")}</h3>
         <ul class="entries" id="bot-refused">${Refused.map(({ At, Call, Error, Detail }) => html`<li><div>
-          <code>${Call}</code>: <b>${Error}</b>
-          <small>${Detail}</small><small>${fullText(new Date(At))}</small>
+          <span lang="en" dir="ltr"><code>${Call}</code>: <b>${Error}</b></span>
+          <small lang="en" dir="ltr">${Detail}</small><small>${fullText(new Date(At))}</small>
         </div></li>`)}</ul>
-        ${!Refused.length && html`<p class="help">None since this server started.</p>`}
+        ${!Refused.length && html`<p class="help">${/* Translators: No refused API calls. */ t("None since this server started.")}</p>`}
       </section>`;
   }
 }

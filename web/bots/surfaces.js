@@ -4,6 +4,7 @@ import { Dialog } from "../dialogs/dialog.js";
 import { shownName } from "../state/people.js";
 import { postRefusal } from "../state/room-settings.js";
 import { newTrigger } from "../state/triggers.js";
+import { t } from "../text/i18n.js";
 import { errorText } from "../text/words.js";
 import { html } from "../ui/render.js";
 import { LayoutView } from "./layout.js";
@@ -42,7 +43,7 @@ export class Surfaces {
       layout: Layout,
       tabIndex,
       mentions: offer ? undefined : (Mentions ?? []),
-      refusal: store.account ? code && "Only those who may post here can use this." : "Log in to use this.",
+      refusal: store.account ? code && t("Only those who may post here can use this.") : t("Log in to use this."),
       send: (use) => (offer ? chat.useOffer({ offer, ...use }) : chat.click({ room, id: ID, ...use })),
     };
     const rows = this.#inRows.get(timeline) ?? new Map();
@@ -78,7 +79,7 @@ export class Surfaces {
     };
     this.#homeDialog.show();
     await this.#app.chat.openBotHome(bot).then(
-      () => setTimeout(fail, HOME_WAIT_MS, `${shownName(bot)} has not shown its home.`),
+      () => setTimeout(fail, HOME_WAIT_MS, t("{bot} has not shown its home page.", { bot: shownName(bot) })),
       (problem) => fail(errorText(problem)),
     );
   }
@@ -99,7 +100,7 @@ export class Surfaces {
   }
 
   #showTop() {
-    if (this.#forms.length) this.#formDialog.show("form :is(input, select, textarea, button)");
+    if (this.#forms.length) this.#formDialog.show(/* untranslated */ "form :is(input, select, textarea, button)");
     else this.#formDialog.close();
   }
 
@@ -146,12 +147,12 @@ export class Surfaces {
     };
     return html`
       ${this.#formDialog.heading(html`<bdi>${Title}</bdi>`)}
-      <p class="help">A form of the bot <bdi>${shownName(User)}</bdi>, which gets what you enter.</p>
+      <p class="help">${t("What you enter in this form is sent to the bot {bot}.", { bot: shownName(User) })}</p>
       <form class="form" novalidate @submit=${submit}>
         ${open.drawn.element}
         <p class="status-line bad" id="bot-form-status" role="status">${open.problem}</p>
         <div class="buttons trailing">
-          ${(Close || this.#forms.length > 1) && html`<button type="button" dir="auto" @click=${() => this.#cancel(false)}>${Close || "Back"}</button>`}
+          ${(Close || this.#forms.length > 1) && html`<button type="button" dir="auto" @click=${() => this.#cancel(false)}>${Close || t("Back")}</button>`}
           ${Submit && html`<button class="yes" type="submit" dir="auto" aria-disabled=${open.isBusy}>${Submit}</button>`}
         </div>
       </form>`;
@@ -162,6 +163,6 @@ export class Surfaces {
     const { bot = "", open, problem } = this.#home ?? {};
     return html`
       ${this.#homeDialog.heading(html`<bdi>${shownName(bot)}</bdi>`)}
-      ${open?.drawn.element ?? html`<p class=${problem ? "status-line bad" : "help"} role="status">${problem ?? "Loading…"}</p>`}`;
+      ${open?.drawn.element ?? html`<p class=${problem ? "status-line bad" : "help"} role="status">${problem ?? t("Loading…")}</p>`}`;
   }
 }

@@ -1,14 +1,15 @@
 // The dialog that sets the request URLs of a bot whose program is called by HTTP.
 
 import { FormDialog } from "../dialogs/form-dialog.js";
+import { t } from "../text/i18n.js";
 import { html } from "../ui/render.js";
 
 /** @typedef {import("../protocol.js").Bot} Bot */
 /** @typedef {import("../ui/form.js").Form} Form */
 
-const EVENTS = { name: "events", label: "Events", hint: "Such as https://bot.example.org/slack/events. Leave all URLs empty for Socket Mode." };
-const INTERACTIVITY = { name: "interactivity", label: "Clicks, forms and slash commands", hint: "For Bolt, the same URL." };
-const ADDRESS = { name: "address", label: "Where the program reaches this chat", hint: "It sends its later answers there." };
+const EVENTS = { name: "events", label: t("Events"), hint: t("Such as {url}. Leave all URLs empty for Socket Mode.", { url: "https://bot.example.org/slack/events" }) };
+const INTERACTIVITY = { name: "interactivity", label: t("Clicks, forms and slash commands"), hint: t("For Bolt, the same URL.") };
+const ADDRESS = { name: "address", label: t("Where the program reaches this chat"), hint: t("The program sends delayed responses to this address.") };
 
 /** @param {Form} form @param {{ name: string, label: string }} field @param {string} value */
 export const urlField = (form, field, value = "") => form.labelled({ hint: "", codes: undefined, ...field }, (/** @type {any} */ { id, invalid, noteID }) => html`
@@ -25,8 +26,8 @@ export function urlsDialog(chat, chosen, outcomes) {
   const commands = () => Object.entries(chosen()?.RequestURLs?.Commands ?? {});
   return new FormDialog({
     name: "bot-urls",
-    title: "Change request URLs",
-    yes: "Save",
+    title: t("Change request URLs"),
+    yes: t("Save"),
     fields: (/** @type {Form} */ form) => [
       urlField(form, EVENTS, chosen()?.RequestURLs?.Events),
       urlField(form, INTERACTIVITY, chosen()?.RequestURLs?.Interactivity),

@@ -1,5 +1,6 @@
 // Shows the chat's former domains and who still uses them, and lets an administrator drop one.
 
+import { t, tc, txn } from "../text/i18n.js";
 import { momentText } from "../ui/element.js";
 import { Form } from "../ui/form.js";
 import { html } from "../ui/render.js";
@@ -8,16 +9,30 @@ import { html } from "../ui/render.js";
 
 const SHOWN_MAX = 20;
 
+/** Says who or what uses a domain. A kind that only a newer server knows stays English. @param {FormerDomain["Users"][number]} user */
+function userView({ Kind, Name: name, Room, Text }) {
+  const texts = {
+    hook: tc("user of a domain", "the webhook “{name}” in {room}", { name, room: Room ?? "" }),
+    bot: tc("user of a domain", "the bot {name}", { name }),
+    program: name ? tc("user of a domain", "{name}'s program", { name }) : tc("user of a domain", "a guest's program"),
+    browser: name ? tc("user of a domain", "{name}'s browser", { name }) : tc("user of a domain", "a guest's browser"),
+    passkey: tc("user of a domain", "{name}'s passkey", { name }),
+    push: tc("user of a domain", "notifications on {name}'s device", { name }),
+  };
+  return texts[Kind] ?? html`<span lang="en" dir="ltr">${Text}</span>`;
+}
+
 /** @param {FormerDomain} domain */
 function usersView({ Users, Watched }) {
-  if (!Watched) return html`<p class="help">Its use is noted once all servers are upgraded and serve the new domain.</p>`;
-  if (!Users.length) return html`<p class="help">Nobody has been seen to use it so far.</p>`;
-  return html`<p class="help">It is still used by:</p>
+  if (!Watched) return html`<p class="help">${t("Use of this domain is tracked once all servers are upgraded and serve the new domain.")}</p>`;
+  if (!Users.length) return html`<p class="help">${t("Nobody has been seen using this domain so far.")}</p>`;
+  return html`<p class="help">${t("Still using this domain:")}</p>
     <ul>
-      ${Users.slice(0, SHOWN_MAX).map(({ Text, LastSeenAt }) => html`<li>
-        ${Text}${LastSeenAt && `, last seen ${momentText(new Date(LastSeenAt))}`}
+      ${Users.slice(0, SHOWN_MAX).map((user) => html`<li>
+        ${userView(user)}${user.LastSeenAt && html` · ${t("last seen {time}", { time: momentText(new Date(user.LastSeenAt)) })}`}
       </li>`)}
-      ${Users.length > SHOWN_MAX && html`<li>${Users.length - SHOWN_MAX} more, which <code>raft-chat domain list</code> shows</li>`}
+      ${Users.length > SHOWN_MAX && html`<li>${txn("{count} more, which {command} shows", "{count} more, which {command} shows",
+        Users.length - SHOWN_MAX, { command: html`<code>raft-chat domain list</code>` })}</li>`}
     </ul>`;
 }
 
@@ -40,17 +55,17 @@ export class FormerDomainsSection {
   /** @param {string} name */
   async #drop(name) {
     const { ask, chat } = this.#app;
-    const explain = "Hooks, programs and links that still use this name will fail.";
-    if (!(await ask(`Drop ${name}?`, { yes: "Drop domain", explain, danger: true }))) return;
-    if (await this.#form.run(() => chat.dropFormerDomain(name), `${name} was dropped. You can delete its DNS records now.`)) this.#refresh();
+    const explain = t("Hooks, programs and links that still use this name will fail.");
+    if (!(await ask(/* Translators: To stop serving a former domain name. */ t("Drop {domain}?", { domain: name }), { yes: t("Drop domain"), explain, danger: true }))) return;
+    if (await this.#form.run(() => chat.dropFormerDomain(name), t("{domain} was dropped. You can delete its DNS records now.", { domain: name }))) this.#refresh();
   }
 
   /** @param {FormerDomain[]} domains */
   view(domains) {
     return html`${domains.map((domain) => html`<section class="former-domain">
-      <h2>Former domain ${domain.Name}</h2>
+      <h2>${t("Former domain {domain}", { domain: domain.Name })}</h2>
       ${usersView(domain)}
-      <button type="button" @click=${() => this.#drop(domain.Name)}>Drop this domain…</button>
+      <button type="button" @click=${() => this.#drop(domain.Name)}>${t("Drop this domain…")}</button>
     </section>`)}${this.#form.status()}`;
   }
 }

@@ -1,22 +1,25 @@
 // The top of the cluster's page: the verdict, and each problem with its remedy.
 
+import { t, tn } from "../text/i18n.js";
 import { momentText } from "../ui/element.js";
 import { html } from "../ui/render.js";
+import { headlineOf } from "./headlines.js";
 
 /** @typedef {import("../protocol.js").HealthHint & Partial<import("../protocol.js").HealthProblem>} Problem */
 /** @typedef {import("../protocol.js").ClusterHealth} Health */
 
 /** @param {Health} health */
 function verdictText({ Verdict, Survives }) {
-  if (Verdict === "critical") return "Critical: people cannot post, or soon cannot";
-  const servers = ["no server", "one server"][Survives] ?? `${Survives} servers`;
-  if (Verdict === "warning") return `Needs attention: ${servers} may fail`;
-  return Survives ? `Healthy: ${servers} may fail` : "Healthy, on a single server";
+  if (Verdict === "critical") return t("Critical: people cannot post, or soon will not be able to");
+  if (!Survives) return Verdict === "warning" ? t("Needs attention: cannot survive a server failure") : t("Healthy, on a single server");
+  return Verdict === "warning"
+    ? tn("Needs attention: can survive {count} server failure", "Needs attention: can survive {count} server failures", Survives)
+    : tn("Healthy: can survive {count} server failure", "Healthy: can survive {count} server failures", Survives);
 }
 
 /** The API's nodes are servers on the page. Commands, quotes, paths and hosts stay as they are. @param {string} text */
-const withServers = (text) => text.replace(/`[^`]*`|“[^”]*”|(?:^| )[Nn]ode(?=s?(?:[ ',]|[.:](?: |$)))/g,
-  (found) => (/^[`“]/.test(found) ? found : found.replace("Node", "Server").replace("node", "server")));
+export const withServers = (text) => text.replace(/`[^`]*`|“[^”]*”|(?:^| )[Nn]ode(?=s?(?:[ ',]|[.:](?: |$)))/g,
+  /* untranslated */ (found) => (/^[`“]/.test(found) ? found : found.replace("Node", "Server").replace("node", "server")));
 
 /** A remedy has its commands between backticks. @param {string} text */
 const withCode = (text) => text.split("`").map((part, at) => (at % 2 ? html`<code>${part}</code>` : part));
@@ -26,14 +29,16 @@ const withCode = (text) => text.split("`").map((part, at) => (at % 2 ? html`<cod
  * @param {string} code
  */
 export const dismissalTexts = (code) => (["off_since_restore", "offsite_ended"].includes(code)
-  ? { yes: "Leave them off", question: "Leave them off?", explain: "No administrator is reminded again. You can still turn them on later." }
-  : { yes: "Dismiss", question: "Dismiss this hint?", explain: "No administrator sees it again, until a backup is restored." });
+  // Translators: "Them" are features that are off since a restore, or off-site copies of backups.
+  ? { yes: t("Leave them off"), question: t("Leave them off?"), explain: t("Administrators will not be reminded again. You can still turn them on later.") }
+  : { yes: t("Dismiss"), question: t("Dismiss this hint?"), explain: t("Administrators will not see this hint again unless a backup is restored.") });
 
 /** @param {Problem} problem @param {(code: string) => void} dismiss */
 const problemView = ({ Code, Detail, Remedy, Since, Dismissible }, dismiss) => html`<li>
-  <strong>${withServers(Detail)}</strong>
-  <span>${withCode(withServers(Remedy))}</span>
-  ${Since && html`<small>Since ${momentText(new Date(Since))}</small>`}
+  <strong>${headlineOf(Code)}</strong>
+  <span lang="en" dir="ltr">${withServers(Detail)}</span>
+  <span lang="en" dir="ltr">${withCode(withServers(Remedy))}</span>
+  ${Since && html`<small>${t("Since {time}", { time: momentText(new Date(Since)) })}</small>`}
   ${Dismissible && html`<button type="button" @click=${() => dismiss(Code)}>${dismissalTexts(Code).yes}</button>`}
 </li>`;
 

@@ -1,7 +1,10 @@
 // Tells an administrator on every page why the chat takes no posts. No message can bring that news, so the page asks.
 
+import { sentences, t, tx } from "../text/i18n.js";
 import { element } from "../ui/element.js";
 import { html, render } from "../ui/render.js";
+import { headlineOf } from "./headlines.js";
+import { withServers } from "./health.js";
 
 /** @typedef {import("../app.js").App} App */
 
@@ -13,15 +16,19 @@ const FAILURES_MIN = 3; // fewer in a row may be an election or a restart
 async function obstacleView({ chat }) {
   try {
     const problems = (await chat.health()).Problems.filter(({ Code }) => STOPS_POSTS.includes(Code));
-    const text = problems.map(({ Detail }) => Detail).join(" ").replaceAll("Node", "Server").replaceAll("node", "server");
-    return text ? html`<strong>${text}</strong> <a href="#//cluster">See what to do</a>` : null;
+    if (!problems.length) return null;
+    return html`<strong>${sentences(...new Set(problems.map(({ Code }) => headlineOf(Code))))}</strong>
+      <span lang="en" dir="ltr">${problems.map(({ Detail }) => withServers(Detail)).join(" ")}</span> <a href="#//cluster">${t("See what to do")}</a>`;
   } catch (error) {
     const { code, status } = /** @type {{ code?: string, status?: number }} */ (error);
-    if (code === "raft_process_silent") return html`<strong>This server hangs.</strong> Run <code>systemctl restart raft-chat</code> there.`;
+    const b = (/** @type {unknown} */ content) => html`<strong>${content}</strong>`;
+    if (code === "raft_process_silent") {
+      return tx("<b>This server is not responding.</b> Run {command} on it.", { b, command: html`<code>systemctl restart raft-chat</code>` });
+    }
     if (!navigator.onLine || (status && status < 502)) return null;
     // With --domain, a server without a majority closes its HTTPS port, so it cannot say that itself.
-    return html`<strong>No server answers.</strong> If your network works, too few servers are up, or they cannot reach each
-      other. Run <code>raft-chat status</code> on one of them.`;
+    return tx("<b>No server answers.</b> If your network works, too few servers are up, or they cannot reach each other. Run {command} on one of them.",
+      { b, command: html`<code>raft-chat status</code>` });
   }
 }
 

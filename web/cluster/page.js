@@ -1,7 +1,8 @@
 // The cluster, for administrators: its health and its nodes.
 
 import { isRefusal } from "../state/rights.js";
-import { countText, numberText, sizeText } from "../text/units.js";
+import { sentences, t, tc, tn, tx } from "../text/i18n.js";
+import { numberText, sizeText } from "../text/units.js";
 import { errorText } from "../text/words.js";
 import { refusalView, rowMenu } from "../ui/controls.js";
 import { Form } from "../ui/form.js";
@@ -15,47 +16,55 @@ import { serverCard } from "./servers.js";
 /** @typedef {Awaited<ReturnType<import("../app.js").Chat["status"]>>} Status */
 
 const REFRESH_MS = 2000;
+/** @type {Record<string, string>} */
+const RAFT_ROLES = {
+  follower: tc("role in Raft", "follower"),
+  precandidate: tc("role in Raft", "pre-candidate"),
+  candidate: tc("role in Raft", "candidate"),
+  leader: tc("role in Raft", "leader"),
+  learner: tc("role in Raft", "learner"),
+};
 
 /** @param {import("../app.js").Chat} chat @param {number} id */
 const actions = (chat, id) => ({
   transfer: {
     call: () => chat.transferLeadership(id),
-    yes: "Make leader",
-    question: `Make server ${id} the leader?`,
-    explain: "New messages wait for a moment while it takes over.",
-    done: `Server ${id} is now the leader.`,
+    yes: /* Translators: The leader is the server that coordinates the cluster. */ t("Make leader"),
+    question: t("Make server {id} the leader?", { id }),
+    explain: t("New messages wait for a moment while the server takes over."),
+    done: t("Server {id} is now the leader.", { id }),
   },
   promote: {
     call: () => chat.promoteNode(id),
-    yes: "Make voting",
-    question: `Let server ${id} vote?`,
-    explain: "It will count towards the majority of servers that must be up.",
-    done: `Server ${id} now votes.`,
+    yes: /* Translators: A voting server counts towards the cluster's majority. */ t("Make voting"),
+    question: t("Let server {id} vote?", { id }),
+    explain: t("The server will count towards the majority of servers that must be up."),
+    done: t("Server {id} now votes.", { id }),
   },
   demote: {
     call: () => chat.demoteNode(id),
-    yes: "Make non-voting",
-    question: `Stop server ${id} from voting?`,
-    explain: "It keeps a full copy, but no longer helps the chat survive the failure of another server.",
+    yes: t("Make non-voting"),
+    question: t("Stop server {id} from voting?", { id }),
+    explain: t("The server keeps a full copy, but no longer helps the chat survive the failure of another server."),
     danger: true,
-    done: `Server ${id} no longer votes.`,
+    done: t("Server {id} no longer votes.", { id }),
   },
   remove: {
     call: () => chat.removeNode(id),
-    yes: "Remove server",
-    question: `Remove server ${id} from the cluster?`,
-    explain: "It shuts down and cannot start again as this server.",
+    yes: t("Remove server"),
+    question: t("Remove server {id} from the cluster?", { id }),
+    explain: t("The server shuts down and cannot start again with this ID."),
     danger: true,
-    done: `Server ${id} was removed.`,
+    done: t("Server {id} was removed.", { id }),
   },
 });
 
 /** @param {Member} member */
 function roleText({ Leader, Role, Promoting, Recovering }) {
-  if (Recovering && Role === "voter") return Leader ? "Leader, recovering" : "Recovering";
-  if (Leader) return "Leader";
-  if (Role === "voter") return "Voting";
-  return Promoting ? "Catching up, will vote" : "Non-voting";
+  if (Recovering && Role === "voter") return Leader ? t("Leader, recovering") : tc("state of a server", "Recovering");
+  if (Leader) return t("Leader");
+  if (Role === "voter") return tc("state of a server", "Voting");
+  return Promoting ? tc("state of a server", "Catching up, will vote") : tc("state of a server", "Non-voting");
 }
 
 /** @param {Member} node @param {Status} status */
@@ -63,10 +72,12 @@ const isConnected = (node, status) => node.ID === status.ID || node.Connected;
 
 /** @param {Member} node @param {Status} status */
 function contactText(node, status) {
-  if (node.ID === status.ID) return "This server";
-  if (!node.Connected) return "Not connected";
+  if (node.ID === status.ID) return t("This server");
+  if (!node.Connected) return tc("state of a server", "Not connected");
   const silentMs = node.LastContactMs ?? 0;
-  return silentMs > REFRESH_MS ? `Silent for ${Math.round(silentMs / 1000)} s` : "Connected";
+  return silentMs > REFRESH_MS
+    ? tn("No contact for {count} second", "No contact for {count} seconds", Math.round(silentMs / 1000))
+    : tc("state of a server", "Connected");
 }
 
 /** @param {Status} status */
@@ -77,18 +88,19 @@ function factsView(status) {
   const fact = (name, text, isBad = false) => html`<div class=${isBad ? "bad" : null}><dt>${name}</dt><dd>${text}</dd></div>`;
   return html`
     <dl class="facts" id="facts">
-      ${fact("Servers connected", `${connected} of ${Members.length}`, connected < Members.length)}
-      ${fact("Leader", Leader ? `Server ${Leader}` : "None", !Leader)}
-      ${fact("Messages", Store ? sizeText(Store.LiveBytes) : "–")}
-      ${fact("Disk used here", Log ? sizeText(Log.Bytes) : "–")}
+      ${fact(t("Servers connected"), /* Translators: Numbers of servers. */
+        t("{connected} of {total}", { connected: numberText(connected), total: numberText(Members.length) }), connected < Members.length)}
+      ${fact(t("Leader"), Leader ? t("Server {id}", { id: Leader }) : tc("no leader", "None"), !Leader)}
+      ${fact(t("Messages"), Store ? sizeText(Store.LiveBytes) : "–")}
+      ${fact(t("Disk used here"), Log ? sizeText(Log.Bytes) : "–")}
     </dl>
     <details>
-      <summary>Technical details</summary>
+      <summary>${t("Technical details")}</summary>
       <dl class="facts">
-        ${fact("This server", `${status.ID}, ${status.Role}`)}
-        ${fact("Raft term", numberText(status.Term))}
-        ${fact("Commit index", numberText(status.CommitIndex))}
-        ${fact("Log files", Log ? numberText(Log.Segments) : "–")}
+        ${fact(t("This server"), `${status.ID}, ${RAFT_ROLES[status.Role] ?? status.Role}`)}
+        ${fact(/* Translators: The number of the election period in the Raft protocol. */ t("Raft term"), numberText(status.Term))}
+        ${fact(t("Commit index"), numberText(status.CommitIndex))}
+        ${fact(/* Translators: The files of the replicated log, which holds the data. */ t("Log files"), Log ? numberText(Log.Segments) : "–")}
       </dl>
     </details>
   `;
@@ -155,7 +167,7 @@ export class ClusterPage {
   async #dismiss(code) {
     const { ask, chat } = this.#app;
     const { question, ...options } = dismissalTexts(code);
-    if ((await ask(question, options)) && (await this.#dismissal.run(() => chat.dismissHealth(code), "Dismissed."))) this.#refresh();
+    if ((await ask(question, options)) && (await this.#dismissal.run(() => chat.dismissHealth(code), t("Dismissed.")))) this.#refresh();
   }
 
   /** @param {Member} member */
@@ -178,10 +190,10 @@ export class ClusterPage {
       role: roleText(node),
       state: html`
         <span class="tag ${!isConnected(node, status) && "bad"}">${contactText(node, status)}</span>
-        ${(node.Lag ?? 0) > 0 && html`<small>${countText(node.Lag, "change")} behind</small>`}
-        ${node.Waiting && html`<small>Waiting: ${node.Waiting}</small>`}
+        ${(node.Lag ?? 0) > 0 && html`<small>${/* Translators: How far a server lags. */ tn("{count} change behind", "{count} changes behind", node.Lag ?? 0)}</small>`}
+        ${node.Waiting && html`<small>${tx("Waiting: {reason}", { reason: html`<span lang="en" dir="ltr">${node.Waiting}</span>` })}</small>`}
       `,
-      menu: rowMenu(`server ${node.ID}`, this.#form.busy, () => this.#menu(node)),
+      menu: rowMenu(t("Server {id}", { id: node.ID }), this.#form.busy, () => this.#menu(node)),
     });
   }
 
@@ -190,9 +202,9 @@ export class ClusterPage {
     if (problem && isRefusal(problem)) return refusalView("cluster", problem);
     return html`
       <p class="status-line bad" id="cluster-stale" role="status">
-        ${problem && `Not up to date. ${errorText(problem)}`}
+        ${problem && sentences(/* Translators: Said of what the page shows. */ t("Not up to date."), errorText(problem))}
       </p>
-      ${status ? this.#statusView(status) : html`<p class="help">Loading…</p>`}
+      ${status ? this.#statusView(status) : html`<p class="help">${t("Loading…")}</p>`}
     `;
   }
 
@@ -203,10 +215,10 @@ export class ClusterPage {
       ${this.#dismissal.status()}
       ${factsView(status)}
       <section>
-        <h2>Servers</h2>
-        <p class="help">Each has a full copy. More than half of those that vote must be up. Commands and logs call them nodes.</p>
+        <h2>${t("Servers")}</h2>
+        <p class="help">${t("Each server has a full copy. More than half of those that vote must be up. Commands and logs call them nodes.")}</p>
         ${this.#form.status()}
-        <ul class="servers" id="members" aria-label="Servers">
+        <ul class="servers" id="members" aria-label=${t("Servers")}>
           ${keyed(status.Members, (/** @type {Member} */ { ID }) => ID, (/** @type {Member} */ node) => this.#row(node, status))}
         </ul>
       </section>

@@ -1,5 +1,6 @@
 // The cluster's servers as cards with their disks and backups.
 
+import { t } from "../text/i18n.js";
 import { sizeText } from "../text/units.js";
 import { momentText } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
@@ -10,12 +11,12 @@ import { html } from "../ui/render.js";
 
 /** @param {Member} member */
 function diskView({ ID, Disk }) {
-  if (!Disk) return html`<small>Disk: unknown</small>`;
+  if (!Disk) return html`<small>${t("Disk: unknown")}</small>`;
   const { FreeBytes, SizeBytes } = Disk;
   return html`
-    <meter aria-label="Disk used on server ${ID}" max="1" high="0.9" optimum="0"
+    <meter aria-label=${t("Disk used on server {id}", { id: ID })} max="1" high="0.9" optimum="0"
       value=${1 - FreeBytes / (SizeBytes || 1)}></meter>
-    <small>${sizeText(FreeBytes)} of ${sizeText(SizeBytes)} free</small>`;
+    <small>${/* Translators: Disk space. */ t("{free} of {total} free", { free: sizeText(FreeBytes), total: sizeText(SizeBytes) })}</small>`;
 }
 
 /**
@@ -27,10 +28,10 @@ export function serverCard(member, health, { role, state, menu }) {
   const backup = health?.Backups.find(({ Node }) => Node === member.ID);
   const hasProblem = health?.Problems.some(({ Node }) => Node === member.ID);
   return html`<li class="server ${hasProblem && "troubled"}">
-    <header>${icon("server")}<h3>Server ${member.ID}<small>${role}</small></h3>${menu}</header>
-    <small>${member.URL}</small>
+    <header>${icon("server")}<h3>${t("Server {id}", { id: member.ID })}<small>${role}</small></h3>${menu}</header>
+    <small><bdi>${member.URL}</bdi></small>
     <div>${state}</div>
     ${diskView(member)}
-    ${health && html`<small>${backup ? `Last backup: ${momentText(new Date(backup.Time))}` : "No backup"}</small>`}
+    ${health && html`<small>${backup ? t("Last backup: {time}", { time: momentText(new Date(backup.Time)) }) : t("No backup")}</small>`}
   </li>`;
 }

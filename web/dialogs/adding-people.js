@@ -2,6 +2,7 @@
 
 import { findPeople } from "../state/lookups.js";
 import { shownName } from "../state/people.js";
+import { t } from "../text/i18n.js";
 import { cleanName } from "../text/names.js";
 import { Form, NAME } from "../ui/form.js";
 import { PersonField } from "../ui/person-field.js";
@@ -34,8 +35,8 @@ export class AddingPeople {
   /** @param {string} room @param {string} user */
   async #add(room, user) {
     this.#field.collapse();
-    if (!user) return this.#form.reject({ user: "Enter a name." });
-    if (!(await this.#form.run(() => this.#chat.addPerson({ room, user }), `${shownName(user)} was added.`))) return false;
+    if (!user) return this.#form.reject({ user: t("Enter a name.") });
+    if (!(await this.#form.run(() => this.#chat.addPerson({ room, user }), t("{user} was added.", { user: shownName(user) })))) return false;
     this.#field.set("");
     this.#host.added();
     return true;
@@ -45,8 +46,8 @@ export class AddingPeople {
   view(room) {
     const form = this.#form;
     return form.view((/** @type {{ user: string }} */ { user }) => this.#add(room, cleanName(user)), html`
-      ${form.labelled({ ...NAME, label: "Add a person", hint: "" }, (/** @type {any} */ field) => html`
-        <div class="form-pair">${this.#field.view(field)}${form.submitButton("Add")}</div>`)}
+      ${form.labelled({ ...NAME, label: t("Add a person"), hint: "" }, (/** @type {any} */ field) => html`
+        <div class="form-pair">${this.#field.view(field)}${form.submitButton(t("Add"))}</div>`)}
       ${form.status()}`);
   }
 }

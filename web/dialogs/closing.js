@@ -1,12 +1,13 @@
 // Every dialog has a cross at its top, and no "Cancel" or "Done" below; only a question has both of its answers.
 // Escape, Back and a click beside the dialog do what the cross does.
 
+import { t } from "../text/i18n.js";
 import { iconButton } from "../ui/controls.js";
 import { html } from "../ui/render.js";
 
 /** It comes last, so that a dialog starts at its first field. @param {HTMLDialogElement} dialog */
 export const closeButton = (dialog) =>
-  html`<span class="corner">${iconButton({ id: null, sign: "close", label: "Close", run: () => dialog.close() })}</span>`;
+  html`<span class="corner">${iconButton({ id: null, sign: "close", label: t("Close"), run: () => dialog.close() })}</span>`;
 
 /**
  * A stray click must not discard what was typed into a form, nor a secret that is shown only once.

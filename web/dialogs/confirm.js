@@ -1,5 +1,6 @@
 // Asks before an action that is hard to undo.
 
+import { t } from "../text/i18n.js";
 import { Form, NEW_PASSWORD } from "../ui/form.js";
 import { html } from "../ui/render.js";
 import { Dialog } from "./dialog.js";
@@ -18,7 +19,7 @@ export class Confirm {
 
   // Resolves to true or false. With `field`, the label of a new password, it resolves to that password or null.
   // With `more`, a template with further fields, it resolves to their values by name, or false.
-  ask(question, { explain = "", yes = "Yes", no = "Cancel", danger = false, field = "", more = null } = {}) {
+  ask(question, { explain = "", yes = t("Yes"), no = t("Cancel"), danger = false, field = "", more = null } = {}) {
     this.#dialog.close();
     this.#form.reset();
     return new Promise((resolve) => {

@@ -1,5 +1,6 @@
 // A modal dialog that shows `view()` while it is open. Closed, it is empty, so it keeps no password or token.
 
+import { t } from "../text/i18n.js";
 import { isRendered } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { html, render } from "../ui/render.js";
@@ -56,7 +57,7 @@ export class Dialog {
   heading(title) {
     return html`<div class="panel-head">
       <h2 id=${this.titleID}>${title}</h2>
-      <button class="icon-button" id="${this.name}-close" type="button" aria-label="Close"
+      <button class="icon-button" id="${this.name}-close" type="button" aria-label=${t("Close")}
         @click=${() => this.close()}>
         ${icon("close")}
       </button>

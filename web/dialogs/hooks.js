@@ -1,6 +1,7 @@
 // A room's webhooks: the list with the last deliveries, adding and removing. Administrators also get the allow list.
 
 import { roomLabel } from "../state/room-settings.js";
+import { listText, sentences, t, tc, tn, tx } from "../text/i18n.js";
 import { errorText } from "../text/words.js";
 import { copyField } from "../ui/controls.js";
 import { momentText } from "../ui/element.js";
@@ -10,26 +11,27 @@ import { Dialog } from "./dialog.js";
 import { FormDialog } from "./form-dialog.js";
 
 const REFRESH_MS = 2000; // no frame announces a delivery
-const LABEL = { name: "label", label: "Name", maxlength: 100, codes: /^label/ };
-const TARGET = { name: "target", label: "Send to", type: "url", hint: "A program's URL.", codes: /^(target|address)/ };
+const LABEL = { name: "label", label: t("Name"), maxlength: 100, codes: /^label/ };
+const TARGET = { name: "target", label: t("Send to"), type: "url", hint: "A program's URL.", codes: /^(target|address)/ };
 const WORD = {
   name: "word",
-  label: "First word",
-  hint: "Only messages that begin with it are sent. Leave empty for all messages.",
+  label: t("First word"),
+  hint: t("Only messages that begin with this word are sent. Leave empty for all messages."),
   optional: true,
   codes: /^word/,
 };
 const ALLOWED = {
   name: "allowed",
-  label: "One per line",
-  hint: "Such as https://bot.example.org. If a name leads to an internal network, add that too: 10.0.0.0/24.",
+  label: t("One per line"),
+  hint: t("Such as {url}. If a host name resolves to an internal network, add that network too: {network}.",
+    { url: "https://bot.example.org", network: "10.0.0.0/24" }),
   codes: /^allowed/,
 };
 const TROUBLE = {
-  suspended: "Paused: the account that added it is disabled.",
-  off: "Webhooks are off, as they are after a restore. An administrator can turn them on.",
-  not_allowed: "Paused: this receiver is no longer allowed.",
-  stopped: "Stopped.",
+  suspended: t("Paused: the account that added this webhook is disabled."),
+  off: t("Webhooks are off, as they are after a restore. An administrator can turn them on."),
+  not_allowed: t("Paused: this receiver is no longer allowed."),
+  stopped: tc("state of a hook", "Stopped."),
 };
 
 export class RoomHooks {
@@ -51,14 +53,14 @@ export class RoomHooks {
     view: () => this.#madeView(),
     closed: () => (this.#made = null),
   });
-  #incoming = this.#adding("incoming", (form) => form.field({ ...LABEL, hint: "The author of its messages." }));
+  #incoming = this.#adding("incoming", (form) => form.field({ ...LABEL, hint: t("Shown as the author of the webhook's messages.") }));
   #outgoing = this.#adding("outgoing", (form) => html`${form.field(LABEL)}${form.field(TARGET)}${form.field(WORD)}`);
   #allowing = new FormDialog({
     name: "hook-allow",
-    title: "Allowed receivers",
-    yes: "Save",
+    title: /* Translators: The addresses to which webhooks may send. */ t("Allowed receivers"),
+    yes: t("Save"),
     fields: (form) => form.labelled(ALLOWED, ({ id, invalid, noteID }) => html`
-      <textarea id=${id} name="allowed" rows="5" spellcheck="false" autocapitalize="none" autofocus
+      <textarea id=${id} name="allowed" rows="5" dir="ltr" spellcheck="false" autocapitalize="none" autofocus
         aria-invalid=${invalid} aria-describedby=${noteID} .defaultValue=${this.#policy?.Allowed.join("\n")}></textarea>
     `),
     send: ({ allowed }) => this.#api.setPolicy({ allowed: allowed.split(/\s+/).filter(Boolean) }),
@@ -105,8 +107,8 @@ export class RoomHooks {
   #adding(direction, fields) {
     return new FormDialog({
       name: `hook-${direction}`,
-      title: `Add an ${direction} webhook`,
-      yes: "Add webhook",
+      title: direction === "incoming" ? t("Add an incoming webhook") : t("Add an outgoing webhook"),
+      yes: t("Add webhook"),
       fields,
       send: ({ label, target, word }) =>
         this.#api.create({ room: this.#room, label: label.trim(), target, word: word?.trim() }),
@@ -126,66 +128,72 @@ export class RoomHooks {
   }
 
   #view() {
-    const section = (direction, title, about, adding, hooks) => html`<section>
+    const section = (add, title, about, adding, hooks) => html`<section>
       <div class="section-head">
         <div><h3>${title}</h3><p class="help">${about}</p></div>
-        <button type="button" @click=${() => adding.show()}>Add ${direction}</button>
+        <button type="button" @click=${() => adding.show()}>${add}</button>
       </div>
       <ul class="entries hooks" ?hidden=${!hooks.length}>${keyed(hooks, ({ ID }) => ID, (hook) => this.#row(hook))}</ul>
     </section>`;
     const those = (isOutgoing) => (this.#hooks ?? []).filter((hook) => "Target" in hook === isOutgoing);
     return html`
-      ${this.#dialog.heading(html`Webhooks of <bdi>${roomLabel(this.#app.store, this.#room)}</bdi>`)}
+      ${this.#dialog.heading(t("Webhooks for {room}", { room: roomLabel(this.#app.store, this.#room) }))}
       <p class="status-line bad" role="status">${this.#problem && errorText(this.#problem)}</p>
       ${this.#form.status()}
-      ${section("incoming", "Incoming", "Programs that can post to Slack can post here.", this.#incoming, those(false))}
-      ${section("outgoing", "Outgoing", "Send this room's new messages to a program.", this.#outgoing, those(true))}
+      ${section(tc("webhooks", "Add incoming"), tc("webhooks", "Incoming"), t("Programs that can post to Slack can post here."), this.#incoming, those(false))}
+      ${section(tc("webhooks", "Add outgoing"), tc("webhooks", "Outgoing"), t("Send this room's new messages to a program."), this.#outgoing, those(true))}
       ${this.#policy && this.#policyView(this.#policy)}
     `;
   }
 
   #row({ ID, Label, CreatedBy, CreatedAt, Status, Target, Word, WaitsFor, Deliveries = [] }) {
-    const name = Label || "Unnamed";
+    const name = Label || tc("webhooks", "Unnamed");
     const hook = { room: this.#room, id: ID };
     const mayChange = Boolean(this.#isOwner || this.#policy || CreatedBy === this.#app.store.account?.User);
     const error = ["active", "stopped"].includes(Status) && Deliveries[0]?.Error;
-    const options = { explain: "It stops working at once. Messages stay.", yes: "Remove", danger: true };
-    const remove = () => this.#change(() => this.#api.remove(hook), `${name} is removed.`, `Remove ${name}?`, options);
-    const retry = () => this.#change(() => this.#api.retry(hook), `${name} tries again.`);
-    const button = (label, run) =>
-      html`<button type="button" aria-label="${label} ${name}" @click=${run}>${label}</button>`;
+    const options = { explain: t("The webhook stops working at once. Messages stay."), yes: t("Remove"), danger: true };
+    const remove = () => this.#change(() => this.#api.remove(hook), t("{webhook} was removed.", { webhook: name }), t("Remove {name}?", { name }), options);
+    const retry = () => this.#change(() => this.#api.retry(hook), t("Retrying {webhook}.", { webhook: name }));
+    const button = (label, spoken, run) =>
+      html`<button type="button" aria-label=${spoken} @click=${run}>${label}</button>`;
+    const time = momentText(new Date(CreatedAt));
     return html`<li>
       <div>
         <bdi>${name}</bdi>
-        ${Target && html`<small>${Word ? `Messages that begin with ${Word}` : "All messages"} go to ${Target}</small>`}
-        <small>Added by ${CreatedBy ?? "the operator"}, ${momentText(new Date(CreatedAt))}</small>
-        <small><span class="form-error">${TROUBLE[Status]} ${error}</span></small>
-        ${WaitsFor && Status === "active" && html`<small>Waits for the end of a bot's answer.</small>`}
+        ${Target && html`<small>${Word
+          ? t("Messages that begin with {word} go to {url}", { word: Word, url: Target })
+          : t("All messages go to {url}", { url: Target })}</small>`}
+        <small>${CreatedBy ? t("Added by {user}, {time}", { user: CreatedBy, time }) : t("Added by the operator, {time}", { time })}</small>
+        <small><span class="form-error">${TROUBLE[Status]} ${error && failureView(error)}</span></small>
+        ${WaitsFor && Status === "active" && html`<small>${t("Waiting for a bot to finish its answer.")}</small>`}
         ${Deliveries.length > 0 && html`<details>
-          <summary>Last deliveries</summary>
+          <summary>${t("Last deliveries")}</summary>
           ${keyed(Deliveries, ({ MessageID }) => MessageID, deliveryView)}
         </details>`}
       </div>
-      ${mayChange && html`<div class="buttons">${error && button("Retry", retry)}${button("Remove", remove)}</div>`}
+      ${mayChange && html`<div class="buttons">
+        ${error && button(t("Retry"), t("Retry {webhook}", { webhook: name }), retry)}${button(t("Remove"), t("Remove {name}", { name }), remove)}
+      </div>`}
     </li>`;
   }
 
   #policyView({ Allowed, Enabled }) {
-    const next = Enabled ? "off" : "on";
-    const restored = Enabled ? "" : " Incoming webhooks that a restore turned off will work again too.";
-    const explain = `Messages that are posted while they are off are never sent.${restored}`;
-    const options = { explain, yes: `Turn ${next}` };
+    const [yes, question, done] = Enabled
+      ? [t("Turn off"), t("Turn off the outgoing webhooks of all rooms?"), t("Outgoing webhooks are off.")]
+      : [t("Turn on"), t("Turn on the outgoing webhooks of all rooms?"), t("Outgoing webhooks are on.")];
+    const restored = Enabled ? "" : t("Incoming webhooks that a restore turned off will work again too.");
+    const explain = sentences(t("Messages posted while outgoing webhooks are off are never sent."), restored);
+    const options = { explain, yes };
     const call = () => this.#api.setPolicy({ enabled: !Enabled });
-    const question = `Turn ${next} the outgoing webhooks of all rooms?`;
-    const turn = () => this.#change(call, `Outgoing webhooks are ${next}.`, question, options);
+    const turn = () => this.#change(call, done, question, options);
     return html`<section class="section-head">
       <div>
-        <h3>Allowed receivers, for all rooms</h3>
-        <p class="help">${Allowed.join(", ") || "None yet. Outgoing webhooks can send only to those you allow."}</p>
+        <h3>${t("Allowed receivers, for all rooms")}</h3>
+        <p class="help">${listText(Allowed) || t("None yet. Outgoing webhooks can send only to those you allow.")}</p>
       </div>
       <div class="buttons">
-        <button type="button" @click=${() => this.#allowing.show()}>Edit list</button>
-        <button type="button" @click=${turn}>Turn ${next}</button>
+        <button type="button" @click=${() => this.#allowing.show()}>${t("Edit list")}</button>
+        <button type="button" @click=${turn}>${yes}</button>
       </div>
     </section>`;
   }
@@ -193,19 +201,21 @@ export class RoomHooks {
   #madeView() {
     const { URL: url, Secret } = this.#made;
     const use = url
-      ? "Paste it where a program asks for a Slack webhook URL. Anyone who has it can post in this room."
-      : "The program can verify each request with it and a Standard Webhooks library.";
+      ? t("Copy the URL now: it is shown only once. Paste it where a program asks for a Slack webhook URL. Anyone who has it can post in this room.")
+      : t("Copy the secret now: it is shown only once. The program can verify each request with it and a Standard Webhooks library.");
     return html`
-      ${this.#result.heading(url ? "Your webhook's URL" : "Your webhook's signing secret")}
+      ${this.#result.heading(url ? t("Your webhook's URL") : t("Your webhook's signing secret"))}
       <div class="form">
-        <p class="help" id="hook-made-about">Copy it now: it is shown only once. ${use}</p>
-        ${copyField("hook", url ? "URL" : "Secret", url ?? Secret)}
+        <p class="help" id="hook-made-about">${use}</p>
+        ${copyField("hook", url ? t("URL") : /* Translators: A noun: the key that signs requests. */ t("Secret"), url ?? Secret)}
       </div>
     `;
   }
 }
 
+const failureView = (error) => tx("Delivery failed: {reason}", { reason: html`<span lang="en" dir="ltr">${error}</span>` });
+
 const deliveryView = ({ MessageID, TriedAt, Attempts, Error: error }) => html`<small>
-  ${momentText(new Date(TriedAt))} · message ${MessageID} ·
-  ${Attempts > 1 && `${Attempts} attempts · `}${error ?? "Delivered."}
+  ${momentText(new Date(TriedAt))} · ${t("message {id}", { id: MessageID })} ·
+  ${Attempts > 1 && `${tn("{count} attempt", "{count} attempts", Attempts)} · `}${error ? failureView(error) : t("Delivered.")}
 </small>`;

@@ -2,6 +2,7 @@
 
 import { people } from "../state/people.js";
 import { roomLabel } from "../state/room-settings.js";
+import { t, tn } from "../text/i18n.js";
 import { byName } from "../text/names.js";
 import { errorText } from "../text/words.js";
 import { avatar } from "../ui/avatar.js";
@@ -35,23 +36,23 @@ export function mountJoined({ store, chat }) {
     });
   const row = (/** @type {string} */ user) => html`<li>
     <span class="who">${avatar(user)}<span class="name">${nameView(user)}</span>${externalTag(people.get(user))}
-      ${user === store.name && html`<small>you</small>`}</span>
-    ${people.get(user)?.Bot && store.account?.Role === "admin" && html`<button type="button" aria-label="Remove ${user}"
-      @click=${() => remove(user)}>Remove</button>`}
+      ${user === store.name && html`<small>${/* Translators: Marks one's own name in a list. */ t("you")}</small>`}</span>
+    ${people.get(user)?.Bot && store.account?.Role === "admin" && html`<button type="button" aria-label=${t("Remove {user}", { user })}
+      @click=${() => remove(user)}>${t("Remove")}</button>`}
   </li>`;
   const view = () => {
     const found = (users ?? []).filter((user) => !query || people.rank(user, query) < Infinity);
-    const count = `${found.length.toLocaleString()} ${found.length === 1 ? "person" : "people"}`;
+    const count = tn("{count} person", "{count} people", found.length);
     return html`
-      ${dialog.heading(html`People in <bdi>${roomLabel(store, room)}</bdi>`)}
+      ${dialog.heading(t("People in {room}", { room: roomLabel(store, room) }))}
       ${!store.rooms.get(room)?.archived && !isExternal(store.account) && adding.view(room)}
       <section>
         <div class="section-head">
-          <h3 aria-live="polite">${users ? count : problem || "Loading…"}</h3>
-          ${searchField("find-joined", "Find a person", query, search)}
+          <h3 aria-live="polite">${users ? count : problem || t("Loading…")}</h3>
+          ${searchField("find-joined", t("Find a person"), query, search)}
         </div>
         <ul class="entries" id="room-joined">${keyed(found.slice(0, SHOWN_MAX), String, row)}</ul>
-        <p class="help">${found.length > SHOWN_MAX && "Type a name to find the others."}</p>
+        <p class="help">${found.length > SHOWN_MAX && t("Type a name to find the others.")}</p>
       </section>`;
   };
   const dialog = new Dialog({ name: "joined", aboutID: null, view });

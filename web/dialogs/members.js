@@ -3,8 +3,8 @@
 import { findPeople, roomMembers } from "../state/lookups.js";
 import { people, shownName } from "../state/people.js";
 import { roomLabel } from "../state/room-settings.js";
+import { t, tn } from "../text/i18n.js";
 import { byName, cleanName, resolveName } from "../text/names.js";
-import { countText } from "../text/units.js";
 import { avatar } from "../ui/avatar.js";
 import { checkbox, rowMenu, searchField } from "../ui/controls.js";
 import { hasMouse } from "../ui/element.js";
@@ -17,30 +17,30 @@ import { Dialog } from "./dialog.js";
 // `role` is the person's role afterwards.
 const actions = (user, room) => ({
   promote: {
-    label: "Make owner",
-    question: `Make ${user} an owner of ${room}?`,
-    explain: "Owners can add and remove people, delete messages, and delete the room.",
-    done: `${user} is now an owner.`,
+    label: t("Make owner"),
+    question: t("Make {user} an owner of {room}?", { user, room }),
+    explain: t("Owners can add and remove people, delete messages, and delete the room."),
+    done: t("{user} is now an owner.", { user }),
     role: "owner",
   },
   demote: {
-    label: "Make member",
-    question: `Make ${user} a regular member of ${room}?`,
-    explain: "Members can read and write, but cannot manage the room.",
-    done: `${user} is now a member.`,
+    label: t("Make member"),
+    question: t("Make {user} a regular member of {room}?", { user, room }),
+    explain: t("Members can read and write, but cannot manage the room."),
+    done: t("{user} is now a member.", { user }),
     role: "member",
   },
   remove: {
-    label: "Remove from room",
-    question: `Remove ${user} from ${room}?`,
-    explain: "They will no longer see the room or its messages.",
-    done: `${user} was removed.`,
+    label: t("Remove from room"),
+    question: t("Remove {user} from {room}?", { user, room }),
+    explain: /* Translators: "They" is one person. */ t("They will no longer see the room or its messages."),
+    done: t("{user} was removed.", { user }),
   },
   leave: {
-    label: "Leave room",
-    question: `Leave ${room}?`,
-    explain: "You will no longer see the room or its messages, unless an owner adds you again.",
-    done: "You left the room.",
+    label: t("Leave room"),
+    question: t("Leave {room}?", { room }),
+    explain: t("You will no longer see the room or its messages, unless an owner adds you again."),
+    done: t("You left the room."),
   },
 });
 
@@ -121,15 +121,15 @@ export class Members {
     const name = cleanName(user);
     this.#person.collapse();
     this.#list.setStatus("");
-    if (!name) return this.#adding.reject({ user: "Enter a name." });
+    if (!name) return this.#adding.reject({ user: t("Enter a name.") });
     // Adding an owner again would demote them without a question.
     const present = resolveName(this.#members.map(({ User }) => User), name);
-    if (present) return this.#adding.reject({ user: `${present} is already in this room.` });
+    if (present) return this.#adding.reject({ user: t("{user} is already in this room.", { user: present }) });
     const add = () => this.#app.chat.addMember({ room: this.#room, user: name, owner });
     if (!(await this.#adding.run(add))) return false;
     this.#query = "";
     this.#person.set("");
-    this.#list.setStatus(`${shownName(name)} was added.`);
+    this.#list.setStatus(t("{user} was added.", { user: shownName(name) }));
     this.#load();
     return true;
   }
@@ -152,20 +152,20 @@ export class Members {
     };
     return html`<li>
       <span class="who">${avatar(User)}<span class="name">${nameView(User)}</span>${statusView(people.get(User))}
-        ${isOwn && html`<small>you</small>`}</span>
-      ${Role === "owner" && html`<span class="tag role">Owner</span>`}
+        ${isOwn && html`<small>${t("you")}</small>`}</span>
+      ${Role === "owner" && html`<span class="tag role">${t("Owner")}</span>`}
       ${(isOwn || this.#manages) && rowMenu(shownName(User), this.#list.busy, items)}
     </li>`;
   }
 
   #addView() {
-    if (!this.#manages) return html`<p class="help" id="let-in-note">Only owners can add and remove people.</p>`;
+    if (!this.#manages) return html`<p class="help" id="let-in-note">${t("Only owners can add and remove people.")}</p>`;
     const form = this.#adding;
     return form.view((values) => this.#add(values), html`
-      ${form.labelled({ ...NAME, label: "Add a person" }, (field) => html`
-        <div class="form-pair">${this.#person.view(field)}${form.submitButton("Add")}</div>
+      ${form.labelled({ ...NAME, label: t("Add a person") }, (field) => html`
+        <div class="form-pair">${this.#person.view(field)}${form.submitButton(t("Add"))}</div>
       `)}
-      ${checkbox("owner", "Add as an owner")}
+      ${checkbox("owner", t("Add as an owner"))}
       ${form.status()}
     `);
   }
@@ -179,16 +179,16 @@ export class Members {
       this.#draw();
     };
     return html`
-      ${this.#dialog.heading(html`Members of <bdi>${roomLabel(this.#app.store, this.#room)}</bdi>`)}
+      ${this.#dialog.heading(t("Members of {room}", { room: roomLabel(this.#app.store, this.#room) }))}
       ${this.#addView()}
       <section>
         <div class="section-head">
-          <h3>${this.#members.length ? countText(this.#members.length, "member") : "Members"}</h3>
-          ${searchField("find-member", "Find a member", this.#query, search)}
+          <h3>${this.#members.length ? tn("{count} member", "{count} members", this.#members.length) : t("Members")}</h3>
+          ${searchField("find-member", t("Find a member"), this.#query, search)}
         </div>
         ${this.#list.status()}
         <ul class="entries" id="room-members">${keyed(shown, ({ User }) => User, (member) => this.#row(member))}</ul>
-        <p class="help" role="status">${this.#query && !shown.length && `No member matches “${this.#query}”.`}</p>
+        <p class="help" role="status">${this.#query && !shown.length && t("No member matches “{query}”.", { query: this.#query })}</p>
       </section>
     `;
   }

@@ -1,13 +1,15 @@
 // A room's settings: its title and topic, who can see it and write in it, how long it keeps messages, and its end.
 // A person sees only the buttons that they may use (`rights.js`).
 
+import { sentences, t, tc, tn, tx } from "../text/i18n.js";
 import { isExternal } from "../ui/external.js";
 import { retentionCalls } from "../state/lookups.js";
 import { memberMay } from "../state/member-rights.js";
 import { aboutText, loadRoomAccess, rights } from "../state/rights.js";
 import { roomLabel } from "../state/room-settings.js";
-import { defaultAgeText, lossText, ROOM_LIMITS } from "../text/policy.js";
+import { defaultAgeText, ROOM_LIMITS } from "../text/policy.js";
 import { retentionText } from "../text/retention.js";
+import { sizeText } from "../text/units.js";
 import { errorText } from "../text/words.js";
 import { Form } from "../ui/form.js";
 import { PolicyForm } from "../ui/policy-form.js";
@@ -16,7 +18,7 @@ import { Dialog } from "./dialog.js";
 
 const REFRESH_MS = 3000; // no frame announces that retention has emptied a room
 
-const WITH_EXTERNALS = "The whole team, and the external people who were added to it.";
+const WITH_EXTERNALS = t("The whole team, and the external people who were added to this room.");
 
 export class RoomSettings {
   room = "";
@@ -41,7 +43,7 @@ export class RoomSettings {
       limits: ROOM_LIMITS,
       api: retentionCalls(chat, () => this.room),
       subject: () => this.room,
-      aboutDefault: "Only the limits for all rooms will apply here. Messages beyond them are deleted permanently.",
+      aboutDefault: t("Only the limits for all rooms will apply here. Messages beyond them are deleted permanently."),
       ask,
       draw: this.#draw,
       saved: () => this.#load(),
@@ -64,7 +66,7 @@ export class RoomSettings {
 
   get about() {
     if (this.known) return aboutText(rights(this.#app.store, this.known), this.known.facts);
-    return this.problem ? "The settings could not be loaded." : "Loading…";
+    return this.problem ? t("The settings could not be loaded.") : t("Loading…");
   }
 
   show(room) {
@@ -81,7 +83,7 @@ export class RoomSettings {
     if (!this.dialog.open) return;
     clearTimeout(this.#timer);
     const turn = ++this.#turn;
-    const found = await loadRoomAccess(this.#app.chat, this.room, memberMay(this.#app.store, "Rooms")).then(
+    const found = await loadRoomAccess(this.#app.chat, this.room, memberMay(this.#app.store, /* untranslated */ "Rooms")).then(
       (known) => ({ known, problem: null }),
       (problem) => ({ problem }),
     );
@@ -103,10 +105,10 @@ export class RoomSettings {
     const { room } = this;
     const { session, chat } = this.#app;
     const texts = {
-      question: `Make ${this.#label} private?`,
-      explain: "Only you and the people you add will see the room and its messages.",
-      yes: "Make private",
-      done: `${this.#label} is now private.`,
+      question: t("Make {room} private?", { room: this.#label }),
+      explain: t("Only you and the people you add will see the room and its messages."),
+      yes: t("Make private"),
+      done: t("{room} is now private.", { room: this.#label }),
     };
     return this.#change(texts, async () => {
       session.roleChanged(room, (await chat.setPrivate(room)).Role);
@@ -116,11 +118,11 @@ export class RoomSettings {
   makePublic() {
     const { room } = this;
     const texts = {
-      question: `Make ${this.#label} public?`,
-      explain: "Everyone will be able to find the room, read it and write in it. Its list of members is deleted.",
-      yes: "Make public",
+      question: t("Make {room} public?", { room: this.#label }),
+      explain: t("Everyone will be able to find the room, read it and write in it. Its list of members is deleted."),
+      yes: t("Make public"),
       danger: true,
-      done: `${room} is now public.`,
+      done: t("{room} is now public.", { room }),
     };
     return this.#change(texts, async () => {
       await this.#app.chat.setPrivate(room, false);
@@ -134,10 +136,10 @@ export class RoomSettings {
 
   archive() {
     const texts = {
-      question: `Archive ${this.#label}?`,
-      explain: "It leaves everyone's sidebar, and nobody can write in it. Its messages can still be read and found.",
-      yes: "Archive",
-      done: "The room is archived.",
+      question: t("Archive {room}?", { room: this.#label }),
+      explain: t("The room disappears from everyone's sidebar, and nobody can write in it. Its messages can still be read and found."),
+      yes: tc("verb", "Archive"),
+      done: t("The room is archived."),
     };
     const { room } = this;
     return this.#change(texts, () => this.#app.chat.setRoomSettings(room, { Archived: true }));
@@ -145,10 +147,13 @@ export class RoomSettings {
 
   delete() {
     const { room, known: { facts } } = this;
-    const loss = facts?.Messages ? lossText(facts) : "any messages in it";
-    const undo = "An administrator can restore it for seven days. Until then, its name cannot be used again.";
-    const explain = `This deletes the room, its settings and ${loss} for everyone. ${undo}`;
-    return this.#change({ question: `Delete ${this.#label}?`, explain, yes: "Delete room", danger: true }, async () => {
+    const loss = facts?.Messages
+      ? tn("This deletes the room, its settings and {count} message ({size}) for everyone.",
+        "This deletes the room, its settings and {count} messages ({size}) for everyone.", facts.Messages, { size: sizeText(facts.Bytes) })
+      : t("This deletes the room, its settings and any messages in it for everyone.");
+    const undo = /* Translators: "It" is the room. */ t("An administrator can restore it for seven days. Until then, its name cannot be used again.");
+    const explain = sentences(loss, undo);
+    return this.#change({ question: t("Delete {room}?", { room: this.#label }), explain, yes: t("Delete room"), danger: true }, async () => {
       await this.#app.chat.trashRoom(room);
       if (room === this.room) this.dialog.close();
       this.#app.session.roleChanged(room, null);
@@ -157,7 +162,7 @@ export class RoomSettings {
 
   #view() {
     return html`
-      ${this.dialog.heading(html`Settings for <bdi>${this.#label}</bdi>`)}
+      ${this.dialog.heading(t("Settings for {room}", { room: this.#label }))}
       <p class="help" id="settings-about">${this.about}</p>
       <p class="status-line bad" role="status">${this.problem && errorText(this.problem)}</p>
       ${this.form.status()}
@@ -176,11 +181,11 @@ export class RoomSettings {
     const showMembers = () => this.#app.members.show(this.room, !may.role && Boolean(keep));
     const showHooks = () => this.#app.hooks.show(this.room, may.role === "owner");
     const isOutside = (may.isPrivate && !may.role) || isExternal(this.#app.store.account);
-    const membersOnly = isOutside ? "Only members can add webhooks." : "";
-    const noHooks = this.#app.store.account ? membersOnly : "Webhooks need an account.";
+    const membersOnly = isOutside ? t("Only members can add webhooks.") : "";
+    const noHooks = this.#app.store.account ? membersOnly : t("Webhooks need an account.");
     const listed = this.#app.store.rooms.get(this.room);
     const { account } = this.#app.store;
-    const audience = may.isPrivate ? "Only its members." : listed?.external ? WITH_EXTERNALS : "Everyone who can use this chat.";
+    const audience = may.isPrivate ? /* Translators: Who can see the room. */ t("Only its members.") : listed?.external ? WITH_EXTERNALS : t("Everyone who can use this chat.");
     const manages = !may.keep;
     const curates = manages || this.known.isOwn;
     // A guest is told what stands in the way, since a login or another address may remove it.
@@ -189,51 +194,53 @@ export class RoomSettings {
       <div><h3>${title}</h3>${why(`settings-${id}`, text)}</div>${buttons}
     </section>`;
     const privacy = may.isPrivate
-      ? manages && button("open", "Make public", may.open, () => this.makePublic(), "settings-privacy-why")
-      : !may.makePrivate && button("private", "Make private", "", () => this.makePrivate(), "settings-privacy-why");
+      ? manages && button("open", t("Make public"), may.open, () => this.makePublic(), "settings-privacy-why")
+      : !may.makePrivate && button("private", t("Make private"), "", () => this.makePrivate(), "settings-privacy-why");
     const { title, topic, archived, announcements } = listed ?? {};
     const limits = retentionText(listed?.retention);
-    const writers = announcements ? "Only owners and administrators. Everyone can reply." : "Everyone in the room.";
-    const toggleWriters = () => this.#set({ Announcements: !announcements }, "Saved.");
+    const writers = announcements ? t("Only owners and administrators. Everyone can reply.") : t("Everyone in the room.");
+    const toggleWriters = () => this.#set({ Announcements: !announcements }, t("Saved."));
     const toggleLimits = () => {
       this.#showsLimits = !this.#showsLimits;
       this.#draw();
     };
-    const toggleArchive = () => (archived ? this.#set({ Archived: false }, "The room is open again.") : this.archive());
+    const toggleArchive = () => (archived ? this.#set({ Archived: false }, t("The room is open again.")) : this.archive());
     return html`<div id="settings-facts">
-      ${may.needsLogin && html`<p class="help" id="settings-login"><a href="#//account">Log in</a> to change more.</p>`}
-      ${listed && (curates || title) && section("Title", "name", html`
-        ${title ? html`<bdi>${title}</bdi>. Its name in links is` : "None. It is shown as"} <bdi>${this.room}</bdi>.`,
-        curates && button("name", title ? "Edit title" : "Add a title", "", () => this.#app.editTitle(this.room)))}
-      ${listed && account && section("Topic", "topic", html`<bdi>${topic || "What this room is about."}</bdi>`,
-        !archived && button("topic", topic ? "Edit topic" : "Add a topic", "", () => this.#app.editTopic(this.room)))}
-      ${section("Who can see this room", "privacy", (explains && (may.makePrivate || may.open)) || audience, html`
+      ${may.needsLogin && html`<p class="help" id="settings-login">${tx("<link>Log in</link> to change more settings.",
+        { link: (content) => html`<a href="#//account">${content}</a>` })}</p>`}
+      ${listed && (curates || title) && section(tc("of a room", "Title"), "name", title
+        ? /* Translators: "Its" is the room's. */ t("{title}. Its name in links is {name}.", { title, name: this.room })
+        : t("No title. The room is shown as {name}.", { name: this.room }),
+        curates && button("name", title ? t("Edit title") : t("Add a title"), "", () => this.#app.editTitle(this.room)))}
+      ${listed && account && section(t("Topic"), "topic", html`<bdi>${topic || t("What this room is about.")}</bdi>`,
+        !archived && button("topic", topic ? t("Edit topic") : t("Add a topic"), "", () => this.#app.editTopic(this.room)))}
+      ${section(t("Who can see this room"), "privacy", (explains && (may.makePrivate || may.open)) || audience, html`
         <div class="buttons">
-          ${may.isPrivate && !may.members && button("members", "Members", "", showMembers)}${privacy}
+          ${may.isPrivate && !may.members && button("members", t("Members"), "", showMembers)}${privacy}
         </div>`)}
-      ${listed && !archived && section("Who can post", "writers", writers, manages &&
-        button("writers", announcements ? "Allow everyone" : "Announcements only", "", toggleWriters))}
+      ${listed && !archived && section(t("Who can post"), "writers", writers, manages &&
+        button("writers", announcements ? t("Allow everyone") : t("Announcements only"), "", toggleWriters))}
       ${(explains || limits) && html`<section>
         <div class="section-head">
           <div>
-            <h3>Message history</h3>
+            <h3>${t("Message history")}</h3>
             ${limits && html`<p class="help" id="room-retention-limits">${limits}</p>`}
-            ${explains && why("room-retention", may.keep || (!limits && "Limit how long or how many messages are kept."))}
+            ${explains && why("room-retention", may.keep || (!limits && t("Limit how long or how many messages are kept.")))}
           </div>
           ${keep && html`<button id="settings-limits" type="button" aria-expanded=${this.#showsLimits}
-            @click=${toggleLimits}>${this.#showsLimits ? "Hide limits" : "Edit limits"}</button>`}
+            @click=${toggleLimits}>${this.#showsLimits ? t("Hide limits") : t("Edit limits")}</button>`}
         </div>
         ${keep && this.#showsLimits && [html`<p class="help" id="room-retention-cluster">${defaultAgeText(keep)}</p>`, this.policy.view()]}
       </section>`}
-      ${section("Programs", "hooks", noHooks || "Connect alerts, builds and bots to this room.",
-        !noHooks && button("hooks", "Webhooks", "", showHooks, "settings-hooks-why"))}
-      ${listed && (curates || archived) && section("Archive", "archive",
-        archived ? "This room is archived. Nobody can write in it." : "Close the room, and keep its messages.",
-        curates && button("archive", archived ? "Unarchive room" : "Archive room", "", toggleArchive))}
-      ${explains && section("Delete this room", "remove", may.keep || "An administrator can restore it for seven days.",
-        manages && button("remove", "Delete room", "", () => this.delete(), "settings-remove-why"))}
+      ${section(t("Programs"), "hooks", noHooks || t("Connect alerts, builds and bots to this room."),
+        !noHooks && button("hooks", t("Webhooks"), "", showHooks, "settings-hooks-why"))}
+      ${listed && (curates || archived) && section(tc("heading: archiving a room", "Archive"), "archive",
+        archived ? t("This room is archived. Nobody can write in it.") : t("Close the room, and keep its messages."),
+        curates && button("archive", archived ? t("Unarchive room") : t("Archive room"), "", toggleArchive))}
+      ${explains && section(t("Delete this room"), "remove", may.keep || /* Translators: "It" is the room. */ t("An administrator can restore it for seven days."),
+        manages && button("remove", t("Delete room"), "", () => this.delete(), "settings-remove-why"))}
       ${!explains && html`<section><p class="help" id="settings-more">
-        ${may.isPrivate ? "Owners and administrators" : "Administrators"} can change more.</p></section>`}
+        ${may.isPrivate ? t("Owners and administrators can change more settings.") : t("Administrators can change more settings.")}</p></section>`}
     </div>`;
   }
 }

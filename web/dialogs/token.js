@@ -1,5 +1,6 @@
 // Creates an API token for one's own account, and shows it once.
 
+import { t } from "../text/i18n.js";
 import { cleanName, resolveName } from "../text/names.js";
 import { checkbox, copyField } from "../ui/controls.js";
 import { momentText } from "../ui/element.js";
@@ -8,7 +9,7 @@ import { html } from "../ui/render.js";
 import { Dialog } from "./dialog.js";
 import { FormDialog } from "./form-dialog.js";
 
-const ROOMS = { name: "rooms", label: "Rooms", hint: "One per line. Leave empty for all your rooms.", codes: /^room/ };
+const ROOMS = { name: "rooms", label: t("Rooms"), hint: t("One per line. Leave empty for all your rooms."), codes: /^room/ };
 
 export class NewToken {
   token = null;
@@ -23,8 +24,8 @@ export class NewToken {
     });
     this.request = new FormDialog({
       name: "make-token",
-      title: "Create an API token",
-      yes: "Create token",
+      title: t("Create an API token"),
+      yes: t("Create token"),
       fields: (form) => fieldsView(form, store.account?.Role === "admin"),
       send: ({ label, rooms, expires, readonly }) => {
         const lines = rooms.split(/\r?\n/).filter(cleanName);
@@ -51,14 +52,16 @@ export class NewToken {
 
   #resultView() {
     const { Token, ExpiresAt, ReadOnly } = this.token;
+    const time = momentText(new Date(ExpiresAt));
     return html`
-      ${this.result.heading("Your new token")}
+      ${this.result.heading(t("Your new token"))}
       <div class="form">
         <p class="help" id="token-made-about">
-          Copy it now: it is shown only once. Anyone who has it can ${ReadOnly ? "read" : "act"} as you until
-          ${momentText(new Date(ExpiresAt))}, or until you revoke it.
+          ${ReadOnly
+            ? t("Copy the token now: it is shown only once. Anyone who has it can read as you until {time}, or until you revoke it.", { time })
+            : t("Copy the token now: it is shown only once. Anyone who has it can act as you until {time}, or until you revoke it.", { time })}
         </p>
-        ${copyField("token", "Token", Token)}
+        ${copyField("token", t("Token"), Token)}
       </div>
     `;
   }
@@ -66,13 +69,13 @@ export class NewToken {
 
 const fieldsView = (form, isAdmin) => html`
   <p class="help">
-    A token lets a program read and post as you. It cannot change your password or create tokens.
-    ${isAdmin && "It also has your administrator rights, unless you limit it to some rooms."}
+    ${t("A token lets a program read and post as you. It cannot change your password or create tokens.")}
+    ${isAdmin && t("The token also has your administrator rights, unless you limit it to some rooms.")}
   </p>
-  ${form.field({ name: "label", label: "What it is for", maxlength: 255, optional: true, codes: /^label/ })}
+  ${form.field({ name: "label", label: /* Translators: "It" is an API token. */ t("What it is for"), maxlength: 255, optional: true, codes: /^label/ })}
   ${form.labelled(ROOMS, ({ id, invalid, noteID }) => html`
     <textarea id=${id} name="rooms" rows="2" dir="auto" aria-invalid=${invalid} aria-describedby=${noteID}></textarea>
   `)}
   ${lifetimeField(form)}
-  ${checkbox("readonly", "Read only: it cannot post or change anything")}
+  ${checkbox("readonly", /* Translators: "It" is an API token. */ t("Read only: it cannot post or change anything"))}
 `;

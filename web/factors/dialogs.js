@@ -4,6 +4,7 @@ import { Dialog } from "../dialogs/dialog.js";
 import { FormDialog } from "../dialogs/form-dialog.js";
 import { teamName } from "../team/brand.js";
 import { qrCode } from "../team/new-invite.js";
+import { t, tc, tx } from "../text/i18n.js";
 import { deviceText, errorText } from "../text/words.js";
 import { copyField } from "../ui/controls.js";
 import { copy } from "../ui/copy.js";
@@ -25,8 +26,8 @@ import { addPasskey } from "./webauthn.js";
  * @property {(answer: any) => void} done
  */
 
-const PASSWORD = { name: "password", label: "Your password", type: "password", autocomplete: "current-password", codes: /^login_failed/ };
-const LABEL = { name: "label", label: "Name of this passkey", optional: true, maxlength: 60, hint: "Such as “Work laptop”.", codes: /^label_/ };
+const PASSWORD = { name: "password", label: t("Your password"), type: "password", autocomplete: "current-password", codes: /^login_failed/ };
+const LABEL = { name: "label", label: t("Name of this passkey"), optional: true, maxlength: 60, hint: t("Such as “Work laptop”."), codes: /^label_/ };
 
 export class FactorDialogs {
   #app;
@@ -86,78 +87,79 @@ export class FactorDialogs {
   addPasskey() {
     const device = deviceText(navigator.userAgent);
     this.#confirm({
-      title: "Add a passkey",
-      about: "Your device then asks for your fingerprint, face or PIN.",
-      yes: "Continue",
+      title: t("Add a passkey"),
+      about: t("Your device then asks for your fingerprint, face or PIN."),
+      yes: t("Continue"),
       more: (form) => form.field(LABEL),
       send: ({ password, label }) =>
         addPasskey(this.#app.chat, { password, label: label.trim() || (device === navigator.userAgent ? "" : device) }),
-      done: ({ RecoveryCodes }) => this.#finish("The passkey was added.", RecoveryCodes),
+      done: ({ RecoveryCodes }) => this.#finish(t("The passkey was added."), RecoveryCodes),
     });
   }
 
   /** @param {import("../protocol.js").Passkey} passkey */
   removePasskey({ ID, Label }) {
     this.#confirm({
-      title: "Remove this passkey?",
-      about: `“${Label}” will no longer let anybody in. If the device is lost, also end its login under Account.`,
-      yes: "Remove",
+      title: t("Remove this passkey?"),
+      about: t("“{passkey}” can no longer be used to log in. If the device is lost, also end its login under Account.", { passkey: Label }),
+      yes: t("Remove"),
       send: ({ password }) => this.#app.chat.removePasskey(ID, password),
-      done: () => this.#finish("The passkey was removed."),
+      done: () => this.#finish(t("The passkey was removed.")),
     });
   }
 
   addApp() {
     this.#confirm({
-      title: "Set up an authenticator app",
-      about: "Any app for six-digit codes will do, and so will a password manager.",
-      yes: "Continue",
+      title: t("Set up an authenticator app"),
+      about: t("Any app for six-digit codes will do, and so will a password manager."),
+      yes: t("Continue"),
       send: ({ password }) => this.#app.chat.beginTotp(password, { qr: true }),
       done: ({ Secret, URI, QR }) => this.#ask({
-        title: "Scan this with the app",
-        yes: "Turn on",
+        title: t("Scan this with the app"),
+        yes: t("Turn on"),
         fields: (form) => html`
-          ${qrCode(QR, "QR code of the key")}
-          <p class="help">On this device, <a href=${URI}>open the app</a> or enter this key:</p>
-          ${copyField("totp-secret", "Key", Secret)}
-          ${form.field({ ...CODE, label: "The app’s code", hint: "" })}`,
+          ${qrCode(QR, t("QR code of the key"))}
+          <p class="help">${tx("On this device, <link>open the app</link> or enter this key:",
+            { link: (/** @type {unknown} */ content) => html`<a href=${URI}>${content}</a>` })}</p>
+          ${copyField("totp-secret", tc("secret for an authenticator app", "Key"), Secret)}
+          ${form.field({ ...CODE, label: t("The app’s code"), hint: "" })}`,
         send: ({ code }) => this.#app.chat.confirmTotp(code, { keepRecoveryCodes: true }),
         done: ({ RecoveryCodes }) => (RecoveryCodes.length
-          ? this.#finish("The app is set up.", RecoveryCodes)
-          : this.#finish("The app is set up. Your recovery codes still work.")),
+          ? this.#finish(t("The app is set up."), RecoveryCodes)
+          : this.#finish(t("The app is set up. Your recovery codes still work."))),
       }),
     });
   }
 
   removeApp() {
     this.#confirm({
-      title: "Remove the authenticator app?",
-      about: "Its codes will no longer work.",
-      yes: "Remove",
+      title: t("Remove the authenticator app?"),
+      about: t("The app's codes will no longer work."),
+      yes: t("Remove"),
       send: ({ password }) => this.#app.chat.removeTotp(password),
-      done: () => this.#finish("The app was removed."),
+      done: () => this.#finish(t("The app was removed.")),
     });
   }
 
   replaceCodes() {
     this.#confirm({
-      title: "Replace your recovery codes?",
-      about: "The old ones will no longer work.",
-      yes: "Replace",
+      title: t("Replace your recovery codes?"),
+      about: t("The old codes will no longer work."),
+      yes: t("Replace"),
       send: ({ password }) => this.#app.chat.replaceRecoveryCodes(password),
-      done: ({ RecoveryCodes }) => this.#finish("You have new recovery codes.", RecoveryCodes),
+      done: ({ RecoveryCodes }) => this.#finish(t("You have new recovery codes."), RecoveryCodes),
     });
   }
 
   showLoginCode() {
     this.#confirm({
-      title: "Get a code for one login",
-      about: "For a terminal, or another place where your passkey does not work.",
-      yes: "Get code",
+      title: t("Get a code for one login"),
+      about: t("For a terminal, or another place where your passkey does not work."),
+      yes: t("Get code"),
       send: ({ password }) => this.#app.chat.createLoginCode(password),
-      done: ({ Code }) => this.#show("Your code", html`
-        <p class="help">It works once, together with your password, within ten minutes.</p>
-        ${copyField("login-code", "Code", Code)}`),
+      done: ({ Code }) => this.#show(t("Your code"), html`
+        <p class="help">${t("The code works once, together with your password, within ten minutes.")}</p>
+        ${copyField("login-code", tc("one-time code", "Code"), Code)}`),
     });
   }
 
@@ -166,21 +168,21 @@ export class FactorDialogs {
     this.#changed(text);
     if (!codes) return;
     const { store } = this.#app;
-    const file = `Recovery codes of ${store.name} at ${teamName(store)} (${location.host})\n\n${codes.join("\n")}\n`;
-    this.#show("Keep your recovery codes", html`
-      <p class="help">If you lose your device, each of them lets you in once, with your password. Keep them somewhere
-        else than on that device. They are shown only now.</p>
-      <ul class="recovery-codes" id="recovery-codes" data-secret>${codes.map((code) => html`<li>${code}</li>`)}</ul>
+    const heading = t("Recovery codes for {user} at {team} ({host})", { user: store.name, team: teamName(store), host: location.host });
+    const file = `${heading}\n\n${codes.join("\n")}\n`;
+    this.#show(t("Save your recovery codes"), html`
+      <p class="help">${t("If you lose your device, each code lets you log in once, with your password. Do not keep them on that device. They are shown only once.")}</p>
+      <ul class="recovery-codes" id="recovery-codes" dir="ltr" data-secret>${codes.map((code) => html`<li>${code}</li>`)}</ul>
       <div class="buttons trailing">
-        <button type="button" @click=${(/** @type {any} */ event) => copy(file, event.currentTarget)}>Copy</button>
-        <button type="button" @click=${() => saveFile(new Blob([file]), "recovery-codes.txt")}>Download</button>
-        <button class="yes" type="button" @click=${() => this.#showing.close()}>I have kept them</button>
+        <button type="button" @click=${(/** @type {any} */ event) => copy(file, event.currentTarget)}>${t("Copy")}</button>
+        <button type="button" @click=${() => saveFile(new Blob([file]), "recovery-codes.txt")}>${t("Download")}</button>
+        <button class="yes" type="button" @click=${() => this.#showing.close()}>${/* Translators: "Them" are the recovery codes. */ t("I have saved them")}</button>
       </div>`);
   }
 
   /** @param {string} title @param {unknown} view */
   #show(title, view) {
     this.#result = { title, view };
-    this.#showing.show(".form button");
+    this.#showing.show(/* untranslated */ ".form button");
   }
 }

@@ -1,5 +1,6 @@
 // What a login form needs for a second factor: the field for a code, and the button for a passkey.
 
+import { sentences, t, tc } from "../text/i18n.js";
 import { html } from "../ui/render.js";
 import { whyNoPasskeys } from "./support.js";
 
@@ -7,10 +8,10 @@ import { whyNoPasskeys } from "./support.js";
 
 export const CODE = {
   name: "code",
-  label: "Code",
+  label: tc("one-time code", "Code"),
   autocomplete: "one-time-code",
   maxlength: 100,
-  hint: "From your authenticator app, or a recovery code. If you have lost both, ask an administrator.",
+  hint: t("From your authenticator app, or a recovery code. If you have lost both, ask an administrator."),
   codes: /^(code_|too_many_codes)/,
 };
 
@@ -19,7 +20,7 @@ export function secondFactor(chat) {
   const askPasskey = async () => ({ passkey: await (await import("./webauthn.js")).askPasskey(chat) });
   return {
     field(form, orPasskey = false) {
-      const hint = orPasskey ? `${CODE.hint} ${whyNoPasskeys() || "Leave it empty to use a passkey."}` : CODE.hint;
+      const hint = orPasskey ? sentences(CODE.hint, whyNoPasskeys() || t("Leave it empty to use a passkey.")) : CODE.hint;
       return form.field({ ...CODE, optional: true, hint });
     },
     button(form, logIn, explains) {
@@ -27,7 +28,7 @@ export function secondFactor(chat) {
       if (why) return explains && html`<p class="help" id="${form.id}-why">${why}</p>`;
       const run = () => form.run(async () => logIn(await askPasskey()));
       return html`<div class="form sign-on">
-        <button id=${form.id} type="button" aria-disabled=${form.busy} @click=${run}>Log in with a passkey</button>
+        <button id=${form.id} type="button" aria-disabled=${form.busy} @click=${run}>${t("Log in with a passkey")}</button>
         ${form.status()}
       </div>`;
     },

@@ -2,6 +2,7 @@
 
 import { logOut } from "../frame/log-out.js";
 import { teamName } from "../team/brand.js";
+import { sentences, t, tn, tx } from "../text/i18n.js";
 import { momentText, permalink } from "../ui/element.js";
 import { Form } from "../ui/form.js";
 import { html, keyed } from "../ui/render.js";
@@ -20,6 +21,15 @@ const section = (title, about, buttons, more) => html`<section>
   <div class="section-head"><div><h2>${title}</h2><p class="help">${about}</p></div><div class="buttons">${buttons}</div></div>
   ${more}
 </section>`;
+
+/** @param {Factors["Passkeys"][number]} passkey */
+function passkeyText({ Site: site, CreatedAt, UsedAt }) {
+  const added = momentText(new Date(CreatedAt));
+  // Translators: Describes a passkey. {added} is a date and time.
+  if (!UsedAt) return t("For {site} · added {added} · not used yet", { site, added });
+  // Translators: Describes a passkey. {added} and {used} are dates and times.
+  return t("For {site} · added {added} · last used {used}", { site, added, used: momentText(new Date(UsedAt)) });
+}
 
 export class TwoStepPage {
   #app;
@@ -61,59 +71,64 @@ export class TwoStepPage {
 
   view() {
     const [{ account }, factors, form] = [this.#app.store, this.#factors, this.#form];
-    if (!account) return html`<p class="help">This needs a <a href="#//account">login</a>.</p>`;
-    if (!factors) return [form.status(), !form.busy && html`<button type="button" @click=${() => this.enter()}>Try again</button>`];
-    if (!factors.HasPassword) return html`<p class="help">You log in by single sign-on. Set up a second factor at your provider.</p>`;
+    const link = (/** @type {unknown} */ content) => html`<a href="#//account">${content}</a>`;
+    if (!account) return html`<p class="help">${tx("<link>Log in</link> to use this page.", { link })}</p>`;
+    if (!factors) return [form.status(), !form.busy && html`<button type="button" @click=${() => this.enter()}>${t("Try again")}</button>`];
+    if (!factors.HasPassword) return html`<p class="help">${t("You log in by single sign-on. Set up a second factor at your provider.")}</p>`;
     const isOn = factors.TOTP || factors.Passkeys.length > 0;
     const about = isOn
-      ? "Your password alone does not open your account."
-      : "With a passkey or an app, a stolen password does not open your account. Your other logins will end.";
+      ? t("Your password alone does not open your account.")
+      : t("With a passkey or an app, a stolen password does not open your account. Your other logins will end.");
     return html`
       <div class="section-head">
         <div>
-          <h2 id="two-step-state">${account.FactorRequired ? "Set up two-step login to go on" : `Two-step login is ${isOn ? "on" : "off"}`}</h2>
-          <p class="help">${factors.Required && html`<bdi>${teamName(this.#app.store)}</bdi> requires it. `}${about}</p>
+          <h2 id="two-step-state">${account.FactorRequired ? t("Set up two-step login to continue") : isOn ? t("Two-step login is on") : t("Two-step login is off")}</h2>
+          <p class="help">${sentences(factors.Required && t("{team} requires two-step login.", { team: teamName(this.#app.store) }), about)}</p>
         </div>
       </div>
       ${form.status()}
       ${this.#passkeysView(factors)}
       ${this.#appView(factors)}
       ${isOn && this.#codesView(factors)}
-      ${account.FactorRequired && section("Not now", html`You are logged in as <bdi>${account.User}</bdi>.`,
-        html`<button type="button" @click=${() => form.run(() => logOut(this.#app))}>Log out</button>`)}`;
+      ${account.FactorRequired && section(t("Not now"), t("You are logged in as {user}.", { user: account.User }),
+        html`<button type="button" @click=${() => form.run(() => logOut(this.#app))}>${t("Log out")}</button>`)}`;
   }
 
   /** @param {Factors} factors */
   #passkeysView({ Passkeys }) {
     const why = whyNoPasskeys();
     const row = (/** @type {Factors["Passkeys"][number]} */ passkey) => html`<li>
-      <div><bdi>${passkey.Label}</bdi><small>For ${passkey.Site} · added ${momentText(new Date(passkey.CreatedAt))} ·
-        ${passkey.UsedAt ? `last used ${momentText(new Date(passkey.UsedAt))}` : "not used yet"}</small></div>
-      <button type="button" aria-haspopup="dialog" aria-label="Remove the passkey ${passkey.Label}"
-        @click=${() => this.#dialogs.removePasskey(passkey)}>Remove</button>
+      <div><bdi>${passkey.Label}</bdi><small>${passkeyText(passkey)}</small></div>
+      <button type="button" aria-haspopup="dialog" aria-label=${t("Remove the passkey {name}", { name: passkey.Label })}
+        @click=${() => this.#dialogs.removePasskey(passkey)}>${t("Remove")}</button>
     </li>`;
     return section(
-      "Passkeys",
-      why ? html`<span id="passkeys-why">${why}</span>` : "Log in with your fingerprint, face or PIN, without the password.",
-      !why && button("add-passkey", "Add a passkey", () => this.#dialogs.addPasskey()),
+      t("Passkeys"),
+      why ? html`<span id="passkeys-why">${why}</span>` : t("Log in with your fingerprint, face or PIN, without the password."),
+      !why && button("add-passkey", t("Add a passkey"), () => this.#dialogs.addPasskey()),
       Passkeys.length > 0 && html`<ul class="entries sessions" id="passkeys">${keyed(Passkeys, (/** @type {{ ID: number }} */ { ID }) => ID, row)}</ul>`,
     );
   }
 
   /** @param {Factors} factors */
   #appView({ TOTP }) {
-    return section("Authenticator app", TOTP ? "It is set up." : "An app on your phone shows a code for each login.", [
-      button("add-app", TOTP ? "Replace" : "Set up", () => this.#dialogs.addApp()),
-      TOTP && button("remove-app", "Remove", () => this.#dialogs.removeApp()),
+    return section(t("Authenticator app"), TOTP ? t("An app is set up.") : t("An app on your phone shows a code for each login."), [
+      button("add-app", TOTP ? t("Replace") : t("Set up"), () => this.#dialogs.addApp()),
+      TOTP && button("remove-app", t("Remove"), () => this.#dialogs.removeApp()),
     ]);
   }
 
   /** @param {Factors} factors */
   #codesView({ RecoveryCodesLeft: left, TOTP }) {
-    const count = `${left} unused.${left <= FEW_CODES ? " Replace them before they run out." : ""}`;
+    const about = sentences(
+      t("Use a recovery code if you lose your device."),
+      tn("{count} unused code left.", "{count} unused codes left.", left),
+      left <= FEW_CODES && t("Replace your codes before they run out."),
+    );
     return [
-      section("Recovery codes", `For when your device is lost. ${count}`, button("replace-codes", "Replace", () => this.#dialogs.replaceCodes())),
-      !TOTP && section("Code for a terminal", "A passkey does not work for raft-chat token login.", button("to-login-code", "Get a code", () => this.#dialogs.showLoginCode())),
+      section(t("Recovery codes"), about, button("replace-codes", t("Replace"), () => this.#dialogs.replaceCodes())),
+      !TOTP && section(t("Code for a terminal"), t("A passkey does not work for {command}.", { command: /* untranslated */ "raft-chat token login" }),
+        button("to-login-code", t("Get a code"), () => this.#dialogs.showLoginCode())),
     ];
   }
 }

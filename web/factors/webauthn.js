@@ -1,12 +1,14 @@
 // The browser's side of WebAuthn. It converts the JSON itself, as Safari before 18.4 cannot.
 
+import { t } from "../text/i18n.js";
+
 /** @typedef {import("../app.js").Chat} Chat */
 
-const CANCELLED = "The passkey was not used: the request was cancelled, took too long, or found no passkey.";
+const CANCELLED = t("The passkey was not used: the request was cancelled, took too long, or found no passkey.");
 const ERRORS = new Map([
   ["NotAllowedError", CANCELLED],
   ["AbortError", CANCELLED],
-  ["InvalidStateError", "This device has a passkey for your account already."],
+  ["InvalidStateError", t("This device has a passkey for your account already.")],
 ]);
 
 const bytesOf = (/** @type {string} */ text) =>
@@ -17,7 +19,7 @@ const textOf = (/** @type {ArrayBuffer} */ bytes) =>
 /** @param {Promise<any>} asked @param {string[]} fields Of its `response`. */
 async function answerOf(asked, fields) {
   const { id, type, response } = await asked.catch((error) => {
-    throw new Error(ERRORS.get(error.name) ?? `The passkey does not work here: ${error.message}`);
+    throw new Error(ERRORS.get(error.name) ?? t("The passkey does not work here: {reason}", { reason: error.message }));
   });
   return { id, rawId: id, type, response: Object.fromEntries(fields.map((name) => [name, textOf(response[name])])) };
 }

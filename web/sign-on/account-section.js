@@ -1,6 +1,7 @@
 // The section of the page Account that connects it to single sign-on.
 
 import { FormDialog } from "../dialogs/form-dialog.js";
+import { t, tc } from "../text/i18n.js";
 import { asOwnPassword, PASSWORD } from "../ui/login-parts.js";
 import { html } from "../ui/render.js";
 
@@ -17,9 +18,9 @@ export class AccountSection {
     this.#host = host;
     this.#connect = new FormDialog({
       name: "connect-sign-on",
-      title: "Connect single sign-on",
-      yes: "Continue",
-      fields: (/** @type {typeof host.form} */ form) => form.field({ ...PASSWORD, name: "password", label: "Your password" }),
+      title: t("Connect single sign-on"),
+      yes: t("Continue"),
+      fields: (/** @type {typeof host.form} */ form) => form.field({ ...PASSWORD, name: "password", label: t("Your password") }),
       send: (/** @type {{ password: string }} */ { password }) => signOn.begin({ purpose: "link", password }).catch(asOwnPassword),
       done: () => {},
       failed: (/** @type {unknown} */ problem) => host.form.fail(problem),
@@ -40,16 +41,19 @@ export class AccountSection {
   view() {
     if (!this.#own) return null;
     const [{ Linked, HasPassword }, signOn, { form }] = [this.#own, this.#signOn, this.#host];
-    const about = Linked ? "This account is connected to" : "Connect this account, and from then on log in with";
+    const provider = signOn.label;
+    const [linked, unlinked] = provider
+      ? [t("This account is connected to {provider}.", { provider }), t("Connect this account to log in with {provider} from now on.", { provider })]
+      : [t("This account is connected to single sign-on."), t("Connect this account to log in with single sign-on from now on.")];
     const askPassword = (/** @type {{ code?: string }} */ problem) => {
       if (problem.code !== "proof_required" || !HasPassword) throw problem;
       this.#connect.show();
     };
     return html`<section id="own-sign-on">
       <div class="section-head">
-        <div><h2>Single sign-on</h2><p class="help">${about} ${signOn.label}.</p></div>
+        <div><h2>${t("Single sign-on")}</h2><p class="help">${Linked ? linked : unlinked}</p></div>
         <button type="button" ?hidden=${Linked} aria-disabled=${form.busy}
-          @click=${() => form.run(() => signOn.begin({ purpose: "link" }).catch(askPassword))}>Connect</button>
+          @click=${() => form.run(() => signOn.begin({ purpose: "link" }).catch(askPassword))}>${tc("link an account", "Connect")}</button>
       </div>
     </section>`;
   }

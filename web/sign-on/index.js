@@ -1,6 +1,7 @@
 // The feature "single sign-on": logging in at the team's provider, connecting an account to it, and renewing such a login.
 
 import { slots } from "../slots.js";
+import { t } from "../text/i18n.js";
 import { LazyPage } from "../ui/lazy-page.js";
 import { notRenewedView } from "./not-renewed.js";
 import { SignOn } from "./provider.js";
@@ -9,7 +10,7 @@ import { SignOn } from "./provider.js";
 export function mountSignOn(app, base, settings) {
   const signOn = new SignOn(app, base, settings);
   slots.pages.add({
-    name: "sign-on", title: "Single sign-on", isLink: true,
+    name: "sign-on", title: t("Single sign-on"), isLink: true,
     load: async (draw) => new (await import("./outcome-page.js")).OutcomePage(app, draw, signOn),
   });
   if (!signOn.isOn) return;
@@ -22,12 +23,12 @@ export function mountSignOn(app, base, settings) {
   app.store.on("account", () => app.store.account && (signOn.hasRefused = false));
   slots.userNotes.add(() => notRenewedView(signOn));
   slots.userActions.add(({ User: user }) => ({
-    yes: "Disconnect sign-on",
-    question: `Disconnect ${user} from single sign-on?`,
-    explain: "This ends their logins from there. If they sign on again without a reset link, they get a new account.",
+    yes: t("Disconnect sign-on"),
+    question: t("Disconnect {user} from single sign-on?", { user }),
+    explain: t("This ends the logins that this person started with single sign-on. If they sign on again without a reset link, they get a new account."),
     danger: true,
     call: () => app.chat.unlinkUser(user),
-    done: `${user} is not connected to single sign-on.`,
+    done: t("{user} is not connected to single sign-on.", { user }),
   }), 10);
   import("./renewal-offer.js").then(({ offerRenewal }) => offerRenewal(app, signOn, base), () => {});
 }

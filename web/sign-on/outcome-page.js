@@ -1,30 +1,32 @@
 // Where a sign-on ends if there is something to say, #//sign-on/CODE. The words are ours: an address can say anything.
 
 import { logo } from "../team/brand.js";
+import { sentences, t } from "../text/i18n.js";
 import { errorText } from "../text/words.js";
 import { Form } from "../ui/form.js";
 import { html } from "../ui/render.js";
 
-const SEE_LOG = "An administrator finds the reason in the server's log.";
+const SEE_LOG = t("An administrator can find the reason in the server's log.");
 /** @type {Map<string, string>} */
 const TEXTS = new Map(Object.entries({
-  sign_on_off: "This chat has no single sign-on.",
-  sign_on_expired: "It took too long, was finished already, or began in another browser.",
-  sign_on_refused: "Your login provider did not let you in, or you cancelled there.",
-  sign_on_invalid: `The answer of your login provider was not accepted. ${SEE_LOG}`,
-  sign_on_not_admitted: "Your login provider knows you, but you are not admitted to this chat. Ask an administrator.",
-  sign_on_external: "You seem to be an external person in this chat, so log in with your password. If you have none, or you belong to the team, ask an administrator for an invite.",
-  sign_on_return_invalid: "The link that you followed leads away from this chat.",
-  invite_invalid: "Your invite link was revoked. Ask an administrator for a new one.",
-  invite_expired: "Your invite link has expired. Ask an administrator for a new one.",
-  invite_used_up: "Your invite link is used up. Ask an administrator for a new one.",
-  reset_link_invalid: "Your link was used or revoked meanwhile. Ask an administrator for a new one.",
-  reset_link_expired: "Your link has expired. Ask an administrator for a new one.",
+  sign_on_off: t("This chat has no single sign-on."),
+  sign_on_expired: t("The sign-on took too long, was already completed, or was started in another browser."),
+  sign_on_refused: t("Your login provider did not let you in, or you cancelled there."),
+  sign_on_invalid: sentences(t("The response from your login provider was not accepted."), SEE_LOG),
+  sign_on_other_person: t("The identity that you used at your login provider does not belong to this account."),
+  sign_on_not_admitted: t("Your login provider knows you, but you are not admitted to this chat. Ask an administrator."),
+  sign_on_external: t("You seem to be an external person in this chat, so log in with your password. If you have none, or you belong to the team, ask an administrator for an invite."),
+  sign_on_return_invalid: t("The link that you followed leads away from this chat."),
+  invite_invalid: t("Your invite link was revoked. Ask an administrator for a new one."),
+  invite_expired: t("Your invite link has expired. Ask an administrator for a new one."),
+  invite_used_up: t("Your invite link is used up. Ask an administrator for a new one."),
+  reset_link_invalid: t("Your link was used or revoked meanwhile. Ask an administrator for a new one."),
+  reset_link_expired: t("Your link has expired. Ask an administrator for a new one."),
 }));
 const RENEWED = html`
-  <h2>You stay logged in</h2>
-  <p class="help">You can close this tab.</p>
-  <a class="button" href="#/">Back to the chat</a>`;
+  <h2>${t("You will stay logged in")}</h2>
+  <p class="help">${t("You can close this tab.")}</p>
+  <a class="button" href="#/">${t("Back to the chat")}</a>`;
 
 export class OutcomePage {
   #app;
@@ -58,30 +60,30 @@ export class OutcomePage {
   }
 
   #nameTaken() {
-    const name = html`<bdi>${this.#app.store.name}</bdi>`;
+    const name = this.#app.store.name;
     return html`
-      <h2>You are in as ${name}</h2>
-      <p class="help">Another account has your usual name, so you got a new one.</p>
+      <h2>${t("You are logged in as {user}", { user: name })}</h2>
+      <p class="help">${t("Another account has your usual name, so you were given a different name.")}</p>
       <p class="help">
-        Is that other account yours, perhaps from your team's earlier chat? Then open your personal link, or ask an
-        administrator for one. It connects your login to that account, with all its messages.
+        ${t("Is that other account yours, perhaps from your team's earlier chat? Then open your personal link, or ask an " +
+          "administrator for one. It connects your login to that account, with all its messages.")}
       </p>
-      <a class="button yes" href="#/">Continue as ${name}</a>`;
+      <a class="button yes" href="#/">${t("Continue as {name}", { name })}</a>`;
   }
 
   /** @param {string} code */
   #failure(code) {
     const [{ store }, signOn] = [this.#app, this.#signOn];
     const known = TEXTS.get(code) ?? errorText({ code });
-    const text = typeof known === "string" ? known : `Something went wrong. ${SEE_LOG}`;
+    const text = typeof known === "string" ? known : sentences(t("Something went wrong."), SEE_LOG);
     const isExternal = code === "sign_on_external";
     const mayRetry = !isExternal && !code.startsWith("invite_"); // without a new invite, they would be refused again
-    const way = isExternal ? "Log in with a password" : "Back";
+    const way = isExternal ? t("Log in with a password") : t("Back");
     return html`
-      <h2>Signing on did not work</h2>
+      <h2>${t("Single sign-on failed")}</h2>
       <p class="status-line bad" role="alert">${text}</p>
       ${!store.account && mayRetry && signOn.button(this.#form)}
       <a class="button" href=${store.account ? "#/" : "#//account"}
-        @click=${() => (signOn.hasRefused = isExternal)}>${store.account ? "Back to the chat" : way}</a>`;
+        @click=${() => (signOn.hasRefused = isExternal)}>${store.account ? t("Back to the chat") : way}</a>`;
   }
 }

@@ -1,6 +1,7 @@
 // The way to the provider of single sign-on, and what the node knows of the present login.
 
 import { read } from "../state/storage.js";
+import { t } from "../text/i18n.js";
 import { permalink } from "../ui/element.js";
 import { html } from "../ui/render.js";
 
@@ -21,7 +22,8 @@ export class SignOn {
     this.isOn = Boolean(settings);
     /** Only administrators have passwords. */
     this.isOnly = Boolean(settings?.Only);
-    this.label = settings?.Label || "single sign-on";
+    /** The provider's name. Empty if it has none. */
+    this.label = settings?.Label ?? "";
   }
 
   /** Only the page's own node has the cookies. @param {string} path @param {{ method?: string, body?: string }} [options] */
@@ -49,7 +51,9 @@ export class SignOn {
   button(form, wish) {
     return this.isOn && html`<div class="form sign-on">
       <button class="yes" id=${form.id} type="button" aria-disabled=${form.busy}
-        @click=${() => form.run(() => this.begin(wish))}>Continue with ${this.label}</button>
+        @click=${() => form.run(() => this.begin(wish))}>${this.label
+          ? t("Continue with {provider}", { provider: this.label })
+          : t("Continue with single sign-on")}</button>
       ${form.status()}
     </div>`;
   }

@@ -1,10 +1,11 @@
 // Offers to renew a sign-on in another tab, so that this page goes on whatever the provider does.
 
 import { whileUsed } from "../state/keep-alive.js";
+import { locale, t } from "../text/i18n.js";
 import { html, render } from "../ui/render.js";
 import { Renewal } from "./renewal.js";
 
-const WHEN = new Intl.DateTimeFormat(undefined, { month: "long", day: "numeric", hour: "numeric", minute: "2-digit" });
+const WHEN = new Intl.DateTimeFormat(locale, { month: "long", day: "numeric", hour: "numeric", minute: "2-digit" });
 
 /** @param {import("../app.js").App} app @param {import("./provider.js").SignOn} signOn @param {URL} base */
 export function offerRenewal({ store }, signOn, base) {
@@ -18,10 +19,10 @@ export function offerRenewal({ store }, signOn, base) {
     draw();
   };
   const draw = () => render(renewal.endsAt > 0 && html`
-    <section class="renewal buttons" id="renewal" aria-label="Your login">
-      <span>Your login and your notifications here end on ${WHEN.format(renewal.endsAt)}.</span>
-      <a class="button yes" href=${link} target="_blank" rel="noopener">Stay logged in</a>
-      <button type="button" @click=${postpone}>Not now</button>
+    <section class="renewal buttons" id="renewal" aria-label=${t("Your login")}>
+      <span>${/* Translators: {time} is a date with a time of day. */ t("Your login and your notifications here end on {time}.", { time: WHEN.format(renewal.endsAt) })}</span>
+      <a class="button yes" href=${link} target="_blank" rel="noopener">${t("Stay logged in")}</a>
+      <button type="button" @click=${postpone}>${t("Not now")}</button>
     </section>`, parent);
   store.on("account", () => {
     renewal = forLogin();
