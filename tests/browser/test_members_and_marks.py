@@ -128,7 +128,7 @@ def test_slacks_marks_follow_the_account_and_are_stored_as_markdown(new_context,
     expect(field).to_have_value("")
     page.locator("#snackbar").get_by_role("button", name="Show").click()
     page.locator(".scheduled li", has_text="late").get_by_role("button").click()
-    page.get_by_role("menuitem", name="Change").click()
+    page.get_by_role("menuitem", name="Edit").click()
     expect(page.locator("#when-text")).to_have_value("_is *late*_")
     page.fill("#when-text", "is *early*")
     page.locator("#when-dialog").get_by_role("button", name="Save").click()

@@ -51,7 +51,7 @@ def test_a_draft_with_its_file_is_scheduled_changed_and_sent(new_context, node):
     expect(item).to_contain_text("plan.txt")
     assert_accessible(page)
     item.get_by_role("button").click()
-    page.get_by_role("menuitem", name="Change").click()
+    page.get_by_role("menuitem", name="Edit").click()
     page.fill("#when-text", "good day")
     dialog.get_by_role("button", name="Save").click()
     expect(item).to_contain_text("good day")
@@ -78,8 +78,8 @@ def test_a_message_whose_room_is_gone_says_so_and_is_moved_to_another(new_contex
     expect(item.locator(".tag, .form-error")).to_have_text(["Not sent", "That room was deleted."])
     assert_accessible(page)
     item.get_by_role("button").click()
-    expect(page.get_by_role("menuitem")).to_have_text(["Change", "Copy text", "Delete"])
-    page.get_by_role("menuitem", name="Change").click()
+    expect(page.get_by_role("menuitem")).to_have_text(["Edit", "Copy text", "Delete"])
+    page.get_by_role("menuitem", name="Edit").click()
     page.get_by_role("button", name="Next week").click()
     expect(page.locator("#when .form-error")).to_have_text("Choose a room.")
     page.select_option("#when-room", "general")
@@ -95,7 +95,7 @@ def test_a_change_that_comes_too_late_says_so_and_keeps_its_text(new_context, no
     id = ada("POST", "/me/scheduled", RoomName="general", Message="old", At=at.isoformat()).json()["ID"]
     open_scheduled(page)
     page.locator(".scheduled li").get_by_role("button").click()
-    page.get_by_role("menuitem", name="Change").click()
+    page.get_by_role("menuitem", name="Edit").click()
     page.fill("#when-text", "new")
     ada("PATCH", f"/me/scheduled/{id}", At=None)
     page.clock.set_fixed_time(at + timedelta(minutes=1))
@@ -116,7 +116,7 @@ def test_remind_takes_slacks_words_also_by_the_clock(new_context, node):
 
     page.fill("#message", "/remind me to pay on 1/4 at 9am")
     page.click("#later")
-    expect(page.locator("#when-dialog")).to_contain_text("do not give one clear time")
+    expect(page.locator("#when-dialog")).to_contain_text("The time is unclear")
     expect(page.locator("#when-text")).to_have_value("pay on 1/4 at 9am")
     expect(page.locator("#when-at")).to_have_value("")
     expect(page.locator("#when-at")).to_be_focused()
@@ -188,7 +188,7 @@ def test_a_repeating_reminder_for_a_room_is_typed_changed_stopped_and_resumed(ne
     assert_accessible(page)
     page.get_by_role("checkbox", name="Friday").check()
     page.keyboard.press("Enter")
-    expect(page.locator("#snackbar")).to_contain_text("general will be reminded every Friday at 8:30")
+    expect(page.locator("#snackbar")).to_contain_text("Reminder set for general: Every Friday at 8:30")
     (own,) = scheduled(ada)
     assert own["Repeat"] == {"Every": "week", "Days": ["friday"], "Time": "08:30", "TimeZone": "Europe/Berlin"}
 
@@ -196,20 +196,20 @@ def test_a_repeating_reminder_for_a_room_is_typed_changed_stopped_and_resumed(ne
     device(node, "Bob")("POST", "/rooms/general/reminders", Message="sing", Repeat=own["Repeat"])
     page.click("#to-settings")
     page.get_by_role("menuitem", name="Reminders").click()
-    expect(page.locator("#reminders-dialog li")).to_contain_text("Set by Bob for every Friday")
+    expect(page.locator("#reminders-dialog li")).to_contain_text("Set by Bob · Every Friday")
     page.get_by_role("button", name="Stop", exact=True).click()
     page.click("#confirm-yes")
-    expect(page.locator("#reminders-dialog")).to_contain_text("There is none now.")
+    expect(page.locator("#reminders-dialog")).to_contain_text("This room has no reminders.")
     page.keyboard.press("Escape")
 
     page.click("#to-later .tag")
     expect(item).to_contain_text("It was stopped by Bob.")
     item.get_by_role("button").click()
-    page.get_by_role("menuitem", name="Change").click()
+    page.get_by_role("menuitem", name="Edit").click()
     page.select_option("#when-repeat", "month")
     page.fill("#when-day", "31")
     page.get_by_role("button", name="Save and resume").click()
-    expect(item.locator("small")).to_have_text([re.compile("^Repeats every month on the last day at 8:30")])
+    expect(item.locator("small")).to_have_text([re.compile("^Every month on the last day at 8:30")])
 
 
 def test_a_status_and_a_pause_have_an_end(new_context, node):

@@ -1,5 +1,6 @@
 // The dialog that asks for a time, and perhaps a text. A failure is shown in it, so nothing that was typed is lost.
 
+import { sentences, t } from "../text/i18n.js";
 import { fieldValue, quickTimes } from "../text/times.js";
 import { whenText } from "../text/when-text.js";
 import { Form } from "../ui/form.js";
@@ -32,24 +33,24 @@ const form = new Form("when", () => dialog.draw());
 /** @param {Form} owner @param {{ label: string, value: Date | null, hint?: string }} field */
 export function timeField(owner, { label, value, hint = "" }) {
   const zone = new Intl.DateTimeFormat().resolvedOptions().timeZone.replaceAll("_", " ");
-  return owner.labelled({ name: "at", label, hint: `${hint} Times are those of ${zone}.`.trim(), codes: /^time_/ }, (/** @type {Control} */ control) => html`
+  return owner.labelled({ name: "at", label, hint: sentences(hint, t("Time zone: {zone}", { zone })), codes: /^time_/ }, (/** @type {Control} */ control) => html`
     <input id=${control.id} name="at" type="datetime-local" .value=${fieldValue(value)} aria-invalid=${control.invalid}
       aria-describedby=${control.noteID} />`);
 }
 
 /** Why the value of a `timeField` is no time, or "". The browser would take the hour after it. @param {string} value */
 export const skippedTime = (value) =>
-  new Date(value).getTime() && !fieldValue(new Date(value)).endsWith(value.slice(-5)) ? "The clocks skip this time on that day. Choose another." : "";
+  new Date(value).getTime() && !fieldValue(new Date(value)).endsWith(value.slice(-5)) ? t("The clocks skip this time on that day. Choose another.") : "";
 
 /** @param {Date} at @param {Record<string, string>} values */
 async function save(at, { text = "", room = "" }) {
   const question = asked;
-  if (question.rooms && !question.rooms.none && !room) return form.reject({ room: "Choose a room." });
+  if (question.rooms && !question.rooms.none && !room) return form.reject({ room: t("Choose a room.") });
   if (question.repeat?.errors) return form.reject(question.repeat.errors);
-  if (question.text && !question.text.isOptional && !text.trim()) return form.reject({ text: "Enter a text." });
+  if (question.text && !question.text.isOptional && !text.trim()) return form.reject({ text: t("Enter some text.") });
   // If the time so far has passed, the server knows what became of it.
   if (at !== NOW && at !== question.at && !(at.getTime() > Date.now())) {
-    return form.reject({ at: at.getTime() ? "This time has passed. Choose a later one." : "Choose a time." });
+    return form.reject({ at: at.getTime() ? t("This time has passed. Choose a later one.") : t("Choose a time.") });
   }
   const attempt = () => question.save(at, text, room).catch((problem) => {
     if (asked !== question || !dialog.open) question.failed(problem.detail ?? problem.message);
@@ -59,9 +60,9 @@ async function save(at, { text = "", room = "" }) {
 }
 
 /** @param {NonNullable<Question["rooms"]>} rooms */
-const roomField = ({ chosen, titles, label = "Room", none, hint }) => form.labelled({ name: "room", label, hint, codes: /^room_/ }, (/** @type {Control} */ control) => html`
+const roomField = ({ chosen, titles, label = t("Room"), none, hint }) => form.labelled({ name: "room", label, hint, codes: /^room_/ }, (/** @type {Control} */ control) => html`
   <select id=${control.id} name="room" aria-invalid=${control.invalid} aria-describedby=${control.noteID}>
-    ${(none || !chosen) && html`<option value="">${none ?? "Choose a room"}</option>`}
+    ${(none || !chosen) && html`<option value="">${none ?? t("Choose a room")}</option>`}
     ${titles.map(([name, title]) => html`<option value=${name} ?selected=${name === chosen}>${title}</option>`)}
   </select>`);
 
@@ -84,8 +85,8 @@ function view() {
       ${rooms && roomField(rooms)}
       ${repeat?.view(form)}
       ${!repeat?.rule && html`
-        <div class="choices" role="group" aria-label="Usual times">${choices.map(choice)}</div>
-        ${timeField(form, { label: at ? "Time" : "Or choose a time", value: at ?? null })}`}
+        <div class="choices" role="group" aria-label=${t("Suggested times")}>${choices.map(choice)}</div>
+        ${timeField(form, { label: at ? t("Time") : t("Or choose a time"), value: at ?? null })}`}
       ${form.status()}
       <div class="buttons trailing">
         ${form.submitButton(yes)}
@@ -100,7 +101,7 @@ export function askWhen({ store, notice }, question) {
   // The next person at this browser must not see it.
   if (!asked) store.on("owner", () => dialog.close());
   asked = { ...question, choices: quickTimes(), failed: notice };
-  if (question.offersNow) asked.choices.unshift(["Now", NOW]);
+  if (question.offersNow) asked.choices.unshift([t("Now"), NOW]);
   form.reset();
-  dialog.show(question.focus || "textarea, .choices button");
+  dialog.show(question.focus || /* untranslated */ "textarea, .choices button");
 }

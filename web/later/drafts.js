@@ -5,6 +5,7 @@ import { goTo, roomIcon } from "../frame/parts.js";
 import { roomOf, titleOf } from "../frame/rooms.js";
 import { allDrafts } from "../state/draft-marks.js";
 import { excerpt } from "../text/excerpt.js";
+import { isolated, tx } from "../text/i18n.js";
 import { permalink } from "../ui/element.js";
 import { html, keyed } from "../ui/render.js";
 
@@ -32,9 +33,10 @@ export class DraftList {
       if (thread) beside.open(thread);
       else find("message").focus();
     };
+    const title = html`<bdi>${titleOf(store, room)}</bdi>`;
     return html`<li><a href=${permalink(room, thread)} @click=${open}>
-      <strong class="place">${roomIcon(store, roomOf(store, room))}${thread > 0 && "Thread in "}<bdi>${titleOf(store, room)}</bdi></strong>
-      <p dir="auto">${excerpt({ Message: text }, 200) || files.map(shownName).join(", ")}</p>
+      <strong class="place">${roomIcon(store, roomOf(store, room))}${thread > 0 ? tx("Thread in {room}", { room: title }) : title}</strong>
+      <p dir="auto">${excerpt({ Message: text }, 200) || files.map(shownName).map(isolated).join(", ")}</p>
     </a></li>`;
   }
 

@@ -3,6 +3,7 @@
 import { showPage } from "../frame/parts.js";
 import { slots } from "../slots.js";
 import { coalesced } from "../state/coalesce.js";
+import { t, tc } from "../text/i18n.js";
 import { isExternal } from "../ui/external.js";
 import { icon } from "../ui/icons.js";
 import { atFirstUse, onDemand } from "../ui/on-demand.js";
@@ -20,18 +21,18 @@ export function mountLater(app) {
   addPage(app);
 
   slots.messageActions.add((room, message) => [
-    store.account && { label: "Remind me", icon: "clock", run: () => use((dialogs) => dialogs.remindOfMessage(app, room, message)) },
+    store.account && { label: t("Remind me"), icon: "clock", run: () => use((dialogs) => dialogs.remindOfMessage(app, room, message)) },
   ], 10);
   const useList = onDemand(app, async () => new (await import("./room-reminders.js")).RoomReminders(app));
   slots.roomActions.add((room) => [
-    store.account && !isExternal(store.account) && { label: "Reminders", icon: "clock", run: () => useList((list) => list.show(room)) },
+    store.account && !isExternal(store.account) && { label: t("Reminders"), icon: "clock", run: () => useList((list) => list.show(room)) },
   ], 35);
   slots.slashCommands.add({
-    name: "/remind", icon: "clock", note: "Remind yourself or a room",
+    name: "/remind", icon: "clock", note: t("Remind yourself or a room"),
     run: (text, done) => use((dialogs) => dialogs.remindOfNote(app, text, done)),
   });
   slots.composerButtons.add(({ prefix, isSendable, handOver }) => html`
-    <button class="icon-button" id="${prefix}later" type="button" aria-label="Send later" title="Send later"
+    <button class="icon-button" id="${prefix}later" type="button" aria-label=${t("Send later")} title=${t("Send later")}
       aria-haspopup="dialog" ?hidden=${!store.account || !isSendable}
       @click=${() => handOver((handed) => use((dialogs) => dialogs.sendLater(app, handed)))}>${icon("clock")}</button>`);
 }
@@ -64,12 +65,12 @@ function addPage(app) {
   });
   store.on("show-scheduled", () => show(true));
   slots.pages.add({
-    name: "later", title: "Later", preloads: true,
+    name: "later", title: tc("page of saved and scheduled messages", "Later"), preloads: true,
     load: async (draw) => new (await import("./page.js")).LaterPage(app, draw, chosen),
   });
   slots.sidebarEntries.add(() => {
     const hasFailed = failedFor === store.account?.ID;
-    return html`<button id="to-later" type="button" title="Saved, drafts and scheduled" aria-current=${store.shown === "later" ? "page" : null}
-      @click=${() => show(hasFailed)}>${icon("bookmark")}Later ${hasFailed && html`<span class="tag bad">Not sent</span>`}</button>`;
+    return html`<button id="to-later" type="button" title=${t("Saved, drafts and scheduled")} aria-current=${store.shown === "later" ? "page" : null}
+      @click=${() => show(hasFailed)}>${icon("bookmark")}${tc("page of saved and scheduled messages", "Later")} ${hasFailed && html`<span class="tag bad">${t("Not sent")}</span>`}</button>`;
   }, 20);
 }

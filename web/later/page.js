@@ -1,6 +1,7 @@
 // The page Later: what is saved, drafted or scheduled, one list at a time.
 
 import { badgeText } from "../frame/rooms.js";
+import { t, tc, tn, tx } from "../text/i18n.js";
 import { soon } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { html } from "../ui/render.js";
@@ -13,13 +14,13 @@ import { ScheduledList } from "./scheduled.js";
 /** @type {Record<ListName, { label: string, sign: string, none: string, help: string }>} */
 const LISTS = {
   saved: {
-    label: "Saved", sign: "bookmark", none: "Nothing saved yet",
-    help: "Choose “Save for later” in a message's menu to keep it here. Only you see this list.",
+    label: tc("list of messages", "Saved"), sign: "bookmark", none: t("Nothing saved yet"),
+    help: t("Choose “Save for later” in a message's menu to keep it here. Only you see this list."),
   },
-  drafts: { label: "Drafts", sign: "edit", none: "No drafts", help: "What you write in this browser and do not send waits here." },
+  drafts: { label: t("Drafts"), sign: "edit", none: t("No drafts"), help: t("Messages that you start in this browser and do not send are kept here.") },
   scheduled: {
-    label: "Scheduled", sign: "clock", none: "Nothing is scheduled",
-    help: "The clock in the writing field schedules a message. For a reminder, use a message's menu or type /remind.",
+    label: tc("list of messages", "Scheduled"), sign: "clock", none: t("Nothing is scheduled"),
+    help: t("To schedule a message, use the clock in the message box. For a reminder, use a message's menu or type {command}.", { command: "/remind" }),
   },
 };
 
@@ -91,16 +92,17 @@ export class LaterPage {
       this.#draw();
     };
     return html`<button id="later-${name}" type="button" aria-pressed=${name === this.#chosen.list} @click=${choose}>
-      ${LISTS[name].label} ${failed ? html`<span class="tag bad">${badgeText(failed)} not sent</span>` : count > 0 && html`<small>${badgeText(count)}</small>`}
+      ${LISTS[name].label} ${failed ? html`<span class="tag bad">${tn("{count} not sent", "{count} not sent", failed, { count: badgeText(failed) })}</span>` : count > 0 && html`<small>${badgeText(count)}</small>`}
     </button>`;
   }
 
   view() {
     if (!this.#isShown) return null;
-    if (!this.#app.store.account) return html`<p class="help"><a href="#//account">Log in</a> to see what you have saved, drafted or scheduled.</p>`;
+    const link = (/** @type {unknown} */ words) => html`<a href="#//account">${words}</a>`;
+    if (!this.#app.store.account) return html`<p class="help">${tx("<link>Log in</link> to see what you have saved, drafted or scheduled.", { link })}</p>`;
     const [{ drafts, scheduled }, { sign, none, help }] = [this.#lists, LISTS[this.#chosen.list]];
     return html`<div class="later" @keydown=${(/** @type {KeyboardEvent} */ event) => this.#onKey(event)}>
-      <div class="later-tabs" role="group" aria-label="Show">
+      <div class="later-tabs" role="group" aria-label=${t("Show")}>
         ${this.#tab("saved")}${this.#tab("drafts", drafts.all().length)}${this.#tab("scheduled", scheduled.items?.length, scheduled.failedCount)}
       </div>
       ${this.#lists[this.#chosen.list].view(html`<div class="empty"><span class="emblem">${icon(sign)}</span><h2>${none}</h2><p>${help}</p></div>`)}

@@ -1,29 +1,33 @@
 // How a reminder repeats: in words, and as the fields of the dialog that asks for its time.
 
+import { isolated, listText, locale, t } from "../text/i18n.js";
 import { DAYS, WORKDAYS } from "../text/times.js";
 import { html } from "../ui/render.js";
 
 /** @typedef {import("../protocol.js").Repeat} Repeat */
 /** @typedef {import("../dialogs/when.js").Control} Control */
 
-const CHOICES = { "": "Does not repeat", day: "Every day", weekday: "Every weekday", week: "Every week, on chosen days", month: "Every month" };
+const CHOICES = { "": t("Does not repeat"), day: t("Every day"), weekday: t("Every weekday"), week: t("Every week, on chosen days"), month: t("Every month") };
 const LAST_DAY = 31;
-const clock = new Intl.DateTimeFormat(undefined, { timeStyle: "short", timeZone: "UTC" });
+const clock = new Intl.DateTimeFormat(locale, { timeStyle: "short", timeZone: "UTC" });
 
 const ownZone = () => new Intl.DateTimeFormat().resolvedOptions().timeZone;
-const dayName = (/** @type {string} */ day) => day[0].toUpperCase() + day.slice(1);
+/** 2001 began on a Monday. @param {typeof DAYS[number]} day @param {"long" | "short"} weekday */
+const dayName = (day, weekday = "long") => new Date(2001, 0, 1 + DAYS.indexOf(day)).toLocaleDateString(locale, { weekday });
 const choiceOf = (/** @type {Repeat} */ { Every, Days }) => (String(Days) === String(WORKDAYS) ? "weekday" : Every);
 
-/** Returns the rule in words, such as "every weekday at 9:00". It names a time zone that is not this browser's. @param {Repeat} repeat */
+/** Returns the rule in words, such as "Every weekday at 9:00". It names a time zone that is not this browser's. @param {Repeat} repeat */
 export function repeatText(repeat) {
-  const { Days = [], Day, Time, TimeZone = ownZone() } = repeat;
-  const days = {
-    day: "day",
-    weekday: "weekday",
-    week: new Intl.ListFormat("en").format(Days.map(dayName)),
-    month: `month on ${Day === LAST_DAY ? "the last day" : `day ${Day}`}`,
+  const { Days = [], Day = LAST_DAY, Time, TimeZone = ownZone() } = repeat;
+  const time = clock.format(new Date(`2000-01-01T${Time}Z`));
+  const rule = {
+    day: t("Every day at {time}", { time }),
+    weekday: t("Every weekday at {time}", { time }),
+    // Translators: {days} is one or more weekdays in their dictionary form. If that does not fit, write "Weekly ({days}) at {time}".
+    week: t("Every {days} at {time}", { days: listText(Days.map((day) => dayName(day))), time }),
+    month: Day === LAST_DAY ? t("Every month on the last day at {time}", { time }) : t("Every month on day {number} at {time}", { number: Day, time }),
   }[choiceOf(repeat)];
-  return `every ${days} at ${clock.format(new Date(`2000-01-01T${Time}Z`))}${TimeZone === ownZone() ? "" : ` (${TimeZone.replaceAll("_", " ")})`}`;
+  return TimeZone === ownZone() ? rule : `${rule} (${isolated(TimeZone.replaceAll("_", " "))})`;
 }
 
 export class RepeatFields {
@@ -54,7 +58,7 @@ export class RepeatFields {
   }
 
   get errors() {
-    return this.rule?.Days?.length === 0 && { repeat: "Choose at least one day." };
+    return this.rule?.Days?.length === 0 && { repeat: t("Choose at least one day.") };
   }
 
   /** @param {import("../ui/form.js").Form} form */
@@ -67,17 +71,17 @@ export class RepeatFields {
     /** @param {string} name @param {string} label @param {string} hint @param {(control: Control) => unknown} control */
     const field = (name, label, hint, control) => form.labelled({ name, label, hint, codes: null }, control);
     return html`
-      ${field("repeat", "Repeat", "", ({ id, invalid, noteID }) => html`
+      ${field("repeat", t("Repeat"), "", ({ id, invalid, noteID }) => html`
         <select id=${id} name="repeat" aria-invalid=${invalid} aria-describedby=${noteID} @change=${edit((value) => (this.#choice = value))}>
           ${Object.entries(CHOICES).map(([value, label]) => html`<option value=${value} ?selected=${value === this.#choice}>${label}</option>`)}
         </select>`)}
-      ${this.#choice === "week" && html`<div class="repeat-days" role="group" aria-label="Days">${DAYS.map((day) => html`
+      ${this.#choice === "week" && html`<div class="repeat-days" role="group" aria-label=${t("Days of the week")}>${DAYS.map((day) => html`
         <label class="form-check"><input type="checkbox" aria-label=${dayName(day)} .checked=${this.#days.has(day)}
-          @change=${edit(() => this.#days.delete(day) || this.#days.add(day))} />${dayName(day).slice(0, 3)}</label>`)}</div>`}
-      ${this.#choice === "month" && field("day", "Day of the month", "A shorter month takes its last day.", ({ id, invalid, noteID }) => html`
+          @change=${edit(() => this.#days.delete(day) || this.#days.add(day))} />${dayName(day, "short")}</label>`)}</div>`}
+      ${this.#choice === "month" && field("day", t("Day of the month"), t("In a shorter month, the last day is used."), ({ id, invalid, noteID }) => html`
         <input id=${id} name="day" type="number" min="1" max=${LAST_DAY} required value=${this.#day} aria-invalid=${invalid}
           aria-describedby=${noteID} @input=${edit((value) => (this.#day = Number(value)))} />`)}
-      ${this.#choice && field("time", "Time", `Times are those of ${this.#zone.replaceAll("_", " ")}.`, ({ id, invalid, noteID }) => html`
+      ${this.#choice && field("time", t("Time"), t("Time zone: {zone}", { zone: this.#zone.replaceAll("_", " ") }), ({ id, invalid, noteID }) => html`
         <input id=${id} name="time" type="time" required value=${this.#time} aria-invalid=${invalid}
           aria-describedby=${noteID} @input=${edit((value) => (this.#time = value || this.#time))} />`)}`;
   }

@@ -4,6 +4,7 @@ import { Dialog } from "../dialogs/dialog.js";
 import { titleOf } from "../frame/rooms.js";
 import { postRefusal } from "../state/room-settings.js";
 import { excerpt } from "../text/excerpt.js";
+import { t, tx } from "../text/i18n.js";
 import { whenText } from "../text/when-text.js";
 import { Form } from "../ui/form.js";
 import { icon } from "../ui/icons.js";
@@ -51,9 +52,9 @@ export class RoomReminders {
   /** @param {Reminder} reminder */
   async #stop({ ID: id, User }) {
     const [{ store, chat, ask }, room] = [this.#app, this.#room];
-    const explain = User === store.name ? "It is deleted." : `${User} is told that you stopped it, and can resume it.`;
-    if (!(await ask("Stop this reminder?", { explain, yes: "Stop", danger: true }))) return;
-    await this.#form.run(() => chat.stopRoomReminder({ room, id }), "Stopped.");
+    const explain = User === store.name ? t("The reminder will be deleted.") : t("{name} will be told that you stopped the reminder, and can resume it.", { name: User });
+    if (!(await ask(t("Stop this reminder?"), { explain, yes: t("Stop"), danger: true }))) return;
+    await this.#form.run(() => chat.stopRoomReminder({ room, id }), t("Reminder stopped."));
     await this.#load();
   }
 
@@ -63,20 +64,20 @@ export class RoomReminders {
     const row = (/** @type {Reminder} */ reminder) => html`<li>
       <div id="reminder-${reminder.ID}">
         <bdi>${excerpt(reminder, 200)}</bdi>
-        <small>Set by ${nameView(reminder.User)} for ${reminder.Repeat ? repeatText(reminder.Repeat) : whenText(new Date(reminder.At))}</small>
+        <small>${/* Translators: who created a reminder. */ tx("Set by {name}", { name: nameView(reminder.User) })} · ${reminder.Repeat ? repeatText(reminder.Repeat) : whenText(new Date(reminder.At))}</small>
       </div>
-      ${mayPost && html`<button type="button" aria-describedby="reminder-${reminder.ID}" @click=${() => this.#stop(reminder)}>Stop</button>`}
+      ${mayPost && html`<button type="button" aria-describedby="reminder-${reminder.ID}" @click=${() => this.#stop(reminder)}>${t("Stop")}</button>`}
     </li>`;
     const add = () => {
       this.#dialog.close();
       remindRoom(app, room);
     };
     return html`
-      ${this.#dialog.heading(html`Reminders for <bdi>${titleOf(app.store, room)}</bdi>`)}
-      <p class="help" id="reminders-about">Each is posted here in the name of whoever set it.
-        ${items ? !items.length && "There is none now." : !this.#form.bad && "Loading…"}</p>
+      ${this.#dialog.heading(tx("Reminders for {room}", { room: html`<bdi>${titleOf(app.store, room)}</bdi>` }))}
+      <p class="help" id="reminders-about">${t("Each reminder is posted here in the name of whoever set it.")}
+        ${items ? !items.length && t("This room has no reminders.") : !this.#form.bad && t("Loading…")}</p>
       <ul class="entries sessions">${keyed(items ?? [], (/** @type {Reminder} */ { ID }) => ID, row)}</ul>
       ${this.#form.status()}
-      ${mayPost && html`<button type="button" aria-haspopup="dialog" @click=${add}>${icon("plus")}New reminder</button>`}`;
+      ${mayPost && html`<button type="button" aria-haspopup="dialog" @click=${add}>${icon("plus")}${t("New reminder")}</button>`}`;
   }
 }

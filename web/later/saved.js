@@ -2,6 +2,7 @@
 
 import { messageOption } from "../frame/found.js";
 import { Finder, SAVED } from "../state/finder.js";
+import { t } from "../text/i18n.js";
 import { permalink } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { html, keyed } from "../ui/render.js";
@@ -83,7 +84,7 @@ export class SavedList {
     const error = await this.#app.saved.set(result.RoomName, result.Post.ID, on);
     if (error) this.#app.notice(error);
     // An old message is hard to find again.
-    else if (!on && this.#isShown) snackbar("Removed from saved.", { label: "Undo", run: () => this.#set(result, true) });
+    else if (!on && this.#isShown) snackbar(t("Removed from saved."), { label: t("Undo"), run: () => this.#set(result, true) });
   }
 
   async #more() {
@@ -103,7 +104,7 @@ export class SavedList {
     const id = `saved-${result.Post.ID}`;
     return html`<li>
       <a class="result" id=${id} href=${permalink(result.RoomName, result.Post.ID)} @click=${open}>${view}</a>
-      <button class="icon-button is-saved" type="button" aria-label="Remove from saved" title="Remove from saved"
+      <button class="icon-button is-saved" type="button" aria-label=${t("Remove from saved")} title=${t("Remove from saved")}
         aria-describedby=${id} @click=${() => this.#set(result, false)}>${icon("bookmark")}</button>
     </li>`;
   }
@@ -113,10 +114,10 @@ export class SavedList {
     const { busy, problem, results, next } = this.#finder;
     return html`
       <div id="saved-status" role="status">
-        ${problem && html`<p class="status-line bad">${problem} <button type="button" @click=${() => this.#refresh()}>Try again</button></p>`}
-        ${!results.length && !problem && (busy ? html`<p class="status-line">Loading…</p>` : empty)}
+        ${problem && html`<p class="status-line bad">${problem} <button type="button" @click=${() => this.#refresh()}>${t("Try again")}</button></p>`}
+        ${!results.length && !problem && (busy ? html`<p class="status-line">${t("Loading…")}</p>` : empty)}
       </div>
       <ul class="later-list">${keyed(results, (/** @type {Result} */ { Post }) => Post.ID, this.#row.bind(this))}</ul>
-      ${next !== null && html`<button id="saved-more" type="button" @click=${() => this.#more()}>Show older messages</button>`}`;
+      ${next !== null && html`<button id="saved-more" type="button" @click=${() => this.#more()}>${t("Show older messages")}</button>`}`;
   }
 }

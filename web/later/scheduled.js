@@ -6,6 +6,7 @@ import { roomOf, titleOf } from "../frame/rooms.js";
 import { linkedView } from "../room/linked.js";
 import { coalesced } from "../state/coalesce.js";
 import { excerpt } from "../text/excerpt.js";
+import { isolated, locale, sentences, t, tc, tx } from "../text/i18n.js";
 import { whenText } from "../text/when-text.js";
 import { errorText } from "../text/words.js";
 import { rowMenu } from "../ui/controls.js";
@@ -73,24 +74,24 @@ export class ScheduledList {
   /** @param {Item} item */
   async #remove({ ID, Kind, Message, Repeat }) {
     const app = this.#app;
-    const explain = `${Message && `“${excerpt({ Message }, 200)}” `}This cannot be undone.`;
-    const question = Repeat ? "Delete this reminder and all its repetitions?" : "Delete this scheduled message?";
-    if ((Repeat || Kind === "message") && !(await app.ask(question, { explain, yes: "Delete", danger: true }))) return;
-    this.#report(app.chat.deleteScheduled(ID), "Deleted.");
+    const explain = sentences(Message && t("“{text}”", { text: excerpt({ Message }, 200) }), t("This cannot be undone."));
+    const question = Repeat ? t("Delete this reminder and all its repetitions?") : t("Delete this scheduled message?");
+    if ((Repeat || Kind === "message") && !(await app.ask(question, { explain, yes: t("Delete"), danger: true }))) return;
+    this.#report(app.chat.deleteScheduled(ID), t("Deleted."));
   }
 
   /** @param {Item} item */
   #actions(item) {
     const app = this.#app;
-    const copy = async () => snackbar((await copyText(item.Message, app.find("later-page"))) ? "Copied." : "Could not copy.");
-    const sendNow = () => this.#report(app.chat.changeScheduled({ id: item.ID, at: null }), "It is being sent.");
-    const resume = () => this.#report(app.chat.changeScheduled({ id: item.ID }), "Resumed.");
+    const copy = async () => snackbar((await copyText(item.Message, app.find("later-page"))) ? t("Copied.") : t("Could not copy."));
+    const sendNow = () => this.#report(app.chat.changeScheduled({ id: item.ID, at: null }), t("The message is being sent."));
+    const resume = () => this.#report(app.chat.changeScheduled({ id: item.ID }), t("Reminder resumed."));
     return [
-      { label: "Change", icon: "edit", run: () => changeItem(app, item) },
-      item.Kind === "message" && !hasLostPlace(item) && { label: "Send now", icon: "send", run: sendNow },
-      item.Repeat && item.Error && !hasLostPlace(item) && { label: "Resume", icon: "retry", run: resume },
-      item.Message && { label: "Copy text", icon: "copy", run: copy },
-      { label: "Delete", icon: "trash", danger: true, run: () => this.#remove(item) },
+      { label: t("Edit"), icon: "edit", run: () => changeItem(app, item) },
+      item.Kind === "message" && !hasLostPlace(item) && { label: t("Send now"), icon: "send", run: sendNow },
+      item.Repeat && item.Error && !hasLostPlace(item) && { label: t("Resume"), icon: "retry", run: resume },
+      item.Message && { label: t("Copy text"), icon: "copy", run: copy },
+      { label: t("Delete"), icon: "trash", danger: true, run: () => this.#remove(item) },
     ];
   }
 
@@ -100,8 +101,8 @@ export class ScheduledList {
     linked.want(place);
     const [message, where] = [linked.get(place), (roomOf(store, room).direct ? "" : "#") + titleOf(store, room)];
     if (message) return linkedView({ ...place, message, where }, 0);
-    if (linked.isGone(place)) return html`<p class="help">The message was deleted, or you can no longer read it.</p>`;
-    return html`<p><a href=${place.href}>A message in <bdi>${where}</bdi></a></p>`;
+    if (linked.isGone(place)) return html`<p class="help">${t("The message was deleted, or you can no longer read it.")}</p>`;
+    return html`<p><a href=${place.href}>${tx("A message in {room}", { room: html`<bdi>${where}</bdi>` })}</a></p>`;
   }
 
   /** @param {Item} item */
@@ -111,16 +112,18 @@ export class ScheduledList {
     const [room, when] = [html`<bdi>${titleOf(store, RoomName)}</bdi>`, whenText(new Date(At))];
     return html`<li><div>
       <strong class="place">
-        ${Kind === "message" ? [roomIcon(store, roomOf(store, RoomName)), ReplyTo && "Reply in ", room] : [icon("bell"), ForRoom ? ["Reminder for ", room] : "Reminder"]}
-        ${ErrorDetail && html`<span class="tag bad">${ForRoom ? "Stopped" : "Not sent"}</span>`}
+        ${Kind === "message"
+          ? [roomIcon(store, roomOf(store, RoomName)), ReplyTo ? /* Translators: a noun, the title of a scheduled reply. */ tx("Reply in {room}", { room }) : room]
+          : [icon("bell"), ForRoom ? tx("Reminder for {room}", { room }) : t("Reminder")]}
+        ${ErrorDetail && html`<span class="tag bad">${ForRoom ? tc("state of a reminder", "Stopped") : t("Not sent")}</span>`}
         <time datetime=${At}>${when}</time>
       </strong>
       ${SavedID && this.#quote(RoomName, SavedID)}
       <p dir="auto">${excerpt({ Message }, 200)}</p>
-      ${Repeat && html`<small>Repeats ${repeatText(Repeat)}</small>`}
-      ${Files.length > 0 && html`<small>${Files.map(shownName).join(", ")}</small>`}
+      ${Repeat && html`<small>${repeatText(Repeat)}</small>`}
+      ${Files.length > 0 && html`<small>${Files.map((file) => isolated(shownName(file))).join(", ")}</small>`}
       ${ErrorDetail && html`<small><span class="form-error">${ErrorDetail}</span></small>`}
-    </div>${rowMenu(`the ${Kind} of ${when}`, false, () => this.#actions(item))}</li>`;
+    </div>${rowMenu(when, false, () => this.#actions(item))}</li>`;
   }
 
   /** @param {unknown} empty What to show if the list is empty. */
@@ -128,12 +131,12 @@ export class ScheduledList {
     const [{ items }, error] = [this, this.#error];
     return html`
       <div id="scheduled-status" role="status">
-        ${error && html`<p class="status-line bad">${error} <button type="button" @click=${this.#load}>Try again</button></p>`}
-        ${!items && !error && html`<p class="status-line">Loading…</p>`}
+        ${error && html`<p class="status-line bad">${error} <button type="button" @click=${this.#load}>${t("Try again")}</button></p>`}
+        ${!items && !error && html`<p class="status-line">${t("Loading…")}</p>`}
       </div>
       ${items?.length === 0 && empty}
       <ul class="later-list scheduled">${keyed(items?.slice(0, SHOWN_MAX) ?? [], (/** @type {Item} */ { ID }) => ID, this.#row.bind(this))}</ul>
-      ${items && items.length > SHOWN_MAX && html`<p class="status-line">These are the next ${SHOWN_MAX} of ${items.length.toLocaleString()}.</p>`}
-      <button id="new-reminder" type="button" aria-haspopup="dialog" @click=${() => remindOfNote(this.#app, "")}>${icon("plus")}New reminder</button>`;
+      ${items && items.length > SHOWN_MAX && html`<p class="status-line">${t("Showing the next {shown} of {total}.", { shown: SHOWN_MAX, total: items.length.toLocaleString(locale) })}</p>`}
+      <button id="new-reminder" type="button" aria-haspopup="dialog" @click=${() => remindOfNote(this.#app, "")}>${icon("plus")}${t("New reminder")}</button>`;
   }
 }

@@ -5,6 +5,7 @@ import { roomOf, titleOf } from "../frame/rooms.js";
 import { randomKey } from "../raftchat-request.js";
 import { postRefusal } from "../state/room-settings.js";
 import { excerpt } from "../text/excerpt.js";
+import { sentences, t, tc } from "../text/i18n.js";
 import { byName } from "../text/names.js";
 import { parseReminder, splitRoom } from "../text/reminder.js";
 import { whenText } from "../text/when-text.js";
@@ -27,7 +28,7 @@ async function once(state, attempt) {
     return await attempt(state.key);
   } catch (problem) {
     const { status, code } = /** @type {any} */ (problem);
-    if (code === "key_reused") throw new Error("An earlier attempt got through. You can change it under Later › Scheduled.", { cause: problem });
+    if (code === "key_reused") throw new Error(t("This was already scheduled by an earlier attempt. You can edit it under Later › Scheduled."), { cause: problem });
     if (status < 500 && status) state.key = randomKey();
     throw problem;
   }
@@ -38,13 +39,13 @@ function confirm(app, text) {
   // The next person at this browser must not see it.
   unsubscribe ??= app.store.on("owner", hideSnackbar);
   app.store.changed("scheduled");
-  snackbar(text, { label: "Show", run: () => app.store.changed("show-scheduled") });
+  snackbar(text, { label: t("Show"), run: () => app.store.changed("show-scheduled") });
 }
 
 /** Tells the writer if a node has scheduled the message without its stale preview. @param {App} app @param {number} id */
 async function tellOfDroppedPreview({ chat, notice }, id) {
   const item = (await chat.scheduled().catch(() => [])).find(({ ID }) => ID === id);
-  if (item && !item.LinkPreview) notice("Your message is scheduled, but its link preview could not be added.");
+  if (item && !item.LinkPreview) notice(t("Your message is scheduled, but its link preview could not be added."));
 }
 
 /** @param {App} app @param {import("../slot-items.js").HandedPost} handed */
@@ -52,13 +53,13 @@ export function sendLater(app, { post, ...draft }) {
   const state = { key: randomKey() };
   const save = async (/** @type {Date} */ at) => {
     const files = draft.files();
-    if (!files) throw new Error("Its files are not uploaded yet. Try again when they are.");
+    if (!files) throw new Error(t("The files are still uploading. Try again when they are done."));
     const { ID } = await once(state, (key) => app.chat.schedule({ ...post, files, at, key }));
     draft.done();
-    confirm(app, `It will be sent ${whenText(at)}.`);
+    confirm(app, /* Translators: {time} is a weekday or date, with a time. */ t("Message scheduled for {time}.", { time: whenText(at) }));
     if (post.linkPreview) tellOfDroppedPreview(app, ID);
   };
-  askWhen(app, { title: "Send later", yes: "Schedule", about: post.text && `“${excerpt({ Message: post.text }, 120)}”`, save });
+  askWhen(app, { title: t("Send later"), yes: tc("verb", "Schedule"), about: post.text && t("“{text}”", { text: excerpt({ Message: post.text }, 120) }), save });
 }
 
 /** The joined rooms in which one may post, and `also`, with their titles. @param {App} app @param {string} also */
@@ -87,28 +88,31 @@ export function remindRoom(app, chosen, typed = "", done = undefined) {
     const { rule } = repeat;
     await once(state, (key) => app.chat.remind({ text: chosenDialect().toMarkdown(text), room, key, ...(rule ? { repeat: rule } : { at: time }) }));
     done?.();
-    confirm(app, `${room ? titleOf(app.store, room) : "You"} will be reminded ${rule ? repeatText(rule) : whenText(time)}.`);
+    const when = rule ? repeatText(rule) : whenText(time);
+    confirm(app, room ? t("Reminder set for {room}: {when}", { room: titleOf(app.store, room), when }) : t("Reminder set: {when}", { when }));
   };
   const namesOther = !chosen && /^\s*[#@]/.test(typed);
-  const about = [
+  const about = sentences(
     namesOther && (typed.trim()[0] === "@"
-      ? "To remind somebody else, choose a room or a direct message that you share."
-      : "Your words name none of your rooms, so please choose who gets it."),
-    isUnclear && "Your words do not give one clear time ahead, so please choose it.",
-  ].filter(Boolean).join(" ");
+      ? t("To remind somebody else, choose a room or a direct message that you share.")
+      : t("That is not one of your rooms. Please choose who gets the reminder.")),
+    isUnclear && t("The time is unclear or has passed. Please choose it below."),
+    // Translators: {example} is a whole command, in your language if the command understands it.
+    !at && !understood && t("You can also type it like this: {example}", { example: /* untranslated */ "/remind me to call Bob tomorrow at 9am" }),
+  );
   // After words that were not understood, a second Enter must not choose something else.
-  const focus = note && (namesOther ? "select" : at || understood ? "button.yes" : isUnclear ? "input" : ".choices button");
-  const rooms = { chosen, titles: roomChoices(app, chosen || app.store.room), label: "For", none: "Only you", hint: "A room's reminder is posted there in your name." };
-  askWhen(app, { title: "New reminder", yes: "Set reminder", about, text: { label: "Note", value: note }, rooms, repeat, at, focus, save });
+  const focus = note && (namesOther ? "select" : at || understood ? "button.yes" : isUnclear ? "input" : /* untranslated */ ".choices button");
+  const rooms = { chosen, titles: roomChoices(app, chosen || app.store.room), label: tc("who gets a reminder", "For"), none: t("Only you"), hint: t("A room's reminder is posted there in your name.") };
+  askWhen(app, { title: t("New reminder"), yes: t("Set reminder"), about, text: { label: tc("text of a reminder", "Note"), value: note }, rooms, repeat, at, focus, save });
 }
 
 /** @param {App} app @param {string} room @param {Pick<import("../protocol.js").Message, "ID" | "Message">} message */
 export function remindOfMessage(app, room, message) {
   const save = async (/** @type {Date} */ remindAt) => {
     await app.chat.save({ room, id: message.ID, remindAt });
-    confirm(app, `Saved. You will be reminded ${whenText(remindAt)}.`);
+    confirm(app, t("Message saved and reminder set: {when}", { when: whenText(remindAt) }));
   };
-  askWhen(app, { title: "Remind me", yes: "Remind me", about: `“${excerpt(message, 120)}”`, save });
+  askWhen(app, { title: t("Remind me"), yes: t("Remind me"), about: t("“{text}”", { text: excerpt(message, 120) }), save });
 }
 
 /** Whether the item's room or thread is gone, so that its writer must choose another room. @param {Item} item */
@@ -129,13 +133,14 @@ export function changeItem(app, item) {
     const change = { id, ...when, text: isEdited ? dialectNamed(typed.dialect).toMarkdown(text) : undefined, room: moved };
     await app.chat.changeScheduled(change).catch((problem) => {
       if (!/^scheduled_(due|not_found)$/.test(problem.code)) throw problem;
-      throw new Error("Your change came too late: it was sent or deleted meanwhile.", { cause: problem });
+      throw new Error(t("Your change came too late: it was sent or deleted meanwhile."), { cause: problem });
     });
     app.store.changed("scheduled");
   };
   const rooms = Kind === "message" || ForRoom ? { chosen, titles: roomChoices(app, chosen) } : undefined;
-  const text = SavedID ? undefined : { label: Kind === "message" ? "Message" : "Note", value: typed.text, isOptional: Boolean(Files) };
+  const text = SavedID ? undefined : { label: Kind === "message" ? tc("noun", "Message") : tc("text of a reminder", "Note"), value: typed.text, isOptional: Boolean(Files) };
   const offersNow = Boolean(item.Error);
   const at = offersNow && before <= new Date() ? undefined : before;
-  askWhen(app, { title: `Change the ${Kind}`, yes: Repeat && item.Error ? "Save and resume" : "Save", at, offersNow, text, rooms, repeat, save });
+  const title = Kind === "message" ? t("Edit scheduled message") : t("Edit reminder");
+  askWhen(app, { title, yes: Repeat && item.Error ? t("Save and resume") : t("Save"), at, offersNow, text, rooms, repeat, save });
 }

@@ -3,6 +3,7 @@
 import { coalesced } from "../state/coalesce.js";
 import { findPeople, roomMembers } from "../state/lookups.js";
 import { people, shownName } from "../state/people.js";
+import { t, tn } from "../text/i18n.js";
 import { avatar } from "../ui/avatar.js";
 import { icon } from "../ui/icons.js";
 import { html } from "../ui/render.js";
@@ -160,8 +161,8 @@ export class Completion {
         <bdi>${option.name}</bdi> <small>${option.note}</small>
       </div>`;
     return html`
-      <div class="completion" id=${this.id} role="listbox" aria-label="Suggestions" ?hidden=${!count}
+      <div class="completion" id=${this.id} role="listbox" aria-label=${t("Suggestions")} ?hidden=${!count}
         @mousedown=${(event) => event.preventDefault()}>${this.#options.map(row)}</div>
-      <span class="hidden" aria-live="polite">${count > 0 && `Suggestions: ${count}. Tab completes.`}</span>`;
+      <span class="hidden" aria-live="polite">${count > 0 && tn("{count} suggestion. Press Tab to complete.", "{count} suggestions. Press Tab to complete.", count)}</span>`;
   }
 }

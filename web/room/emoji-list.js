@@ -1,8 +1,10 @@
 // The emoji that the picker offers, by group. Each entry is the character, a space, and the words that find it.
 // Most names are shortened Unicode character names.
 
-export const EMOJI_GROUPS = {
-  Smileys: `
+import { tc } from "../text/i18n.js";
+
+export const EMOJI_GROUPS = [
+  [tc("emoji category", "Smileys"), /* untranslated */ `
     😀 grinning face; 😃 smiley, happy; 😄 smile, happy; 😁 beaming, grin; 😆 laughing; 😅 sweat smile;
     🤣 rolling on the floor laughing, rofl; 😂 tears of joy, laugh, lol; 🙂 slight smile; 🙃 upside-down face;
     😉 winking face; 😊 blush, smile; 😇 smiling face with halo; 🥰 in love; 😍 heart eyes, love; 🤩 star-struck;
@@ -27,8 +29,8 @@ export const EMOJI_GROUPS = {
     😼 cat face with wry smile; 😽 kissing cat face with closed eyes; 😾 pouting cat face; 😿 crying cat face;
     🙀 weary cat face; 🤥 lying face; 🥲 smiling face with tear; 🥸 disguised face; 🥹 face holding back tears;
     🫠 melting face; 🫡 saluting face; 🫢 face with open eyes and hand over mouth; 🫣 face with peeking eye;
-    🫤 face with diagonal mouth; 🫥 dotted line face`,
-  People: `
+    🫤 face with diagonal mouth; 🫥 dotted line face`],
+  [tc("emoji category", "People"), /* untranslated */ `
     👍 thumbs up, +1, yes, like; 👎 thumbs down, -1, no; 👋 wave, hello, bye; ✋ raised hand; 🖖 vulcan salute;
     👌 ok hand; 🤏 pinching hand; ✌️ victory hand; 🤞 fingers crossed, luck; 🤘 rock on; 🤙 call me hand;
     👈 point left; 👉 point right; 👆 point up; 👇 point down; ✊ raised fist; 👊 fist bump; 👏 clapping hands;
@@ -53,8 +55,8 @@ export const EMOJI_GROUPS = {
     🫦 biting lip; 🫰 hand with index finger and thumb crossed; 🫱 rightwards hand; 🫲 leftwards hand;
     🫳 palm down hand; 🫴 palm up hand; 🫵 index pointing at the viewer; 🫶 heart hands;
     🧑‍💻 technologist, developer; 🧑‍🔬 scientist; 🧑‍🍳 cook; 🧑‍🏫 teacher; 🧑‍🎨 artist; 🧑‍🚒 firefighter;
-    🧑‍🚀 astronaut; 🧑‍🔧 mechanic; 🧑‍⚕️ health worker, doctor`,
-  Nature: `
+    🧑‍🚀 astronaut; 🧑‍🔧 mechanic; 🧑‍⚕️ health worker, doctor`],
+  [tc("emoji category", "Nature"), /* untranslated */ `
     🐶 dog face; 🐱 cat face; 🐭 mouse face; 🐰 rabbit face; 🦊 fox face; 🐻 bear face; 🐼 panda face; 🐨 koala;
     🐯 tiger face; 🦁 lion face; 🐮 cow face; 🐷 pig face; 🐸 frog face; 🐵 monkey face; 🐔 chicken; 🐧 penguin; 🐦 bird;
     🦆 duck; 🦉 owl; 🐴 horse face; 🦄 unicorn face; 🐝 honeybee; 🐛 bug; 🦋 butterfly; 🐌 snail; 🐞 lady beetle;
@@ -81,8 +83,8 @@ export const EMOJI_GROUPS = {
     🦗 cricket; 🦘 kangaroo; 🦙 llama; 🦚 peacock; 🦛 hippopotamus; 🦜 parrot; 🦝 raccoon; 🦞 lobster; 🦟 mosquito;
     🦠 microbe; 🦡 badger; 🦢 swan; 🦣 mammoth; 🦤 dodo; 🦥 sloth; 🦦 otter; 🦧 orangutan; 🦨 skunk; 🦩 flamingo;
     🦪 oyster; 🦫 beaver; 🦬 bison; 🦭 seal; 🦮 guide dog; 🪨 rock; 🪰 fly; 🪱 worm; 🪲 beetle; 🪳 cockroach;
-    🪴 potted plant; 🪵 wood; 🪶 feather; 🪷 lotus; 🪸 coral; 🪹 empty nest; 🪺 nest with eggs`,
-  Food: `
+    🪴 potted plant; 🪵 wood; 🪶 feather; 🪷 lotus; 🪸 coral; 🪹 empty nest; 🪺 nest with eggs`],
+  [tc("emoji category", "Food"), /* untranslated */ `
     🍅 tomato; 🍆 aubergine; 🍇 grapes; 🍈 melon; 🍉 watermelon; 🍊 tangerine; 🍋 lemon; 🍌 banana; 🍍 pineapple;
     🍎 red apple; 🍏 green apple; 🍐 pear; 🍑 peach; 🍒 cherries; 🍓 strawberry; 🍔 hamburger; 🍕 slice of pizza;
     🥑 avocado; 🥦 broccoli; 🥕 carrot; 🌽 ear of maize; 🌶️ hot pepper; 🥐 croissant; 🍞 bread; 🥨 pretzel;
@@ -99,8 +101,8 @@ export const EMOJI_GROUPS = {
     🥩 cut of meat; 🥫 canned food; 🥬 leafy green; 🥭 mango; 🥮 moon cake; 🥯 bagel; 🧁 cupcake; 🧂 salt shaker;
     🧃 beverage box; 🧄 garlic; 🧅 onion; 🧆 falafel; 🧇 waffle; 🧈 butter; 🧉 mate drink; 🧊 ice cube; 🧋 bubble tea;
     🫐 blueberries; 🫑 bell pepper; 🫒 olive; 🫓 flatbread; 🫔 tamale; 🫕 fondue; 🫖 teapot; 🫗 pouring liquid; 🫘 beans;
-    🫙 jar`,
-  Activities: `
+    🫙 jar`],
+  [tc("emoji category", "Activities"), /* untranslated */ `
     🎉 party popper, tada; 🎊 confetti ball; 🎈 balloon; 🎁 gift, present; 🎃 jack-o-lantern; 🎆 fireworks; 🏆 trophy;
     🥇 first place medal; 🥈 second place medal; 🥉 third place medal; ⚽ soccer ball; 🏀 basketball and hoop;
     🏈 american football; ⚾ baseball; 🎾 tennis racquet and ball; 🏐 volleyball; 🏓 table tennis paddle and ball;
@@ -121,8 +123,8 @@ export const EMOJI_GROUPS = {
     🚵 mountain bicyclist; 🤸 person doing cartwheel; 🤹 juggling; 🤺 fencer; 🤼 wrestlers; 🤽 water polo; 🤾 handball;
     🤿 diving mask; 🥅 goal net; 🥊 boxing glove; 🥋 martial arts uniform; 🥌 curling stone;
     🥍 lacrosse stick and ball; 🥎 softball; 🥏 flying disc; 🪀 yo-yo; 🪁 kite; 🪂 parachute; 🪃 boomerang;
-    🪄 magic wand; 🪅 pinata; 🪆 nesting dolls`,
-  Travel: `
+    🪄 magic wand; 🪅 pinata; 🪆 nesting dolls`],
+  [tc("emoji category", "Travel"), /* untranslated */ `
     🚀 rocket; ✈️ airplane; 🚗 car; 🚕 taxi; 🚌 bus; 🚑 ambulance; 🚒 fire engine; 🚚 delivery truck; 🚲 bicycle;
     🚆 train; 🚢 ship; ⛵ sailboat; ⚓ anchor; 🚧 construction; 🚨 siren, alert; 🚦 vertical traffic light;
     🏠 house building; 🏢 office building; 🏥 hospital; 🏫 school; 🏭 factory; 🏰 european castle; ⛺ tent;
@@ -142,8 +144,8 @@ export const EMOJI_GROUPS = {
     🚥 horizontal traffic light; 🛕 hindu temple; 🛖 hut; 🛣️ motorway; 🛤️ railway track; 🛥️ motor boat;
     🛩️ small airplane; 🛫 airplane departure; 🛬 airplane arriving; 🛰️ satellite; 🛳️ passenger ship; 🛴 scooter;
     🛵 motor scooter; 🛶 canoe; 🛷 sled; 🛸 flying saucer; 🛹 skateboard; 🛺 auto rickshaw; 🛻 pickup truck;
-    🛼 roller skate`,
-  Objects: `
+    🛼 roller skate`],
+  [tc("emoji category", "Objects"), /* untranslated */ `
     💻 laptop, computer; 📱 mobile phone; ⌨️ keyboard; 📞 telephone receiver; 🔋 battery; 🔌 electric plug;
     💾 floppy disk; 📷 camera; 📺 television; ⏰ alarm clock; ⌛ hourglass; 💡 light bulb, idea; 💰 money bag;
     💳 credit card; 💎 gem stone; 🔧 wrench; 🔨 hammer; ⚙️ gear; 🧪 test tube; 🔬 microscope; 💊 pill; 🧹 broom; 🔑 key;
@@ -188,8 +190,8 @@ export const EMOJI_GROUPS = {
     🩹 adhesive bandage; 🩺 stethoscope; 🩻 x-ray; 🩼 crutch; 🪐 ringed planet; 🪑 chair; 🪒 razor; 🪓 axe; 🪔 diya lamp;
     🪕 banjo; 🪖 military helmet; 🪗 accordion; 🪘 long drum; 🪙 coin; 🪚 carpentry saw; 🪛 screwdriver; 🪜 ladder;
     🪝 hook; 🪞 mirror; 🪟 window; 🪠 plunger; 🪡 sewing needle; 🪢 knot; 🪣 bucket; 🪤 mouse trap; 🪥 toothbrush;
-    🪦 headstone; 🪧 placard; 🪩 mirror ball; 🪪 identification card; 🪫 low battery; 🪬 hamsa; 🫧 bubbles`,
-  Symbols: `
+    🪦 headstone; 🪧 placard; 🪩 mirror ball; 🪪 identification card; 🪫 low battery; 🪬 hamsa; 🫧 bubbles`],
+  [tc("emoji category", "Symbols"), /* untranslated */ `
     ❤️ heart, love; 🧡 orange heart; 💛 yellow heart; 💚 green heart; 💙 blue heart; 💜 purple heart; 🖤 black heart;
     💔 broken heart; 💕 two hearts; 💯 hundred, 100; ✅ check mark, done; ❌ cross mark; ❓ question mark;
     ❗ exclamation mark; ⚠️ warning; 🚫 prohibited; ⛔ no entry; ➕ plus; ➖ minus; ➡️ arrow right; ⬅️ arrow left;
@@ -250,11 +252,11 @@ export const EMOJI_GROUPS = {
     🟪 large purple square; 🟫 large brown square; 🟰 heavy equals sign; 🤍 white heart; 🤎 brown heart;
     0️⃣ zero, keycap 0; 1️⃣ one, keycap 1; 2️⃣ two, keycap 2; 3️⃣ three, keycap 3; 4️⃣ four, keycap 4;
     5️⃣ five, keycap 5; 6️⃣ six, keycap 6; 7️⃣ seven, keycap 7; 8️⃣ eight, keycap 8; 9️⃣ nine, keycap 9;
-    🏳️‍🌈 rainbow flag, pride; 🏳️‍⚧️ transgender flag; 🏴‍☠️ pirate flag; ❤️‍🔥 heart on fire`,
-};
+    🏳️‍🌈 rainbow flag, pride; 🏳️‍⚧️ transgender flag; 🏴‍☠️ pirate flag; ❤️‍🔥 heart on fire`],
+];
 
 // The regions that have a flag. The browser knows their names.
-export const REGIONS = `
+export const REGIONS = /* untranslated */ `
   AD AE AF AG AI AL AM AO AQ AR AS AT AU AW AX AZ BA BB BD BE BF BG BH BI BJ BL BM BN BO BQ BR BS BT BV BW BY BZ CA
   CC CD CF CG CH CI CK CL CM CN CO CR CU CV CW CX CY CZ DE DJ DK DM DO DZ EC EE EG EH ER ES ET EU FI FJ FK FM FO FR
   GA GB GD GE GF GG GH GI GL GM GN GP GQ GR GS GT GU GW GY HK HM HN HR HT HU ID IE IL IM IN IO IQ IR IS IT JE JM JO

@@ -1,6 +1,7 @@
 // The emoji picker: a search field over a grid. It needs no network, and does not know what the emoji is for.
 
 import { read, write } from "../state/storage.js";
+import { isRightToLeft, t, tc } from "../text/i18n.js";
 import { isComposed } from "../ui/keys.js";
 import { html, memo, render } from "../ui/render.js";
 import { EMOJI_GROUPS, REGIONS } from "./emoji-list.js";
@@ -9,7 +10,10 @@ import { emojiView, isTeamEmoji, teamEmojiItems } from "./team-emoji.js";
 const COLUMNS = 8; // as in messages.css
 const GAP_PX = 8;
 const COMMON = ["👍", "❤️", "😂", "🎉", "🙏", "👀", "✅", "🙂"];
-const TONES = { Default: "", Light: "🏻", "Medium light": "🏼", Medium: "🏽", "Medium dark": "🏾", Dark: "🏿" };
+const TONES = [
+  [tc("skin tone", "Default"), ""], [tc("skin tone", "Light"), "🏻"], [tc("skin tone", "Medium light"), "🏼"],
+  [tc("skin tone", "Medium"), "🏽"], [tc("skin tone", "Medium dark"), "🏾"], [tc("skin tone", "Dark"), "🏿"],
+];
 const PASTED = /^\p{Extended_Pictographic}[\ufe0f\p{EMod}]?(\u200d\p{Extended_Pictographic}[\ufe0f\p{EMod}]?)*$/u;
 const FLAG_LETTERS = 0x1f1e6 - "A".charCodeAt(0);
 
@@ -24,7 +28,7 @@ function flags() {
   const names = new Intl.DisplayNames("en", { type: "region" });
   return REGIONS.match(/\w+/g).map((code) => ({
     emoji: code.replace(/./g, (letter) => String.fromCodePoint(FLAG_LETTERS + letter.charCodeAt(0))),
-    name: `flag of ${names.of(code).toLowerCase()}`,
+    name: /* untranslated */ `flag of ${names.of(code).toLowerCase()}`,
   }));
 }
 
@@ -33,11 +37,11 @@ let parsed = null;
 // { groups, all, byEmoji }. Made at first use, so that it does not delay the page's start.
 function catalogue() {
   if (parsed) return parsed;
-  const groups = Object.entries(EMOJI_GROUPS).map(([title, list]) => ({
+  const groups = EMOJI_GROUPS.map(([title, list]) => ({
     title,
     items: [...list.matchAll(/([^\s;]+) ([^;]+)/g)].map(([, emoji, name]) => ({ emoji, name })),
   }));
-  groups.push({ title: "Flags", sign: "🚩", items: flags() });
+  groups.push({ title: tc("emoji category", "Flags"), sign: "🚩", items: flags() });
   const all = groups.flatMap(({ items }) => items);
   return (parsed = { groups, all, byEmoji: new Map(all.map((item) => [bare(item.emoji), item])) });
 }
@@ -63,16 +67,16 @@ export function findEmoji(query) {
 }
 
 function groupsFor(query) {
-  if (query.trim()) return [{ title: "Results", items: findEmoji(query) }].filter(({ items }) => items.length);
-  const team = { title: "Your team", items: teamEmojiItems() };
-  return [{ title: "Quick picks", items: recent().map(itemOf) }, ...(team.items.length ? [team] : []), ...catalogue().groups];
+  if (query.trim()) return [{ title: t("Results"), items: findEmoji(query) }].filter(({ items }) => items.length);
+  const team = { title: t("Your team"), items: teamEmojiItems() };
+  return [{ title: t("Quick picks"), items: recent().map(itemOf) }, ...(team.items.length ? [team] : []), ...catalogue().groups];
 }
 
 // The item that an arrow key leads to. The last line of a group may be short.
 function neighbour(groups, item, key) {
   const linesOf = ({ items }) => items.flatMap((_, n) => (n % COLUMNS ? [] : [items.slice(n, n + COLUMNS)]));
   const lines = groups.flatMap(linesOf);
-  const step = key === "ArrowUp" || key === "ArrowLeft" ? -1 : 1;
+  const step = key === "ArrowUp" || key === (isRightToLeft ? "ArrowRight" : "ArrowLeft") ? -1 : 1;
   if (key === "ArrowLeft" || key === "ArrowRight") return lines.flat()[lines.flat().indexOf(item) + step];
   const at = lines.findIndex((line) => line.includes(item));
   return lines[at + step]?.slice(0, lines[at].indexOf(item) + 1).at(-1);
@@ -90,17 +94,17 @@ class EmojiPicker {
     const dialog = this.#dialog;
     this.#onPick = onPick;
     dialog.className = "emoji-picker";
-    dialog.setAttribute("aria-label", "Emoji");
+    dialog.setAttribute("aria-label", t("Emoji"));
     dialog.addEventListener("close", () => dialog.remove());
     dialog.addEventListener("click", ({ target }) => target === dialog && dialog.close());
     dialog.addEventListener("keydown", (event) => this.#onKey(event));
     this.#search("");
     document.body.append(dialog);
     dialog.showModal();
-    const { top, bottom, right } = opener.getBoundingClientRect();
+    const { top, bottom, left, right } = opener.getBoundingClientRect();
     const above = top - dialog.offsetHeight - GAP_PX;
     dialog.style.setProperty("--top", `${above > 0 ? above : bottom + GAP_PX}px`);
-    dialog.style.setProperty("--left", `${right - dialog.offsetWidth}px`);
+    dialog.style.setProperty("--left", `${isRightToLeft ? left : right - dialog.offsetWidth}px`);
   }
 
   #search(query) {
@@ -135,10 +139,10 @@ class EmojiPicker {
     this.#select(this.#selected);
   }
 
-  #jumpTo({ title, items }) {
+  #jumpTo({ items }) {
     this.#select(items[0]);
     const grid = this.#dialog.querySelector(".emoji-grid");
-    grid.scrollTop = grid.querySelector(`[role="group"][aria-label="${title}"]`).offsetTop;
+    grid.scrollTop = grid.children[this.#groups.findIndex((group) => group.items === items)].offsetTop;
     grid.focus();
   }
 
@@ -172,18 +176,18 @@ class EmojiPicker {
     // On a phone the grid takes the focus: the field would open the keyboard.
     return html`
       <div class="emoji-panel">
-        <input type="text" role="combobox" aria-label="Search emoji" placeholder="Search emoji" autocomplete="off"
+        <input type="text" role="combobox" aria-label=${t("Search emoji")} placeholder=${t("Search emoji")} autocomplete="off"
           aria-controls="emoji-grid" aria-expanded=${Boolean(selected)} aria-activedescendant=${id}
           @input=${({ target }) => this.#search(target.value)} />
-        <select aria-label="Skin tone" title="Skin tone" @change=${({ target }) => this.#setTone(target.value)}>
-          ${Object.entries(TONES).map(toneOption)}
+        <select aria-label=${t("Skin tone")} title=${t("Skin tone")} @change=${({ target }) => this.#setTone(target.value)}>
+          ${TONES.map(toneOption)}
         </select>
-        <div class="emoji-grid" id="emoji-grid" role="listbox" aria-label="Emoji" tabindex="0" ?hidden=${!selected}
+        <div class="emoji-grid" id="emoji-grid" role="listbox" aria-label=${t("Emoji")} tabindex="0" ?hidden=${!selected}
           aria-activedescendant=${id} ?autofocus=${matchMedia("(pointer: coarse)").matches}
           @scroll=${({ target }) => this.#onScroll(target)}>
           ${this.#groups.map(group)}
         </div>
-        <p role="status">${!selected && "No emoji found."}</p>
+        <p role="status">${!selected && t("No emoji found.")}</p>
         <div class="emoji-groups">${this.#groups.slice(1).map(shortcut)}</div>
       </div>`;
   }

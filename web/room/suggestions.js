@@ -3,6 +3,7 @@
 import { people } from "../state/people.js";
 import { teamLists } from "../state/team-lists.js";
 import { asMention } from "../text/escaping.js";
+import { isolated, t, tn } from "../text/i18n.js";
 import { parsed } from "../text/markdown.js";
 import { GROUPS, markMentions } from "../text/mentions.js";
 import { lookalikeKey } from "../text/names.js";
@@ -18,7 +19,7 @@ const EMOJI = /(?<!\S):(?:[a-z]{2}[\w-]*|[+-]1):?$/;
 // A room needs a letter, so that "#12" and a heading stay as they are.
 const ROOM = /(?<![^\s(])#\p{L}[\p{L}\p{M}\p{N}_.-]*$/u;
 const TYPED_MAX = 64;
-const EVERYONE = [...GROUPS.keys()].map((User) => ({ User, note: "Notify everyone in this room" }));
+const EVERYONE = [...GROUPS.keys()].map((User) => ({ User, note: t("Notify everyone in this room") }));
 const OPEN_UNDERSCORES = /(?<![\p{L}\p{N}_])_{1,3}$/u;
 
 // Whether an @ after this text would mention somebody. NUL stands for the name, because no message has it.
@@ -45,7 +46,7 @@ export function suggestPeople(query, names) {
   // Slack's words for @all are offered only to those who are typing them.
   const groups = EVERYONE.filter(({ User }) => User.startsWith(typed) && (GROUPS.get(User) === User || typed.length > 2));
   const teams = [...teamLists.groups].filter(([User]) => lookalikeKey(User).startsWith(typed)).slice(0, GROUPS_MAX);
-  groups.unshift(...teams.map(([User, { length }]) => ({ User, note: `Group of ${length}` })));
+  groups.unshift(...teams.map(([User, { length }]) => ({ User, note: tn("Group of {count} person", "Group of {count} people", length) })));
   // Who is named like a group cannot be mentioned alone, so only the group's entry, with its note, is offered.
   const others = [...new Set(names)].filter((name) => !GROUPS.has(name.toLowerCase()) && !people.get(name)?.Disabled);
   const fitting = others.filter((name) => people.rank(name, query) < Infinity).map((User) => ({ User }));
@@ -58,7 +59,7 @@ function personOption(user) {
   const { DisplayName, Title } = people.get(user) ?? {};
   if (!DisplayName && !Title && !people.parts(user).note) return { text: asMention(user), name: user, note: undefined };
   const { name, note } = people.parts(user);
-  const about = [(DisplayName || note) && `@${user}`, Title].filter(Boolean);
+  const about = [(DisplayName || note) && isolated(`@${user}`), Title].filter(Boolean);
   return { text: asMention(user), name, user, note: about.join(" · ") };
 }
 

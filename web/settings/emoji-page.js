@@ -6,6 +6,7 @@ import { emojiView } from "../room/team-emoji.js";
 import { coalesced } from "../state/coalesce.js";
 import { memberMay } from "../state/member-rights.js";
 import { teamLists } from "../state/team-lists.js";
+import { isolated, locale, t } from "../text/i18n.js";
 import { errorText } from "../text/words.js";
 import { iconButton, refusalView, searchField } from "../ui/controls.js";
 import { Form } from "../ui/form.js";
@@ -44,7 +45,7 @@ export class EmojiPage {
     if (store.shown !== this.#name) return;
     this.#revision = teamLists.revision;
     try {
-      this.#own = memberMay(store, "Emoji") ? (await chat.myRights()).OwnEmoji : [];
+      this.#own = memberMay(store, /* untranslated */ "Emoji") ? (await chat.myRights()).OwnEmoji : [];
     } catch (problem) {
       this.#form.fail(problem);
     }
@@ -69,57 +70,57 @@ export class EmojiPage {
     const isDone = await form.run(async (/** @type {() => boolean} */ isCurrent) => {
       for (const [n, file] of files.entries()) {
         if (!isCurrent()) return;
-        form.setStatus(`Adding ${n + 1} of ${files.length}…`);
+        form.setStatus(t("Adding {number} of {total}…", { number: n + 1, total: files.length }));
         const name = nameOf(file);
         try {
-          if (taken.has(name)) throw new Error(`There is an emoji :${name}: already.`);
+          if (taken.has(name)) throw new Error(t("The emoji {emoji} already exists.", { emoji: `:${name}:` }));
           await this.#app.chat.setEmoji(name || "?", file);
           taken.add(name);
           added += 1;
         } catch (problem) {
           const { passing, status, detail } = /** @type {any} */ (problem);
           if (passing || status === 401 || status === 403) throw problem;
-          this.#refused.push(`${file.name}: ${detail ?? errorText(problem)}`);
+          this.#refused.push(`${isolated(file.name)}: ${detail ?? errorText(problem)}`);
         }
       }
     });
-    if (isDone) form.setStatus(`${added} of ${files.length} added.`);
+    if (isDone) form.setStatus(t("{added} of {total} added.", { added, total: files.length }));
   }
 
   /** @param {string} name */
   async #remove(name) {
-    const explain = "Messages and reactions will show its name instead.";
-    if (!(await this.#app.ask(`Remove :${name}:?`, { explain, yes: "Remove", danger: true }))) return;
-    this.#form.run(() => this.#app.chat.setEmoji(name, null), `:${name}: was removed.`);
+    const explain = t("Messages and reactions will show its name instead.");
+    if (!(await this.#app.ask(t("Remove {name}?", { name: `:${name}:` }), { explain, yes: t("Remove"), danger: true }))) return;
+    this.#form.run(() => this.#app.chat.setEmoji(name, null), t("The emoji {emoji} was removed.", { emoji: `:${name}:` }));
   }
 
   view() {
     const { store } = this.#app;
     if (store.shown !== this.#name) return null;
-    if (!mayAdminister(store) && !memberMay(store, "Emoji")) return refusalView(this.#name, { code: store.account ? "admin_only" : "login_required" });
+    if (!mayAdminister(store) && !memberMay(store, /* untranslated */ "Emoji")) return refusalView(this.#name, { code: store.account ? "admin_only" : "login_required" });
     const found = [...teamLists.emoji.keys()].filter((name) => name.includes(this.#query.trim().toLowerCase()));
     const search = (/** @type {string} */ text) => {
       this.#query = text;
       this.#draw();
     };
     const row = (/** @type {string} */ name) => html`<li>
-      <span aria-hidden="true">${emojiView(`:${name}:`)}</span><div>:${name}:</div>
+      <span aria-hidden="true">${emojiView(`:${name}:`)}</span><div><bdi>:${name}:</bdi></div>
       ${(mayAdminister(store) || this.#own.includes(name)) &&
-        iconButton({ id: null, sign: "trash", label: `Remove ${name}`, run: () => this.#remove(name) })}</li>`;
+        iconButton({ id: null, sign: "trash", label: t("Remove {name}", { name }), run: () => this.#remove(name) })}</li>`;
     return html`
       <div class="section-head">
         <div>
-          <h2>The team's emoji</h2>
-          <p class="help">For messages and reactions. The file “ship-it.png” becomes :ship-it:. PNG, JPEG, GIF or WebP.</p>
+          <h2>${t("Custom emoji")}</h2>
+          <p class="help">${t("For messages and reactions. The file “{file}” becomes {emoji}. PNG, JPEG, GIF or WebP.", { file: "ship-it.png", emoji: ":ship-it:" })}</p>
         </div>
         <button class="yes" id="add-emoji" type="button" aria-disabled=${this.#form.busy}
-          @click=${() => chooseFiles({ accept: "image/*", multiple: true }, (/** @type {File[]} */ files) => this.#add(files))}>Add pictures</button>
+          @click=${() => chooseFiles({ accept: "image/*", multiple: true }, (/** @type {File[]} */ files) => this.#add(files))}>${t("Add pictures")}</button>
       </div>
       ${this.#form.status()}
       ${this.#refused.map((text) => html`<p class="status-line bad" role="alert">${text}</p>`)}
-      ${teamLists.emoji.size > 12 && searchField("find-emoji", "Find an emoji", this.#query, search)}
+      ${teamLists.emoji.size > 12 && searchField("find-emoji", t("Find an emoji"), this.#query, search)}
       <ul class="entries emoji-list">${keyed(found.slice(0, SHOWN_MAX), (/** @type {string} */ name) => name, row)}</ul>
-      <p class="help">${!found.length && (teamLists.emoji.size ? "No emoji matches." : "There are none yet.")}
-        ${found.length > SHOWN_MAX && `These are ${SHOWN_MAX} of ${found.length.toLocaleString()}. Search to find the others.`}</p>`;
+      <p class="help">${!found.length && (teamLists.emoji.size ? t("No emoji found.") : t("No custom emoji yet."))}
+        ${found.length > SHOWN_MAX && t("Showing {shown} of {total}. Search to find the others.", { shown: SHOWN_MAX, total: found.length.toLocaleString(locale) })}</p>`;
   }
 }

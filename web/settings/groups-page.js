@@ -4,6 +4,7 @@ import { Dialog } from "../dialogs/dialog.js";
 import { mayAdminister } from "../frame/settings-navigation.js";
 import { people, shownName } from "../state/people.js";
 import { teamLists } from "../state/team-lists.js";
+import { isolated, t, tn } from "../text/i18n.js";
 import { cleanName } from "../text/names.js";
 import { avatar } from "../ui/avatar.js";
 import { refusalView, rowMenu, searchField } from "../ui/controls.js";
@@ -13,11 +14,13 @@ import { html, keyed } from "../ui/render.js";
 
 const NAMED_MAX = 8;
 const OFFERED_MAX = 30;
-const NAME = { name: "group", label: "Name", hint: "People write it after @.", maxlength: 255, codes: /^(user_|name_)/ };
+const NAME = { name: "group", label: t("Name"), hint: t("People type it after @ to mention the group."), maxlength: 255, codes: /^(user_|name_)/ };
 
 /** @param {string[]} users */
-const summary = (users) =>
-  users.slice(0, NAMED_MAX).map(shownName).join(", ") + (users.length > NAMED_MAX ? ` and ${users.length - NAMED_MAX} more` : "") || "Nobody";
+function summary(users) {
+  const names = users.slice(0, NAMED_MAX).map((user) => isolated(shownName(user))).join(", ");
+  return users.length > NAMED_MAX ? tn("{names} and {count} more", "{names} and {count} more", users.length - NAMED_MAX, { names }) : names || t("No members");
+}
 
 export class GroupsPage {
   #app;
@@ -54,17 +57,17 @@ export class GroupsPage {
   /** @param {string} name */
   async #save(name) {
     const isKnown = [...teamLists.groups.keys()].some((each) => each.toLowerCase() === name.toLowerCase());
-    if (!this.#edited.name && isKnown) return this.#form.reject({ group: "There is a group of this name already." });
+    if (!this.#edited.name && isKnown) return this.#form.reject({ group: t("A group with this name already exists.") });
     if (!(await this.#form.run(() => this.#app.chat.setGroup(name, [...this.#edited.chosen])))) return;
     this.#dialog.close();
-    this.#list.setStatus(`@${name} was saved.`);
+    this.#list.setStatus(t("The group {group} was saved.", { group: `@${name}` }));
   }
 
   /** @param {string} name */
   async #remove(name) {
-    const explain = "Its people keep their accounts, and earlier messages their mentions.";
-    if (!(await this.#app.ask(`Remove @${name}?`, { explain, yes: "Remove", danger: true }))) return;
-    this.#list.run(() => this.#app.chat.setGroup(name, null), `@${name} was removed.`);
+    const explain = t("The group's members keep their accounts, and earlier messages keep their mentions.");
+    if (!(await this.#app.ask(t("Remove {name}?", { name: `@${name}` }), { explain, yes: t("Remove"), danger: true }))) return;
+    this.#list.run(() => this.#app.chat.setGroup(name, null), t("The group {group} was removed.", { group: `@${name}` }));
   }
 
   #dialogView() {
@@ -84,13 +87,13 @@ export class GroupsPage {
         ${avatar(user)}${nameView(user)}</label></li>`;
     };
     return html`
-      ${this.#dialog.heading(name ? `@${name}` : "New group")}
+      ${this.#dialog.heading(name ? isolated(`@${name}`) : t("New group"))}
       ${form.view((/** @type {{ group?: string }} */ { group = name }) => this.#save(cleanName(group).replace(/^@/, "")), html`
         ${!name && form.field(NAME)}
-        ${searchField("find-grouped", "Find a person", query, search)}
-        <ul class="entries grouped" aria-label="People">${keyed([...new Set([...(query ? [] : listed), ...found])], (/** @type {string} */ user) => user, row)}</ul>
+        ${searchField("find-grouped", t("Find a person"), query, search)}
+        <ul class="entries grouped" aria-label=${t("People")}>${keyed([...new Set([...(query ? [] : listed), ...found])], (/** @type {string} */ user) => user, row)}</ul>
         ${form.status()}
-        <div class="buttons trailing"><span class="help">${chosen.size} chosen</span>${form.submitButton("Save")}</div>`)}`;
+        <div class="buttons trailing"><span class="help">${/* Translators: counts people. */ tn("{count} selected", "{count} selected", chosen.size)}</span>${form.submitButton(t("Save"))}</div>`)}`;
   }
 
   view() {
@@ -100,19 +103,19 @@ export class GroupsPage {
     const row = (/** @type {[string, string[]]} */ [name, users]) => html`<li>
       <div><bdi class="label">@${name}</bdi><small>${summary(users)}</small></div>
       ${rowMenu(name, this.#list.busy, () => [
-        { label: "Change people", icon: "users", run: () => this.#edit(name) },
-        { label: "Remove", icon: "trash", danger: true, run: () => this.#remove(name) },
+        { label: t("Edit members"), icon: "users", run: () => this.#edit(name) },
+        { label: t("Remove"), icon: "trash", danger: true, run: () => this.#remove(name) },
       ])}</li>`;
     return html`
       <div class="section-head">
         <div>
-          <h2>Groups</h2>
-          <p class="help">@design mentions those of its people who can read the room. A group gives no rights.</p>
+          <h2>${t("Groups")}</h2>
+          <p class="help">${t("Mentioning a group, such as @design, notifies those of its members who can read the room. A group grants no permissions.")}</p>
         </div>
-        <button class="yes" id="add-group" type="button" aria-haspopup="dialog" @click=${() => this.#edit()}>New group</button>
+        <button class="yes" id="add-group" type="button" aria-haspopup="dialog" @click=${() => this.#edit()}>${t("New group")}</button>
       </div>
       ${this.#list.status()}
       <ul class="entries sessions" id="groups">${keyed([...teamLists.groups], (/** @type {[string]} */ [name]) => name, row)}</ul>
-      ${!teamLists.groups.size && html`<p class="help">There are none yet.</p>`}`;
+      ${!teamLists.groups.size && html`<p class="help">${t("No groups yet.")}</p>`}`;
   }
 }

@@ -1,5 +1,7 @@
 // Times ahead, in this browser's time zone. Days are counted on the calendar, so daylight saving moves no hour.
 
+import { t } from "./i18n.js";
+
 export const MORNING_HOUR = 9;
 const MONDAY = 1;
 /** The days of the week, as the API names them. */
@@ -18,9 +20,9 @@ export const nextMonday = (now = new Date()) => inDays(((MONDAY - now.getDay() +
 export function quickTimes(now = new Date()) {
   const isEarly = now.getHours() < MORNING_HOUR - 1;
   return [
-    ["In 1 hour", inMinutes(60, now)],
-    isEarly ? ["This morning", inDays(0, MORNING_HOUR, now)] : ["Tomorrow", inDays(1, MORNING_HOUR, now)],
-    ["Next week", nextMonday(now)],
+    [t("In 1 hour"), inMinutes(60, now)],
+    isEarly ? [t("This morning"), inDays(0, MORNING_HOUR, now)] : [t("Tomorrow"), inDays(1, MORNING_HOUR, now)],
+    [t("Next week"), nextMonday(now)],
   ];
 }
 

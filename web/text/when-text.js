@@ -1,7 +1,9 @@
 // A time ahead in words. The first load needs this, and nothing of times.js.
 
-const near = new Intl.DateTimeFormat(undefined, { weekday: "short", hour: "numeric", minute: "2-digit" });
-const far = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short" });
+import { locale } from "./i18n.js";
+
+const near = new Intl.DateTimeFormat(locale, { weekday: "short", hour: "numeric", minute: "2-digit" });
+const far = new Intl.DateTimeFormat(locale, { dateStyle: "medium", timeStyle: "short" });
 
 /** A weekday within six days, else a date. @param {Date} time */
 export const whenText = (time, now = new Date()) =>
