@@ -10,6 +10,7 @@ export const searchQuery = (q, page) => ({
   q,
   time_zone: new Intl.DateTimeFormat().resolvedOptions().timeZone ?? "",
   utc_offset: -new Date().getTimezoneOffset(),
+  ...(page.match && { match: page.match }),
   ...pageQuery(page),
 });
 

@@ -1,8 +1,23 @@
-// The text of a found message, with its marks and its code.
+// The text of a found message, with its marks and its code, and the notes around the results.
 
+import { sentences, t, tn, tx } from "../text/i18n.js";
 import { html } from "../ui/render.js";
 
 /** @typedef {{ text: string, marked: boolean, code: boolean, block: boolean }} Part */
+
+export const SEARCH_HELP = sentences(
+  /* Translators: Keep the straight quotation marks and the signs - and *, which are search syntax. */
+  t('Type "exact words" in quotes, -word to exclude a word, or *ending to match the end of a word.'),
+  t("Filters: {operators}", { operators: /* untranslated */ "from:name in:room has:link before:2026-12-31 after: on:" }),
+);
+
+/** @param {number} count @param {unknown} hasMore */
+export const resultCount = (count, hasMore) =>
+  (hasMore ? tn("{count}+ message", "{count}+ messages", count) : tn("{count} message", "{count} messages", count));
+
+/** Offers a corrected search, if there is one. @param {string | undefined} text @param {(text: string) => void} search */
+export const suggestionView = (text, search) => html`<div aria-live="polite">${text && html`<p class="note command">${
+  tx("Did you mean {query}?", { query: html`<button type="button" dir="auto" @click=${() => search(text)}>${text}</button>` })}</p>`}</div>`;
 
 /** @param {Part[]} parts */
 export function snippetView(parts) {

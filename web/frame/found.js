@@ -4,6 +4,7 @@ import { isByProgram } from "../ui/bot-tag.js";
 import { fileLabel, fileSign } from "../files/cards.js";
 import { smallPicture } from "../files/picture-queue.js";
 import { shownName } from "../state/people.js";
+import { t, tx } from "../text/i18n.js";
 import { cleanName, lookalikeKey } from "../text/names.js";
 import { snippet } from "../text/snippet.js";
 import { authorAvatar } from "../ui/avatar.js";
@@ -34,7 +35,7 @@ export function roomOptions({ store }, text) {
     .sort((a, b) => a.rank - b.rank || unreadCount(b.room) - unreadCount(a.room) || b.room.lastID - a.room.lastID)
     .slice(0, ROOMS_MAX)
     .map(({ name, room }) => ({
-      key: `room ${name}`,
+      key: /* untranslated */ `room ${name}`,
       kind: unreadCount(room) ? "has-unread" : "",
       partner: partnerOf(store, room),
       label: describe(titleOf(store, name), room, store.online.has(partnerOf(store, room))),
@@ -44,8 +45,9 @@ export function roomOptions({ store }, text) {
 }
 
 export const personOption = ({ store, openDirect }, name) => ({
-  key: `person ${name}`,
-  label: `Message ${shownName(name)}${store.online.has(name) ? ", online" : ""}`,
+  key: /* untranslated */ `person ${name}`,
+  // Translators: "Message" is a verb: write to this person.
+  label: store.online.has(name) ? t("Message {name}, online", { name: shownName(name) }) : t("Message {name}", { name: shownName(name) }),
   view: html`${presenceAvatar(store, name)}<span class="name" dir="auto">${nameView(name)}</span>`,
   run: () => openDirect([name]),
 });
@@ -59,16 +61,18 @@ const fileView = (chat, file) => html`<span class="file-card">
 export function messageOption({ store, chat }, result) {
   const { RoomName, Post } = result;
   const room = roomOf(store, RoomName);
-  const place = room.direct ? (room.isNotes ? "in " : "with ") : "in #";
+  const title = html`<bdi>${room.direct ? "" : "#"}${titleOf(store, RoomName)}</bdi>`;
+  // Translators: Where a search result was written: "Zoe · with Ada · 10:15", "Zoe · in #general · 10:15".
+  const place = room.direct && !room.isNotes ? tx("with {names}", { names: title }) : tx("in {room}", { room: title });
   const isToMe = room.direct && !room.isNotes && partnerOf(store, room) === Post.User;
   const posted = new Date(Post.PostedAt);
   result.parts ??= snippet(result);
   return {
-    key: `message ${Post.ID}`,
+    key: /* untranslated */ `message ${Post.ID}`,
     kind: "result",
     view: html`${authorAvatar(Post)}<div>
-      <small>${guestTag(Post)}<strong>${authorView(Post)}</strong>${isByProgram(Post) && " (bot)"} ·
-        ${isToMe ? "to you" : html`${place}<bdi>${titleOf(store, RoomName)}</bdi>`} ·
+      <small>${guestTag(Post)}<strong>${authorView(Post)}</strong>${isByProgram(Post) && ` ${t("(bot)")}`} ·
+        ${isToMe ? /* Translators: A direct message that was sent to you. */ t("to you") : place} ·
         <time datetime=${Post.PostedAt} title=${fullText(posted)}>${briefText(posted)}</time></small>
       <p dir="auto">${snippetView(result.parts)}</p>
       ${Post.Files?.length > 0 && html`<div class="found-files">${Post.Files.map((file) => fileView(chat, file))}</div>`}

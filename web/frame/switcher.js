@@ -3,7 +3,7 @@
 import { slots } from "../slots.js";
 import { Finder, HERE, MENTIONS } from "../state/finder.js";
 import { people } from "../state/people.js";
-import { withOtherForms } from "../text/word-forms.js";
+import { t, tc } from "../text/i18n.js";
 import { avatar } from "../ui/avatar.js";
 import { iconButton } from "../ui/controls.js";
 import { soon } from "../ui/element.js";
@@ -12,11 +12,11 @@ import { isComposed, letterOf } from "../ui/keys.js";
 import { html, render } from "../ui/render.js";
 import { asCommand, chipText, termOf, unfinishedFilter } from "./chips.js";
 import { messageOption, personOption, roomOptions } from "./found.js";
+import { resultCount, SEARCH_HELP, suggestionView } from "./found-text.js";
 import { addDialog, goTo, roomIcon, roomSearch } from "./parts.js";
 import { roomOf } from "./rooms.js";
 
-const LABEL = "Search rooms, people and messages";
-const HELP = 'Also: "exact phrase", -without, from:name, in:room, before:2026-12-31, after:, on:, has:link.';
+const LABEL = t("Search rooms, people and messages");
 
 export class Switcher {
   #app;
@@ -33,7 +33,7 @@ export class Switcher {
   constructor(app) {
     const { store, chat } = (this.#app = app);
     const redraw = () => this.#dialog.open && this.#draw();
-    this.#dialog = addDialog(store, "switcher", "Search");
+    this.#dialog = addDialog(store, "switcher", tc("noun", "Search"));
     this.#finder = new Finder(app, redraw);
     this.#findRooms = roomSearch(app.session);
     addEventListener("keydown", (event) => this.#onShortcut(event));
@@ -144,13 +144,14 @@ export class Switcher {
   get #status() {
     const { busy, problem, results, next } = this.#finder;
     const { typed, isRoom, offers } = this.#unfinished ?? {};
-    if (offers?.length && !results.length) return `Choose a ${isRoom ? "room" : "person"}.`;
-    if (busy || problem) return busy ? "Searching…" : problem;
-    if (results.length) return `${results.length}${next ? "+" : ""} message${results.length > 1 || next ? "s" : ""}`;
+    if (offers?.length && !results.length) return isRoom ? t("Choose a room.") : t("Choose a person.");
+    if (busy || problem) return busy ? t("Searching…") : problem;
+    if (results.length) return resultCount(results.length, next);
     if (this.#options.length) return "";
-    if (typed && (isRoom || people.size)) return `Nothing found. ${isRoom ? "No room" : "Nobody"} is called “${typed}”.`;
-    if (this.#text.trim() === MENTIONS) return "Nobody has mentioned you yet.";
-    return "Nothing found.";
+    if (typed && isRoom) return t("Nothing found. No room is called “{name}”.", { name: typed });
+    if (typed && people.size) return t("Nothing found. Nobody is called “{name}”.", { name: typed });
+    if (this.#text.trim() === MENTIONS) return t("Nobody has mentioned you yet.");
+    return t("Nothing found.");
   }
 
   #chipOption({ chip, rest }) {
@@ -158,7 +159,7 @@ export class Switcher {
     const sign = this.#unfinished.isRoom ? roomIcon(store, roomOf(store, chip.name)) : html`<span class="face">${avatar(chip.name)}</span>`;
     const others = this.#chips.filter((each) => termOf(each) !== termOf(chip));
     return {
-      key: `chip ${chip.name}`,
+      key: /* untranslated */ `chip ${chip.name}`,
       kind: "chip",
       label: chipText(chip),
       view: html`${sign}<span class="name" dir="auto">${chip.label.replace(/^#/, "")}</span>`,
@@ -167,7 +168,7 @@ export class Switcher {
   }
 
   #chipsView() {
-    const view = (chip) => html`<button type="button" aria-label="Remove the filter: ${chipText(chip)}"
+    const view = (chip) => html`<button type="button" aria-label=${t("Remove the filter: {filter}", { filter: chipText(chip) })}
       @click=${() => this.#setChips(this.#chips.filter((each) => each !== chip))}><span>${chipText(chip)}</span>${icon("close")}</button>`;
     return this.#chips.length > 0 && html`<div class="chips">${this.#chips.map(view)}</div>`;
   }
@@ -176,16 +177,16 @@ export class Switcher {
     const { people: names, results, next } = this.#finder;
     const rooms = this.#chips.length ? [] : roomOptions(this.#app, this.#text);
     const isNew = (name) => !rooms.some(({ partner }) => partner === name);
-    const more = { key: "more", kind: "more", view: "Show older messages", run: () => this.#more() };
+    const more = { key: "more", kind: "more", view: t("Show older messages"), run: () => this.#more() };
     const messages = [...results.map((result) => messageOption(this.#app, result)), ...(next ? [more] : [])];
     const [showAll] = slots.searchPages.items;
-    const view = html`${icon("search")}Show all results`;
+    const view = html`${icon("search")}${t("Show all results")}`;
     if (showAll && messages.length) messages.unshift({ key: "all", kind: "all", view, run: () => showAll({ text: this.#text, chips: this.#chips }) });
     return [
-      [this.#unfinished?.isRoom ? "Search in" : "Search by person", this.#unfinished?.offers.map((offer) => this.#chipOption(offer)) ?? []],
-      ["Rooms", rooms],
-      ["People", names.filter(isNew).map((name) => personOption(this.#app, name))],
-      [this.#text.trim() === MENTIONS ? "Mentions" : "Messages", messages],
+      [this.#unfinished?.isRoom ? t("Search by room") : t("Search by person"), this.#unfinished?.offers.map((offer) => this.#chipOption(offer)) ?? []],
+      [t("Rooms"), rooms],
+      [t("People"), names.filter(isNew).map((name) => personOption(this.#app, name))],
+      [this.#text.trim() === MENTIONS ? t("Mentions") : t("Messages"), messages],
     ];
   }
 
@@ -202,21 +203,13 @@ export class Switcher {
     };
     const named = /\s/.test(store.room) ? `in:"${store.room}"` : `in:${store.room}`;
     const inRoom = store.shown === "room" && store.rooms.has(store.room);
-    return html`<div class="filters" role="group" aria-label="Filters">
-      ${inRoom && filter("In this room", store.rooms.get(store.room).direct ? HERE : named)}
-      ${store.account && [filter("From me", "from:me"), filter("Mentions me", MENTIONS)]}
-      ${filter("Files", "has:file")}
+    return html`<div class="filters" role="group" aria-label=${t("Filters")}>
+      ${inRoom && filter(t("In this room"), store.rooms.get(store.room).direct ? HERE : named)}
+      ${store.account && [filter(t("From me"), "from:me"), filter(t("Mentions me"), MENTIONS)]}
+      ${filter(t("Files"), "has:file")}
       <button type="button" aria-haspopup="dialog" ?hidden=${!inRoom}
-        @click=${() => this.#choose({ run: () => jumpToDate() })}>${icon("calendar")}Jump to date</button>
+        @click=${() => this.#choose({ run: () => jumpToDate() })}>${icon("calendar")}${t("Jump to date")}</button>
     </div>`;
-  }
-
-  #formsNote() {
-    const { widened, results } = this.#finder;
-    const wider = results.length > 0 && withOtherForms(this.#text);
-    if (widened) return html`<p class="note command">No message has exactly that. These were found by <b>${widened}</b></p>`;
-    return wider && html`<p class="note command">Other forms of the words:
-      <button type="button" @click=${() => this.#setChips(this.#chips, wider)}>Search for ${wider}</button></p>`;
   }
 
   #draw() {
@@ -239,17 +232,17 @@ export class Switcher {
           enterkeyhint="search" dir="auto" aria-label=${LABEL} placeholder=${LABEL} aria-controls="switcher-found"
           aria-autocomplete="list" aria-expanded=${any} aria-activedescendant=${any ? `switcher-${selected}` : null}
           @input=${({ target }) => this.#type(target.value)} @keydown=${(event) => this.#onKey(event)} />
-        ${iconButton({ sign: "close", label: "Close", run: () => this.#dialog.close() })}
+        ${iconButton({ sign: "close", label: t("Close"), run: () => this.#dialog.close() })}
       </div>
       ${this.#filters()}
-      ${command && html`<p class="note command">A minus leaves a word out.
-        <button type="button" @click=${() => this.#setChips(this.#chips, command)}>Search for ${command}</button></p>`}
-      ${this.#formsNote()}
-      <div id="switcher-found" role="listbox" aria-label="Results" ?hidden=${!any}
+      ${command && html`<p class="note command">${t("A minus sign excludes a word.")}
+        <button type="button" @click=${() => this.#setChips(this.#chips, command)}>${t("Search for {query}", { query: command })}</button></p>`}
+      ${!any && suggestionView(this.#finder.corrected(this.#text), (text) => this.#setChips(this.#chips, text))}
+      <div id="switcher-found" role="listbox" aria-label=${t("Results")} ?hidden=${!any}
         @mousedown=${(event) => event.preventDefault()}>${groups.map(group)}</div>
       <p class="note" id="switcher-status" role="status">${this.#status}</p>
       <p class="note keys">
-        ${this.#text || this.#chips.length ? HELP : "Anywhere: Alt+↑ and Alt+↓ change rooms. Add Shift for unread ones."}
+        ${this.#text || this.#chips.length ? SEARCH_HELP : t("Press Alt+↑ or Alt+↓ anywhere to switch rooms. Add Shift for unread rooms.")}
       </p>
     `;
     render(view, this.#dialog);

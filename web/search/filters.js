@@ -2,6 +2,7 @@
 
 import { unfinishedFilter } from "../frame/chips.js";
 import { MENTIONS } from "../state/finder.js";
+import { t, tc } from "../text/i18n.js";
 import { icon } from "../ui/icons.js";
 import { showMenu } from "../ui/menu.js";
 import { html } from "../ui/render.js";
@@ -12,7 +13,7 @@ import { chipFilter, dateFilters, personFilter, roomFilter, SWITCHES, toggled } 
 
 const OFFERED_MAX = 8;
 /** @type {Record<string, string>} */
-const ORDERS = { newest: "Newest first", oldest: "Oldest first" };
+const ORDERS = { newest: t("Newest first"), oldest: t("Oldest first") };
 
 /** @param {string} label @param {() => unknown[]} items @param {string} [id] */
 const menuButton = (label, items, id) => html`<button id=${id} type="button" aria-haspopup="menu"
@@ -30,7 +31,7 @@ export const orderButton = (query, change) => menuButton(ORDERS[query.order], ()
 export function filtersView({ store, find }, { text, filters }, results, change) {
   const isOn = (/** @type {Filter} */ filter) => filters.some(({ term }) => term === filter.term);
   const toggle = (/** @type {Filter} */ filter) => () => change({ filters: toggled(filters, filter) });
-  const item = (/** @type {Filter} */ filter) => ({ label: filter.label.replace(/^(from|in) /, ""), checked: isOn(filter), run: toggle(filter) });
+  const item = (/** @type {Filter} */ filter) => ({ label: filter.name ?? filter.label, checked: isOn(filter), run: toggle(filter) });
   const few = (/** @type {string[]} */ names) => [...new Set(names)].filter(Boolean).slice(0, OFFERED_MAX);
   const write = (/** @type {Partial<Query>} */ changed) => () => {
     change(changed);
@@ -38,22 +39,24 @@ export function filtersView({ store, find }, { text, filters }, results, change)
   };
   const typed = (/** @type {string} */ label, /** @type {string} */ term) =>
     ["-", { label, icon: "edit", run: write({ text: `${text.trim()} ${term}`.trimStart() }) }];
-  const people = () => [...few([store.name, ...results.map(({ Post }) => Post.User)]).map(personFilter).map(item), ...typed("Somebody else", "from:")];
+  const people = () => [...few([store.name, ...results.map(({ Post }) => Post.User)]).map(personFilter).map(item), ...typed(t("Someone else"), "from:")];
   const rooms = () =>
-    [...few([...results.map(({ RoomName }) => RoomName), store.room]).map((name) => item(roomFilter(store, name))), ...typed("Another room", "in:")];
-  const dates = () => [...dateFilters().map(item), ...typed("Before a day", dateFilters()[0].term.replace("after", "before"))];
+    [...few([...results.map(({ RoomName }) => RoomName), store.room]).map((name) => item(roomFilter(store, name))), ...typed(t("Another room"), "in:")];
+  const dates = () => [...dateFilters().map(item), ...typed(t("Before a date"), dateFilters()[0].term.replace("after", "before"))];
 
   const offers = (unfinishedFilter(store, text)?.offers ?? []).map(({ chip, rest }) => {
     const filter = chipFilter(chip);
     return html`<button type="button" @click=${write({ text: rest, filters: isOn(filter) ? filters : [...filters, filter] })}>${icon("plus")}${filter.label}</button>`;
   });
   const chosen = filters.filter(({ term }) => !SWITCHES.some((each) => each.term === term)).map((filter) => html`
-    <button class="chosen" type="button" aria-label="Remove the filter: ${filter.label}" @click=${toggle(filter)}>${filter.label}${icon("close")}</button>`);
+    <button class="chosen" type="button" aria-label=${t("Remove the filter: {filter}", { filter: filter.label })}
+      @click=${toggle(filter)}>${filter.label}${icon("close")}</button>`);
   const switches = SWITCHES.filter(({ term }) => store.account || term !== MENTIONS).map((filter) => html`
     <button type="button" aria-pressed=${isOn(filter)} @click=${toggle(filter)}>${filter.label}</button>`);
   return html`
-    <div class="filters" id="search-offers" role="group" aria-label="Suggested filters" ?hidden=${!offers.length}>${offers}</div>
-    <div class="filters" role="group" aria-label="Filters">
-      ${menuButton("From", people)}${menuButton("In", rooms)}${menuButton("Date", dates)}${switches}${chosen}
+    <div class="filters" id="search-offers" role="group" aria-label=${t("Suggested filters")} ?hidden=${!offers.length}>${offers}</div>
+    <div class="filters" role="group" aria-label=${t("Filters")}>
+      ${menuButton(tc("search filter by author", "From"), people)}${menuButton(tc("search filter by room", "In"), rooms)}
+      ${menuButton(t("Date"), dates)}${switches}${chosen}
     </div>`;
 }

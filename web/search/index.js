@@ -2,6 +2,7 @@
 
 import { showPage } from "../frame/parts.js";
 import { slots } from "../slots.js";
+import { t, tc } from "../text/i18n.js";
 import { icon } from "../ui/icons.js";
 import { html } from "../ui/render.js";
 
@@ -17,7 +18,7 @@ export function mountSearch(app) {
   /** @type {Handover} */
   const handover = { search: null, room: "" };
   slots.pages.add({
-    name: "search", title: "Search", preloads: true,
+    name: "search", title: tc("noun", "Search"), preloads: true,
     load: async (draw) => new (await import("./page.js")).SearchPage(app, draw, handover),
   });
   slots.searchPages.add((search) => {
@@ -26,6 +27,6 @@ export function mountSearch(app) {
   });
   store.on("room", () => store.room === handover.room || (handover.room = ""));
   slots.headerButtons.add(({ hidden }) => !hidden && handover.room && html`
-    <button id="to-results" type="button" aria-label="Back to the results" title="Back to the results"
-      @click=${() => showPage(store, "search")}>${icon("previous")}Results</button>`, 0);
+    <button id="to-results" type="button" aria-label=${t("Back to the results")} title=${t("Back to the results")}
+      @click=${() => showPage(store, "search")}>${icon("previous")}${t("Results")}</button>`, 0);
 }

@@ -2,9 +2,11 @@
 
 import { asCommand } from "../frame/chips.js";
 import { messageOption } from "../frame/found.js";
+import { resultCount, SEARCH_HELP, suggestionView } from "../frame/found-text.js";
 import { Finder } from "../state/finder.js";
 import { people } from "../state/people.js";
 import { excerpt } from "../text/excerpt.js";
+import { t } from "../text/i18n.js";
 import { hasMouse, permalink, soon } from "../ui/element.js";
 import { guestTag } from "../ui/guest-tag.js";
 import { icon } from "../ui/icons.js";
@@ -18,7 +20,6 @@ import { EMPTY, fromSwitcher, keep, kept, textOf } from "./query.js";
 /** @typedef {import("../protocol.js").Found} Found */
 /** @typedef {import("./query.js").Query} Query */
 
-const HELP = 'You can also type "an exact phrase", -without, from:name, in:room, before:2026-12-31, after: or on:.';
 const CONTEXT_LENGTH = 160;
 
 export class SearchPage {
@@ -81,7 +82,7 @@ export class SearchPage {
     return html`<div @keydown=${(/** @type {KeyboardEvent} */ event) => this.#onKey(event)}>
       <div role="search">
         <div class="filter">${icon("search")}
-          <input id="search-text" type="search" aria-label="Search messages" placeholder="Search messages" maxlength="999"
+          <input id="search-text" type="search" aria-label=${t("Search messages")} placeholder=${t("Search messages")} maxlength="999"
             dir="auto" autocomplete="off" autocapitalize="none" enterkeyhint="search" .value=${query.text}
             @input=${(/** @type {any} */ { target }) => this.#change({ text: target.value }, { isTyping: true })} />
         </div>
@@ -89,17 +90,18 @@ export class SearchPage {
       </div>
       <div class="filters">
         <p class="note ${problem && "bad"}" id="search-status" role="status">${this.#status}</p>
-        ${command && html`<button type="button" @click=${() => change({ text: command })}>Search for ${command}</button>`}
-        ${problem && html`<button type="button" @click=${() => this.#retry()}>Try again</button>`}
+        ${command && html`<button type="button" @click=${() => change({ text: command })}>${t("Search for {query}", { query: command })}</button>`}
+        ${problem && html`<button type="button" @click=${() => this.#retry()}>${t("Try again")}</button>`}
         ${orderButton(query, change)}
       </div>
-      <ol id="search-results" aria-label="Results" aria-busy=${busy}>
+      ${suggestionView(this.#finder.corrected(query.text), (text) => change({ text }))}
+      <ol id="search-results" aria-label=${t("Results")} aria-busy=${busy}>
         ${keyed(results, (/** @type {Found} */ { Post }) => Post.ID, (/** @type {Found} */ result) => this.#resultView(result))}
       </ol>
       ${next !== null && problem && html`<p class="note bad">${problem}</p>`}
       <button id="search-more" type="button" ?hidden=${next === null} aria-disabled=${busy}
-        @click=${() => this.#more()}>${results.length ? "Show more results" : "Search further"}</button>
-      ${!results.length && !busy && html`<p class="note">${HELP}</p>`}
+        @click=${() => this.#more()}>${results.length ? t("Show more results") : t("Keep searching")}</button>
+      ${!results.length && !busy && html`<p class="note">${SEARCH_HELP}</p>`}
     </div>`;
   }
 
@@ -146,11 +148,10 @@ export class SearchPage {
   }
 
   get #status() {
-    const [{ length }, { busy, problem, next, widened }] = [this.#results, this.#finder];
-    if (busy || problem) return busy ? "Searching…" : problem;
-    if (!length) return textOf(this.#query).trim() && (next ? "Nothing found so far." : "Nothing found.");
-    const count = `${length}${next ? "+" : ""} message${length > 1 || next ? "s" : ""}`;
-    return widened ? `No message has exactly these words. ${count} with other forms of them` : count;
+    const [{ length }, { busy, problem, next }] = [this.#results, this.#finder];
+    if (busy || problem) return busy ? t("Searching…") : problem;
+    if (!length) return textOf(this.#query).trim() && (next ? t("Nothing found so far.") : t("Nothing found."));
+    return resultCount(length, next);
   }
 
   /** Begins a new search. @param {Partial<Query>} change */

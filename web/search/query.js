@@ -5,23 +5,25 @@ import { roomOf, titleOf } from "../frame/rooms.js";
 import { HERE, MENTIONS } from "../state/finder.js";
 import { shownName } from "../state/people.js";
 import { storedAs } from "../state/storage.js";
+import { t } from "../text/i18n.js";
 
-/** @typedef {{ term: string, label: string }} Filter `term` is as the server reads it, such as "from:zoe". */
+/** @typedef {{ term: string, label: string, name?: string }} Filter `term` is as the server reads it, such as "from:zoe". Menus show `name`. */
 /** @typedef {{ text: string, filters: Filter[], order: string }} Query */
 /** @typedef {import("../state/store.js").Store} Store */
 
 /** @type {Query} */
 export const EMPTY = { text: "", filters: [], order: "newest" };
 export const SWITCHES = [
-  { term: MENTIONS, label: "Mentions me" },
-  { term: "has:file", label: "Files" },
-  { term: "has:link", label: "Links" },
+  { term: MENTIONS, label: t("Mentions me") },
+  { term: "has:file", label: t("Files") },
+  { term: "has:link", label: t("Links") },
 ];
-const DAYS = { Today: 1, "Last 7 days": 7, "Last 30 days": 30, "Last 365 days": 365 };
+/** @type {[string, number][]} */
+const DAYS = [[t("Today"), 1], [t("Last 7 days"), 7], [t("Last 30 days"), 30], [t("Last 365 days"), 365]];
 const KEY = storedAs("search");
 
-/** @param {import("../frame/chips.js").Chip} chip */
-export const chipFilter = (chip) => ({ term: termOf(chip), label: chipText(chip) });
+/** @param {import("../frame/chips.js").Chip} chip @returns {Filter} */
+export const chipFilter = (chip) => ({ term: termOf(chip), label: chipText(chip), name: chip.label });
 
 /** @param {string} name */
 export const personFilter = (name) => chipFilter({ operator: "from", name, label: shownName(name) });
@@ -31,7 +33,7 @@ export const roomFilter = (store, name) =>
   chipFilter({ operator: "in", name, label: (roomOf(store, name).direct ? "" : "#") + titleOf(store, name) });
 
 /** Returns a filter for each of the offered periods, which end today. `after:` excludes its day. */
-export const dateFilters = (now = new Date()) => Object.entries(DAYS).map(([label, days]) => {
+export const dateFilters = (now = new Date()) => DAYS.map(([label, days]) => {
   const day = new Date(Date.UTC(now.getFullYear(), now.getMonth(), now.getDate() - days));
   return { term: `after:${day.toISOString().slice(0, 10)}`, label };
 });

@@ -1,7 +1,6 @@
 // Asks the server for the people and messages that fit a text, once the typing pauses. Does not know the document.
 
 import { cleanName } from "../text/names.js";
-import { withOtherForms } from "../text/word-forms.js";
 import { errorText } from "../text/words.js";
 import { findPeople } from "./lookups.js";
 
@@ -23,7 +22,6 @@ export class Finder {
   results = []; // { RoomName, Post, Marks }
   next = null; // where more results begin
   problem = "";
-  widened = ""; // the search for other forms of the words, if the results are its
   busy = false;
   order = "newest"; // or "oldest"
   findsPeople = true;
@@ -33,6 +31,7 @@ export class Finder {
   #timer = 0;
   #turn = 0; // rises with each text, which makes answers under way stale
   #work = null;
+  #correct = null;
 
   constructor(app, changed) {
     this.#app = app;
@@ -43,8 +42,8 @@ export class Finder {
   ask(text) {
     clearTimeout(this.#timer);
     this.#turn += 1;
-    [this.#text, this.#work] = [text, null];
-    Object.assign(this, { busy: text.trim() !== "", next: null, problem: "", widened: "" });
+    [this.#text, this.#work, this.#correct] = [text, null, null];
+    Object.assign(this, { busy: text.trim() !== "", next: null, problem: "" });
     if (this.busy) this.#timer = setTimeout(() => this.finish(), PAUSE_MS);
     else Object.assign(this, { people: [], results: [] });
   }
@@ -69,6 +68,11 @@ export class Finder {
     return (this.#work = this.#load(this.people, [], { count: this.results.length }));
   }
 
+  // The typed text without its typos, if nothing was found and there is a suggestion.
+  corrected(text) {
+    return this.#correct?.(text);
+  }
+
   drop(isGone) {
     this.results = this.results.filter((result) => !isGone(result));
     this.#changed();
@@ -76,37 +80,42 @@ export class Finder {
 
   async #load(asked, earlier, { before = null, count = 0 } = {}) {
     const turn = this.#turn;
-    const page = this.#widening(before, count);
+    this.#correct = null;
+    const page = this.#pages("similar", before, count);
     const failed = (problem) => {
       // Older nodes take /search for the name of a room.
       const text = errorText(problem.status === 404 ? { code: "upgrade_pending" } : problem);
       return { results: count ? this.results : [], next: this.next, problem: text };
     };
-    const [people, { results, next, problem = "", widened = this.widened }] = await Promise.all([asked, page.catch(failed)]);
+    const [people, { results, next, problem = "" }] = await Promise.all([asked, page.catch(failed)]);
     if (turn !== this.#turn) return;
-    Object.assign(this, { people, results: [...earlier, ...results], next, problem, widened, busy: false });
+    Object.assign(this, { people, results: [...earlier, ...results], next, problem, busy: false });
     for (const { RoomName } of results) this.#app.store.changed("shown", RoomName);
+    this.#changed();
+    // "Nothing found" stays true if no suggestion can be had.
+    if (!this.results.length && !next && !problem && /(^|[\s*])[\p{L}\p{M}]{4,}([\s*]|$)/u.test(this.#text)) this.#suggest().catch(() => {});
+  }
+
+  async #suggest() {
+    const turn = this.#turn;
+    const { results } = await this.#pages("fuzzy", null, PAGE);
+    if (!results.length) return;
+    const { corrector } = await import("../search/suggestion.js");
+    if (turn !== this.#turn) return;
+    this.#correct = corrector(results.slice(0, PAGE));
     this.#changed();
   }
 
-  async #widening(before, count) {
-    const [turn, widened] = [this.#turn, withOtherForms(this.#text)];
-    const found = await this.#pages(this.widened || this.#text, before, count);
-    if (found.results.length || found.next || before || !widened || turn !== this.#turn) return found;
-    const others = await this.#pages(widened, before, count);
-    return others.results.length ? { ...others, widened } : found;
-  }
-
   // One page, and further ones until there are `count` results.
-  async #pages(text, before, count) {
+  async #pages(match, before, count) {
     const { store, chat } = this.#app;
     const turn = this.#turn;
-    const query = asQuery(text).split(" ").map((term) => (term === HERE ? `in:${store.room}` : term)).join(" ");
+    const query = asQuery(this.#text).split(" ").map((term) => (term === HERE ? `in:${store.room}` : term)).join(" ");
     const found = { results: [], next: before };
     do {
       const options = { limit: PAGE, ...(this.order === "oldest" ? { order: "oldest", after: found.next } : { before: found.next }) };
       const list = query === SAVED ? chat.saved(options) : query === MENTIONS && chat.mentions(options);
-      const { results, next } = await (list || chat.search(query, options));
+      const { results, next } = await (list || chat.search(query, { ...options, match }));
       found.results.push(...results);
       found.next = next;
     } while (found.next && found.results.length < count && turn === this.#turn);
