@@ -147,7 +147,7 @@ def test_a_deleted_room_leaves_open_tabs_and_is_restored(new_context, page, node
     assert httpx2.post(f"{node.url}/rooms/old/trash").status_code == 204
     open_page(page, "trash")
     page.get_by_role("button", name="Restore ops").click()
-    expect(page.locator("#trash-status")).to_have_text("ops is back.")
+    expect(page.locator("#trash-status")).to_have_text("ops was restored.")
     expect(other.locator("#log .text")).to_have_text(["in ops"])
     page.get_by_role("button", name="Delete now: old").click()
     answer(page, "Delete now")

@@ -78,7 +78,7 @@ def test_a_theme_holds_against_the_system_in_each_tab(new_context, node):
     for each in (page, other):
         expect(each.locator("body")).to_have_css("background-color", dark)
     page.emulate_media(color_scheme="dark")
-    for label, colour in (("Light", light), ("As the system", dark)):
+    for label, colour in (("Light", light), ("System default", dark)):
         page.get_by_label(label).check()
         expect(page.locator("body")).to_have_css("background-color", colour)
     expect(other.locator("body")).to_have_css("background-color", light)

@@ -74,5 +74,5 @@ def test_revoking_all_spares_the_bot_of_a_deleted_administrator(new_context: New
     page.click("#to-grants")
     page.click("#grants-end")
     page.click("#confirm-yes")
-    expect(page.get_by_role("dialog", name="Tokens and invites created by you")).to_contain_text("Revoked.")
+    expect(page.get_by_role("dialog", name="Tokens and invites you created")).to_contain_text("Revoked.")
     expect(page.locator("#grants-list bdi")).to_have_text(["Tokens of the bot deploy (maker deleted)"])

@@ -213,7 +213,7 @@ def test_an_external_person_is_invited_tagged_and_kept_to_her_rooms(node, new_co
     ada.locator("#external-dialog").get_by_role("button", name="Create link").click()
     eve.goto(ada.locator("#invite-value").input_value())
     ada.click("#invite-link-close")
-    expect(eve.locator("#invite-page")).to_contain_text("invited you to some of its rooms, until")
+    expect(eve.locator("#invite-page")).to_contain_text("invited you to some of the team's rooms, until")
     for label, value in ("Your name", "eve"), ("Password", PASSWORD), ("Repeat password", PASSWORD):
         eve.locator("#invite-form").get_by_label(label, exact=True).fill(value)
     eve.keyboard.press("Enter")

@@ -16,12 +16,14 @@ test("a record is a sentence that keeps its names apart", () => {
     [said("set retention", "", { By: "" }), "Somebody on the server asked to set retention limits for all rooms."],
     [said("set retention", "", { By: "", From: "root on server 2" }), "The system user root on server 2 asked to set retention limits for all rooms."],
     [said("register by invite 3", "bob"), "[bob] joined with invite [3] from [ada]."],
-    [said("name and close team", "Acme"), "[ada] named the team [Acme] and closed the team to guests."],
+    [said("name and close team", "Acme"), "[ada] named the team [Acme]. [ada] closed the team to guests."],
     [
       said("move sign-on from R and D and role admin by sign-on", "ada"),
-      "[ada] moved their single sign-on from the account [R and D] to [ada] and became an administrator through single sign-on.",
+      "[ada] moved their single sign-on from the account [R and D] to [ada]. [ada] became an administrator through single sign-on.",
     ],
     [said("role member and end token 7 of R and D, 9 of cy", "bob"), "[ada] made [bob] a member. These API tokens were ended: [7 of R and D, 9 of cy]."],
+    [said("turn pushes", "off"), "[ada] asked to turn push notifications off."],
+    [said("require second factor of everybody", ""), "[ada] required two-step login for everyone."],
     [said("paint shed", "red"), "[ada] asked for the action “[paint shed]” on [red]."],
   ]) assert.equal(found, expected);
 });
@@ -36,7 +38,7 @@ function auditedIn(folder) {
 test("an action that a route records before it can be refused is worded as a request", () => {
   const actions = [...auditedIn("server"), "archive room", "retry hook", "set logo", "remove member"];
   assert.ok(actions.length > 25);
-  const wrong = actions.filter((what) => !said(what, "hall 7").startsWith("[ada] asked to "));
+  const wrong = actions.filter((what) => !said(what, what.startsWith("turn ") ? "on" : "hall 7").startsWith("[ada] asked to "));
   assert.deepEqual(wrong, [], 'word these with "asked to" in web/settings/audit-sentences.js');
 });
 

@@ -2,6 +2,7 @@
 
 import { slots } from "../slots.js";
 import { memberMay } from "../state/member-rights.js";
+import { t } from "../text/i18n.js";
 
 /** @param {import("../app.js").App} app */
 export function mountMembers(app) {
@@ -15,11 +16,11 @@ export function mountMembers(app) {
   });
   slots.memberRights.add((right) => switches[right]);
   slots.pages.add({
-    name: "permissions", title: "Permissions", icon: "check", place: "team",
+    name: "permissions", title: t("Permissions"), icon: "check", place: "team",
     load: async (draw) => new (await import("./page.js")).PermissionsPage(app, draw),
   }, 25);
   slots.pages.add({
-    name: "my-invites", title: "Invite links", icon: "link", place: "own", isListed: () => memberMay(store, "Invites"),
+    name: "my-invites", title: t("Invite links"), icon: "link", place: "own", isListed: () => memberMay(store, /* untranslated */ "Invites"),
     load: async (draw) => new (await import("./invites-page.js")).OwnInvitesPage(app, draw),
   }, 70);
 }

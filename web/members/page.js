@@ -1,15 +1,16 @@
 // For administrators: the three switches for what members may do.
 
 import { isRefusal } from "../state/rights.js";
+import { t } from "../text/i18n.js";
 import { refusalView } from "../ui/controls.js";
 import { Form } from "../ui/form.js";
 import { html } from "../ui/render.js";
 
 /** @type {[import("../slot-items.js").MemberRight, string, string][]} Each switch with its label and its hint. */
 const SWITCHES = [
-  ["Rooms", "Retitle and archive public rooms that they created", "Not rooms that an administrator has archived or limited to announcements, nor those that began with a message or before version 0.5.0."],
-  ["Invites", "Invite people", "A link lets up to 25 people join as members. You see all links under Team. Turning this off revokes those of members."],
-  ["Emoji", "Add emoji", "They can remove only their own."],
+  [/* untranslated */ "Rooms", t("Retitle and archive public rooms that they created"), t("This excludes rooms that an administrator has archived or limited to announcements, and rooms that were created by posting a message or before version 0.5.0.")],
+  [/* untranslated */ "Invites", t("Invite people"), t("A link lets up to 25 people join as members. You see all links under Team. Turning this off revokes the links that members created.")],
+  [/* untranslated */ "Emoji", t("Add emoji"), t("Members can remove only the emoji that they added.")],
 ];
 
 export class PermissionsPage {
@@ -56,7 +57,7 @@ export class PermissionsPage {
     await this.#form.run(async (/** @type {() => boolean} */ isCurrent) => {
       const switches = await this.#chat.setMemberRights({ rooms, invites, emoji });
       if (isCurrent()) this.#switches = switches;
-    }, "Saved.");
+    }, t("Saved."));
   }
 
   view() {
@@ -64,14 +65,14 @@ export class PermissionsPage {
     if (this.#refusal) return refusalView("permissions", this.#refusal);
     if (!switches) return form.status();
     return form.view(this.#save.bind(this), html`
-      <div><h2>What members may do</h2><p class="help">External people, guests and bots get none of these rights.</p></div>
+      <div><h2>${t("What members may do")}</h2><p class="help">${t("External people, guests and bots get none of these rights.")}</p></div>
       ${SWITCHES.map(([name, label, hint]) => html`<div class="form-field">
         <label class="form-check">
           <input name=${name} type="checkbox" .checked=${switches[name]} aria-describedby="permissions-${name}" />${label}
         </label>
         <small id="permissions-${name}">${hint}</small>
       </div>`)}
-      <div class="buttons">${form.submitButton("Save")}</div>
+      <div class="buttons">${form.submitButton(t("Save"))}</div>
       ${form.status()}`);
   }
 }

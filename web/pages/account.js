@@ -4,6 +4,7 @@ import { backToRoom } from "../frame/log-out.js";
 import { slots } from "../slots.js";
 import { logo, teamName } from "../team/brand.js";
 import { setupHint } from "../team/setup-hint.js";
+import { sentences, t, tx } from "../text/i18n.js";
 import { cleanName, NAME_MAX_BYTES } from "../text/names.js";
 import { byteLength } from "../text/units.js";
 import { endedText, errorText, FIRST_ADMIN } from "../text/words.js";
@@ -14,14 +15,14 @@ import { preload } from "../ui/on-demand.js";
 import { html } from "../ui/render.js";
 
 const ABOUT_ACCOUNTS = {
-  open: "Anyone can post under any name here. Accounts are only needed for administration.",
-  optional: "You can read and post as a guest. With an account, nobody else can use your name.",
+  open: t("Anyone can post under any name here. Accounts are only needed for administration."),
+  optional: t("You can read and post as a guest. With an account, nobody else can use your name."),
   required: errorText({ code: "registration_closed" }),
 };
-const FIRST = "You are on the server's own machine, so you can create the administrator, who then adds everyone else.";
-const BARRED = "Log in to read and write messages.";
-const FORGOT = "Forgot your password, or never had one? Ask an administrator for a link to your account.";
-const KEPT = "Your drafts are kept, and unsent messages go out when you log in.";
+const FIRST = t("You are on the server's own machine, so you can create the administrator, who then adds everyone else.");
+const BARRED = t("Log in to read and write messages.");
+const FORGOT = t("Forgot your password, or never had one? Ask an administrator for a link to your account.");
+const KEPT = t("Your drafts are kept, and unsent messages go out when you log in.");
 
 const OWN_NAME = { ...NAME, autocomplete: "username" };
 
@@ -68,7 +69,7 @@ export class AccountPage {
   async #logIn(form, values) {
     const { store, chat } = this.#app;
     const given = { user: cleanName(values.user), password: values.password };
-    if (!given.user) return form.reject({ user: "Enter a name." });
+    if (!given.user) return form.reject({ user: t("Enter a name.") });
     const isTooLong = byteLength(given.user) > NAME_MAX_BYTES;
     const errors = isTooLong ? { user: errorText({ code: "user_too_long" }) } : passwordMismatch(values);
     if (errors) return form.reject(errors);
@@ -103,10 +104,10 @@ export class AccountPage {
 
   #notice() {
     const { ended, barred, guestAdmin, other, connection, mayCreateFirstAdmin } = this.#app.store;
-    if (ended) return `${endedText(ended, other && connection.node?.host)} ${KEPT}`;
+    if (ended) return sentences(endedText(ended, other && connection.node?.host), KEPT);
     if (!barred || mayCreateFirstAdmin) return "";
     if (guestAdmin !== "elsewhere") return BARRED;
-    return `This chat needs an account, and has no administrator yet. ${FIRST_ADMIN}`;
+    return sentences(t("This chat needs an account, and has no administrator yet."), FIRST_ADMIN);
   }
 
   #guestView() {
@@ -115,7 +116,7 @@ export class AccountPage {
     const [{ store }, [provider], [factor]] = [this.#app, slots.loginProviders.items, slots.secondFactors.items];
     const mayRegister = (auth !== "required" && !provider?.isOnly) || mayCreateFirstAdmin;
     const registers = mayRegister && (this.#chosen ? this.#chosen === register : mayCreateFirstAdmin);
-    const title = mayCreateFirstAdmin ? "Create the administrator" : "Create an account";
+    const title = mayCreateFirstAdmin ? t("Create the administrator") : t("Create an account");
     const toggle = () => {
       this.#chosen = registers ? login : register;
       this.#draw();
@@ -124,35 +125,35 @@ export class AccountPage {
     const byPassword = html`
       ${login.view((values) => this.#logIn(login, values), html`
         ${login.field(OWN_NAME)}
-        ${login.field({ ...PASSWORD, name: "password", label: "Password" })}
+        ${login.field({ ...PASSWORD, name: "password", label: t("Password") })}
         ${this.#needsCode && factor?.field(login)}
-        ${login.submitButton("Log in")}
+        ${login.submitButton(t("Log in"))}
         ${login.status()}
       `)}
       ${factor?.button(this.#passkey, (proof) => this.#enter(proof), this.#needsCode)}
       <p class="help" id="login-forgot">${FORGOT}</p>`;
     return html`
       ${logo(store)}
-      <h2 ?hidden=${registers}>Welcome to <bdi>${teamName(store)}</bdi></h2>
+      <h2 ?hidden=${registers}>${tx("Welcome to {team}", { team: html`<bdi>${teamName(store)}</bdi>` })}</h2>
       <p class=${ended ? "status-line bad" : "help"} id="account-status" role="status">${this.#notice()}</p>
       <div class="form" ?hidden=${registers} @input=${() => (this.#chosen = login)}>
         ${provider?.button(this.#signOn)}
         ${provider?.isOnly
-          ? html`<details ?open=${provider.hasRefused}><summary>Administrators and external people: use a password</summary><div class="form">${byPassword}</div></details>`
+          ? html`<details ?open=${provider.hasRefused}><summary>${t("Administrators and external people: use a password")}</summary><div class="form">${byPassword}</div></details>`
           : [provider && OR, byPassword]}
       </div>
       <div ?hidden=${!registers}>
         ${register.view((values) => this.#logIn(register, values), html`
           <h2 id="register-title">${title}</h2>
           ${[OWN_NAME, NEW_PASSWORD, REPEAT_PASSWORD].map((field) => register.field(field))}
-          ${register.submitButton("Create account")}
+          ${register.submitButton(t("Create account"))}
           ${register.status()}
         `)}
       </div>
       <section class="form" ?hidden=${provider && !mayRegister}>
         <p class="help" id="register-note">${mayCreateFirstAdmin ? FIRST : ABOUT_ACCOUNTS[auth]}</p>
         <button id="account-switch" type="button" ?hidden=${!mayRegister} @click=${toggle}>
-          ${registers ? "I already have an account" : title}
+          ${registers ? t("I already have an account") : title}
         </button>
       </section>
     `;

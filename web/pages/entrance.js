@@ -1,7 +1,8 @@
 // The pages behind links: #//setup/CODE creates the first administrator, #//invite/CODE a member.
 
 import { slots } from "../slots.js";
-import { untilText } from "../ui/external.js";
+import { sentences, t, tc, tx } from "../text/i18n.js";
+import { accessEndText } from "../team/access-end.js";
 import { OR } from "../ui/login-parts.js";
 import { cleanName } from "../text/names.js";
 import { errorText } from "../text/words.js";
@@ -12,9 +13,9 @@ import { html } from "../ui/render.js";
 import { logo, teamName } from "../team/brand.js";
 import { closedChoice } from "../team/closed.js";
 
-const TEAM = { name: "team", label: "Team name", maxlength: 60, autocomplete: "organization" };
-const OWN_NAME = { ...NAME, label: "Your name", autocomplete: "username", hint: "Others see it, and you log in with it." };
-const TOO_OLD = "A team can be closed once all servers are upgraded. Upgrade them first, or clear this box.";
+const TEAM = { name: "team", label: t("Team name"), maxlength: 60, autocomplete: "organization" };
+const OWN_NAME = { ...NAME, label: t("Your name"), autocomplete: "username", hint: t("Others see it, and you log in with it.") };
+const TOO_OLD = t("A team can be closed once all servers are upgraded. Upgrade them first, or clear this box.");
 
 const isDeadLink = (problem) => /^(setup|invite)_/.test(problem?.code);
 
@@ -84,7 +85,7 @@ class LinkPage {
     let getIn = () => this.#promote(this.chosen(values));
     if (!this.#promotes) {
       const given = { user: cleanName(values.user), password: values.password };
-      const errors = given.user ? passwordMismatch(values) : { user: "Enter a name." };
+      const errors = given.user ? passwordMismatch(values) : { user: t("Enter a name.") };
       if (errors) return this.#form.reject(errors);
       getIn = () => this.#getIn(given, this.chosen?.(values));
     }
@@ -122,28 +123,28 @@ class LinkPage {
 
   view() {
     if (this.#code === null) return null;
-    const title = isDeadLink(this.#problem) ? "This link does not work" : this.title();
+    const title = isDeadLink(this.#problem) ? t("This link does not work") : this.title();
     return html`<div class="entrance form">${logo(this.app.store)}<h2>${title}</h2>${this.#content()}</div>`;
   }
 
   #content() {
     const [form, problem, { account }] = [this.#form, this.#problem, this.app.store];
     const other = html`<a class="button" href=${account ? "#/" : "#//account"}>
-      ${account ? `Continue as ${account.User}` : "I already have an account"}
+      ${account ? t("Continue as {user}", { user: account.User }) : t("I already have an account")}
     </a>`;
     if (problem) {
-      const again = html`<button type="button" @click=${() => this.#check(this.#code)}>Try again</button>`;
+      const again = html`<button type="button" @click=${() => this.#check(this.#code)}>${t("Try again")}</button>`;
       return html`
         <p class="status-line bad" role="alert">${errorText(problem)}</p>
         ${isDeadLink(problem) ? other : again}`;
     }
-    if (!this.#facts) return html`<p class="help" role="status">Checking the link…</p>`;
+    if (!this.#facts) return html`<p class="help" role="status">${t("Checking the link…")}</p>`;
     // People come back by the link that they were sent.
     if (this.#kind === "invite" && account && !this.#wantsAnother && !form.busy) {
       return html`
-        <p class="help">You are logged in as <bdi>${account.User}</bdi>.</p>
-        <a class="button yes" href="#/">Continue as ${account.User}</a>
-        <button type="button" @click=${() => this.#showForm()}>Create another account</button>`;
+        <p class="help">${tx("You are logged in as {user}.", { user: html`<bdi>${account.User}</bdi>` })}</p>
+        <a class="button yes" href="#/">${t("Continue as {user}", { user: account.User })}</a>
+        <button type="button" @click=${() => this.#showForm()}>${t("Create another account")}</button>`;
     }
     const [provider] = slots.loginProviders.items;
     const viaProvider = this.#kind === "invite" && !this.#facts.External && provider?.button(this.#signOn, { invite: this.#code });
@@ -157,26 +158,27 @@ class LinkPage {
         ${form.submitButton(this.action)}
         ${form.status()}
       `)}
-      ${this.#promotes && html`<button type="button" @click=${() => this.#showForm()}>Create another account</button>`}
+      ${this.#promotes && html`<button type="button" @click=${() => this.#showForm()}>${t("Create another account")}</button>`}
       ${this.#kind === "invite" && other}`;
   }
 }
 
 export class SetupPage extends LinkPage {
   fields = [TEAM, OWN_NAME, NEW_PASSWORD, REPEAT_PASSWORD];
-  action = "Create team";
+  action = t("Create team");
 
   constructor(app, draw) {
     super(app, draw, "setup");
   }
 
   title() {
-    return "Set up your team";
+    return t("Set up your team");
   }
 
   intro(facts, user) {
-    const who = user ? html`Your account <bdi>${user}</bdi> becomes` : "You become";
-    return html`${who} the administrator. Then you get a link to invite the others.`;
+    return user
+      ? tx("Your account {user} becomes the administrator. Then you get a link to invite the others.", { user: html`<bdi>${user}</bdi>` })
+      : t("You become the administrator. Then you get a link to invite the others.");
   }
 
   choices({ MayClose }) {
@@ -196,7 +198,7 @@ export class SetupPage extends LinkPage {
     try {
       store.setTeam(await chat.team.rename(team));
     } catch (problem) {
-      notice(`The team's name was not saved. ${errorText(problem)} You can set it under Team in the main menu.`);
+      notice(sentences(t("The team's name was not saved."), errorText(problem), t("You can set it under Team in the main menu.")));
     }
     for (const question of slots.setupQuestions.items) await question.save(answers);
     invite({ withDefaults: true });
@@ -205,18 +207,25 @@ export class SetupPage extends LinkPage {
 
 export class InvitePage extends LinkPage {
   fields = [OWN_NAME, NEW_PASSWORD, REPEAT_PASSWORD];
-  action = "Join";
+  action = tc("a team", "Join");
 
   constructor(app, draw) {
     super(app, draw, "invite");
   }
 
   title() {
-    return html`Join <bdi>${teamName(this.app.store)}</bdi>`;
+    return tx("Join {team}", { team: html`<bdi>${teamName(this.app.store)}</bdi>` });
   }
 
   intro({ InvitedBy, External, Until }) {
-    const limits = External && ` to some of its rooms${Until ? `, ${untilText(Until)}` : ""}`;
-    return html`<bdi>${InvitedBy || "An administrator"}</bdi> invited you${limits}. Choose a name and a password.`;
+    return sentences(invitedText(InvitedBy, External, Until && accessEndText(Until)), t("Choose a name and a password."));
   }
+}
+
+function invitedText(user, isExternal, date) {
+  if (!isExternal) return user ? t("{user} invited you.", { user }) : t("An administrator invited you.");
+  if (!date) return user ? t("{user} invited you to some of the team's rooms.", { user }) : t("An administrator invited you to some of the team's rooms.");
+  return user
+    ? t("{user} invited you to some of the team's rooms, until {date}.", { user, date })
+    : t("An administrator invited you to some of the team's rooms, until {date}.", { date });
 }

@@ -2,6 +2,7 @@
 
 import { mayAdminister } from "../frame/settings-navigation.js";
 import { slots } from "../slots.js";
+import { t } from "../text/i18n.js";
 import { LazyPage } from "../ui/lazy-page.js";
 import { preload } from "../ui/on-demand.js";
 import { AccountPage } from "./account.js";
@@ -12,19 +13,19 @@ import { AccountPage } from "./account.js";
 export function addLoginPages(app) {
   // In the first load: after a failover, people may have to log in at the other node.
   slots.pages.add({
-    name: "account", title: "Account", icon: "lock", place: "own", needsAccount: true,
+    name: "account", title: t("Account"), icon: "lock", place: "own", needsAccount: true,
     create: (draw) => new AccountPage(app, draw),
   }, 40);
   slots.pages.add({
-    name: "setup", title: "Setup", isLink: true,
+    name: "setup", title: /* Translators: The page on which a new team is set up. */ t("Setup"), isLink: true,
     load: async (draw) => new (await import("./entrance.js")).SetupPage(app, draw),
   });
   slots.pages.add({
-    name: "invite", title: "Invitation", isLink: true,
+    name: "invite", title: t("Invitation"), isLink: true,
     load: async (draw) => new (await import("./entrance.js")).InvitePage(app, draw),
   });
   slots.pages.add({
-    name: "reset", title: "Your account", isLink: true,
+    name: "reset", title: t("Your account"), isLink: true,
     load: async (draw) => new (await import("./reset.js")).ResetPage(app, draw),
   });
 }

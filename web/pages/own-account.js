@@ -6,6 +6,7 @@ import { logOut } from "../frame/log-out.js";
 import { showGrants } from "../people/grants.js";
 import { slots } from "../slots.js";
 import { people } from "../state/people.js";
+import { t } from "../text/i18n.js";
 import { roleText } from "../text/words.js";
 import { avatar } from "../ui/avatar.js";
 import { dateText } from "../ui/element.js";
@@ -34,19 +35,19 @@ export class OwnAccount {
     this.#token = new NewToken(app, { created: () => this.#sessions.load(), failed });
     this.#password = new FormDialog({
       name: "change-password",
-      title: "Change password",
-      yes: "Save",
+      title: t("Change password"),
+      yes: t("Save"),
       fields: (/** @type {Form} */ form) => html`
         <input name="username" autocomplete="username" hidden .value=${store.name} />
-        ${form.field({ ...PASSWORD, name: "old", label: "Current password" })}
-        ${form.field({ ...NEW_PASSWORD, label: "New password" })}
+        ${form.field({ ...PASSWORD, name: "old", label: t("Current password") })}
+        ${form.field({ ...NEW_PASSWORD, label: t("New password") })}
         ${form.field(REPEAT_PASSWORD)}
       `,
       check: /** @type {any} */ (passwordMismatch),
       send: (/** @type {Record<string, string>} */ { old, password }) =>
         chat.changePassword({ password: old, newPassword: password }).catch(asOwnPassword),
       done: () => {
-        this.#form.setStatus("Your password was changed. All your other logins have ended.");
+        this.#form.setStatus(t("Your password was changed. All your other logins have ended."));
         showGrants(app, undefined, "password");
         this.#sessions.load();
       },
@@ -79,31 +80,31 @@ export class OwnAccount {
           ${avatar(User)}
           <div>
             <h2>${nameView(User)}</h2>
-            <p class="help">${handle}${roleText(Role)}${Until && ` ${untilText(Until)}`} · joined ${dateText(new Date(CreatedAt))}</p>
+            <p class="help">${handle}${roleText(Role)}${Until && ` · ${untilText(Until)}`} · ${t("joined {date}", { date: dateText(new Date(CreatedAt)) })}</p>
           </div>
         </div>
         <div class="buttons">
           <button id="to-change-password" type="button" aria-haspopup="dialog" ?hidden=${!this.#hasPassword}
-            @click=${() => this.#password.show()}>Change password</button>
+            @click=${() => this.#password.show()}>${t("Change password")}</button>
           <button id="logout" type="button"
-            @click=${() => this.#form.run(() => logOut(this.#app))}>Log out</button>
+            @click=${() => this.#form.run(() => logOut(this.#app))}>${t("Log out")}</button>
         </div>
       </div>
       ${this.#form.status()}
       ${this.#sections.map((section) => section.view())}
       <section>
         <div class="section-head">
-          <div><h2>Logins and tokens</h2><p class="help">The browsers and programs that can use your account.</p></div>
+          <div><h2>${/* Translators: A login is a session in a browser, not a user name. */ t("Logins and tokens")}</h2><p class="help">${t("The browsers and programs that can use your account.")}</p></div>
           <button id="to-make-token" type="button" aria-haspopup="dialog"
-            @click=${() => this.#token.request.show()}>Create API token</button>
+            @click=${() => this.#token.request.show()}>${t("Create API token")}</button>
         </div>
         ${this.#sessions.view()}
       </section>
       <section>
         <div class="section-head">
-          <div><h2>Tokens and invites you created</h2><p class="help">The hooks, links and tokens that were made with your account.</p></div>
+          <div><h2>${t("Tokens and invites you created")}</h2><p class="help">${t("The hooks, links and tokens that were created with your account.")}</p></div>
           <button id="to-grants" type="button" aria-haspopup="dialog"
-            @click=${() => this.#form.run(() => showGrants(this.#app))}>Review</button>
+            @click=${() => this.#form.run(() => showGrants(this.#app))}>${/* Translators: A button that opens a list to check. */ t("Review")}</button>
         </div>
       </section>
     </div>`;

@@ -4,6 +4,7 @@ import { showGrants } from "../people/grants.js";
 import { slots } from "../slots.js";
 import { read } from "../state/storage.js";
 import { logo, teamName } from "../team/brand.js";
+import { sentences, t, tx } from "../text/i18n.js";
 import { errorText } from "../text/words.js";
 import { updateEntry } from "../ui/back.js";
 import { hasMouse, permalink } from "../ui/element.js";
@@ -98,10 +99,10 @@ export class ResetPage {
   view() {
     if (this.#code === null) return null;
     const { store } = this.#app;
-    const welcome = html`Your account at <bdi>${teamName(store)}</bdi>`;
+    const welcome = tx("Your account at {team}", { team: html`<bdi>${teamName(store)}</bdi>` });
     return html`<div class="entrance form">
       ${logo(store)}
-      <h2>${isDeadLink(this.#problem) ? "This link does not work" : welcome}</h2>
+      <h2>${isDeadLink(this.#problem) ? t("This link does not work") : welcome}</h2>
       ${this.#problem ? this.#failure(this.#problem) : this.#choices()}
     </div>`;
   }
@@ -109,29 +110,31 @@ export class ResetPage {
   /** @param {Problem} problem */
   #failure(problem) {
     const onward = this.#app.store.account
-      ? html`<a class="button" href="#/">Back to the chat</a>`
-      : html`<a class="button" href="#//account">Log in</a>`;
-    const again = html`<button type="button" @click=${() => this.#check(this.#code ?? "")}>Try again</button>`;
+      ? html`<a class="button" href="#/">${t("Back to the chat")}</a>`
+      : html`<a class="button" href="#//account">${t("Log in")}</a>`;
+    const again = html`<button type="button" @click=${() => this.#check(this.#code ?? "")}>${t("Try again")}</button>`;
     return html`<p class="status-line bad" role="alert">${errorText(problem)}</p>${isDeadLink(problem) ? onward : again}`;
   }
 
   #choices() {
-    if (!this.#facts) return html`<p class="help" role="status">Checking the link…</p>`;
+    if (!this.#facts) return html`<p class="help" role="status">${t("Checking the link…")}</p>`;
     const [{ User, DisplayName, MayUsePassword, SecondFactor }, [provider], form] = [this.#facts, slots.loginProviders.items, this.#form];
     const name = html`<b><bdi>${User}</bdi></b>`;
     return html`
       <p class="help" id="reset-about">
-        This link is for ${DisplayName ? html`<bdi>${DisplayName}</bdi>, whose name here is ${name}` : name}.
-        ${provider ? "Connect the account to the way you log in." : "Choose a password."} The link works once.
+        ${DisplayName
+          ? tx("This link is for {displayName}, whose name here is {user}.", { displayName: html`<bdi>${DisplayName}</bdi>`, user: name })
+          : tx("This link is for {user}.", { user: name })}
+        ${sentences(provider ? t("Choose how you will log in to this account.") : t("Choose a password."), t("The link works once."))}
       </p>
       ${SecondFactor && slots.secondFactors.items[0]?.field(form, true)}
       ${provider?.button(this.#signOn, { purpose: "link", code: this.#code ?? "", factor: () => this.#factor() })}
       ${provider && MayUsePassword && OR}
       ${MayUsePassword && form.view((/** @type {any} */ values) => this.#submit(values), html`
         <input name="username" autocomplete="username" hidden .value=${User} />
-        ${form.field({ ...NEW_PASSWORD, label: "New password" })}
+        ${form.field({ ...NEW_PASSWORD, label: t("New password") })}
         ${form.field(REPEAT_PASSWORD)}
-        ${form.submitButton("Save and log in")}
+        ${form.submitButton(t("Save and log in"))}
         ${form.status()}
       `)}`;
   }

@@ -2,6 +2,7 @@
 
 import { pictureButtons } from "../files/picture-buttons.js";
 import { memberMay } from "../state/member-rights.js";
+import { t } from "../text/i18n.js";
 import { refusalView } from "../ui/controls.js";
 import { Form } from "../ui/form.js";
 import { html } from "../ui/render.js";
@@ -35,7 +36,7 @@ export class TeamPage {
 
   view() {
     // Members who may invite get a list too, but nothing else on this page is for them.
-    const refusal = memberMay(this.#app.store, "Invites") ? { code: "admin_only" } : this.#list.refusal;
+    const refusal = memberMay(this.#app.store, /* untranslated */ "Invites") ? { code: "admin_only" } : this.#list.refusal;
     if (refusal) return refusalView("team", refusal);
     if (!this.#list.invites) return this.#list.view();
     return html`
@@ -48,7 +49,7 @@ export class TeamPage {
     const { store, chat } = this.#app;
     const form = this.#profile;
     const rename = async ({ name }) => {
-      await form.run(async () => store.setTeam(await chat.team.rename(name)), "The name was saved.");
+      await form.run(async () => store.setTeam(await chat.team.rename(name)), t("The name was saved."));
     };
     const save = (blob) => chat.setLogo(blob);
     return html`
@@ -58,11 +59,11 @@ export class TeamPage {
       </div>
       <section>
         ${form.view(rename, html`
-          ${form.labelled({ name: "name", label: "Team name", codes: /^name_/ }, ({ id, invalid, noteID }) => html`
+          ${form.labelled({ name: "name", label: t("Team name"), codes: /^name_/ }, ({ id, invalid, noteID }) => html`
             <div class="form-pair">
               <input id=${id} name="name" maxlength="60" dir="auto" .value=${store.team.Name} aria-invalid=${invalid}
                 aria-describedby=${noteID} />
-              ${form.submitButton("Save")}
+              ${form.submitButton(t("Save"))}
             </div>`)}
           ${form.status()}
         `)}
@@ -73,15 +74,15 @@ export class TeamPage {
     const { store, chat } = this.#app;
     const form = this.#access;
     const save = async ({ closed }) => {
-      const done = closed ? "The team is closed. Existing accounts stay." : "The team is open.";
+      const done = closed ? /* Translators: Closed means that only invited people can join. */ t("The team is closed. Existing accounts stay.") : t("The team is open.");
       await form.run(async () => store.setTeam(await chat.team.setClosed(Boolean(closed))), done);
       return true; // The box shows what holds again, also after a refusal.
     };
     return html`<section>
-      <h2>Who gets in</h2>
+      <h2>${t("Who can join")}</h2>
       ${form.view(save, html`
         ${closedChoice({ id: "team-closed", closed: store.team.Closed, nodeAuth: store.nodeAuth })}
-        <div class="buttons">${form.submitButton("Apply")}</div>
+        <div class="buttons">${form.submitButton(t("Apply"))}</div>
         ${form.status()}
       `)}
     </section>`;

@@ -1,5 +1,6 @@
 // All accounts, for administrators: find and add people, and change their roles, passwords and logins.
 
+import { isolated, t, tc } from "../text/i18n.js";
 import { untilText } from "../ui/external.js";
 import { Dialog } from "../dialogs/dialog.js";
 import { FormDialog } from "../dialogs/form-dialog.js";
@@ -21,70 +22,70 @@ import { SessionList } from "../ui/session-list.js";
 
 const PAGE_SIZE = 100;
 const POLL_MS = 2000; // while messages are being deleted
-const PAUSED = "Its tokens do not work until you enable it again.";
-const NO_ADMIN = "There is no administrator yet. Until you add one, anyone on the server's own machine can act as one.";
+// Translators: Said of a bot.
+const PAUSED = t("Its tokens do not work until you enable it again.");
+const NO_ADMIN = t("There is no administrator yet. Until you add one, anyone on the server's own machine can act as one.");
 
 const actions = (chat, user) => ({
   promote: {
-    yes: "Make administrator",
-    question: `Make ${user} an administrator?`,
-    explain: "Administrators can change everything: users, rooms, message history and the cluster.",
+    yes: t("Make administrator"),
+    question: t("Make {user} an administrator?", { user }),
+    explain: t("Administrators can change everything: users, rooms, message history and the cluster."),
     danger: true,
     call: () => chat.setRole(user, "admin"),
-    done: `${user} is now an administrator.`,
+    done: t("{user} is now an administrator.", { user }),
   },
   demote: {
     change: "demote",
-    yes: "Make member",
-    question: `Make ${user} a regular member?`,
-    explain: "They will lose their administrator rights.",
+    yes: t("Make member"),
+    question: t("Make {user} a regular member?", { user }),
+    explain: t("They will lose their administrator rights."),
     call: () => chat.setRole(user, "member"),
-    done: `${user} is now a member.`,
+    done: t("{user} is now a member.", { user }),
   },
   admit: {
-    yes: "Make member",
-    question: `Make ${user} a regular member?`,
-    explain: "They will see all public rooms and all people, with no last day.",
+    yes: t("Make member"),
+    question: t("Make {user} a regular member?", { user }),
+    explain: t("They will see all public rooms and all people, and their access will not expire."),
     danger: true,
     call: () => chat.setRole(user, "member"),
-    done: `${user} is now a member.`,
+    done: t("{user} is now a member.", { user }),
   },
   password: {
     change: "reset",
-    yes: "Reset password",
-    question: `Reset the password of ${user}?`,
-    explain: "This also ends all their logins and tokens.",
-    field: "New password",
+    yes: t("Reset password"),
+    question: t("Reset the password of {user}?", { user }),
+    explain: t("This also ends all their logins and tokens."),
+    field: t("New password"),
     danger: true,
     call: (password) => chat.setPassword(user, password),
-    done: `${user} has a new password.`,
+    done: t("{user} has a new password.", { user }),
   },
   disable: {
     change: "disable",
-    yes: "Disable",
-    question: `Disable ${user}?`,
-    explain: "This ends all their logins and tokens. They cannot log in until you enable the account again.",
+    yes: t("Disable"),
+    question: t("Disable {user}?", { user }),
+    explain: t("This ends all their logins and tokens. They cannot log in until you enable the account again."),
     danger: true,
     prepare: () => disabling(chat, user),
-    done: `${user} is disabled.`,
+    done: t("{user} is disabled.", { user }),
   },
   enable: {
     change: "enable",
-    yes: "Enable",
-    question: `Enable ${user}?`,
-    explain: "They will be able to log in again.",
+    yes: t("Enable"),
+    question: t("Enable {user}?", { user }),
+    explain: t("They will be able to log in again."),
     call: () => chat.enableUser(user),
-    done: `${user} is enabled.`,
+    done: t("{user} is enabled.", { user }),
   },
   remove: {
     change: "delete",
-    yes: "Delete account",
-    question: `Delete the account of ${user}?`,
-    explain: "This cannot be undone. Their messages stay, but private rooms with no other member are deleted. " +
-      "Anyone can then take the name.",
+    yes: t("Delete account"),
+    question: t("Delete the account of {user}?", { user }),
+    explain: t("This cannot be undone. Their messages stay, but private rooms with no other member are deleted. Anyone can then take the name."),
     danger: true,
     prepare: () => deleting(chat, user, () => chat.deleteUser(user)),
-    done: `The account of ${user} was deleted.`,
+    done: t("The account of {user} was deleted.", { user }),
   },
 });
 
@@ -108,19 +109,19 @@ export class UsersPage {
     this.#sessions = new SessionList(app, "user-sessions", () => this.#sessionsDialog.draw(), () => this.#load());
     this.#sessionsDialog = new Dialog({
       name: "user-sessions",
-      view: () => [this.#sessionsDialog.heading(`Logins and tokens of ${this.#sessions.user}`), this.#sessions.view()],
+      view: () => [this.#sessionsDialog.heading(t("Logins and tokens of {user}", { user: this.#sessions.user })), this.#sessions.view()],
     });
     app.store.on("grants", () => app.store.shown === "users" && this.#load());
     this.#adding = new FormDialog({
       name: "add-user",
-      title: "Add a user",
-      yes: "Add",
-      fields: (form) => [form.field(NAME), form.field(NEW_PASSWORD), checkbox("admin", "Make them an administrator")],
-      check: ({ user }) => !cleanName(user) && { user: "Enter a name." },
+      title: t("Add a user"),
+      yes: t("Add"),
+      fields: (form) => [form.field(NAME), form.field(NEW_PASSWORD), checkbox("admin", t("Make them an administrator"))],
+      check: ({ user }) => !cleanName(user) && { user: t("Enter a name.") },
       send: ({ user, password, admin }) =>
         app.chat.createUser({ user: cleanName(user), password, role: admin ? "admin" : "member" }),
       done: ({ user }) => {
-        this.#form.setStatus(`${cleanName(user)} can now log in.`);
+        this.#form.setStatus(t("{user} can now log in.", { user: cleanName(user) }));
         this.#load();
       },
       failed: (problem) => this.#form.fail(problem),
@@ -175,7 +176,7 @@ export class UsersPage {
     const { User, Role, Disabled, Bot } = user;
     const { promote, demote, admit, password, disable, enable, remove } = actions(this.#app.chat, User);
     const item = (action) => ({ label: action.yes, danger: action === remove, run: () => this.#change(action, User) });
-    if (Bot) return [{ label: "Manage bots", href: "#//bots" }, item(Disabled ? enable : { ...disable, explain: PAUSED })];
+    if (Bot) return [{ label: t("Manage bots"), href: "#//bots" }, item(Disabled ? enable : { ...disable, explain: PAUSED })];
     const showSessions = () => {
       this.#sessions.reset(User);
       this.#sessionsDialog.show();
@@ -183,27 +184,27 @@ export class UsersPage {
     };
     const changes = [password, { admin: demote, external: admit }[Role] ?? promote, Disabled ? enable : disable, remove];
     const edit = async () => (await import("../team/external-dialogs.js")).editExternal(this.#app, user, () => this.#load());
-    const access = { label: Role === "external" ? "Rooms and last day" : "Make external", run: () => this.#form.run(edit) };
+    const access = { label: Role === "external" ? /* Translators: Edits an external person's rooms, and the last day of their access. */ t("Rooms and last day") : t("Make external"), run: () => this.#form.run(edit) };
     changes.splice(1, 0, ...slots.userActions.all(user).filter(Boolean));
     const showLink = async () => (await import("../people/reset-link.js")).showResetLink(this.#app, User);
-    const link = Disabled ? [] : [{ label: "Create reset link", run: () => this.#form.run(showLink) }];
-    const grants = { label: "Tokens and invites they created", run: () => this.#form.run(() => showGrants(this.#app, User)) };
-    return [{ label: "Logins and tokens", run: showSessions }, grants, ...link, ...(Role === "admin" ? [] : [access]), ...changes.map(item)];
+    const link = Disabled ? [] : [{ label: t("Create reset link"), run: () => this.#form.run(showLink) }];
+    const grants = { label: /* Translators: They is one person. */ t("Tokens and invites they created"), run: () => this.#form.run(() => showGrants(this.#app, User)) };
+    return [{ label: t("Logins and tokens"), run: showSessions }, grants, ...link, ...(Role === "admin" ? [] : [access]), ...changes.map(item)];
   }
 
   #row(user) {
     const { User, DisplayName, Email, Role, Disabled, DeletingMessages, Sessions, CreatedAt } = user;
-    const known = [DisplayName, Email].filter(Boolean).join(" · ");
+    const known = [DisplayName, Email].filter(Boolean).map(isolated).join(" · ");
     const created = new Date(CreatedAt);
     return html`<tr>
       <td class="picture">${avatar(User)}</td>
       <th scope="row"><bdi>${User}</bdi>${known && html`<small><bdi>${known}</bdi></small>`}</th>
-      <td>${user.Bot ? "Bot" : roleText(Role)} ${Disabled && html`<span class="tag bad">Disabled</span>`}
+      <td>${user.Bot ? t("Bot") : roleText(Role)} ${Disabled && html`<span class="tag bad">${tc("state of an account", "Disabled")}</span>`}
         ${user.Until && html`<small>${untilText(user.Until)}</small>`}
-        ${user.SecondFactor && html`<small>Two-step login</small>`}
-        ${DeletingMessages && html`<small>Deleting messages…</small>`}</td>
-      <td data-label="Logins">${numberText(Sessions)}</td>
-      <td data-label="Joined"><time datetime=${CreatedAt} title=${fullText(created)}>${dateText(created)}</time></td>
+        ${user.SecondFactor && html`<small>${t("Two-step login")}</small>`}
+        ${DeletingMessages && html`<small>${t("Deleting messages…")}</small>`}</td>
+      <td data-label=${/* Translators: A column: how many sessions an account has. */ t("Logins")}>${numberText(Sessions)}</td>
+      <td data-label=${tc("date of joining", "Joined")}><time datetime=${CreatedAt} title=${fullText(created)}>${dateText(created)}</time></td>
       <td>${rowMenu(User, this.#form.busy, () => this.#menu(user))}</td>
     </tr>`;
   }
@@ -211,34 +212,34 @@ export class UsersPage {
   view() {
     const { users, more, query, problem } = this.#found;
     if (problem && isRefusal(problem)) return refusalView("users", problem);
-    const none = query ? `No user matches “${query}”.` : "There are no users yet.";
+    const none = query ? t("No user matches “{query}”.", { query }) : t("There are no users yet.");
     return html`<div id="users-open">
       ${users && !this.#app.store.account && html`<p class="status-line" id="users-first">${NO_ADMIN}</p>`}
       ${this.#notes}
       <div class="section-head">
-        ${searchField("find-user", "Find by name", this.#query, (text) => this.#search(text))}
+        ${searchField("find-user", t("Find by name"), this.#query, (text) => this.#search(text))}
         <button class="yes" id="to-add-user" type="button" aria-haspopup="dialog"
-          @click=${() => this.#adding.show()}>${icon("plus")}Add user</button>
+          @click=${() => this.#adding.show()}>${icon("plus")}${t("Add user")}</button>
       </div>
       ${this.#form.status()}
       ${problem && html`<p class="status-line bad" role="alert">
-        ${errorText(problem)} <button type="button" @click=${() => this.#load()}>Try again</button>
+        ${errorText(problem)} <button type="button" @click=${() => this.#load()}>${t("Try again")}</button>
       </p>`}
-      <table class="listing" aria-label="Users" ?hidden=${!users?.length}>
+      <table class="listing" aria-label=${t("Users")} ?hidden=${!users?.length}>
         <thead>
           <tr>
-            <th scope="col" colspan="2">Name</th>
-            <th scope="col">Role</th>
-            <th scope="col">Logins</th>
-            <th scope="col">Joined</th>
-            <th scope="col"><span class="hidden">Actions</span></th>
+            <th scope="col" colspan="2">${t("Name")}</th>
+            <th scope="col">${t("Role")}</th>
+            <th scope="col">${t("Logins")}</th>
+            <th scope="col">${tc("date of joining", "Joined")}</th>
+            <th scope="col"><span class="hidden">${t("Actions")}</span></th>
           </tr>
         </thead>
         <tbody id="users">${keyed(users ?? [], ({ ID }) => ID, (user) => this.#row(user))}</tbody>
       </table>
       <p class="help" id="users-none" role="status">${users?.length === 0 && none}</p>
       ${more && html`<button id="users-more" type="button"
-        @click=${() => this.#search(this.#query, users.length + PAGE_SIZE)}>Show more</button>`}
+        @click=${() => this.#search(this.#query, users.length + PAGE_SIZE)}>${t("Show more")}</button>`}
     </div>`;
   }
 }

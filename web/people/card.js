@@ -4,6 +4,7 @@
 import { presenceAvatar } from "../frame/parts.js";
 import { partnerOf, roomOf } from "../frame/rooms.js";
 import { people } from "../state/people.js";
+import { t, tc } from "../text/i18n.js";
 import { localTime, statusEnd } from "../text/profile.js";
 import { authorAvatar } from "../ui/avatar.js";
 import { botTag } from "../ui/bot-tag.js";
@@ -25,18 +26,18 @@ function factsView(store, author) {
   const { User, Hook, Guest } = author;
   const person = people.authorOf(author);
   if (!person) {
-    const kind = Hook ? "A program, which posts through a hook" : Guest && "A guest: anyone can choose this name";
+    const kind = Hook ? t("A program that posts through a hook") : Guest && t("A guest: anyone can choose this name");
     return html`${authorAvatar(author)}<div>
       <h2><bdi>${User}</bdi></h2>
-      <p class="soft">${kind || (people.size > 0 && "No current account wrote this")}</p>
+      <p class="soft">${kind || (people.size > 0 && t("The author has no current account"))}</p>
     </div>`;
   }
-  const presence = person.Disabled ? "Deactivated" : store.online.has(User) && "Online";
+  const presence = person.Disabled ? t("Deactivated") : store.online.has(User) && t("Online");
   return html`${presenceAvatar(store, User)}<div>
     <h2><bdi>${person.DisplayName || User}</bdi> ${botTag(author)}${externalTag(person)}</h2>
     <p>${line([`@${User}`, person.Title])}</p>
     <p class="soft">
-      ${line([presence, person.Role === "admin" && "Administrator", !person.Disabled && localTime(person.TimeZone)])}
+      ${line([presence, person.Role === "admin" && t("Administrator"), !person.Disabled && localTime(person.TimeZone)])}
     </p>
   </div>`;
 }
@@ -55,10 +56,10 @@ function offers({ store, openDirect, showSwitcher, editProfile }, author, mentio
   const isHere = store.shown === "room" && partnerOf(store, roomOf(store, store.room)) === User;
   const mayMessage = store.mayDirect && !Hook && !Guest && !isGone && User !== store.name && !isHere;
   return [
-    ["Message", mayMessage && (() => openDirect([User]))],
-    ["Edit profile", isMe && editProfile],
-    ["Mention", !Hook && !isMe && (Guest || !isGone) && mention],
-    ["Find messages", () => showSwitcher(`from:${User.includes(" ") ? `"${User}"` : User} `)],
+    [/* Translators: Opens a direct conversation with this person. */ tc("verb", "Message"), mayMessage && (() => openDirect([User]))],
+    [t("Edit profile"), isMe && editProfile],
+    [tc("verb", "Mention"), !Hook && !isMe && (Guest || !isGone) && mention],
+    [t("Find messages"), () => showSwitcher(`from:${User.includes(" ") ? `"${User}"` : User} `)],
   ];
 }
 
@@ -87,7 +88,7 @@ export function showCard(app, opener, author, mention = null) {
       };
       return run && html`<button class=${n < 2 ? "yes" : null} type="button" @click=${choose}>${label}</button>`;
     };
-    dialog.setAttribute("aria-label", `About ${person?.DisplayName || author.User}`);
+    dialog.setAttribute("aria-label", t("About {user}", { user: person?.DisplayName || author.User }));
     render(html`<div>
       <div class="about">${factsView(store, author)}</div>
       ${person?.Status && !person.Disabled && html`<p class="status" dir="auto">${person.Status} <small>${statusEnd(person)}</small></p>`}

@@ -1,6 +1,7 @@
 // What an account made that gives access. A change of the account names what it stops, and then shows what is left.
 
 import { Dialog } from "../dialogs/dialog.js";
+import { sentences, t, tn, tx } from "../text/i18n.js";
 import { momentText } from "../ui/element.js";
 import { Form } from "../ui/form.js";
 import { html, keyed } from "../ui/render.js";
@@ -8,11 +9,11 @@ import { html, keyed } from "../ui/render.js";
 /** @typedef {import("../protocol.js").Grant} Grant */
 /** @typedef {import("../app.js").App} App */
 
-const ABOUT = "Revoke what a thief or a leaver may still use. For a bot that you need, create new tokens instead, and check its request URLs.";
-const UNLISTED = "What the account made for others could not be listed, and may go on working.";
+const ABOUT = t("Revoke anything that an intruder or a former member could still use. For a bot that you still need, create new tokens instead, and check its request URLs.");
+const UNLISTED = t("The tokens and invites that this account created could not be listed, and may still work.");
 const REVOKED = new Map([
-  ["account", "The account is disabled. Check the access that it has given, too."],
-  ["sign-on", "Revoked. If a thief could use that sign-on until now, reset the password once more."],
+  ["account", t("The account is disabled. Check the access that it has given, too.")],
+  ["sign-on", t("Revoked. If an intruder had access to that sign-on, reset the password again.")],
 ]);
 
 /** @param {string} title @param {string[]} lines */
@@ -25,7 +26,7 @@ export const lossView = (title, lines) => lines.length > 0 && html`<div class="l
  * Call it before a change. `notice` belongs into the question, and `after()` shows what still works, if anything does.
  * @param {App} app @param {string} user @param {Grant["StoppedBy"][number]} change
  */
-export async function foresee(app, user, change, title = "This also stops:") {
+export async function foresee(app, user, change, title = /* Translators: A list of tokens and links that will stop working follows. */ t("This also stops:")) {
   /** @type {Grant[] | null} An older node cannot list them, and the change must work all the same. */
   const before = await app.chat.grants({ user }).catch(() => null);
   // leaver.js lists the hooks.
@@ -72,15 +73,15 @@ class GrantsDialog {
 
   /** @param {string | undefined} user @param {Grant[]} grants @param {boolean} isLeft */
   show(user, grants, isLeft) {
-    [this.#user, this.#grants, this.#isLeft] = [user ?? "you", grants, isLeft];
+    [this.#user, this.#grants, this.#isLeft] = [user ?? "", grants, isLeft];
     this.#form.reset();
     this.#dialog.show();
   }
 
   /** @param {string} yes @param {Grant[]} grants */
   async #revoke(yes, grants) {
-    const more = lossView("This stops at once:", grants.map((each) => each.Description));
-    if (this.#form.busy || !(await this.#app.ask("End this access?", { yes, more, danger: true }))) return;
+    const more = lossView(t("The following will stop working immediately:"), grants.map((each) => each.Description));
+    if (this.#form.busy || !(await this.#app.ask(t("End this access?"), { yes, more, danger: true }))) return;
     await this.#form.run(async () => {
       let failure;
       for (const grant of grants) {
@@ -90,30 +91,33 @@ class GrantsDialog {
       }
       this.#app.store.changed("grants");
       if (failure) throw failure;
-    }, grants.map(({ Kind }) => REVOKED.get(Kind)).find(Boolean) ?? "Revoked.");
+    }, grants.map(({ Kind }) => REVOKED.get(Kind)).find(Boolean) ?? t("Revoked."));
   }
 
   /** @param {Grant} grant */
   #row(grant) {
     const { Kind, Description, CreatedAt } = grant;
-    const verb = Kind === "account" ? "Disable" : "Revoke";
+    const [verb, label] = Kind === "account"
+      ? [t("Disable"), /* Translators: For screen readers. The placeholder describes an account. */ t("Disable {description}", { description: Description })]
+      : [t("Revoke"), /* Translators: For screen readers. The placeholder describes a token, link or hook. */ t("Revoke {description}", { description: Description })];
     return html`<li>
       <div><bdi>${Description}</bdi>${CreatedAt && html`<small>${momentText(new Date(CreatedAt))}</small>`}</div>
-      <button type="button" aria-label="${verb} ${Description}" @click=${() => this.#revoke(verb, [grant])}>${verb}</button>
+      <button type="button" aria-label=${label} @click=${() => this.#revoke(verb, [grant])}>${verb}</button>
     </li>`;
   }
 
   #view() {
     const [grants, secrets] = [this.#grants, this.#grants.filter(({ Kind, Orphaned }) => Kind !== "account" && !Orphaned)];
-    const about = grants.length ? `${this.#isLeft ? "These go on working. " : ""}${ABOUT}` : "There is none.";
+    const about = grants.length ? sentences(this.#isLeft && /* Translators: Said of the tokens and invites below. */ t("These still work."), ABOUT) : t("There are no tokens or invites.");
     const rows = keyed(grants, (/** @type {Grant} */ { ID }) => ID, (/** @type {Grant} */ each) => this.#row(each));
-    return html`${this.#dialog.heading(html`Tokens and invites created by <bdi>${this.#user}</bdi>`)}
+    const title = this.#user ? tx("Tokens and invites created by {user}", { user: html`<bdi>${this.#user}</bdi>` }) : t("Tokens and invites you created");
+    return html`${this.#dialog.heading(title)}
       <div class="form">
         <p class="help" id="grants-about">${about}</p>
         ${this.#form.status()}
         ${secrets.length > 1 && html`<div class="buttons">
-          <button id="grants-end" type="button" @click=${() => this.#revoke("Revoke", secrets)}>
-            ${secrets.length < grants.length ? `Revoke ${secrets.length} of these…` : "Revoke all"}
+          <button id="grants-end" type="button" @click=${() => this.#revoke(t("Revoke"), secrets)}>
+            ${secrets.length < grants.length ? tn("Revoke {count} of these…", "Revoke {count} of these…", secrets.length) : t("Revoke all")}
           </button>
         </div>`}
         <ul class="entries sessions" id="grants-list">${rows}</ul>

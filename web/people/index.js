@@ -4,6 +4,7 @@ import { showPage } from "../frame/parts.js";
 import { partnerOf } from "../frame/rooms.js";
 import { slots } from "../slots.js";
 import { people } from "../state/people.js";
+import { t } from "../text/i18n.js";
 import { icon } from "../ui/icons.js";
 import { onDemand } from "../ui/on-demand.js";
 import { html } from "../ui/render.js";
@@ -22,14 +23,14 @@ export function mountPeople(app) {
   followOwnRole(app);
 
   slots.pages.add({
-    name: "people", title: "People", preloads: true,
+    name: "people", title: t("People"), preloads: true,
     load: async (draw) => new (await import("./page.js")).PeoplePage(app, draw),
   });
   slots.sidebarEntries.add(() => html`
     <button id="to-people" type="button" aria-current=${store.shown === "people" ? "page" : null}
-      @click=${() => showPage(store, "people")}>${icon("users")}People</button>`, 90);
+      @click=${() => showPage(store, "people")}>${icon("users")}${t("People")}</button>`, 90);
   slots.sidebarOffers.add(mountZoneOffer(app));
   mountWelcome(app);
-  slots.mainMenu.add(() => [store.account && { label: "Set a status", icon: "smile", id: "to-status", run: app.editStatus }]);
+  slots.mainMenu.add(() => [store.account && { label: t("Set a status"), icon: "smile", id: "to-status", run: app.editStatus }]);
   slots.headerNotes.add((room) => partnerView(people.get(partnerOf(store, room))));
 }

@@ -1,19 +1,20 @@
 // What an administrator is asked when disabling or deleting an account: about its hooks, its spam and its rooms.
 
-import { countText } from "../text/units.js";
+import { isolated, t, tx } from "../text/i18n.js";
+import { messagesText } from "../text/units.js";
 import { checkbox } from "../ui/controls.js";
 import { html } from "../ui/render.js";
 import { lossView } from "./grants.js";
 
-const KEEPS_URL = "A hook that you take over keeps its secret URL, which they may still know.";
+const KEEPS_URL = t("A hook that you take over keeps its secret URL, which they may still know.");
 
 /** @typedef {import("../protocol.js").AccountHook} Hook */
 
 /** @param {Hook} hook */
 function hookView({ ID, RoomName, Label, Target, MayTake }) {
-  const receiver = Target && `, sends to ${Target}`;
-  const text = html`<span><bdi>${Label || "Hook"}</bdi> in <bdi>#${RoomName}</bdi>${receiver}</span>`;
-  return MayTake ? checkbox(`hook-${ID}`, text) : html`<p class="help">${text}: you are not in this private room.</p>`;
+  const [hook, room] = [html`<bdi>${Label || t("Hook")}</bdi>`, html`<bdi>#${RoomName}</bdi>`];
+  const text = html`<span>${Target ? tx("{hook} in {room}, sends to {url}", { hook, room, url: Target }) : tx("{hook} in {room}", { hook, room })}</span>`;
+  return MayTake ? checkbox(`hook-${ID}`, text) : html`<p class="help">${text} · ${t("You are not in this private room.")}</p>`;
 }
 
 /** @typedef {import("../app.js").Chat} Chat */
@@ -25,10 +26,10 @@ async function hookChoice(chat, user) {
   const hooks = await chat.userHooks(user).catch(() => null);
   const view = html`
     ${hooks?.length ? html`<fieldset id="leaver-hooks">
-      <legend>Their hooks will stop. Take over:</legend>
+      <legend>${t("Their hooks will stop. Take over:")}</legend>
       ${hooks.map(hookView)}
       ${hooks.some(({ MayTake }) => MayTake) && html`<p class="help">${KEEPS_URL}</p>`}
-    </fieldset>` : !hooks && html`<p class="help">Any hooks of theirs will stop.</p>`}`;
+    </fieldset>` : !hooks && html`<p class="help">${t("Any hooks of theirs will stop.")}</p>`}`;
   const take = async (/** @type {Chosen} */ chosen) => {
     for (const { ID } of hooks ?? []) if (chosen[`hook-${ID}`]) await chat.takeOverHook({ user, id: ID });
   };
@@ -44,8 +45,8 @@ export async function deleting(chat, user, remove) {
   /** @type {import("../protocol.js").SoleRoom[] | null} */
   const rooms = await chat.soleRooms(user).catch(() => null);
   const names = rooms?.map(({ RoomName, Messages, Direct }) =>
-    `${Direct ? "Notes or direct messages" : `#${RoomName}`} (${countText(Messages, "message")})`);
-  const more = html`${lossView("These rooms are deleted:", names ?? ["They could not be listed."])}${hooks.view}`;
+    `${Direct ? t("Notes or direct messages") : isolated(`#${RoomName}`)} (${messagesText(Messages)})`);
+  const more = html`${lossView(t("These rooms will be deleted:"), names ?? [t("The rooms could not be listed.")])}${hooks.view}`;
   return { more, call: (/** @type {Chosen} */ chosen) => hooks.take(chosen).then(remove) };
 }
 
@@ -54,8 +55,8 @@ export async function disabling(chat, user) {
   const hooks = await hookChoice(chat, user);
   const more = html`
     ${hooks.view}
-    ${checkbox("purge", "Also delete their messages")}
-    <p class="help">For spam: in all rooms, and with what their hooks posted. This cannot be undone.</p>`;
+    ${checkbox("purge", t("Also delete their messages"))}
+    <p class="help">${t("Use this for spam. It deletes their messages in all rooms, including those that their hooks posted. This cannot be undone.")}</p>`;
   const call = async (/** @type {Chosen} */ chosen) => {
     await hooks.take(chosen);
     await (chosen.purge ? chat.deleteUserMessages(user) : chat.disableUser(user));

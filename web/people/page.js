@@ -2,7 +2,7 @@
 
 import { presenceAvatar } from "../frame/parts.js";
 import { people } from "../state/people.js";
-import { numberText } from "../text/units.js";
+import { t, tn, tx } from "../text/i18n.js";
 import { botTag } from "../ui/bot-tag.js";
 import { searchField } from "../ui/controls.js";
 import { soon } from "../ui/element.js";
@@ -55,8 +55,8 @@ export class PeoplePage {
       ${presenceAvatar(store, User)}
       <span>
         <strong>${nameView(User)} ${botTag({ User })}${externalTag(people.get(User))}</strong>
-        <span class="hidden">${store.online.has(User) && " online"}</span>
-        <small><bdi>${Disabled ? "Deactivated" : Title || `@${User}`}</bdi></small>
+        <span class="hidden">${store.online.has(User) && ` ${t("online")}`}</span>
+        <small><bdi>${Disabled ? t("Deactivated") : Title || `@${User}`}</bdi></small>
         ${Status && !Disabled && html`<small><bdi>${Status}</bdi></small>`}
       </span>
     </button></li>`;
@@ -64,24 +64,24 @@ export class PeoplePage {
 
   view() {
     if (!this.#isShown) return null;
-    if (!this.#app.store.account) return html`<p class="help"><a href="#//account">Log in</a> to see who is here.</p>`;
+    if (!this.#app.store.account) return html`<p class="help">${tx("<link>Log in</link> to see who is here.", { link: (text) => html`<a href="#//account">${text}</a>` })}</p>`;
     // Those who have left are found, but not listed.
     const found = people.find(this.#query, { titles: true, disabled: this.#query.trim() !== "" });
-    const none = people.size ? `Nobody matches “${this.#query}”.` : "The list of people has not arrived yet.";
-    const count = found.length === 1 ? "1 person" : `${numberText(found.length)} people`;
+    const none = people.size ? t("Nobody matches “{query}”.", { query: this.#query }) : t("The list of people has not loaded yet.");
+    const count = tn("{count} person", "{count} people", found.length);
     const search = (/** @type {string} */ text) => this.#search(text);
     const row = (/** @type {Person} */ person) => this.#row(person);
     return html`
       <div class="section-head">
-        ${searchField("find-person", "Find by name or title", this.#query, search)}
+        ${searchField("find-person", /* Translators: The title is a job title. */ t("Find by name or title"), this.#query, search)}
         <button id="people-edit" type="button" aria-haspopup="dialog"
-          @click=${this.#app.editProfile}>Edit your profile</button>
+          @click=${this.#app.editProfile}>${t("Edit your profile")}</button>
       </div>
       <p class="help" id="people-count" role="status">${found.length ? count : none}</p>
-      <ul id="people" aria-label="People">
+      <ul id="people" aria-label=${t("People")}>
         ${keyed(found.slice(0, this.#limit), (/** @type {Person} */ { ID }) => ID, row)}
       </ul>
       ${found.length > this.#limit && html`<button id="people-more" type="button"
-        @click=${() => this.#search(this.#query, this.#limit + STEP)}>Show more</button>`}`;
+        @click=${() => this.#search(this.#query, this.#limit + STEP)}>${t("Show more")}</button>`}`;
   }
 }

@@ -2,13 +2,14 @@
 
 import { localTime, statusEmoji, statusEnd } from "../text/profile.js";
 import { html } from "../ui/render.js";
+import { showSameTime } from "./zone-offer.js";
 
 /** @param {import("../state/people.js").Person | undefined} person */
 export function partnerView(person) {
   if (!person || person.Disabled) return null;
   const { Status = "", TimeZone } = person;
   const time = localTime(TimeZone);
-  const isSameTime = time.startsWith(new Date().toLocaleTimeString(undefined, { timeStyle: "short" }));
+  const isSameTime = showSameTime(TimeZone);
   // The emoji stands beside the name.
   const facts = [Status.slice(statusEmoji(Status).length).trim(), statusEnd(person), !isSameTime && time].filter(Boolean);
   return facts.length > 0 && html`<span id="topic" title=${facts.join(" · ")}>

@@ -2,12 +2,13 @@
 
 import { FormDialog } from "../dialogs/form-dialog.js";
 import { people } from "../state/people.js";
+import { t, tc } from "../text/i18n.js";
 import { cleanName } from "../text/names.js";
 import { errorText } from "../text/words.js";
 import { html } from "../ui/render.js";
 import { withEmoji } from "../writing/emoji-codes.js";
 
-const STATUS_HINT = "An emoji at its start shows beside your name.";
+const STATUS_HINT = t("An emoji at the start appears next to your name.");
 
 /** @typedef {import("../ui/form.js").Form} Form */
 /** @typedef {{ id: string, invalid: boolean, noteID: string }} Control */
@@ -25,8 +26,8 @@ const textField = (form, { most, value = "", ...field }) =>
 function zoneField(form, chosen) {
   const own = new Intl.DateTimeFormat().resolvedOptions().timeZone;
   const zones = [...new Set([chosen || own, own, ...Intl.supportedValuesOf("timeZone")])];
-  const hint = chosen && chosen !== own ? `This browser is set to ${own}.` : "Others see your local time.";
-  const field = { name: "zone", label: "Time zone", hint, codes: /^time_zone/ };
+  const hint = chosen && chosen !== own ? t("This browser is set to {timeZone}.", { timeZone: own }) : t("Others see your local time.");
+  const field = { name: "zone", label: t("Time zone"), hint, codes: /^time_zone/ };
   return form.labelled(field, (/** @type {Control} */ control) => html`
     <select id=${control.id} name="zone" aria-describedby=${control.noteID}>
       ${zones.map((zone) => html`<option value=${zone}>${zone.replaceAll("_", " ")}</option>`)}
@@ -43,14 +44,14 @@ export function mountProfileForm({ store, chat, peopleFeed, notice }) {
   const edited = (/** @type {string} */ text, old = "") => (text === old ? undefined : cleanName(text));
   const dialog = new FormDialog({
     name: "edit-profile",
-    title: "Edit your profile",
-    yes: "Save",
+    title: t("Edit your profile"),
+    yes: t("Save"),
     fields: (/** @type {Form} */ form) => {
-      const hint = `You still log in and are mentioned as ${store.name}.`;
+      const hint = t("You still log in and are mentioned as {user}.", { user: store.name });
       return [
-        textField(form, { name: "name", label: "Display name", hint, most: 80, value: before.DisplayName }),
-        textField(form, { name: "role", label: "Title", hint: "What you do.", most: 100, value: before.Title }),
-        textField(form, { name: "note", label: "Status", hint: STATUS_HINT, most: 100, value: before.Status }),
+        textField(form, { name: "name", label: t("Display name"), hint, most: 80, value: before.DisplayName }),
+        textField(form, { name: "role", label: tc("job", "Title"), hint: /* Translators: The hint for the job title. */ t("What you do."), most: 100, value: before.Title }),
+        textField(form, { name: "note", label: t("Status"), hint: STATUS_HINT, most: 100, value: before.Status }),
         zoneField(form, before.TimeZone ?? ""),
       ];
     },

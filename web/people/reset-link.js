@@ -2,6 +2,7 @@
 
 import { Dialog } from "../dialogs/dialog.js";
 import { localAdvice, LOOPBACK } from "../team/new-invite.js";
+import { sentences, t, tx } from "../text/i18n.js";
 import { copyField } from "../ui/controls.js";
 import { momentText } from "../ui/element.js";
 import { html } from "../ui/render.js";
@@ -16,15 +17,18 @@ function view() {
   if (!link) return null;
   const { hostname } = new URL(link.URL);
   return html`
-    ${dialog?.heading(html`Reset link for <bdi>${link.user}</bdi>`)}
+    ${dialog?.heading(/* Translators: A noun: a link for resetting the password. */ tx("Reset link for {user}", { user: html`<bdi>${link.user}</bdi>` }))}
     <div class="form">
       <p class="help" id="reset-link-about">
-        Send it only to <bdi>${link.user}</bdi>: whoever opens it gets into the account. It works once, until
-        ${momentText(new Date(link.ExpiresAt))}, and replaces any earlier link. Copy it now: it is shown only once.
+        ${sentences(
+          t("Send this link only to {user}: anyone who opens it can access the account.", { user: link.user }),
+          t("It works once, until {time}, and replaces any earlier link.", { time: momentText(new Date(link.ExpiresAt)) }),
+          t("Copy it now: it is shown only once."),
+        )}
       </p>
-      ${copyField("reset-link", "Reset link", link.URL)}
+      ${copyField("reset-link", /* Translators: A noun: a link for resetting the password. */ t("Reset link"), link.URL)}
       <p class="status-line" ?hidden=${!LOOPBACK.test(hostname)}>
-        This link works only on this computer. ${localAdvice(hostname)}
+        ${sentences(t("This link works only on this computer."), localAdvice(hostname))}
       </p>
       ${link.notice}
     </div>`;
@@ -33,7 +37,7 @@ function view() {
 /** Throws Problem. @param {import("../app.js").App} app @param {string} user */
 export async function showResetLink(app, user) {
   const { store, chat } = app;
-  const grants = await foresee(app, user, "reset", "Using the link stops:");
+  const grants = await foresee(app, user, "reset", /* Translators: A list of tokens and links that will stop working follows. */ t("Using the link stops:"));
   link = { user, ...grants, ...(await chat.createResetLink(user, { address: new URL("./", document.baseURI).href })) };
   if (!dialog) {
     const closed = () => {

@@ -3,6 +3,7 @@
 import { Dialog } from "../dialogs/dialog.js";
 import { skippedTime, timeField } from "../dialogs/when.js";
 import { people } from "../state/people.js";
+import { t } from "../text/i18n.js";
 import { cleanName } from "../text/names.js";
 import { inDays, inMinutes, nextMonday } from "../text/times.js";
 import { Form } from "../ui/form.js";
@@ -11,11 +12,11 @@ import { withEmoji } from "../writing/emoji-codes.js";
 
 /** @type {[string, () => Date][]} */
 const CHOICES = [
-  ["🗓️ In a meeting", () => inMinutes(60)],
-  ["🍽️ At lunch", () => inMinutes(45)],
-  ["🏠 Working remotely", () => inDays(1, 0)],
-  ["🤒 Out sick", () => inDays(1, 0)],
-  ["🌴 On holiday", nextMonday],
+  [`🗓️ ${t("In a meeting")}`, () => inMinutes(60)],
+  [`🍽️ ${t("At lunch")}`, () => inMinutes(45)],
+  [`🏠 ${t("Working remotely")}`, () => inDays(1, 0)],
+  [`🤒 ${t("Out sick")}`, () => inDays(1, 0)],
+  [`🌴 ${t("On holiday")}`, nextMonday],
 ];
 
 /** @type {import("../app.js").App} */
@@ -41,19 +42,19 @@ function choiceView([text, end]) {
 function view() {
   const submit = (/** @type {Record<string, string>} */ { text, at }) =>
     skippedTime(at) ? form.reject({ at: skippedTime(at) }) : save(cleanName(text), at && cleanName(text) ? new Date(at) : undefined);
-  const field = { name: "text", label: "Status", hint: "An emoji at its start shows beside your name.", codes: /^profile_/ };
+  const field = { name: "text", label: t("Status"), hint: t("An emoji at the start appears next to your name."), codes: /^profile_/ };
   return html`
-    ${dialog.heading("Your status")}
+    ${dialog.heading(t("Your status"))}
     ${form.view(submit, html`
       ${form.labelled(field, (/** @type {any} */ { id, invalid, noteID }) => html`
         <input id=${id} name="text" maxlength="100" dir="auto" autocomplete="off" .value=${offered.text}
           aria-invalid=${invalid} aria-describedby=${noteID} />`)}
-      <div class="buttons" role="group" aria-label="Usual statuses">${CHOICES.map(choiceView)}</div>
-      ${timeField(form, { label: "Ends", value: offered.until, hint: "Without a time, it stays." })}
+      <div class="buttons" role="group" aria-label=${t("Suggested statuses")}>${CHOICES.map(choiceView)}</div>
+      ${timeField(form, { label: /* Translators: Labels the time at which a status is cleared. */ t("Ends"), value: offered.until, hint: t("Leave this empty to keep the status until you remove it.") })}
       ${form.status()}
       <div class="buttons trailing">
-        ${people.get(app.store.name)?.Status && html`<button type="button" @click=${() => save("", undefined)}>Remove status</button>`}
-        ${form.submitButton("Save")}
+        ${people.get(app.store.name)?.Status && html`<button type="button" @click=${() => save("", undefined)}>${t("Remove status")}</button>`}
+        ${form.submitButton(t("Save"))}
       </div>`)}`;
 }
 

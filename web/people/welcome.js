@@ -4,9 +4,16 @@ import { slots } from "../slots.js";
 import { people } from "../state/people.js";
 import { read, write } from "../state/storage.js";
 import { teamName } from "../team/brand.js";
+import { t, tx } from "../text/i18n.js";
 import { html } from "../ui/render.js";
 
 const NEW_MS = 7 * 86_400_000;
+
+/** Asks for what the profile lacks. Empty if it is complete. @param {boolean} hasName @param {boolean} hasPicture */
+function requestText(hasName, hasPicture) {
+  if (hasName) return hasPicture ? "" : t("Add a picture, so that others recognise you.");
+  return hasPicture ? t("Add your name, so that others recognise you.") : t("Add your name and a picture, so that others recognise you.");
+}
 
 /** Shows the welcome in the sidebar, or below the header on a phone. @param {import("../app.js").App} app */
 export function mountWelcome({ store, files, find }) {
@@ -17,9 +24,8 @@ export function mountWelcome({ store, files, find }) {
   const look = () => {
     const { account } = store;
     const person = account && Date.now() - Date.parse(account.CreatedAt) < NEW_MS && !read(answered(), false) && people.get(account.User);
-    const lacks = person ? [!person.DisplayName && "your name", !files.avatars.has(account.User) && "a picture"] : [];
     const before = missing;
-    missing = lacks.filter(Boolean).join(" and ");
+    missing = person ? requestText(Boolean(person.DisplayName), files.avatars.has(account.User)) : "";
     if (missing !== before) draw();
   };
   const dismiss = () => {
@@ -32,11 +38,11 @@ export function mountWelcome({ store, files, find }) {
 
   const view = () => missing && html`
     <section class="offer" id="welcome" aria-labelledby="welcome-title">
-      <h2 id="welcome-title">Welcome to <bdi>${teamName(store)}</bdi></h2>
-      <p>Add ${missing}, so that the others know you.</p>
+      <h2 id="welcome-title">${tx("Welcome to {team}", { team: html`<bdi>${teamName(store)}</bdi>` })}</h2>
+      <p>${missing}</p>
       <div class="buttons">
-        <a class="button yes" href="#//profile">Your profile</a>
-        <button type="button" @click=${dismiss}>Not now</button>
+        <a class="button yes" href="#//profile">${t("Your profile")}</a>
+        <button type="button" @click=${dismiss}>${t("Not now")}</button>
       </div>
     </section>`;
   slots.sidebarOffers.add(() => !narrow.matches && view());

@@ -2,14 +2,15 @@
 
 import { people } from "../state/people.js";
 import { read, write } from "../state/storage.js";
+import { t, tc } from "../text/i18n.js";
 import { localTime } from "../text/profile.js";
 import { errorText } from "../text/words.js";
 import { html } from "../ui/render.js";
 
 const LOOK_MS = 60_000;
 
-/** Two names may stand for the same time. @param {string} one @param {string} other */
-function showSameTime(one, other) {
+/** Whether two time zones show the same time. A missing one is the browser's. @param {string} [one] @param {string} [other] */
+export function showSameTime(one, other) {
   const now = new Date();
   try {
     return now.toLocaleString("en", { timeZone: one }) === now.toLocaleString("en", { timeZone: other });
@@ -48,11 +49,12 @@ export function mountZoneOffer({ store, chat, find, notice }) {
 
   return () => offered && html`
     <section class="offer" id="zone-offer" aria-labelledby="zone-offer-title">
-      <h2 id="zone-offer-title">Change your time zone?</h2>
-      <p>It is ${localTime(offered)}. Your profile and quiet hours go by ${localTime(stored())}.</p>
+      <h2 id="zone-offer-title">${t("Change your time zone?")}</h2>
+      <p>${/* Translators: Each placeholder is a time with its place, such as 11:46 in Tallinn. */
+        t("It is {timeHere}. Your profile and quiet hours go by {profileTime}.", { timeHere: localTime(offered), profileTime: localTime(stored()) })}</p>
       <div class="buttons">
-        <button class="yes" type="button" @click=${change}>Change</button>
-        <button type="button" @click=${keep}>Keep</button>
+        <button class="yes" type="button" @click=${change}>${t("Change")}</button>
+        <button type="button" @click=${keep}>${tc("time zone", "Keep")}</button>
       </div>
     </section>`;
 }

@@ -1,6 +1,7 @@
 // How the chat looks in this browser.
 
 import { read, write } from "../state/storage.js";
+import { t, tc } from "../text/i18n.js";
 import { html } from "../ui/render.js";
 import { chooseTheme, chosenTheme } from "./theme.js";
 
@@ -42,8 +43,8 @@ export class AppearancePage {
       this.#store.changed("rooms");
     };
     return html`
-      <p class="help">These apply to this browser.</p>
-      ${this.#choice("theme", "Theme", { system: "As the system", light: "Light", dark: "Dark" }, chosenTheme(), chooseTheme)}
-      ${this.#choice("order", "Order of rooms", { name: "By name", activity: "By activity" }, read("rooms.order", "name"), sort)}`;
+      <p class="help">${t("These settings apply only to this browser.")}</p>
+      ${this.#choice("theme", t("Theme"), { system: t("System default"), light: tc("theme", "Light"), dark: tc("theme", "Dark") }, chosenTheme(), chooseTheme)}
+      ${this.#choice("order", t("Order of rooms"), { name: t("By name"), activity: t("By activity") }, read("rooms.order", "name"), sort)}`;
   }
 }

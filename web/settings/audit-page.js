@@ -1,8 +1,7 @@
 // For administrators: who changed what, the newest first. The server filters, so a download has what the page shows.
 
 import { isRefusal } from "../state/rights.js";
-import { ageText } from "../text/retention.js";
-import { sizeText } from "../text/units.js";
+import { sentences, t, tc } from "../text/i18n.js";
 import { errorText } from "../text/words.js";
 import { refusalView, searchField } from "../ui/controls.js";
 import { saveFile } from "../ui/download.js";
@@ -10,35 +9,14 @@ import { momentText } from "../ui/element.js";
 import { Form } from "../ui/form.js";
 import { icon } from "../ui/icons.js";
 import { html, keyed } from "../ui/render.js";
-import { sentenceOf } from "./audit-sentences.js";
+import { originText, sentenceOf } from "./audit-sentences.js";
+import { nameText, valueText } from "./audit-values.js";
 
 const PAGE_SIZE = 100;
 const NO_FILTERS = { contains: "", by: "", first: "", last: "" };
 
 /** @typedef {import("../protocol.js").Act} Act */
 /** @typedef {NonNullable<Act["Values"]>} Values */
-
-/** @type {Record<string, (value: any) => string>} By the names of the values that have a unit. */
-const FORMATS = { MaxAge: ageText, EmptyRoomAge: ageText, MaxBytes: sizeText, MaxFileBytes: sizeText, Until: timeText, ExpiresAt: timeText };
-
-/** @type {Record<string, string>} A room without an age of its own has the cluster's. */
-const WITHOUT_VALUE = { Rooms: "all", Until: "no end", MaxAge: "not set" };
-
-/** @param {string} time */
-function timeText(time) {
-  return momentText(new Date(time));
-}
-
-/** @param {string} name @param {Values[string]} value */
-function valueText(name, value) {
-  if (value === null) return WITHOUT_VALUE[name] ?? "no limit";
-  if (typeof value === "boolean") return value ? "yes" : "no";
-  if (Array.isArray(value)) return value.join(", ") || "none";
-  return FORMATS[name]?.(value) ?? (String(value) || "none");
-}
-
-/** `MaxFileBytes` becomes "Max file bytes". @param {string} name */
-const nameText = (name) => name.replace(/(?<=[a-z])[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
 
 /** @param {Values} values */
 const valuesView = (values) => html`<dl class="audit-values">${Object.entries(values).map(([name, value]) =>
@@ -48,7 +26,7 @@ const valuesView = (values) => html`<dl class="audit-values">${Object.entries(va
 const actView = ({ At, By, From, What, Of, Detail, Values }) => html`<li><div>
   ${sentenceOf({ By, From, What, Of, Values }).map((part) => (typeof part === "string" ? part : html`<bdi class="label">${part.name}</bdi>`))}
   ${Values && !(Values.RoomName && Values.User) && valuesView(Values)}
-  <small><time datetime=${At}>${momentText(new Date(At))}</time>${From && ` · from ${From}`}${Detail && html` · <bdi>${Detail}</bdi>`}</small>
+  <small><time datetime=${At}>${momentText(new Date(At))}</time>${From && ` · ${originText(From)}`}${Detail && html` · <bdi lang="en">${Detail}</bdi>`}</small>
 </div></li>`;
 
 /** The start of a day here, so many days later. @param {string} day */
@@ -117,7 +95,7 @@ export class AuditPage {
   view() {
     const [problem, acts, form] = [this.#problem, this.#acts, this.#form];
     if (problem && isRefusal(problem)) return refusalView("audit", problem);
-    if (!acts && !problem) return html`<p class="help">Loading…</p>`;
+    if (!acts && !problem) return html`<p class="help">${t("Loading…")}</p>`;
     const field = (/** @type {keyof typeof NO_FILTERS} */ name, /** @type {string} */ label, /** @type {string} */ type) =>
       form.labelled({ name, label, hint: "", codes: null }, (/** @type {any} */ { id }) => html`
         <input id=${id} type=${type} maxlength="255" autocomplete="off" autocapitalize="none"
@@ -127,24 +105,27 @@ export class AuditPage {
     return html`
       <div class="section-head">
         <div>
-          <h2>What administrators and owners did</h2>
-          <p class="help">“Asked to” means that the request was recorded before it ran, so it may have been refused.
-            Records are kept for good, up to 1,000 a day for each account that is no administrator.</p>
+          <h2>${t("What administrators and owners did")}</h2>
+          <p class="help">${sentences(
+            // Translators: Quote the words that your sentences of the audit log use for "asked to".
+            t("“Asked to” means that the request was recorded before it ran, so it may have been refused."),
+            t("Records are kept permanently, up to 1,000 a day for each account that is not an administrator."),
+          )}</p>
         </div>
         <button id="audit-download" type="button" aria-disabled=${form.busy} @click=${() => form.run(download)}>
-          ${icon("download")}Download CSV</button>
+          ${icon("download")}${t("Download CSV")}</button>
       </div>
       <div class="audit-search">
-        ${searchField("find-act", "Find a name, address or value", this.#filters.contains, (/** @type {string} */ text) => this.#filter("contains", text))}
+        ${searchField("find-act", t("Find a name, address or value"), this.#filters.contains, (/** @type {string} */ text) => this.#filter("contains", text))}
       </div>
       <div class="form audit-filters">
-        ${field("by", "By the account", "text")}${field("first", "From", "date")}${field("last", "To", "date")}
+        ${field("by", /* Translators: Filters the audit log by who acted. */ t("By the account"), "text")}${field("first", tc("date range", "From"), "date")}${field("last", tc("date range", "To"), "date")}
       </div>
       ${form.status()}
       ${problem && html`<p class="status-line bad" role="alert">
-        ${errorText(problem)} <button type="button" @click=${() => this.enter()}>Try again</button></p>`}
+        ${errorText(problem)} <button type="button" @click=${() => this.enter()}>${t("Try again")}</button></p>`}
       <ul class="entries sessions" id="audit">${keyed(acts ?? [], (/** @type {Act} */ { ID }) => ID, actView)}</ul>
-      <p class="help" role="status">${acts?.length === 0 && (isFiltered ? "No record matches." : "Nothing is recorded yet.")}</p>
-      ${this.#hasMore && html`<button id="audit-more" type="button" @click=${() => this.#load(acts ?? [])}>Show older</button>`}`;
+      <p class="help" role="status">${acts?.length === 0 && (isFiltered ? t("No record matches.") : t("Nothing is recorded yet."))}</p>
+      ${this.#hasMore && html`<button id="audit-more" type="button" @click=${() => this.#load(acts ?? [])}>${t("Show older")}</button>`}`;
   }
 }

@@ -2,48 +2,49 @@
 
 import { slots } from "../slots.js";
 import { memberMay } from "../state/member-rights.js";
+import { t } from "../text/i18n.js";
 import { followTheme } from "./theme.js";
 
 /** @param {import("../app.js").App} app */
 export function mountSettings(app) {
   followTheme();
   slots.pages.add({
-    name: "profile", title: "Profile", icon: "user", place: "own", needsAccount: true, preloads: true,
+    name: "profile", title: t("Profile"), icon: "user", place: "own", needsAccount: true, preloads: true,
     load: async (draw) => new (await import("./profile-page.js")).ProfilePage(app, draw),
   }, 10);
   slots.pages.add({
-    name: "appearance", title: "Appearance", icon: "eye", place: "own",
+    name: "appearance", title: t("Appearance"), icon: "eye", place: "own",
     load: async (draw) => new (await import("./appearance-page.js")).AppearancePage(app, draw),
   }, 30);
 
   slots.pages.add({
-    name: "team", title: "Team", icon: "gear", place: "team", preloads: true,
+    name: "team", title: t("Team"), icon: "gear", place: "team", preloads: true,
     load: async (draw) => new (await import("../pages/team.js")).TeamPage(app, draw),
   }, 10);
   slots.pages.add({
-    name: "users", title: "Users", icon: "users", place: "team",
+    name: "users", title: t("Users"), icon: "users", place: "team",
     load: async (draw) => new (await import("../pages/users.js")).UsersPage(app, draw),
   }, 20);
   slots.pages.add({
-    name: "groups", title: "Groups", icon: "at", place: "team", needsAccount: true,
+    name: "groups", title: t("Groups"), icon: "at", place: "team", needsAccount: true,
     load: async (draw) => new (await import("./groups-page.js")).GroupsPage(app, draw),
   }, 40);
   const emojiPage = (/** @type {string} */ name) => ({
-    name, title: "Emoji", icon: "smile",
+    name, title: t("Emoji"), icon: "smile",
     load: async (/** @type {() => void} */ draw) => new (await import("./emoji-page.js")).EmojiPage(app, draw, name),
   });
   slots.pages.add({ ...emojiPage("emoji"), place: "team" }, 60);
-  slots.pages.add({ ...emojiPage("my-emoji"), place: "own", isListed: () => memberMay(app.store, "Emoji") }, 60);
+  slots.pages.add({ ...emojiPage("my-emoji"), place: "own", isListed: () => memberMay(app.store, /* untranslated */ "Emoji") }, 60);
   slots.pages.add({
-    name: "retention", title: "Retention", icon: "archive", place: "team",
+    name: "retention", title: /* Translators: The settings for how long messages are kept. */ t("Retention"), icon: "archive", place: "team",
     load: async (draw) => new (await import("./retention-page.js")).RetentionPage(app, draw),
   }, 80);
   slots.pages.add({
-    name: "trash", title: "Deleted rooms", icon: "trash", place: "team",
+    name: "trash", title: t("Deleted rooms"), icon: "trash", place: "team",
     load: async (draw) => new (await import("./trash-page.js")).TrashPage(app, draw),
   }, 85);
   slots.pages.add({
-    name: "audit", title: "Audit log", icon: "file", place: "team",
+    name: "audit", title: t("Audit log"), icon: "file", place: "team",
     load: async (draw) => new (await import("./audit-page.js")).AuditPage(app, draw),
   }, 100);
 }

@@ -2,6 +2,7 @@
 
 import { pictureButtons } from "../files/picture-buttons.js";
 import { people } from "../state/people.js";
+import { isolated, t, tc, tx } from "../text/i18n.js";
 import { localTime, statusEnd } from "../text/profile.js";
 import { roleText } from "../text/words.js";
 import { avatar } from "../ui/avatar.js";
@@ -31,29 +32,29 @@ export class ProfilePage {
 
   view() {
     const { store, chat, files, editProfile, editStatus } = this.#app;
-    if (!store.account) return html`<p class="help"><a href="#//account">Log in</a> to see your profile.</p>`;
+    if (!store.account) return html`<p class="help">${tx("<link>Log in</link> to see your profile.", { link: (text) => html`<a href="#//account">${text}</a>` })}</p>`;
     const { User, Role, CreatedAt } = store.account;
     const { DisplayName, Title, Status, StatusUntil, TimeZone } = people.get(User) ?? {};
     const save = (/** @type {Blob | null} */ blob) => chat.setAvatar(blob);
-    const facts = [["Display name", DisplayName], ["Title", Title], ["Status", Status && `${Status} ${statusEnd({ StatusUntil })}`], ["Local time", localTime(TimeZone)]];
+    const facts = [[t("Display name"), DisplayName], [tc("job", "Title"), Title], [t("Status"), Status && `${isolated(Status)} ${statusEnd({ StatusUntil })}`], [t("Local time"), localTime(TimeZone)]];
     return html`
       <div class="section-head">
         <div class="who profile" id="profile-facts">
           ${avatar(User)}
           <div>
             <h2>${nameView(User)}</h2>
-            <p class="help"><bdi>@${User}</bdi> · ${roleText(Role)} · joined ${dateText(new Date(CreatedAt))}</p>
+            <p class="help"><bdi>@${User}</bdi> · ${roleText(Role)} · ${/* Translators: When the account was created. */ t("joined {date}", { date: dateText(new Date(CreatedAt)) })}</p>
           </div>
         </div>
         <div class="buttons">
-          <button class="yes" id="to-edit-profile" type="button" aria-haspopup="dialog" @click=${editProfile}>Edit profile</button>
-          <button type="button" aria-haspopup="dialog" @click=${editStatus}>Set a status</button>
+          <button class="yes" id="to-edit-profile" type="button" aria-haspopup="dialog" @click=${editProfile}>${t("Edit profile")}</button>
+          <button type="button" aria-haspopup="dialog" @click=${editStatus}>${t("Set a status")}</button>
           ${pictureButtons(this.#form, { noun: "picture", isSet: files.avatars.has(User), crop: true, save })}
         </div>
       </div>
       ${this.#form.status()}
       <dl class="details">
-        ${facts.map(([name, value]) => html`<dt>${name}</dt><dd><bdi class=${value ? null : "help"}>${value || "Not set"}</bdi></dd>`)}
+        ${facts.map(([name, value]) => html`<dt>${name}</dt><dd><bdi class=${value ? null : "help"}>${value || t("Not set")}</bdi></dd>`)}
       </dl>`;
   }
 }

@@ -2,6 +2,7 @@
 
 import { retentionCalls } from "../state/lookups.js";
 import { isRefusal } from "../state/rights.js";
+import { t } from "../text/i18n.js";
 import { CLUSTER_LIMITS } from "../text/policy.js";
 import { errorText } from "../text/words.js";
 import { refusalView } from "../ui/controls.js";
@@ -29,7 +30,7 @@ export class RetentionPage {
       limits: CLUSTER_LIMITS,
       api: retentionCalls(app.chat),
       subject: () => "all rooms",
-      aboutDefault: "Messages will be kept forever, except in rooms with their own limits.",
+      aboutDefault: t("Messages will be kept forever, except in rooms with their own limits."),
       ask: app.ask,
       draw,
     });
@@ -56,8 +57,8 @@ export class RetentionPage {
     if (this.#problem && isRefusal(this.#problem)) return refusalView("retention", this.#problem);
     return html`
       <p class="status-line bad" role="status">${this.#problem && errorText(this.#problem)}</p>
-      <h2>Message history</h2>
-      <p class="help">The limits count all rooms together. Beyond them, the oldest messages or rooms are deleted.</p>
+      <h2>${t("Message history")}</h2>
+      <p class="help">${t("These limits apply to all rooms combined. When one is exceeded, the oldest messages or rooms are deleted.")}</p>
       ${this.#policy.view()}`;
   }
 }

@@ -1,6 +1,7 @@
 // The deleted rooms that an administrator can still restore.
 
 import { isRefusal } from "../state/rights.js";
+import { listText, sentences, t, tc, tn } from "../text/i18n.js";
 import { messagesText } from "../text/units.js";
 import { errorText } from "../text/words.js";
 import { refusalView } from "../ui/controls.js";
@@ -46,15 +47,15 @@ export class TrashPage {
 
   /** @param {Room} room */
   async #restore({ Name }) {
-    await this.#form.run(() => this.#app.chat.restoreRoom(Name), `${Name} is back.`);
+    await this.#form.run(() => this.#app.chat.restoreRoom(Name), t("{room} was restored.", { room: Name }));
     await this.enter();
   }
 
   /** @param {Room} room */
   async #remove({ Name, Messages }) {
-    const explain = `The room and its ${messagesText(Messages)} cannot be restored afterwards.`;
-    if (!(await this.#app.ask(`Delete ${Name} permanently?`, { explain, yes: "Delete now", danger: true }))) return;
-    await this.#form.run(() => this.#app.chat.deleteRoom(Name), `${Name} was deleted permanently.`);
+    const explain = tn("The room and its {count} message cannot be restored afterwards.", "The room and its {count} messages cannot be restored afterwards.", Messages);
+    if (!(await this.#app.ask(t("Delete {room} permanently?", { room: Name }), { explain, yes: t("Delete now"), danger: true }))) return;
+    await this.#form.run(() => this.#app.chat.deleteRoom(Name), t("{room} was deleted permanently.", { room: Name }));
     await this.enter();
   }
 
@@ -62,7 +63,7 @@ export class TrashPage {
   async #takeAway({ Name: room, Private }, { User: user }) {
     const { chat } = this.#app;
     const remove = () => (Private ? chat.removeMember({ room, user }) : chat.removePerson({ room, user }));
-    await this.#form.run(remove, `${user} will not get ${room} back.`);
+    await this.#form.run(remove, /* Translators: The person was removed from a deleted room, which may yet be restored. */ t("{user} will not get {room} back.", { user, room }));
     await this.enter();
   }
 
@@ -72,11 +73,11 @@ export class TrashPage {
     // A private room would go with its last member, and "Delete now" asks first.
     const isLast = Private && People.length === 1;
     const row = (/** @type {Person} */ person) => html`<p>
-      <span><bdi>${person.User}</bdi> <small>${[person.Owner && "owner", person.External && "external", person.Bot && "bot"].filter(Boolean).join(", ")}</small></span>
-      <button type="button" ?hidden=${isLast} aria-label="Remove ${person.User} from ${Name}" @click=${() => this.#takeAway(room, person)}>Remove</button>
+      <span><bdi>${person.User}</bdi> <small>${listText([person.Owner && t("owner"), person.External && t("external"), person.Bot && t("bot")].flatMap((tag) => tag || []), { type: "unit", style: "short" })}</small></span>
+      <button type="button" ?hidden=${isLast} aria-label=${t("Remove {user} from {room}", { user: person.User, room: Name })} @click=${() => this.#takeAway(room, person)}>${t("Remove")}</button>
     </p>`;
     return People.length > 0 && html`<details>
-      <summary>${Private ? "Members" : "External people and bots"} (${People.length})</summary>
+      <summary>${Private ? t("Members") : t("External people and bots")} (${People.length})</summary>
       ${People.map(row)}
     </details>`;
   }
@@ -84,15 +85,15 @@ export class TrashPage {
   /** @param {Room} room */
   #row(room) {
     const { Name, Private, Messages, DeletedBy, ExpiresAt } = room;
-    const facts = [Private ? "Private" : "Public", messagesText(Messages), DeletedBy && `deleted by ${DeletedBy}`];
+    const facts = [Private ? tc("kind of room", "Private") : tc("kind of room", "Public"), messagesText(Messages), DeletedBy && /* Translators: Said of a room. */ t("deleted by {user}", { user: DeletedBy })];
     return html`<li>
       <div>
         <bdi>${Name}</bdi>
         <small>${facts.filter(Boolean).join(" · ")}</small>
-        <small>Kept until ${ExpiresAt.startsWith(NO_END) ? "you restore or delete it" : momentText(new Date(ExpiresAt))}</small>
+        <small>${ExpiresAt.startsWith(NO_END) ? t("Kept until you restore or delete it") : /* Translators: Said of a deleted room. */ t("Kept until {time}", { time: momentText(new Date(ExpiresAt)) })}</small>
       </div>
-      <button type="button" aria-label="Restore ${Name}" @click=${() => this.#restore(room)}>Restore</button>
-      <button type="button" aria-label="Delete now: ${Name}" @click=${() => this.#remove(room)}>Delete now</button>
+      <button type="button" aria-label=${t("Restore {room}", { room: Name })} @click=${() => this.#restore(room)}>${t("Restore")}</button>
+      <button type="button" aria-label=${t("Delete now: {room}", { room: Name })} @click=${() => this.#remove(room)}>${t("Delete now")}</button>
       ${this.#people(room)}
     </li>`;
   }
@@ -101,10 +102,10 @@ export class TrashPage {
     const [rooms, problem] = [this.#rooms, this.#problem];
     if (problem && isRefusal(problem)) return refusalView("trash", problem);
     return html`
-      <h2>Rooms that can be restored</h2>
-      <p class="help">A deleted room is kept for seven days. ${rooms ? !rooms.length && "There is none now." : !problem && "Loading…"}</p>
+      <h2>${t("Rooms that can be restored")}</h2>
+      <p class="help">${sentences(t("A deleted room is kept for seven days."), rooms ? !rooms.length && t("There are no deleted rooms.") : !problem && t("Loading…"))}</p>
       ${problem && html`<p class="status-line bad" role="alert">
-        ${errorText(problem)} <button type="button" @click=${() => this.enter()}>Try again</button></p>`}
+        ${errorText(problem)} <button type="button" @click=${() => this.enter()}>${t("Try again")}</button></p>`}
       ${this.#form.status()}
       <ul class="entries sessions" id="trash">${keyed(rooms ?? [], (/** @type {Room} */ room) => room.Name, (/** @type {Room} */ room) => this.#row(room))}</ul>`;
   }

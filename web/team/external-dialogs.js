@@ -1,6 +1,7 @@
 // For administrators: inviting external people, and choosing an external person's rooms and last day.
 
 import { FormDialog } from "../dialogs/form-dialog.js";
+import { listText, sentences, t } from "../text/i18n.js";
 import { sortedNames } from "../text/names.js";
 import { errorText } from "../text/words.js";
 import { html, keyed } from "../ui/render.js";
@@ -11,8 +12,8 @@ import { html, keyed } from "../ui/render.js";
 
 const ROOM = "room/"; // starts the name of a room's checkbox
 const DELETED = "deleted/"; // the same for a room in the trash
-const LAST_DAY = { name: "until", label: "Last day", hint: "The account is disabled afterwards. Empty: no end.", codes: /^time_/ };
-const ABOUT = "External people see only their rooms, with the whole history, and the people in these.";
+const LAST_DAY = { name: "until", label: /* Translators: Of an external person's access. */ t("Last day"), hint: t("The account is disabled afterwards. Leave this empty for no end date."), codes: /^time_/ };
+const ABOUT = t("External people see only their rooms, with the whole history, and the people in those rooms.");
 
 /** The end of that day here. @param {string} day */
 function endOf(day) {
@@ -43,7 +44,7 @@ const fieldsView = (form, legend, rooms, chosen, until) => html`
 
 /** @param {string[]} rooms */
 const deletedView = (rooms) => rooms.length > 0 && html`<fieldset class="invite-rooms">
-  <legend>Deleted rooms that they get back if these are restored</legend>
+  <legend>${t("Deleted rooms that they can access again if restored")}</legend>
   ${keyed(sortedNames(rooms), String, (/** @type {string} */ name) => html`<label class="form-check">
     <input name=${DELETED + name} type="checkbox" checked /><bdi>${name}</bdi></label>`)}
 </fieldset>`;
@@ -84,14 +85,14 @@ const ownRooms = ({ store }) => [...store.rooms].filter(([, { direct }]) => !dir
 /** @param {App} app @param {(invite: object) => void} created */
 export function inviteExternal(app, created) {
   show(app, {
-    title: "Invite an external person",
-    yes: "Create link",
+    title: t("Invite an external person"),
+    yes: t("Create link"),
     fields: (form) => html`
-      <p class="help">${ABOUT} The link works for one person, within 7 days.</p>
-      ${fieldsView(form, "Their rooms", ownRooms(app), [])}`,
+      <p class="help">${sentences(ABOUT, t("The link works for one person, within 7 days."))}</p>
+      ${fieldsView(form, /* Translators: Those of one external person. */ t("Their rooms"), ownRooms(app), [])}`,
     send: async (values) => {
       const rooms = roomsIn(values);
-      if (!rooms.length) throw new Error("Choose at least one room.");
+      if (!rooms.length) throw new Error(t("Choose at least one room."));
       const address = new URL("./", document.baseURI).href;
       created(await app.chat.createInvite({ external: true, until: endOf(values.until), uses: 1, rooms, address, qr: true }));
     },
@@ -108,12 +109,17 @@ export function editExternal(app, { User: user, Role, Until, Rooms = [], RoomsIn
   const open = ownRooms(app).filter((name) => !store.rooms.get(name).role);
   const others = Rooms.filter((name) => !open.includes(name));
   show(app, {
-    title: Role === "external" ? `Access of ${user}` : `Make ${user} external?`,
-    yes: Role === "external" ? "Save" : "Make external",
+    title: Role === "external" ? t("Access of {user}", { user }) : t("Make {user} external?", { user }),
+    yes: Role === "external" ? t("Save") : t("Make external"),
     fields: (form) => html`
-      <p class="help">${ABOUT} They create no rooms, and their webhooks are suspended. Private rooms and conversations
-        stay as they are, also those that they own${others.length ? `: ${others.join(", ")}` : ""}.</p>
-      ${fieldsView(form, "Their public rooms", open, Rooms, Until)} ${deletedView(RoomsInTrash)}`,
+      <p class="help">${sentences(
+        ABOUT,
+        t("They cannot create rooms, and their webhooks are suspended."),
+        others.length
+          ? t("Private rooms and conversations stay as they are, including those that they own: {rooms}.", { rooms: listText(others) })
+          : t("Private rooms and conversations stay as they are, including those that they own."),
+      )}</p>
+      ${fieldsView(form, t("Their public rooms"), open, Rooms, Until)} ${deletedView(RoomsInTrash)}`,
     send: async (values) => {
       const wanted = roomsIn(values);
       // An unchanged day keeps its hour, and may have passed.

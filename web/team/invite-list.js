@@ -1,16 +1,21 @@
 // The list of invite links: all for an administrator, and their own for a member.
 
 import { isRefusal } from "../state/rights.js";
+import { isolated, t, tc, tn } from "../text/i18n.js";
 import { sortedNames } from "../text/names.js";
 import { momentText } from "../ui/element.js";
-import { untilText } from "../ui/external.js";
+import { accessEndText } from "./access-end.js";
 import { Form } from "../ui/form.js";
 import { html, keyed } from "../ui/render.js";
 
 /** @typedef {import("../protocol.js").Answers["GET"]["invites"][number]} Invite */
 
 /** @type {Record<string, string>} */
-const ENDED = { expired: "Expired", "used up": "Used up", void: "Its creator is no longer an administrator" };
+const ENDED = {
+  expired: tc("state of an invite link", "Expired"),
+  /* untranslated */ "used up": tc("state of an invite link", "Used up"),
+  void: tc("state of an invite link", "Its creator is no longer an administrator"),
+};
 
 export class InviteList {
   /** @type {Invite[] | null} Null until they are loaded. */
@@ -57,34 +62,38 @@ export class InviteList {
     if (!this.invites) return this.#form.status();
     return html`
       <div class="section-head">
-        <div><h2>Invite links</h2><p class="help">Accounts stay when their link is revoked.</p></div>
+        <div><h2>${t("Invite links")}</h2><p class="help">${t("Accounts stay when their link is revoked.")}</p></div>
         <button class="yes" type="button" aria-haspopup="dialog"
-          @click=${() => this.#app.invite()}>Invite people</button>
+          @click=${() => this.#app.invite()}>${t("Invite people")}</button>
       </div>
       ${this.#form.status()}
       <ul class="entries sessions" id=${this.#form.id}>
         ${keyed(this.invites, (/** @type {Invite} */ { ID }) => ID, this.#inviteView.bind(this))}
       </ul>
-      ${!this.invites.length && html`<p class="help">There are no invite links.</p>`}`;
+      ${!this.invites.length && html`<p class="help">${t("There are no invite links.")}</p>`}`;
   }
 
   /** @param {Invite} invite */
   #inviteView({ ID, By, CreatedAt, ExpiresAt, Uses, Used, Rooms, State, Role, Until }) {
-    const action = State === "valid" ? "Revoke" : "Remove";
     const created = momentText(new Date(CreatedAt));
+    const [action, label] = State === "valid"
+      ? [t("Revoke"), t("Revoke the link created on {time}", { time: created })]
+      : [t("Remove"), t("Remove the link created on {time}", { time: created })];
     const facts = [
-      ENDED[State] ?? `Valid until ${momentText(new Date(ExpiresAt))}`,
-      ...(Role === "external" ? [`External${Until ? `, ${untilText(Until)}` : ""}`] : []),
-      `${Used}${Uses ? ` of ${Uses}` : ""} joined`,
-      ...sortedNames(Rooms).map((room) => `#${room}`),
+      ENDED[State] ?? t("Valid until {time}", { time: momentText(new Date(ExpiresAt)) }),
+      ...(Role === "external" ? [Until ? /* Translators: An invite for external people, whose access ends then. */ t("External, until {date}", { date: accessEndText(Until) }) : t("External")] : []),
+      Uses
+        ? /* Translators: How many people used an invite link. */ tn("{count} of {limit} joined", "{count} of {limit} joined", Used, { limit: Uses })
+        : /* Translators: How many people used an invite link. */ tn("{count} joined", "{count} joined", Used),
+      ...sortedNames(Rooms).map((room) => isolated(`#${room}`)),
     ];
     const revoke = async () => {
-      await this.#form.run(() => this.#app.chat.team.revoke(ID), "The link no longer works.");
+      await this.#form.run(() => this.#app.chat.team.revoke(ID), t("The link no longer works."));
       this.enter();
     };
     return html`<li>
-      <div><bdi>${By || "Administrator"}</bdi>, ${created}<small>${facts.join(" · ")}</small></div>
-      <button type="button" aria-label="${action} the link of ${created}" aria-disabled=${this.#form.busy}
+      <div><bdi>${By || t("Administrator")}</bdi>, ${created}<small>${facts.join(" · ")}</small></div>
+      <button type="button" aria-label=${label} aria-disabled=${this.#form.busy}
         @click=${revoke}>${action}</button>
     </li>`;
   }

@@ -4,29 +4,34 @@ import { Dialog } from "../dialogs/dialog.js";
 import { FormDialog } from "../dialogs/form-dialog.js";
 import { slots } from "../slots.js";
 import { mayCreateInvite, memberMay } from "../state/member-rights.js";
+import { locale, sentences, t, tn } from "../text/i18n.js";
 import { sortedNames } from "../text/names.js";
+import { errorText } from "../text/words.js";
 import { checkbox, copyField } from "../ui/controls.js";
 import { momentText } from "../ui/element.js";
 import { html, keyed } from "../ui/render.js";
 
+const HOST_FLAG = "--host 0.0.0.0";
 export const localAdvice = (hostname) =>
-  `For others, start the server with --host 0.0.0.0, and replace ${hostname} with its name on the network.`;
+  t("For others, start the server with {flag}, and replace {hostname} with its name on the network.", { flag: HOST_FLAG, hostname });
 export const LOOPBACK = /^((.*\.)?localhost|127(\.\d+){3}|\[::1\])$/;
-const MEMBER_LIFETIMES = { "1h": "1 hour", "1d": "1 day", "7d": "7 days", "30d": "30 days" };
-const LIFETIMES = { ...MEMBER_LIFETIMES, "365d": "1 year" };
-const MEMBER_USES = { 1: "1 person", 5: "5 people", 25: "25 people" };
-const USES = { 0: "No limit", ...MEMBER_USES, 100: "100 people" };
+const lifetimeText = (count, unit) => count.toLocaleString(locale, { style: "unit", unit, unitDisplay: "long" });
+const usesText = (count) => tn("{count} person", "{count} people", count);
+const MEMBER_LIFETIMES = { "1h": lifetimeText(1, "hour"), "1d": lifetimeText(1, "day"), "7d": lifetimeText(7, "day"), "30d": lifetimeText(30, "day") };
+const LIFETIMES = { ...MEMBER_LIFETIMES, "365d": lifetimeText(1, "year") };
+const MEMBER_USES = { 1: usesText(1), 5: usesText(5), 25: usesText(25) };
+const USES = { 0: t("No limit"), ...MEMBER_USES, 100: usesText(100) };
 const ADDRESS = {
   name: "address",
-  label: "Address of this chat",
-  hint: "Others cannot open a local address. Start the server with --host 0.0.0.0, and enter its name on the network.",
+  label: t("Address of this chat"),
+  hint: t("Others cannot open a local address. Start the server with {flag}, and enter its name on the network.", { flag: HOST_FLAG }),
   codes: /^address_/,
 };
 const ROOM = "room/"; // starts the name of a room's checkbox
 
 const ownAddress = () => new URL("./", document.baseURI);
 
-export function qrCode(rows, label = "QR code of the link") {
+export function qrCode(rows, label = t("QR code of the link")) {
   const runs = (row, y) => [...row.matchAll(/1+/g)].map(({ index, 0: { length } }) => `M${index} ${y + 0.5}h${length}`);
   return html`<svg class="qr" viewBox="0 0 ${rows.length} ${rows.length}" role="img" aria-label=${label}>
     <path d=${rows.flatMap(runs).join("")}></path>
@@ -50,26 +55,26 @@ export class NewInvite {
       this.#request.dialog.close();
       dialogs.inviteExternal(app, created);
     });
-    const view = () => this.#resultView(memberMay(store, "Invites"));
+    const view = () => this.#resultView(memberMay(store, /* untranslated */ "Invites"));
     this.#result = new Dialog({ name: "invite-link", view, closed: () => (this.#invite = null) });
     this.#request = new FormDialog({
       name: "new-invite",
-      title: "Invite people",
-      yes: "Create link",
+      title: t("Invite people"),
+      yes: t("Create link"),
       fields: (form) => fieldsView(form, store, inviteExternal),
       send: ({ expires, uses, address = ownAddress().href, ...checked }) => {
         const rooms = Object.keys(checked).map((name) => name.slice(ROOM.length));
         return chat.team.invite({ expiresIn: expires, uses: Number(uses) || null, rooms, address, qr: true });
       },
       done: (_, invite) => created(invite),
-      failed: (problem) => notice(problem.message),
+      failed: (problem) => notice(errorText(problem)),
     });
     let creator = store.account;
     const follow = () => {
       const isSame = creator?.ID === store.account?.ID && creator?.Role === store.account?.Role;
       creator = store.account;
       if (isSame && mayCreateInvite(store)) return;
-      if (isSame && (this.#request.dialog.open || this.#result.open)) notice("An administrator has turned off invites by members.");
+      if (isSame && (this.#request.dialog.open || this.#result.open)) notice(t("An administrator has turned off invites by members."));
       this.#request.discard();
       this.#result.close();
     };
@@ -86,23 +91,29 @@ export class NewInvite {
     const { URL: url, QR, ExpiresAt, Uses, Role } = this.#invite;
     const { hostname } = new URL(url);
     return html`
-      ${this.#result.heading("Your invite link")}
+      ${this.#result.heading(t("Your invite link"))}
       <div class="form">
         <p class="help">
-          ${Uses ? USES[Uses] : "Anyone"} with this link can create an ${Role === "external" && "external "}account until ${momentText(new Date(ExpiresAt))}.
-          Copy it now: it is shown only once.
+          ${sentences(whoMayJoinText(Uses, Role, momentText(new Date(ExpiresAt))), t("Copy it now: it is shown only once."))}
         </p>
-        ${copyField("invite", "Invite link", url)}
+        ${copyField("invite", t("Invite link"), url)}
         <p class="status-line" ?hidden=${!LOOPBACK.test(hostname)}>
-          This link works only on this computer. ${localAdvice(hostname)}
+          ${sentences(t("This link works only on this computer."), localAdvice(hostname))}
         </p>
         ${!LOOPBACK.test(hostname) && qrCode(QR)}
         <div class="buttons trailing">
           <a class="button" href=${isMember ? "#//my-invites" : "#//team"}
-            @click=${() => this.#result.close()}>${isMember ? "Your invite links" : "Logo and invites"}</a>
+            @click=${() => this.#result.close()}>${isMember ? t("Your invite links") : t("Logo and invites")}</a>
         </div>
       </div>`;
   }
+}
+
+function whoMayJoinText(uses, role, time) {
+  // The page creates an external invite only for one person.
+  if (role === "external") return t("1 person with this link can create an external account until {time}.", { time });
+  if (!uses) return t("Anyone with this link can create an account until {time}.", { time });
+  return tn("{count} person with this link can create an account until {time}.", "{count} people with this link can create an account until {time}.", uses, { time });
 }
 
 function fieldsView(form, store, inviteExternal) {
@@ -111,21 +122,21 @@ function fieldsView(form, store, inviteExternal) {
       ${Object.entries(options).map(([value, text]) =>
         html`<option value=${value} ?selected=${value === chosen}>${text}</option>`)}
     </select>`);
-  const isMember = memberMay(store, "Invites");
+  const isMember = memberMay(store, /* untranslated */ "Invites");
   const rooms = [...store.rooms].filter(([, { role, direct }]) => (isMember ? role === "owner" : role) && !direct).map(([name]) => name);
   const [provider] = slots.loginProviders.items;
   return html`
     <p class="help">${provider?.isOnly
-      ? "The link leads to single sign-on, which alone decides who gets in. Add people to private rooms once they have joined."
-      : "People open the link, choose a name and a password, and see all public rooms."}</p>
-    <button id="to-invite-external" type="button" ?hidden=${isMember} @click=${inviteExternal}>Invite an external person instead</button>
-    ${select("expires", "Valid for", isMember ? MEMBER_LIFETIMES : LIFETIMES, "7d")}
-    ${select("uses", "Number of people", isMember ? MEMBER_USES : USES, isMember ? "1" : "0")}
+      ? t("The link leads to single sign-on, which alone decides who gets in. Add people to private rooms once they have joined.")
+      : t("People open the link, choose a name and a password, and see all public rooms.")}</p>
+    <button id="to-invite-external" type="button" ?hidden=${isMember} @click=${inviteExternal}>${t("Invite an external person instead")}</button>
+    ${select("expires", /* Translators: Labels a choice of durations. */ t("Valid for"), isMember ? MEMBER_LIFETIMES : LIFETIMES, "7d")}
+    ${select("uses", t("Number of people"), isMember ? MEMBER_USES : USES, isMember ? "1" : "0")}
     ${LOOPBACK.test(ownAddress().hostname) && form.labelled(ADDRESS, ({ id, invalid, noteID }) => html`
       <input id=${id} name="address" type="url" required value=${ownAddress().href} aria-invalid=${invalid}
         aria-describedby=${noteID} />`)}
     ${rooms.length > 0 && !provider?.isOnly && html`<fieldset class="invite-rooms">
-      <legend>Also add them to private rooms${provider && ", unless they join by single sign-on"}</legend>
+      <legend>${provider ? t("Also add them to private rooms, unless they join by single sign-on") : t("Also add them to private rooms")}</legend>
       ${keyed(sortedNames(rooms), String, (name) => checkbox(ROOM + name, name))}
     </fieldset>`}`;
 }
