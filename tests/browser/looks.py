@@ -18,6 +18,21 @@ AT_REST = """async () => {
   const ends = (each) => Number.isFinite(each.effect.getComputedTiming().endTime);
   await Promise.allSettled(document.getAnimations().filter(ends).map((each) => each.finished));
 }"""
+# An init script that SETTLED needs.
+REQUESTS_COUNTED = """{
+  window.requestsUnderWay = 0;
+  for (const [owner, name] of [[window, "fetch"], [Response.prototype, "json"], [Response.prototype, "text"]]) {
+    const original = owner[name];
+    owner[name] = function (...given) {
+      requestsUnderWay += 1;
+      return original.apply(owner === window ? window : this, given).finally(() => (requestsUnderWay -= 1));
+    };
+  }
+}"""
+# Waits until the page has drawn the answers to all its requests.
+SETTLED = """async () => {
+  for (let calm = 0; calm < 2; calm = requestsUnderWay ? 0 : calm + 1) await new Promise(requestAnimationFrame);
+}"""
 
 
 def assert_accessible(page: Page) -> None:

@@ -10,6 +10,8 @@ from __future__ import annotations
 
 import shutil
 import time
+from collections.abc import Iterator
+from contextlib import contextmanager
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
@@ -23,6 +25,7 @@ from tests.support.browser.fixtures import ARGUMENTS
 from tests.support.browser.page import log_in, open_page, open_room
 from tests.support.nodes.cluster import Cluster, Node
 from tests.support.nodes.people import register, setup_link, token_of
+from tests.support.plain import NO_TLS
 from tests.support.repository import ROOT
 
 SCREENS: dict[str, dict[str, Any]] = {
@@ -72,7 +75,9 @@ class Team:
 
     def ask(self, user: str, method: str, path: str, **body: object) -> Any:
         headers = {"Authorization": f"Bearer {self._tokens[user]}"}
-        answer = httpx2.request(method, self.node.url + path, json=body or None, headers=headers, timeout=60)
+        answer = httpx2.request(
+            method, self.node.url + path, json=body or None, headers=headers, timeout=60, verify=NO_TLS
+        )
         assert answer.is_success, answer.text
         return answer.content and answer.json()
 
@@ -197,15 +202,19 @@ def first_start(browser: Browser, node: Node, screen: str, folder: Path) -> None
         shoot(page, folder / f"setup-{screen}")
 
 
+@contextmanager
+def chromium() -> Iterator[Browser]:
+    if not (program := shutil.which("chromium-headless-shell") or shutil.which("chromium")):
+        raise click.ClickException("Chromium is needed: run scripts/prerequisites test.")
+    with sync_playwright() as playwright:
+        yield playwright.chromium.launch(executable_path=program, args=ARGUMENTS)
+
+
 @click.command(help=__doc__)
 @click.argument("folder", type=click.Path(file_okay=False, path_type=Path))
 @click.option("--readme", is_flag=True, help="Also replace docs/web-client.png.")
 def main(folder: Path, readme: bool) -> None:
-    chromium = shutil.which("chromium-headless-shell") or shutil.which("chromium")
-    if not chromium:
-        raise click.ClickException("Chromium is needed: run scripts/prerequisites test.")
-    with sync_playwright() as playwright:
-        browser = playwright.chromium.launch(executable_path=chromium, args=ARGUMENTS)
+    with chromium() as browser:
         for screen in SCREENS:
             with Cluster(1) as cluster:  # A walk reads the messages.
                 first_start(browser, cluster.start()[1], screen, folder)
