@@ -6,7 +6,7 @@
 const worker = /** @type {any} */ (globalThis);
 const HOME = worker.registration.scope;
 const ASSETS = `${HOME}web/assets/`;
-const CACHE = `page ${HOME}`;
+const CACHE = /* untranslated */ `page ${HOME}`;
 const PATIENCE_MS = 2000;
 // How long a load waits for the only node. That is longer, because the cached page has no other node to go to.
 const SINGLE_NODE_PATIENCE_MS = 10_000;

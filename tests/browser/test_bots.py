@@ -140,7 +140,7 @@ def test_a_slash_command_is_completed_and_answered_for_its_user_alone(page: Page
         field.press("Enter")
         expect(asides.locator(".text")).to_have_text(["/deploy web", "Deploying web"])
     expect(field).to_have_value("")
-    expect(asides.last).to_contain_text("Only you see this")
+    expect(asides.last).to_contain_text("Only visible to you")
     expect(asides.last.locator(".bot")).to_be_visible()
     assert_accessible(page)
     enter(page, "later")

@@ -111,7 +111,7 @@ def test_an_answer_leaves_a_folded_mention_unread(morning):
     expect(page.locator("#confirm")).to_contain_text("Reply before reading?")
     page.click("#confirm-no")
     assert unread(ada) == ids[::-1]
-    thread.get_by_role("button", name="Show 3 earlier").click()
+    thread.get_by_role("button", name="Show 3 earlier messages").click()
     expect(thread.locator(".text")).to_have_count(12)
 
 

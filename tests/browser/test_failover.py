@@ -38,7 +38,7 @@ def test_a_post_that_did_not_get_through_is_tried_again_under_its_key(
     said = refuse_posts(page, code, retryable=retryable, times=3)
     enter(page, "hello")
     expect(page.locator("#message")).to_have_value("")
-    expect(page.locator(".pending.sending .why")).to_contain_text("It is tried again.")
+    expect(page.locator(".pending.sending .why")).to_contain_text("Trying again.")
     expect(page.locator(".pending")).to_have_count(0)
     expect(page.locator(".message .text")).to_have_text(["hello"])
     assert [text for text, _ in said] == ["hello"] * 4
@@ -69,7 +69,7 @@ def test_what_waits_to_be_sent_can_be_taken_back_with_a_word_that_it_may_have_go
     enter(page, "two")
     waits = page.locator(".pending.sending")
     waits.filter(has_text="one").get_by_role("button", name="Discard").click()
-    expect(page.locator("#confirm-explain")).to_contain_text("may have got through")
+    expect(page.locator("#confirm-explain")).to_contain_text("may already have been sent")
     page.locator("#confirm-no").click()
     expect(waits).to_have_count(2)
     # What was never tried has not got through.

@@ -87,7 +87,7 @@ def test_a_call_posts_a_card_and_rings_in_a_direct_room_unless_it_is_quiet(new_c
     page.keyboard.press("Enter")
     ada.evaluate("() => { window.open = (url) => { window.opened = url; }; }")
     ada.click("#to-call")
-    ada.get_by_role("button", name="Start the call").click()
+    ada.get_by_role("button", name="Start call").click()
     link = ada.locator("#log .call a")
     expect(link).to_have_attribute("href", wait_for("the meeting", lambda: ada.evaluate("window.opened")))
 

@@ -247,7 +247,7 @@ def test_an_external_person_is_invited_tagged_and_kept_to_her_rooms(node, new_co
     asked(node, "PUT", "/users/bob/role", token, {"Role": "external"}).raise_for_status()
     expect(room_link(bob, "design")).to_have_count(0)
     expect(bob.locator("#log")).not_to_contain_text("in launch")
-    expect(bob.get_by_text("You are in no room yet")).to_be_visible()
+    expect(bob.get_by_text("You are not in any room yet")).to_be_visible()
 
 
 def test_the_audit_log_is_filtered_paged_and_downloaded(new_cluster, new_context):

@@ -55,7 +55,7 @@ def test_replies_stay_in_their_thread_and_reach_who_asked(new_context: NewContex
     expect(room).to_have_count(1)
     for text in ("How large?", "Too large"):
         last = ben.say(text, ReplyTo=asked, ThreadOnly=True)
-    expect(line).to_contain_text("2 replies 2 new Last at")
+    expect(line).to_contain_text("2 replies 2 new Last reply at")
     expect(line.locator(".avatar")).to_have_attribute("data-user", "Ben")
     expect(room).to_have_text(["Move the export?"])
     expect_inbox(page, 1)
@@ -71,7 +71,7 @@ def test_replies_stay_in_their_thread_and_reach_who_asked(new_context: NewContex
     page.get_by_label("Also send to #general").check()
     page.locator("#thread-message").press_sequentially("We wait\n")
     expect(page.locator("#thread-share")).not_to_be_checked()
-    expect(line).to_contain_text("4 replies Last at")
+    expect(line).to_contain_text("4 replies Last reply at")
     expect(thread).to_have_count(5)
     expect(room).to_have_text(["Move the export?", "We wait"])
     assert get(page, node, "/me/inbox/count") == {"Unread": 0}
@@ -193,7 +193,7 @@ def test_a_newcomer_lands_at_the_newest_message_behind_many_quiet_replies(new_co
         list(pool.map(reply, range(200)))
     page = as_ada(new_context().pages[0], node)
     expect(row(page, newest)).to_be_in_viewport()
-    expect(page.locator(".replies")).to_contain_text("200 replies Last at")
+    expect(page.locator(".replies")).to_contain_text("200 replies Last reply at")
     expect(page.locator("#rooms .has-unread, .divider, #log .parent")).to_have_count(0)
     expect_inbox(page, 0)
 

@@ -75,7 +75,7 @@ def test_a_private_room_is_not_made_beside_a_public_one_that_looks_like_it(new_c
     page = visit_as(new_context().pages[0], node, "root")
     for name in ("Board", "board"):
         create_room(page, name, private=True, wait=False)
-        expect(page.locator("#create-status")).to_contain_text("There is a public room of this name: board.")
+        expect(page.locator("#create-status")).to_contain_text("A public room with this name already exists: board.")
         expect(page.locator("#create-anyway")).to_be_hidden()
         page.keyboard.press("Escape")
     assert rooms(node) == ["board"]

@@ -189,7 +189,7 @@ def test_files_fill_their_boxes_are_listed_and_open_in_a_tab(new_context: NewCon
         expect(row(page, message_id).locator(".file-picture")).to_have_css("height", height)
     expect(page.get_by_role("link", name="plan.pdf").first).to_have_attribute("aria-haspopup", "dialog")
 
-    page.get_by_role("button", name="Files of this room").press("Enter")
+    page.get_by_role("button", name="Files in this room").press("Enter")
     listed = page.locator("#room-files > ol > li")
     expect(listed).to_have_count(3)
     zoe.share("ops", "note.wav", wav())

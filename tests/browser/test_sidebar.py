@@ -54,7 +54,7 @@ def test_the_rooms_are_one_tab_stop_and_work_by_keyboard(page: Page, node: Node)
     page.reload()
     expect(page.locator("#rooms .name")).to_have_text(["ops", "hiring", "general", "design"])
 
-    for label, target in (("Skip to writing", "#message"), ("Skip to the page", "#cluster-page")):
+    for label, target in (("Skip to the message box", "#message"), ("Skip to the page", "#cluster-page")):
         page.get_by_role("button", name=label).press("Enter")
         expect(page.locator(target)).to_be_focused()
         open_page(page, "cluster")

@@ -51,11 +51,11 @@ test("the announced state of the connection changes neither with the countdown n
   };
   assert.equal(look(), "");
   connect("waiting", now + 3000);
-  assert.deepEqual([look(), look(1000), look(2500)], [" in 3 s", " in 2 s", "…"]);
+  assert.deepEqual([look(), look(1000), look(2500)], [" (in 3 s)", " (in 2 s)", "…"]);
   connect("connecting");
   assert.equal(look(), "…");
   connect("waiting", now + 6000);
-  assert.equal(look(), " in 6 s");
+  assert.equal(look(), " (in 6 s)");
   connect("open");
   look();
   store.setReady(true);

@@ -4,6 +4,7 @@ import { partnerOf, roomOf, titleOf } from "../frame/rooms.js";
 import { slots } from "../slots.js";
 import { people } from "../state/people.js";
 import { postRefusal } from "../state/room-settings.js";
+import { t } from "../text/i18n.js";
 import { errorText } from "../text/words.js";
 import { iconButton } from "../ui/controls.js";
 import { callOf, callView } from "./card.js";
@@ -21,8 +22,8 @@ export function mountCalls(app) {
   mountRinging(app);
 
   const start = async (/** @type {string} */ room) => {
-    const explain = `Its link is posted to “${titleOf(store, room)}”, and the meeting opens in a new tab.`;
-    if (isStarting || !(await app.ask("Start a call?", { explain, yes: "Start the call" }))) return;
+    const explain = t("A link is posted to “{room}”, and the meeting opens in a new tab.", { room: titleOf(store, room) });
+    if (isStarting || !(await app.ask(t("Start a call?"), { explain, yes: t("Start call") }))) return;
     isStarting = true;
     try {
       // If the browser blocks this, the card has the link.
@@ -36,15 +37,15 @@ export function mountCalls(app) {
   const mayStart = (/** @type {string} */ room) =>
     isOn && Boolean(store.account) && !postRefusal(store, room, false) && !people.get(partnerOf(store, roomOf(store, room)))?.Bot;
 
-  const button = { id: "to-call", sign: "video", label: "Start a call", run: () => start(store.room) };
+  const button = { id: "to-call", sign: "video", label: t("Start a call"), run: () => start(store.room) };
   slots.headerButtons.add(({ hidden }) => iconButton({ ...button, hidden: hidden || !mayStart(store.room) }), 10);
-  slots.roomActions.add((room) => [mayStart(room) && { label: "Start a call", icon: "video", run: () => start(room) }], 10);
+  slots.roomActions.add((room) => [mayStart(room) && { label: t("Start a call"), icon: "video", run: () => start(room) }], 10);
   slots.messageBodies.add((message, tabIndex) => {
     const url = callOf(message);
     return url && callView(url, tabIndex);
   });
   slots.pages.add({
-    name: "calls", title: "Calls", icon: "video", place: "team",
+    name: "calls", title: t("Calls"), icon: "video", place: "team",
     load: async (draw) => new (await import("./page.js")).CallsPage(app, draw),
   }, 70);
 }

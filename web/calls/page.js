@@ -1,14 +1,18 @@
 // For administrators: the meeting service where the team's calls take place.
 
 import { isRefusal } from "../state/rights.js";
+import { t } from "../text/i18n.js";
 import { refusalView } from "../ui/controls.js";
 import { Form } from "../ui/form.js";
 import { html } from "../ui/render.js";
 
 const FIELD = {
   name: "url",
-  label: "Address of a meeting",
-  hint: "Such as https://meet.example.org/{id}. Each call replaces {id} with a name that cannot be guessed. Empty: no calls.",
+  label: t("Meeting URL"),
+  hint: t("For example, {example}. Each call replaces {variable} with a name that cannot be guessed. Leave this empty to turn calls off.", {
+    example: "https://meet.example.org/{id}",
+    variable: "{id}",
+  }),
   codes: /^call_url/,
 };
 
@@ -46,17 +50,17 @@ export class CallsPage {
     if (this.#refusal) return refusalView("calls", this.#refusal);
     if (this.#url === null) return form.status();
     const save = async (/** @type {{ url: string }} */ { url }) => {
-      await form.run(() => this.#chat.setCallService(url), url.trim() ? "Saved. Each room has a button for calls now." : "Calls are off.");
+      await form.run(() => this.#chat.setCallService(url), url.trim() ? t("Saved. Every room now has a call button.") : t("Calls are off."));
     };
     return html`
-      <h2>Meeting service</h2>
-      <p class="help">A call posts a link to a new meeting, and rings in a direct room. Picture and sound go through the
-        service, which must open a meeting for any new name, as Jitsi Meet does.</p>
+      <h2>${t("Meeting service")}</h2>
+      <p class="help">${t("A call posts a link to a new meeting, and rings in a direct room. " +
+        "Video and audio go through the service, which must open a meeting for any new name, as Jitsi Meet does.")}</p>
       ${form.view(save, html`
         ${form.labelled(FIELD, (/** @type {any} */ { id, invalid, noteID }) => html`<div class="form-pair">
           <input id=${id} name="url" inputmode="url" autocomplete="off" autocapitalize="none" spellcheck="false"
             .value=${this.#url} aria-invalid=${invalid} aria-describedby=${noteID} />
-          ${form.submitButton("Save")}
+          ${form.submitButton(t("Save"))}
         </div>`)}
         ${form.status()}`)}`;
   }

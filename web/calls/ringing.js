@@ -4,6 +4,7 @@ import { isMuted, roomOf } from "../frame/rooms.js";
 import { slots } from "../slots.js";
 import { authorName } from "../state/people.js";
 import { storedAs } from "../state/storage.js";
+import { t, tc } from "../text/i18n.js";
 import { element } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { html, render } from "../ui/render.js";
@@ -55,13 +56,13 @@ export function mountRinging(app) {
       setTimeout(stop, 0, message.ID);
     };
     render(html`<div>
-      ${icon("video")}<span><bdi>${authorName(message)}</bdi> is calling</span>
-      <a class="button yes" href=${url} target="_blank" rel="noopener noreferrer" @click=${answer}>Join</a>
-      <button type="button" @click=${answer}>Dismiss</button>
+      ${icon("video")}<span>${t("{name} is calling", { name: authorName(message) })}</span>
+      <a class="button yes" href=${url} target="_blank" rel="noopener noreferrer" @click=${answer}>${tc("a call", "Join")}</a>
+      <button type="button" @click=${answer}>${t("Dismiss")}</button>
     </div>`, banner);
     setTimeout(stop, RING_MS, message.ID);
     if (slots.quietTimes.first()) return;
-    if (navigator.locks) navigator.locks.request(storedAs(`ringing ${message.ID}`), { ifAvailable: true }, (lock) => lock && sound(signal));
+    if (navigator.locks) navigator.locks.request(storedAs(/* untranslated */ `ringing ${message.ID}`), { ifAvailable: true }, (lock) => lock && sound(signal));
     else sound(signal);
   };
 

@@ -1,6 +1,7 @@
 // <code-block>: a message's code with its buttons. It gets its colours when it comes into view, and keeps its size.
 // The labels are drawn by code.css, so they are not copied with a selection.
 
+import { t } from "../text/i18n.js";
 import { copyText } from "../ui/copy.js";
 import { element } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
@@ -70,7 +71,7 @@ function define() {
         this.#feedback = feedback;
         this.#draw();
       };
-      show((await copyText(this.#code.textContent, this)) ? "Copied" : "Could not copy");
+      show((await copyText(this.#code.textContent, this)) ? t("Copied") : t("Could not copy"));
       setTimeout(show, FEEDBACK_MS, "");
     }
 
@@ -83,10 +84,10 @@ function define() {
       const view = html`
         <div class="code-tools">
           <span data-label=${this.#language}></span>
-          <button type="button" data-label="Wrap" aria-label="Wrap long lines" aria-pressed=${this.#isWrapped}
+          <button type="button" data-label=${/* Translators: wrap long lines of code */ t("Wrap")} aria-label=${t("Wrap long lines")} aria-pressed=${this.#isWrapped}
             ?hidden=${!this.#isWide} @click=${() => this.#wrap()}></button>
-          <button type="button" data-label=${this.#feedback || "Copy"} aria-label=${this.#feedback || "Copy code"}
-            @click=${() => this.#copy()}>${icon(this.#feedback === "Copied" ? "check" : "copy")}</button>
+          <button type="button" data-label=${this.#feedback || t("Copy")} aria-label=${this.#feedback || t("Copy code")}
+            @click=${() => this.#copy()}>${icon(this.#feedback === t("Copied") ? "check" : "copy")}</button>
         </div>`;
       render(view, this);
     }

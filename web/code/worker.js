@@ -6,7 +6,7 @@ const ALIASES = {
   "c#": "csharp", "c++": "cpp", console: "bash", golang: "go", h: "c", jsonc: "json", make: "makefile", mjs: "js",
   patch: "diff", postgres: "sql", ps1: "powershell", rs: "rust", terraform: "hcl", tf: "hcl", zsh: "bash",
 };
-const TYPES = {
+const TYPES = /* untranslated */ {
   comment: "comment prolog doctype cdata coord",
   keyword: "keyword atrule important tag selector directive instruction",
   string: "string char attr-value regex url template-string triple-quoted-string scalar",

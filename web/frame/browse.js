@@ -1,5 +1,6 @@
 // The dialog that lists all rooms, to open, join or leave them.
 
+import { t, tc, tn } from "../text/i18n.js";
 import { isExternal } from "../ui/external.js";
 import { closeButton } from "../dialogs/closing.js";
 import { noteRoomsSeen, unseenRooms } from "../state/room-settings.js";
@@ -16,7 +17,7 @@ const STEP = 50;
 // Returns the function that opens it.
 export function mountBrowse(app) {
   const { store, session, find } = app;
-  const dialog = addDialog(store, "browse-dialog", "Browse rooms");
+  const dialog = addDialog(store, "browse-dialog", t("Browse rooms"));
   const search = roomSearch(session);
   const sorted = titleSorter(store);
   let unseen = new Set(); // when the dialog was opened
@@ -45,16 +46,17 @@ export function mountBrowse(app) {
   };
   const row = (name) => {
     const room = roomOf(store, name);
-    const action = room.joined ? "Leave" : "Join";
-    const activity = room.lastAt ? `Active ${briefText(new Date(room.lastAt))}` : !room.lastID && "No messages yet";
+    const action = room.joined ? t("Leave") : t("Join");
+    // Translators: a time or a date
+    const activity = room.lastAt ? t("Last active: {when}", { when: briefText(new Date(room.lastAt)) }) : !room.lastID && t("No messages yet");
     const title = titleOf(store, name);
-    const kinds = [unseen.has(name) && "New", room.archived && "Archived", room.role && "Private"];
-    const facts = [...kinds, room.joined && "Joined", activity].filter(Boolean).join(" · ");
+    const kinds = [unseen.has(name) && tc("room", "New"), room.archived && tc("room", "Archived"), room.role && t("Private")];
+    const facts = [...kinds, room.joined && tc("room", "Joined"), activity].filter(Boolean).join(" · ");
     return html`<li>
       ${icon(roomIconName(room))}
       <a href=${permalink(name)} @click=${close}><span class="name" dir="auto">${title}</span>
         ${room.topic && html`<span class="about" dir="auto">${room.topic}</span>`}<small>${facts}</small></a>
-      <button class=${room.joined ? "" : "yes"} type="button" aria-label="${action} ${title}"
+      <button class=${room.joined ? "" : "yes"} type="button" aria-label=${room.joined ? t("Leave {room}", { room: title }) : t("Join {room}", { room: title })}
         ?hidden=${room.role || room.archived} @click=${() => toggle(name)}>${action}</button>
     </li>`;
   };
@@ -68,18 +70,18 @@ export function mountBrowse(app) {
     const place = (name) => (unseen.has(name) ? 0 : roomOf(store, name).archived ? 2 : 1);
     const found = sorted(new Set(store.rooms.keys())).filter(isFound).sort((a, b) => place(a) - place(b));
     const isPartial = store.roomsAfter !== null;
-    const count = `${found.length.toLocaleString()}${isPartial ? "+" : ""} room${found.length === 1 ? "" : "s"}`;
+    const count = isPartial ? tn("{count}+ room", "{count}+ rooms", found.length) : tn("{count} room", "{count} rooms", found.length);
     const view = html`
-      <h2 tabindex="-1">Browse rooms</h2>
-      <input id="browse-name" type="text" aria-label="Find a room" placeholder="Find a room" autocomplete="off"
+      <h2 tabindex="-1">${t("Browse rooms")}</h2>
+      <input id="browse-name" type="text" aria-label=${t("Find a room")} placeholder=${t("Find a room")} autocomplete="off"
         maxlength="255" ?autofocus=${hasMouse()} @input=${onInput} />
       <p class="note ${problem && "bad"}" id="browse-status" role="status">${problem || count}</p>
       <div class="found">
         <ul id="browse-rooms">${keyed(found.slice(0, limit), (name) => name, row)}</ul>
-        <button type="button" ?hidden=${found.length <= limit && !isPartial} @click=${showMore}>Show more</button>
+        <button type="button" ?hidden=${found.length <= limit && !isPartial} @click=${showMore}>${t("Show more")}</button>
       </div>
       <div class="acts" ?hidden=${isExternal(store.account)}>
-        <button type="button" @click=${create}>Create a room</button>
+        <button type="button" @click=${create}>${t("Create a room")}</button>
       </div>
       ${closeButton(dialog)}
     `;

@@ -2,6 +2,7 @@
 // Does not know the document.
 
 import { people, shownName } from "../state/people.js";
+import { tc } from "../text/i18n.js";
 import { lookalikeKey } from "../text/names.js";
 import { isUnused, matchRank, titleOf } from "./rooms.js";
 
@@ -18,7 +19,14 @@ const SUBSEQUENCE = 4; // see `matchRank`
 export const termOf = ({ operator, name }) => `${operator}:${/\s/.test(name) || name === "me" ? `"${name === "me" ? "@" : ""}${name}"` : name}`;
 
 /** @param {Chip} chip */
-export const chipText = ({ operator, label }) => `${operator.replace("-", "not ")} ${label}`;
+export const chipText = ({ operator, label }) => ({
+  from: tc("search filter", "from {name}", { name: label }),
+  "-from": tc("search filter", "not from {name}", { name: label }),
+  in: tc("search filter", "in {room}", { room: label }),
+  "-in": tc("search filter", "not in {room}", { room: label }),
+  mentions: tc("search filter", "mentions {name}", { name: label }),
+  "-mentions": tc("search filter", "does not mention {name}", { name: label }),
+})[operator] ?? `${operator} ${label}`;
 
 /** @param {Store} store @param {string} text @returns {{ name: string, label: string, isExact: boolean }[]} */
 function roomsLike(store, text) {

@@ -1,6 +1,7 @@
 // The dialog that creates a room, public or private.
 
 import { closeButton } from "../dialogs/closing.js";
+import { sentences, t } from "../text/i18n.js";
 import { asciiPunctuated, cleanName } from "../text/names.js";
 import { errorText } from "../text/words.js";
 import { icon } from "../ui/icons.js";
@@ -9,7 +10,7 @@ import { addDialog, goTo } from "./parts.js";
 
 // Returns the function that opens it, with a suggested name if there is one.
 export function mountCreate({ store, session, chat, find }) {
-  const dialog = addDialog(store, "create-dialog", "Create a room");
+  const dialog = addDialog(store, "create-dialog", t("Create a room"));
   let busy = false;
 
   const go = (name) => {
@@ -19,14 +20,17 @@ export function mountCreate({ store, session, chat, find }) {
   };
   // Returns what to show if the room is not created.
   const create = async (name, isPrivate, despiteSimilar) => {
-    if (!name) return { problem: "Enter a name." };
-    if (/\/|^\.\.?$/.test(name)) return { problem: "A name cannot contain a slash, or be just one or two dots." };
+    if (!name) return { problem: t("Enter a name.") };
+    if (/\/|^\.\.?$/.test(name)) return { problem: t("A name cannot contain a slash, or be just one or two dots.") };
     const similar = await session.named(name);
     const room = store.rooms.get(similar);
     if (room && !despiteSimilar) {
       const wouldHide = isPrivate && !room.role;
-      const advice = wouldHide ? " It can be made private in its settings." : "";
-      const problem = `There is a ${room.role ? "private" : "public"} room of this name: ${similar}.${advice}`;
+      const advice = wouldHide && t("It can be made private in its settings.");
+      const taken = room.role
+        ? t("A private room with this name already exists: {room}.", { room: similar })
+        : t("A public room with this name already exists: {room}.", { room: similar });
+      const problem = sentences(taken, advice);
       return { problem, similar, anyway: !wouldHide && asciiPunctuated(similar) !== asciiPunctuated(name) && name };
     }
     if (isPrivate) session.roleChanged(name, (await chat.setPrivate(name)).Role);
@@ -50,31 +54,31 @@ export function mountCreate({ store, session, chat, find }) {
     // Only an account can own a room, and with --auth open a name proves nothing.
     const mayOwn = store.account && store.auth !== "open";
     const view = html`<form autocomplete="off" @submit=${submit} @input=${() => draw()}>
-      <h2>Create a room</h2>
-      <label class="caption" for="create-name">Name</label>
+      <h2>${t("Create a room")}</h2>
+      <label class="caption" for="create-name">${t("Name")}</label>
       <input id="create-name" type="text" dir="auto" maxlength="255" required autocapitalize="none"
-        placeholder="For example: design" aria-describedby="create-status" />
+        placeholder=${t("For example: design")} aria-describedby="create-status" />
       <fieldset ?hidden=${!mayOwn}>
-        <legend class="caption">Who can see it</legend>
+        <legend class="caption">${t("Who can see it")}</legend>
         <label class="option">
           <input name="access" type="radio" checked />${icon("hash")}
-          <span>Public <small>Everyone here can find, read and join it.</small></span>
+          <span>${t("Public")} <small>${t("Everyone here can find, read and join it.")}</small></span>
         </label>
         <label class="option">
           <input id="create-private" name="access" type="radio" />${icon("lock")}
-          <span>Private <small>For the people you add.</small></span>
+          <span>${t("Private")} <small>${t("For the people you add.")}</small></span>
         </label>
       </fieldset>
       <p class="note" ?hidden=${mayOwn}>
-        Everyone here can read it. ${store.auth !== "open" && "Log in to create a private room."}
+        ${t("Everyone here can read it.")} ${store.auth !== "open" && t("Log in to create a private room.")}
       </p>
       <p class="bad" id="create-status" role="alert" ?hidden=${!problem}>${problem}</p>
       <div class="acts">
         ${anyway && html`<button id="create-anyway" type="button" @click=${(event) => submit(event, true)}>
-          Create ${anyway} anyway</button>`}
+          ${t("Create {room} anyway", { room: anyway })}</button>`}
         ${similar && html`<button class="yes" id="create-open" type="button" @click=${() => go(similar)}>
-          Open ${similar}</button>`}
-        <button class="yes" type="submit" ?hidden=${similar}>${busy ? "Creating…" : "Create room"}</button>
+          ${t("Open {room}", { room: similar })}</button>`}
+        <button class="yes" type="submit" ?hidden=${similar}>${busy ? t("Creating…") : t("Create room")}</button>
       </div>
     </form>${closeButton(dialog)}`;
     render(view, dialog);

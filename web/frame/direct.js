@@ -4,6 +4,7 @@ import { closeButton } from "../dialogs/closing.js";
 import { coalesced } from "../state/coalesce.js";
 import { findPeople } from "../state/lookups.js";
 import { people, shownName } from "../state/people.js";
+import { t, tn } from "../text/i18n.js";
 import { byName, cleanName } from "../text/names.js";
 import { matching } from "../text/search.js";
 import { errorText } from "../text/words.js";
@@ -40,7 +41,7 @@ export class DirectDialog {
 
   constructor(app) {
     this.#app = app;
-    this.#dialog = addDialog(app.store, "direct-dialog", "New direct message");
+    this.#dialog = addDialog(app.store, "direct-dialog", t("New direct message"));
     app.store.on("presence", soon(() => this.#dialog.open && this.#draw()));
     app.store.on("account", () => app.store.account || this.#dialog.close());
   }
@@ -101,7 +102,7 @@ export class DirectDialog {
       const problem = await earlier;
       const best = this.#best(await findPeople(this.#app.chat, cleanName(text)), text);
       if (best && chosen.size < OTHERS_MAX) chosen.add(best);
-      return problem || (best ? "" : `Nobody found for “${text}”.`);
+      return problem || (best ? "" : t("Nobody found for “{text}”.", { text }));
     };
     const adding = (this.#adding = add().catch(errorText));
     this.#type("");
@@ -123,7 +124,7 @@ export class DirectDialog {
       this.#dialog.close();
       return open;
     };
-    if (!users.length) this.#problem = "Choose at least one person.";
+    if (!users.length) this.#problem = t("Choose at least one person.");
     else this.#problem = await openDirect(this.#app, users, close).then(() => "", errorText);
     if (this.#dialog.open) this.#draw();
   }
@@ -133,7 +134,7 @@ export class DirectDialog {
     const [names, chosen] = [this.#names(this.#found ?? [], this.#text), this.#chosen];
     const row = (name) => html`<li><label>
       ${presenceAvatar(store, name)}<span class="name" dir="auto">${nameView(name)}</span>
-      <small>${store.online.has(name) && " online"}</small>
+      <small>${store.online.has(name) && ` ${t("online")}`}</small>
       <input type="checkbox" .checked=${chosen.has(name)} ?disabled=${chosen.size >= OTHERS_MAX && !chosen.has(name)}
         @change=${() => this.#toggle(name)} />
     </label></li>`;
@@ -141,23 +142,25 @@ export class DirectDialog {
       find("direct-name").focus();
       this.#toggle(name);
     };
-    const chip = (name) => html`<button type="button" aria-label="Remove ${shownName(name)}"
+    const chip = (name) => html`<button type="button" aria-label=${t("Remove {name}", { name: shownName(name) })}
       @click=${() => remove(name)}>${nameView(name)}${icon("close")}</button>`;
     const notes = html`<button id="direct-notes" type="button" @click=${() => this.#open([store.name])}>
-      ${icon("edit")}Notes to yourself</button>`;
-    const count = chosen.size ? `${chosen.size} of ${OTHERS_MAX} people chosen.` : `Choose up to ${OTHERS_MAX} people.`;
+      ${icon("edit")}${t("Notes to yourself")}</button>`;
+    const count = chosen.size
+      ? tn("{chosen} of {count} person chosen.", "{chosen} of {count} people chosen.", OTHERS_MAX, { chosen: chosen.size })
+      : tn("Choose up to {count} person.", "Choose up to {count} people.", OTHERS_MAX);
     const view = html`<form autocomplete="off" @submit=${(event) => this.#submit(event)}>
-      <h2>New direct message</h2>
-      <input id="direct-name" type="text" dir="auto" aria-label="Find people" placeholder="Find people" maxlength="255"
+      <h2>${t("New direct message")}</h2>
+      <input id="direct-name" type="text" dir="auto" aria-label=${t("Find people")} placeholder=${t("Find people")} maxlength="255"
         autocapitalize="none" .value=${this.#text} @input=${({ target }) => this.#type(target.value)}
         @keydown=${(event) => this.#onKey(event)} />
       <p class="note ${this.#problem && "bad"}" id="direct-status" role="status">
-        ${this.#problem || (this.#found && !names.length ? "Nobody found." : count)}
+        ${this.#problem || (this.#found && !names.length ? t("Nobody found.") : count)}
       </p>
-      <ul aria-label="People">${keyed(names, (name) => name, row)}</ul>
+      <ul aria-label=${t("People")}>${keyed(names, (name) => name, row)}</ul>
       <div class="filters">${chosen.size ? [...chosen].map(chip) : notes}</div>
       <div class="acts">
-        <button class="yes" type="submit">Open conversation</button>
+        <button class="yes" type="submit">${t("Open conversation")}</button>
       </div>
     </form>${closeButton(this.#dialog)}`;
     render(view, this.#dialog);

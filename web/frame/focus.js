@@ -3,7 +3,7 @@
 
 import { isRendered } from "../ui/element.js";
 
-const FIELD = "input:not([type=checkbox], [type=radio]), textarea, select";
+const FIELD = /* untranslated */ "input:not([type=checkbox], [type=radio]), textarea, select";
 
 const canWrite = (element) => element.matches(FIELD) && !element.matches("input:read-only");
 

@@ -2,6 +2,7 @@
 
 import { socket } from "../offline/blocked-socket.js";
 import { pageNamed, slots } from "../slots.js";
+import { isolated, t } from "../text/i18n.js";
 import { externalRoomTag, isForeign } from "../ui/external.js";
 import { coalesced } from "../state/coalesce.js";
 import { people } from "../state/people.js";
@@ -14,7 +15,7 @@ import { html, render } from "../ui/render.js";
 import { connectionReporter } from "./connection.js";
 import { showRoomMenu } from "./menus.js";
 import { roomIcon } from "./parts.js";
-import { badgeText, partnerOf, roomOf, titleOf } from "./rooms.js";
+import { badgeText, partnerOf, roomOf, titleOf, unreadText } from "./rooms.js";
 import { tabDrawer, urgentCount } from "./tab.js";
 
 const TICK_MS = 500;
@@ -22,7 +23,8 @@ const CLOCK_MS = 20_000; // a direct room shows the other person's time
 
 export function mountHeader(app) {
   const { store, chat, find } = app;
-  const shortcut = /^(Mac|iP)/.test(navigator.platform) ? "⌘ K" : "Ctrl K";
+  // Translators: keys
+  const shortcut = /^(Mac|iP)/.test(navigator.platform) ? "⌘ K" : t("Ctrl K");
   const report = connectionReporter(store);
   const memberCount = memberCounter(app, draw);
   const drawTab = tabDrawer(store);
@@ -38,8 +40,8 @@ export function mountHeader(app) {
         <span id="state-text" role="status">${text}</span><span id="state-in" aria-hidden="true">${countdown}</span>
       </span>
       ${socket.needsReload && !quiet
-        ? html`<button type="button" @click=${() => location.reload()}>Reload</button>`
-        : html`<button id="state-now" type="button" ?hidden=${state !== "closed"} @click=${() => chat.wake()}>Try now</button>`}
+        ? html`<button type="button" @click=${() => location.reload()}>${t("Reload")}</button>`
+        : html`<button id="state-now" type="button" ?hidden=${state !== "closed"} @click=${() => chat.wake()}>${t("Try now")}</button>`}
     </div>`;
   };
   const openMenu = (event) => showRoomMenu(app, event.currentTarget, store.room);
@@ -48,7 +50,7 @@ export function mountHeader(app) {
     const hidden = store.shown !== "room" || isForeign(store, store.room);
     const room = roomOf(store, store.room);
     const isLogin = store.shown === "account" && !store.account;
-    const title = isLogin ? "Log in" : pageNamed(store.shown)?.title ?? titleOf(store, store.room);
+    const title = isLogin ? t("Log in") : pageNamed(store.shown)?.title ?? titleOf(store, store.room);
     const partner = hidden ? "" : partnerOf(store, room);
     const members = memberCount();
     const view = html`
@@ -57,25 +59,25 @@ export function mountHeader(app) {
         <h1 class="title" id="title" dir="auto">${partner ? nameView(partner) : title}</h1>
         ${statusView(people.get(partner))}
         ${!hidden && !partner && externalRoomTag(room)}
-        <button id="to-members" type="button" aria-haspopup="dialog" aria-label="Members ${members}" title="Members"
+        <button id="to-members" type="button" aria-haspopup="dialog" aria-label="${t("Members")} ${members}" title=${t("Members")}
           ?hidden=${hidden || !room.role || room.direct}
           @click=${() => app.showMembers()}>${icon("users")}${members}</button>
-        <button id="to-joined" type="button" aria-haspopup="dialog" aria-label="People in this room" title="People"
+        <button id="to-joined" type="button" aria-haspopup="dialog" aria-label=${t("People in this room")} title=${t("People")}
           ?hidden=${hidden || room.role || !store.account || !store.rooms.has(store.room)}
           @click=${() => app.showJoined()}>${icon("users")}</button>
         ${!hidden && slots.headerTags.all(room)}
       </div>
       ${!hidden && slots.headerNotes.first(room)}
       ${connection()}
-      <button class="switch" id="switch" type="button" aria-label="Search" aria-haspopup="dialog"
+      <button class="switch" id="switch" type="button" aria-label=${t("Search")} aria-haspopup="dialog"
         aria-keyshortcuts="Control+K Meta+K" ?hidden=${store.barred} @click=${() => app.showSwitcher()}>
-        ${icon("search")}<span>Search</span><kbd>${shortcut}</kbd>
+        ${icon("search")}<span>${t("Search")}</span><kbd>${shortcut}</kbd>
       </button>
       ${slots.headerButtons.all({ hidden, partner })}
-      ${iconButton({ id: "to-settings", sign: "more", label: "Room options", opens: "menu", run: openMenu, hidden })}
+      ${iconButton({ id: "to-settings", sign: "more", label: t("Room options"), opens: "menu", run: openMenu, hidden })}
     `;
     render(view, find("head"));
-    if (title) drawTab(`${title} · ${teamName(store)}`);
+    if (title) drawTab(`${isolated(title)} · ${isolated(teamName(store))}`);
     markMenu(find("menu"), store);
   }
 
@@ -88,7 +90,7 @@ export function mountHeader(app) {
 function markMenu(button, store) {
   const count = urgentCount(store);
   button.classList.toggle("has-news", store.unread > 0);
-  button.setAttribute("aria-label", count ? `Show rooms, ${badgeText(count)} unread` : "Show rooms");
+  button.setAttribute("aria-label", count ? `${t("Show rooms")}, ${unreadText(count)}` : t("Show rooms"));
   if (count) button.dataset.count = badgeText(count);
   else delete button.dataset.count;
 }

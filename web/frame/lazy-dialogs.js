@@ -1,6 +1,7 @@
 // The ways into the dialogs of dialogs.js, which are no part of the first load.
 
 import { slots } from "../slots.js";
+import { t } from "../text/i18n.js";
 import { onDemand } from "../ui/on-demand.js";
 
 /** @param {import("../app.js").App} app */
@@ -18,5 +19,5 @@ export function mountLazyDialogs(app) {
   app.showMembers = () => use((dialogs) => dialogs.showMembers());
   app.showSettings = () => use((dialogs) => dialogs.showSettings());
 
-  slots.roomActions.add((room) => [{ label: "Jump to date", icon: "calendar", run: () => app.jumpToDate(room) }], 30);
+  slots.roomActions.add((room) => [{ label: t("Jump to date"), icon: "calendar", run: () => app.jumpToDate(room) }], 30);
 }

@@ -1,5 +1,6 @@
 // Logging out, and leaving the pages that are about the account.
 
+import { t } from "../text/i18n.js";
 import { permalink } from "../ui/element.js";
 
 /** @param {import("../state/store.js").Store} store */
@@ -9,8 +10,8 @@ export function backToRoom(store) {
 
 /** Logs out, after a question if messages are unsent. Rejects with a Problem. @param {import("../app.js").App} app */
 export async function logOut({ store, chat, ask }) {
-  const explain = "Your unsent messages stay in this browser until you log in here again.";
-  if (store.outbox.size && !(await ask("Log out now?", { explain, yes: "Log out" }))) return;
+  const explain = t("Your unsent messages stay in this browser until you log in here again.");
+  if (store.outbox.size && !(await ask(t("Log out now?"), { explain, yes: t("Log out") }))) return;
   await chat.logout();
   store.changed("logout");
   backToRoom(store);

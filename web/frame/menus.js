@@ -2,6 +2,7 @@
 
 import { slots } from "../slots.js";
 import { mayInvite } from "../state/member-rights.js";
+import { t, tc } from "../text/i18n.js";
 import { isExternal } from "../ui/external.js";
 import { logOut } from "./log-out.js";
 import { pagesIn, PLACES } from "./settings-navigation.js";
@@ -12,12 +13,12 @@ import { goTo } from "./parts.js";
 import { hasUnread, roomOf, titleOf } from "./rooms.js";
 
 const LEVELS = [
-  ["all", "All messages", "bell"],
-  ["mentions", "Mentions only", "at"],
-  ["nothing", "Nothing (mute)", "bell-off"],
+  ["all", t("All messages"), "bell"],
+  ["mentions", t("Mentions only"), "at"],
+  ["nothing", t("Nothing (mute)"), "bell-off"],
 ];
 // Every direct message counts as a mention.
-const DIRECT_LEVELS = [["mentions", "All messages", "bell"], LEVELS.at(-1)];
+const DIRECT_LEVELS = [["mentions", t("All messages"), "bell"], LEVELS.at(-1)];
 
 // Resolves to whether the work succeeded, and shows the reason if not.
 async function attempt(app, work) {
@@ -44,16 +45,17 @@ export function showRoomMenu(app, opener, name) {
     checked: room.notify === Notify,
     run: setting({ Notify }),
   });
-  const topic = { label: room.topic ? "Edit topic" : "Add a topic", icon: "edit", run: () => app.editTopic(name) };
+  const topic = { label: room.topic ? t("Edit topic") : t("Add a topic"), icon: "edit", run: () => app.editTopic(name) };
   const personal = [
-    { label: room.starred ? "Remove star" : "Star", icon: "star", run: setting({ Starred: !room.starred }) },
-    hasUnread(room) && { label: "Mark as read", icon: "check", run: () => attempt(app, session.markRead(name)) },
+    { label: room.starred ? t("Remove star") : tc("verb", "Star"), icon: "star", run: setting({ Starred: !room.starred }) },
+    hasUnread(room) && { label: t("Mark as read"), icon: "check", run: () => attempt(app, session.markRead(name)) },
     store.account && !room.archived && topic,
     ...slots.roomActions.all(name).flat(),
     "-",
-    { heading: "Notify me about" },
+    // Translators: above "All messages", "Mentions only" and "Nothing"
+    { heading: t("Notify me about") },
     ...(room.direct ? DIRECT_LEVELS : LEVELS).map(level),
-    notifier.state() === "off" && { label: "Turn on notifications in this browser", run: notifier.toggle },
+    notifier.state() === "off" && { label: t("Turn on notifications in this browser"), run: notifier.toggle },
     "-",
   ];
   // In the open room, the focus stays with the opener.
@@ -66,26 +68,26 @@ export function showRoomMenu(app, opener, name) {
     enter();
     app.showJoined();
   };
-  const people = store.account && !room.role && { label: "People in this room", icon: "users", run: showJoined };
-  const settings = { label: "Room settings", icon: "gear", run: openSettings };
+  const people = store.account && !room.role && { label: t("People in this room"), icon: "users", run: showJoined };
+  const settings = { label: t("Room settings"), icon: "gear", run: openSettings };
   const membership = room.joined
-    ? { label: "Leave room", icon: "leave", danger: true, run: () => leave(app, name) }
-    : { label: "Join room", icon: "plus", run: setting({ Joined: true }) };
-  const close = room.direct && !hasUnread(room) && { label: "Close conversation", icon: "close", run: () => leave(app, name) };
+    ? { label: t("Leave room"), icon: "leave", danger: true, run: () => leave(app, name) }
+    : { label: t("Join room"), icon: "plus", run: setting({ Joined: true }) };
+  const close = room.direct && !hasUnread(room) && { label: t("Close conversation"), icon: "close", run: () => leave(app, name) };
   const items = store.rooms.has(name) ? [...personal, ...(room.direct ? [close] : [people, settings, membership])] : [settings];
   showMenu(opener, [{ heading: titleOf(store, name) }, ...items]);
 }
 
-const LEAVING = { explain: "You cannot read it again until an administrator adds you.", yes: "Leave", danger: true };
+const LEAVING = { explain: t("You cannot read it again until an administrator adds you."), yes: t("Leave"), danger: true };
 
 async function leave(app, name) {
   const { store, chat, ask } = app;
   if (roomOf(store, name).role && !roomOf(store, name).direct) {
-    const explain = "This room is private. You cannot read it again until an owner adds you.";
-    const question = `Leave ${titleOf(store, name)}?`;
-    if (!(await ask(question, { explain, yes: "Leave", danger: true })) || !store.account) return;
+    const explain = t("This room is private. You cannot read it again until an owner adds you.");
+    const question = t("Leave {room}?", { room: titleOf(store, name) });
+    if (!(await ask(question, { explain, yes: t("Leave"), danger: true })) || !store.account) return;
     if (!(await attempt(app, chat.removeMember({ room: name, user: store.account.User })))) return;
-  } else if (isExternal(store.account) && !roomOf(store, name).direct && !(await ask(`Leave ${titleOf(store, name)}?`, LEAVING))) {
+  } else if (isExternal(store.account) && !roomOf(store, name).direct && !(await ask(t("Leave {room}?", { room: titleOf(store, name) }), LEAVING))) {
     return;
   } else if (!(await changeRoom(app, name, { Joined: false, Starred: false }))) {
     return;
@@ -102,14 +104,14 @@ export function showMainMenu(app, opener) {
     return first && { label: PLACES[place], icon, href: `#//${first}`, id: `to-${place}-settings` };
   };
   showMenu(opener, [
-    store.other && store.state === "live" && { heading: `Connected to ${store.connection.node.host}` },
-    !store.account && { label: "Log in", icon: "user", href: "#//account" },
+    store.other && store.state === "live" && { heading: t("Connected to {server}", { server: store.connection.node.host }) },
+    !store.account && { label: t("Log in"), icon: "user", href: "#//account" },
     ...slots.mainMenu.all().flat(),
     settings("own", "user"),
     settings("team", "gear"),
     // Not last: on a phone that row lies over the opener, where a double tap would hit it.
-    store.account && { label: "Log out", icon: "leave", run: () => attempt(app, logOut(app)) },
+    store.account && { label: t("Log out"), icon: "leave", run: () => attempt(app, logOut(app)) },
     "-",
-    !store.barred && mayInvite(store) && { label: "Invite people", icon: "plus", id: "to-invite", run: app.invite },
+    !store.barred && mayInvite(store) && { label: t("Invite people"), icon: "plus", id: "to-invite", run: app.invite },
   ]);
 }

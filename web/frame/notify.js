@@ -2,6 +2,7 @@
 // picks candidates, and the cluster's rule decides.
 
 import { slots } from "../slots.js";
+import { t } from "../text/i18n.js";
 import { isByProgram } from "../ui/bot-tag.js";
 import { attention } from "../state/attention.js";
 import { claims } from "../state/claims.js";
@@ -48,7 +49,7 @@ export function mountNotify({ store, chat, threads, notice }) {
     // Without the permission this trial is not seen.
     if (Notification.permission !== "granted" && make("raft-chat")) await Notification.requestPermission();
     write("notify", Notification.permission === "granted");
-    if (state() !== "on") notice("This browser does not allow notifications from this page.");
+    if (state() !== "on") notice(t("This browser does not allow notifications from this page."));
   };
   const withdraw = (name) => {
     shown.get(name)?.note.close();
@@ -64,8 +65,10 @@ export function mountNotify({ store, chat, threads, notice }) {
   };
   const show = ({ room: name, message, mentioned }, mayRing = true) => {
     const { direct } = roomOf(store, name);
-    const author = isByProgram(message) ? `${authorName(message)} (bot)` : `${message.Guest ? "(guest) " : ""}${authorName(message)}`;
-    const title = direct?.length <= 2 ? author : `${author} in ${titleOf(store, name)}`;
+    const sender = authorName(message);
+    const author = isByProgram(message) ? t("{name} (bot)", { name: sender }) : message.Guest ? t("(guest) {name}", { name: sender }) : sender;
+    // Translators: a notification's title
+    const title = direct?.length <= 2 ? author : t("{author} in {room}", { author, room: titleOf(store, name) });
     const fragment = permalink(name, message.ID);
     const isPersonal = mentioned || direct || threads.follows(message.Thread);
     const sound = preferencesOf(store)?.Sound;

@@ -1,6 +1,7 @@
 // Below the sidebar's lists: the newest direct messages and mentions whose rows are scrolled out of view, or else a hint
 // that an unread room lies further down. It has its own space, so it covers no row.
 
+import { t, tn } from "../text/i18n.js";
 import { icon } from "../ui/icons.js";
 import { html, keyed } from "../ui/render.js";
 import { goTo, roomIcon } from "./parts.js";
@@ -76,7 +77,8 @@ export class OutOfView {
     const hidden = new Set(this.#urgent?.rooms);
     const urgent = [...this.#badges].filter(([name]) => hidden.has(name)).sort(([, a], [, b]) => b.id - a.id);
     const button = (/** @type {(typeof urgent)[number]} */ [name, { count }]) => html`
-      <button class="has-unread" type="button" aria-label="${titleOf(store, name)}, ${badgeText(count)} new for you"
+      <button class="has-unread" type="button"
+        aria-label="${titleOf(store, name)}, ${tn("{count} new for you", "{count} new for you", Math.min(count, 99), { count: badgeText(count) })}"
         @click=${() => goTo(store, name)}>${roomIcon(store, roomOf(store, name))}
         <span class="name" dir="auto">${titleOf(store, name)}</span><span class="unread">${badgeText(count)}</span>
       </button>`;
@@ -88,7 +90,7 @@ export class OutOfView {
     const isBelow = Boolean(undrawn) || this.#below?.rooms.some((name) => isBold(store, name));
     return html`<div id="out-of-view" ?hidden=${!urgent.length && !isBelow}>
       ${keyed(urgent.slice(0, NAMED_MAX), (/** @type {string[]} */ [name]) => name, button)}
-      <button id="unread-below" type="button" ?hidden=${urgent.length} @click=${showNext}>${icon("down")}Unread below</button>
+      <button id="unread-below" type="button" ?hidden=${urgent.length} @click=${showNext}>${icon("down")}${/* Translators: scrolls to unread rooms */ t("Unread below")}</button>
     </div>`;
   }
 

@@ -1,14 +1,15 @@
 // Small dialogs about a room: its topic, its title, and the date to jump to. Each `mount…` returns `open(room)`.
 
 import { FormDialog } from "../dialogs/form-dialog.js";
+import { t } from "../text/i18n.js";
 import { errorText } from "../text/words.js";
 import { goTo } from "./parts.js";
 import { roomOf } from "./rooms.js";
 
 const TOPIC = {
   name: "text",
-  label: "What is this room about?",
-  hint: "Everyone in the room sees it and can change it.",
+  label: t("What is this room about?"),
+  hint: t("Everyone in the room sees it and can change it."),
   optional: true,
   codes: /^topic_/,
 };
@@ -17,8 +18,8 @@ export function mountTopic({ store, chat, notice, find }) {
   let room = "";
   const dialog = new FormDialog({
     name: "topic-form",
-    title: "Topic",
-    yes: "Save",
+    title: t("Topic"),
+    yes: t("Save"),
     fields: (form) => form.field(TOPIC),
     send: ({ text }) => chat.setTopic(room, text.trim()),
     done: () => notice(""),
@@ -34,8 +35,8 @@ export function mountTopic({ store, chat, notice, find }) {
 
 const TITLE = {
   name: "text",
-  label: "What is this room called?",
-  hint: "Links and programs keep using its name. Leave this empty to show the name.",
+  label: t("What is this room called?"),
+  hint: t("Links and programs keep using its name. Leave this empty to show the name."),
   optional: true,
   maxlength: 80,
   codes: /^title_/,
@@ -45,8 +46,9 @@ export function mountTitle({ store, chat, notice, find }) {
   let room = "";
   const dialog = new FormDialog({
     name: "title-form",
-    title: "Title",
-    yes: "Save",
+    // Translators: a room's display name
+    title: t("Title"),
+    yes: t("Save"),
     fields: (form) => form.field(TITLE),
     send: ({ text }) => chat.setRoomSettings(room, { Title: text.trim() }),
     done: () => notice(""),
@@ -64,9 +66,10 @@ export function mountJump({ store, chat, notice, find }) {
   let room = "";
   const dialog = new FormDialog({
     name: "jump",
-    title: "Jump to date",
-    yes: "Jump",
-    fields: (form) => form.field({ name: "day", label: "Date", type: "date", min: "1970-01-02", max: "9999-12-30" }),
+    title: t("Jump to date"),
+    // Translators: go to a date
+    yes: t("Jump"),
+    fields: (form) => form.field({ name: "day", label: t("Date"), type: "date", min: "1970-01-02", max: "9999-12-30" }),
     send: ({ day }) => chat.messageAt(room, new Date(`${day}T00:00`)), // with a time, it is local
     done: (_, id) => goTo(store, room, id ?? 0),
     failed: (problem) => notice(errorText(problem)),

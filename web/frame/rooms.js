@@ -1,5 +1,6 @@
 // How rooms are grouped, sorted, ranked and described. Does not know the document.
 
+import { locale, t, tc, tn } from "../text/i18n.js";
 import { isForeign } from "../ui/external.js";
 import { shownName } from "../state/people.js";
 import { isDirect, roomLabel } from "../state/room-settings.js";
@@ -19,6 +20,14 @@ export const roomIconName = (room) =>
   room.isNotes ? "edit" : room.direct ? "users" : room.archived ? "archive" : room.role ? "lock" : "hash";
 export const badgeText = (count, more = false) => Math.min(count, COUNT_MAX) + (more || count > COUNT_MAX ? "+" : "");
 
+export const unreadText = (count, more = false) =>
+  // Translators: counts messages. The count may be "99+".
+  tn("{count} unread", "{count} unread", Math.min(count, COUNT_MAX), { count: badgeText(count, more) });
+
+export const newText = (count, more = false) =>
+  // Translators: counts messages, in little space. The count may end in "+".
+  tn("{count} new", "{count} new", count, { count: count.toLocaleString(locale) + (more ? "+" : "") });
+
 // The number beside a room: its unread direct messages or mentions, with those in threads.
 export function badgeCount(store, name) {
   const room = roomOf(store, name);
@@ -30,8 +39,8 @@ export function badgeCount(store, name) {
 export function titleOf(store, name) {
   const { direct } = roomOf(store, name);
   if (!direct) return roomLabel(store, name);
-  if (roomOf(store, name).isNotes) return "Your notes";
-  return sortedNames(direct.filter((user) => user !== store.name).map(shownName)).join(", ") || "Deleted account";
+  if (roomOf(store, name).isNotes) return t("Your notes");
+  return sortedNames(direct.filter((user) => user !== store.name).map(shownName)).join(", ") || t("Deleted account");
 }
 
 // The other person of a direct room of two, else "".
@@ -46,12 +55,12 @@ export function describe(title, room, isOnline = false) {
   const { role, direct, unread, some, mentions } = room;
   const parts = [
     title,
-    isOnline && "online",
-    role && !direct && "private",
-    room.archived && "archived",
-    isMuted(room) && "muted",
-    unread ? `${badgeText(unread, some)} unread` : some && "unread",
-    mentions && `${badgeText(mentions)} mention${mentions === 1 ? "" : "s"}`,
+    isOnline && t("online"),
+    role && !direct && tc("room", "private"),
+    room.archived && tc("room", "archived"),
+    isMuted(room) && tc("room", "muted"),
+    unread ? unreadText(unread, some) : some && tc("room", "unread"),
+    mentions && tn("{count} mention", "{count} mentions", Math.min(mentions, COUNT_MAX), { count: badgeText(mentions) }),
   ];
   return parts.filter(Boolean).join(", ");
 }

@@ -1,10 +1,11 @@
 // The two places for settings, one's own and the team's, each with a navigation among its pages.
 
 import { pageNamed, slots } from "../slots.js";
+import { t } from "../text/i18n.js";
 import { icon } from "../ui/icons.js";
 import { html } from "../ui/render.js";
 
-export const PLACES = { own: "Settings", team: "Team settings" };
+export const PLACES = { own: t("Settings"), team: t("Team settings") };
 
 /** @typedef {import("../slot-items.js").PageEntry} Page */
 /** @typedef {import("../state/store.js").Store} Store */

@@ -1,6 +1,7 @@
 // Which page is shown, the skip button, the notice, and the sidebar as a drawer on narrow screens.
 
 import { slots } from "../slots.js";
+import { t } from "../text/i18n.js";
 import { setOverlay } from "../ui/back.js";
 import { iconButton } from "../ui/controls.js";
 import { icon } from "../ui/icons.js";
@@ -39,7 +40,7 @@ export function mountShell({ store, find }) {
   store.on("page", () => {
     find("app").classList.toggle("barred", store.barred);
     if (store.barred) close();
-    find("skip").textContent = store.shown === "room" ? "Skip to writing" : "Skip to the page";
+    find("skip").textContent = store.shown === "room" ? t("Skip to the message box") : t("Skip to the page");
     for (const page of ["room", ...slots.pages.items.map(({ name }) => name)]) find(`${page}-page`).hidden = page !== store.shown;
   });
 }
@@ -47,7 +48,7 @@ export function mountShell({ store, find }) {
 // Returns `notice(text)`, for failures that have no dialog to appear in. An empty text removes the notice.
 export function mountNotice({ store, find }) {
   const notice = (text) => {
-    const dismiss = iconButton({ sign: "close", label: "Dismiss", run: () => notice("") });
+    const dismiss = iconButton({ sign: "close", label: t("Dismiss"), run: () => notice("") });
     render(text && html`<p>${text}${dismiss}</p>`, find("notice"));
   };
   store.on("room", () => notice(""));

@@ -2,6 +2,7 @@
 // and End move among them, and Right opens a room's menu. Alt+Up and Alt+Down change rooms, with Shift to unread ones.
 
 import { pageNamed, slots } from "../slots.js";
+import { t, tc, tn } from "../text/i18n.js";
 import { isExternal } from "../ui/external.js";
 import { roomsWithDraft } from "../state/draft-marks.js";
 import { people } from "../state/people.js";
@@ -86,7 +87,7 @@ export function mountSidebar(app) {
       draw();
     };
     return count > DIRECT_MAX && !folded.has("direct") && !showsOnlyUnread && html`
-      <button id="all-direct" type="button" @click=${toggle}>${showsAllDirect ? "Show fewer" : `Show all ${count}`}</button>`;
+      <button id="all-direct" type="button" @click=${toggle}>${showsAllDirect ? t("Show fewer") : /* Translators: conversations */ t("Show all {count}", { count })}</button>`;
   };
 
   function draw() {
@@ -94,11 +95,12 @@ export function mountSidebar(app) {
     const own = slots.sidebarSections.all().flat();
     const groups = sections(store, sorted, read("rooms.order", "name") === "activity", own);
     const buttons = [
-      iconButton({ id: "to-browse", sign: "search", label: "Browse rooms", opens: "dialog", run: app.browseRooms }),
-      iconButton({ id: "to-create", sign: "plus", label: "New room", opens: "dialog", run: () => app.createRoom(), hidden: isExternal(store.account) }),
+      iconButton({ id: "to-browse", sign: "search", label: t("Browse rooms"), opens: "dialog", run: app.browseRooms }),
+      iconButton({ id: "to-create", sign: "plus", label: t("New room"), opens: "dialog", run: () => app.createRoom(), hidden: isExternal(store.account) }),
     ];
-    const [direct, directCount] = [builtIn("direct", "Direct messages", directButton(app)), groups.direct.length];
-    const others = [...(groups.starred.length ? [builtIn("starred", "Starred")] : []), ...own, builtIn("rooms", "Rooms", buttons)];
+    const [direct, directCount] = [builtIn("direct", t("Direct messages"), directButton(app)), groups.direct.length];
+    // Translators: heading of favourite rooms
+    const others = [...(groups.starred.length ? [builtIn("starred", t("Starred"))] : []), ...own, builtIn("rooms", t("Rooms"), buttons)];
     // A collapsed section keeps its unread rooms, and the open one.
     for (const { id, isCollapsed } of [direct, ...others]) {
       const length = isCollapsed || showsOnlyUnread ? 0 : id === "direct" && !showsAllDirect ? DIRECT_MAX : Infinity;
@@ -121,15 +123,15 @@ export function mountSidebar(app) {
       </ul>
       ${id === endsIn && html`<div id="rooms-end"></div>`}`;
     const view = html`
-      <nav class="rooms" id="rooms" aria-label="Rooms" ?hidden=${store.barred} @keydown=${onKey}
+      <nav class="rooms" id="rooms" aria-label=${t("Rooms")} ?hidden=${store.barred} @keydown=${onKey}
         @contextmenu=${openMenu}>
-        <button class="icon-button" id="only-unread" type="button" aria-label="Show only unread rooms"
-          title="Show only unread rooms" aria-pressed=${showsOnlyUnread} @click=${toggleUnread}>${icon("filter")}</button>
+        <button class="icon-button" id="only-unread" type="button" aria-label=${t("Show only unread rooms")}
+          title=${t("Show only unread rooms")} aria-pressed=${showsOnlyUnread} @click=${toggleUnread}>${icon("filter")}</button>
         <div id="entries">${store.account && slots.sidebarEntries.all()}</div>
         <div id="direct-list">${store.mayDirect && [section(direct), allDirectButton(directCount)]}</div>
         <div id="room-list">
           ${keyed(others, ({ id }) => id, (each) => html`<div>${section(each)}</div>`)}
-          <button id="all-rooms" type="button" ?hidden=${!showsOnlyUnread} @click=${toggleUnread}>Show read rooms too</button>
+          <button id="all-rooms" type="button" ?hidden=${!showsOnlyUnread} @click=${toggleUnread}>${t("Show read rooms too")}</button>
           ${newRoomsButton(app)}
         </div>
         ${outOfView.view(names, [...undrawn].find((name) => isBold(store, name)), scrollTo)}
@@ -197,11 +199,11 @@ export function mountSidebar(app) {
 function newRoomsButton({ store, browseRooms }) {
   const { length } = unseenRooms(store);
   return html`<button id="to-new-rooms" type="button" aria-haspopup="dialog" ?hidden=${!length} @click=${browseRooms}>
-    ${icon("plus")}Browse rooms <small>${badgeText(length)} new</small></button>`;
+    ${icon("plus")}${t("Browse rooms")} <small>${/* Translators: a number of rooms */ tn("{rooms} new", "{rooms} new", Math.min(length, 99), { rooms: badgeText(length) })}</small></button>`;
 }
 
 const directButton = (app) =>
-  iconButton({ id: "to-direct", sign: "plus", label: "New direct message", opens: "dialog", run: app.newDirect });
+  iconButton({ id: "to-direct", sign: "plus", label: t("New direct message"), opens: "dialog", run: app.newDirect });
 
 function row(store, name, isTabStop, openMenu, hasDraft) {
   const room = roomOf(store, name);
@@ -218,7 +220,11 @@ function row(store, name, isTabStop, openMenu, hasDraft) {
     <li data-room=${name}>
       <a href=${permalink(name)} class=${isBold(store, name) ? "has-unread" : isMuted(room) ? "muted" : ""} title=${title}
         tabindex=${isTabStop ? 0 : -1} aria-current=${isCurrent ? "page" : null}
-        aria-label=${describe(title, room, isOnline) + (inThreads ? `, ${inThreads} in threads` : "") + (isDraft ? ", draft" : "")}
+        aria-label=${[
+          describe(title, room, isOnline),
+          inThreads && /* Translators: unread mentions */ tn("{count} in threads", "{count} in threads", inThreads),
+          isDraft && t("draft"),
+        ].filter(Boolean).join(", ")}
         data-unread=${unread}>
         ${roomIconName(room) === "lock" ? LOCK : roomIcon(store, room)}
         <span class="name" dir="auto">${partner ? nameView(partner) : title}${statusView(people.get(partner))}</span>
@@ -226,18 +232,18 @@ function row(store, name, isTabStop, openMenu, hasDraft) {
         ${isMuted(room) && icon("bell-off")}
         <span class="unread">${count > 0 && badgeText(count)}</span>
       </a>
-      <button class="icon-button" type="button" tabindex="-1" aria-haspopup="menu" aria-label="Options for ${title}"
+      <button class="icon-button" type="button" tabindex="-1" aria-haspopup="menu" aria-label=${t("Options for {room}", { room: title })}
         @click=${openMenu}>${icon("more")}</button>
     </li>
   `);
 }
 
-const LOCK = html`<span class="lock" role="img" aria-label="private">${icon("lock")}</span>`;
+const LOCK = html`<span class="lock" role="img" aria-label=${tc("room", "private")}>${icon("lock")}</span>`;
 
 function foot(app) {
   const { account, shown } = app.store;
   const run = (event) => showMainMenu(app, event.currentTarget);
-  const nobody = app.store.isUnidentified && !app.store.barred ? "Connecting…" : "Log in";
+  const nobody = app.store.isUnidentified && !app.store.barred ? t("Connecting…") : t("Log in");
   const page = account && pageNamed("profile") ? "profile" : "account";
   return html`<div class="foot">
     <a class="me" id="to-account" href="#//${page}" aria-current=${shown === page ? "page" : null}>
@@ -245,6 +251,6 @@ function foot(app) {
       <span dir="auto">${account ? nameView(account.User) : nobody}${slots.accountNotes.all()}</span>
     </a>
     ${account && slots.accountButtons.all()}
-    ${iconButton({ id: "main-menu", sign: "gear", label: "Main menu", opens: "menu", run })}
+    ${iconButton({ id: "main-menu", sign: "gear", label: t("Main menu"), opens: "menu", run })}
   </div>`;
 }

@@ -14,12 +14,12 @@ export function urgentCount(store) {
 }
 
 function badgedIcon(count) {
-  const badge = count
+  const badge = /* untranslated */ count
     ? `<circle cx="21" cy="11" r="11" fill="#d3261e"/>
       <text x="21" y="17" fill="#fff" text-anchor="middle" font-weight="700"
         font-family="sans-serif" font-size="${count > 9 ? 14 : 18}">${count > 9 ? "9+" : count}</text>`
     : '<circle cx="25" cy="7" r="6" fill="#f0b04a" stroke="#fff" stroke-width="2"/>';
-  const svg = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 32 32">
+  const svg = /* untranslated */ `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 32 32">
     <rect y="3" width="29" height="29" rx="7" fill="#4a5fd9"/>
     <path d="M8 11h13v9h-8l-4 4v-4H8z" fill="#fff" stroke="#fff" stroke-width="3" stroke-linejoin="round"/>
     ${badge}</svg>`;

@@ -1,13 +1,14 @@
 // The line below the composer that tells who is typing. It is no live region: it would interrupt a screen reader.
 
 import { shownName } from "../state/people.js";
+import { t } from "../text/i18n.js";
 import { element } from "../ui/element.js";
 
 function typingText(names) {
   const [first, second] = names.map((name) => `\u2068${name}\u2069`); // isolates right-to-left names
-  if (names.length > 2) return "Several people are typing…";
-  if (second) return `${first} and ${second} are typing…`;
-  return first ? `${first} is typing…` : "";
+  if (names.length > 2) return t("Several people are typing…");
+  if (second) return t("{first} and {second} are typing…", { first, second });
+  return first ? t("{name} is typing…", { name: first }) : "";
 }
 
 export function mountTyping({ store, find }) {

@@ -1,7 +1,7 @@
 // One conversation of the inbox: its messages as the room shows them, a field to answer, and "Done".
 
 import { goTo, goToThread, roomIcon } from "../frame/parts.js";
-import { roomOf, titleOf } from "../frame/rooms.js";
+import { newText, roomOf, titleOf } from "../frame/rooms.js";
 import { MessageActions } from "../room/actions.js";
 import { Composer } from "../room/composer.js";
 import { layOut, midnight } from "../room/layout.js";
@@ -11,6 +11,7 @@ import { daysView } from "../room/rows.js";
 import { keepingFocus, moveFocus } from "../room/walk.js";
 import { isUnsupported } from "../state/room-changes.js";
 import { isDirect } from "../state/room-settings.js";
+import { t, tn, tx } from "../text/i18n.js";
 import { copyText } from "../ui/copy.js";
 import { element, permalink, soon } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
@@ -113,15 +114,15 @@ export class Card {
   async finish(last = this.#lastShownID) {
     const [{ store, inbox }, { room }, items] = [this.#app, this.#conversation, this.#unread];
     const { unread, some, doneID } = roomOf(store, room);
-    if (this.#isWhole || (unread <= items.length && !some)) return { text: "Marked as read.", undo: this.#markRead(last) };
-    const text = "Done. The room stays unread.";
+    if (this.#isWhole || (unread <= items.length && !some)) return { text: t("Marked as read."), undo: this.#markRead(last) };
+    const text = t("Done. The room stays unread.");
     if (!items.length) return { text };
     try {
       await inbox.markDone(room, last);
     } catch (/** @type {any} */ problem) {
       if (!isUnsupported(problem)) throw problem;
       // The cluster has an older node.
-      return { text: "Marked the room as read up to here.", undo: this.#markRead(last) };
+      return { text: t("Marked the room as read up to here."), undo: this.#markRead(last) };
     }
     // The room's new record may come later than this answer.
     const show = (/** @type {boolean} */ Read) => items.forEach((item) => Object.assign(item, { Read }));
@@ -176,7 +177,7 @@ export class Card {
     const beside = { open: (/** @type {number} */ root) => goToThread(app, room, root), showInRoom: show };
     const view = {
       showError: (/** @type {string} */ text) => this.#composer.showError(text),
-      copy: async (/** @type {string} */ text) => this.#host.say((await copyText(text, this.#log)) ? "Copied." : "Could not copy."),
+      copy: async (/** @type {string} */ text) => this.#host.say((await copyText(text, this.#log)) ? t("Copied.") : t("Could not copy.")),
     };
     return Object.assign(new MessageActions({ ...app, beside }, this.#timeline, view, this.#composer), { show });
   }
@@ -227,7 +228,8 @@ export class Card {
     };
     return html`
       ${this.#head()}
-      ${foldedCount > 0 && html`<button class="earlier" type="button" @click=${unfold}>Show ${foldedCount} earlier</button>`}
+      ${foldedCount > 0 && html`<button class="earlier" type="button" @click=${unfold}>
+        ${tn("Show {count} earlier message", "Show {count} earlier messages", foldedCount)}</button>`}
       <div class="log ${days.every(({ start }) => start === midnight(now)) && "is-today"}" tabindex="0" role="group"
         aria-labelledby=${this.#id} @keydown=${(/** @type {KeyboardEvent} */ event) => this.#onKey(event)}
         @focusin=${this.#noteRow("currentKey")} @pointerover=${this.#noteRow("hoveredKey")}>${daysView(days, context)}</div>`;
@@ -237,15 +239,17 @@ export class Card {
     const { store } = this.#app;
     const [{ room, thread }, unread] = [this.#conversation, this.#unread];
     const has = (/** @type {string} */ reason) => unread.some(({ Reason }) => Reason === reason);
-    const why = has("mention") ? "mentions you" : has("keyword") && "has your keyword";
+    const title = html`<bdi>${titleOf(store, room)}</bdi>`;
+    // Translators: said of a conversation
+    const why = has("mention") ? t("mentions you") : has("keyword") && /* Translators: said of a conversation */ t("has your keyword");
     return html`<header>
       <h2 id=${this.#id}><a href=${permalink(room, (unread[0] ?? this.#lastItem).Post.ID)}>
-        ${roomIcon(store, roomOf(store, room))}<span>${thread > 0 && "Thread in "}<bdi>${titleOf(store, room)}</bdi></span>
+        ${roomIcon(store, roomOf(store, room))}<span>${thread > 0 ? tx("Thread in {room}", { room: title }) : title}</span>
       </a></h2>
-      <small>${unread.length > 0 && `${unread.length}${this.#mayHaveMore ? "+" : ""} new`}${why && html`<span class="why"> · ${why}</span>`}</small>
+      <small>${unread.length > 0 && newText(unread.length, this.#mayHaveMore)}${why && html`<span class="why"> · ${why}</span>`}</small>
       ${(unread.length > 0 || this.isAnswered) && html`
-        <button class="done" type="button" title="Mark these messages as read" aria-describedby=${this.#id}
-          @click=${() => this.#host.done(this)}>${icon("check")}Done</button>`}
+        <button class="done" type="button" title=${t("Mark these messages as read")} aria-describedby=${this.#id}
+          @click=${() => this.#host.done(this)}>${icon("check")}${t("Done")}</button>`}
     </header>`;
   }
 

@@ -3,6 +3,7 @@
 import { NEXT_UNREAD_KEYS, nextPlace, goToNextUnread } from "../room/next-unread.js";
 import { coalesced } from "../state/coalesce.js";
 import { isUnsupported } from "../state/room-changes.js";
+import { t, tc, tx } from "../text/i18n.js";
 import { errorText } from "../text/words.js";
 import { soon } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
@@ -165,10 +166,10 @@ export class InboxPage {
     const app = this.#app;
     return html`<div class="empty">
       <span class="emblem">${icon(this.#onlyUnread ? "check" : "inbox")}</span>
-      <h2>${this.#onlyUnread ? "Nothing new for you" : "Nothing here yet"}</h2>
-      <p>Direct messages, mentions, your keywords and replies in the threads that you follow appear here.</p>
+      <h2>${this.#onlyUnread ? t("Nothing new for you") : t("Nothing here yet")}</h2>
+      <p>${t("Direct messages, mentions, your keywords and replies in the threads that you follow appear here.")}</p>
       ${nextPlace(app) && html`<button type="button" aria-keyshortcuts="Alt+J" @click=${() => goToNextUnread(app)}>
-        Next unread room <kbd>${NEXT_UNREAD_KEYS}</kbd></button>`}
+        ${t("Next unread room")} <kbd>${NEXT_UNREAD_KEYS}</kbd></button>`}
     </div>`;
   }
 
@@ -182,34 +183,37 @@ export class InboxPage {
         @click=${choose}>${label}</button>`;
     };
     return html`<div class="inbox-head">
-      <div role="group" aria-label="Show">${filter("inbox-unread", "Unread", true)}${filter("inbox-all", "All", false)}</div>
-      <button id="to-mentions" type="button" aria-haspopup="dialog" aria-label="Search mentions" title="Search mentions"
+      <div role="group" aria-label=${t("Show")}>${filter("inbox-unread", tc("conversations", "Unread"), true)}${filter("inbox-all", tc("conversations", "All"), false)}</div>
+      <button id="to-mentions" type="button" aria-haspopup="dialog" aria-label=${t("Search mentions")} title=${t("Search mentions")}
         @click=${this.#app.showMentions}>${icon("at")}</button>
-      <button id="inbox-read" type="button" title="In all rooms and threads" aria-disabled=${!this.#isLoaded}
-        @click=${() => this.#isLoaded && this.#markAllRead()}>${icon("check")}Mark all as read</button>
+      <button id="inbox-read" type="button" title=${t("In all rooms and threads")} aria-disabled=${!this.#isLoaded}
+        @click=${() => this.#isLoaded && this.#markAllRead()}>${icon("check")}${t("Mark all as read")}</button>
     </div>`;
   }
 
   view() {
     if (!this.#listing) return null;
-    if (!this.#app.store.account) return html`<p class="help"><a href="#//account">Log in</a> to see your inbox.</p>`;
+    if (!this.#app.store.account) {
+      const link = (/** @type {unknown} */ content) => html`<a href="#//account">${content}</a>`;
+      return html`<p class="help">${tx("<link>Log in</link> to see your inbox.", { link })}</p>`;
+    }
     const hasMore = this.#isLoaded && Boolean(this.#waitingCount || this.#listing.next);
     const { text, undo } = this.#note ?? {};
     return html`
       ${this.#headView()}
       <div id="inbox-status" role="status">
         ${this.#error && html`<p class="status-line bad">
-          ${this.#error} <button type="button" @click=${() => this.enter()}>Try again</button>
+          ${this.#error} <button type="button" @click=${() => this.enter()}>${t("Try again")}</button>
         </p>`}
-        ${!this.#isLoaded && !this.#error && html`<p class="help">Loading…</p>`}
+        ${!this.#isLoaded && !this.#error && html`<p class="help">${t("Loading…")}</p>`}
         ${this.#isLoaded && !this.#cards.size && !hasMore && this.#emptyView()}
       </div>
-      <ul id="inbox" aria-label="Conversations" @keydown=${(/** @type {KeyboardEvent} */ event) => this.#onKey(event)}>
+      <ul id="inbox" aria-label=${t("Conversations")} @keydown=${(/** @type {KeyboardEvent} */ event) => this.#onKey(event)}>
         ${keyed([...this.#cards.values()], (/** @type {Card} */ card) => card, (/** @type {Card} */ { root }) => root)}
       </ul>
-      ${hasMore && html`<button id="inbox-more" type="button" @click=${() => this.#more()}>Show more conversations</button>`}
+      ${hasMore && html`<button id="inbox-more" type="button" @click=${() => this.#more()}>${t("Show more conversations")}</button>`}
       <div class="snackbar" id="inbox-note" role="status">${text && html`<p>
-        ${text}${undo && html`<button type="button" @click=${() => this.#undo(undo)}>Undo</button>`}
+        ${text}${undo && html`<button type="button" @click=${() => this.#undo(undo)}>${t("Undo")}</button>`}
       </p>`}</div>`;
   }
 }

@@ -2,6 +2,7 @@
 
 import { slots } from "../slots.js";
 import { write } from "../state/storage.js";
+import { t } from "../text/i18n.js";
 import { watchForBlockedSocket } from "./blocked-socket.js";
 import { activeRegistration, home } from "./registration.js";
 
@@ -12,7 +13,7 @@ function fileKeeper({ chat }) {
   let asked = "";
   return () => {
     // Without another node, the views that are loaded on demand would have nothing to show.
-    const wish = chat.nodes.length > 1 ? "keep" : "keep first load";
+    const wish = /* untranslated */ chat.nodes.length > 1 ? "keep" : "keep first load";
     if (wish === asked || !navigator.serviceWorker) return;
     asked = wish;
     activeRegistration().then(
@@ -38,12 +39,12 @@ function waitForAccount({ store, find, notice }) {
   store.on("identified", () => {
     find("app").classList.toggle("unidentified", store.isUnidentified);
     // Other messages go out by themselves after an outage, so the writer could expect that of this one.
-    if (isTold) notice("Connected again. Your text is still a draft, and was not sent.");
+    if (isTold) notice(t("Connected again. Your text is still a draft, and was not sent."));
   });
   slots.sendChecks.add(() => {
     if (isTold) notice("");
     isTold = store.isUnidentified && !store.account;
-    if (isTold) notice("Not sent, because the page has not reached a server yet. Your text is kept.");
+    if (isTold) notice(t("Not sent, because the page has not reached a server yet. Your text is kept."));
     return isTold;
   });
 }

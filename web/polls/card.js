@@ -1,6 +1,7 @@
 // A poll in a message: its options as buttons, their counts, and who voted.
 
 import { shownName } from "../state/people.js";
+import { isolated, t, tn } from "../text/i18n.js";
 import { html } from "../ui/render.js";
 
 /**
@@ -13,19 +14,20 @@ export function pollView(message, tabIndex, actions) {
   if (!Poll || !actions) return null;
   const options = Poll.Options.map((option) => ({ ...option, users: Reactions.find(({ Emoji }) => Emoji === option.Emoji)?.Users ?? [] }));
   const voters = new Set(options.flatMap(({ users }) => users)).size;
+  const rule = Poll.Multiple ? t("Choose one or more") : t("Choose one");
   return html`
-    <div class="poll ${Poll.Multiple && "multiple"}" role="group" aria-label="Poll: ${Poll.Question}">
+    <div class="poll ${Poll.Multiple && "multiple"}" role="group" aria-label=${t("Poll: {question}", { question: Poll.Question })}>
       <strong dir="auto">${Poll.Question}</strong>
-      <small>Poll · ${actions.mayReact ? `Choose one${Poll.Multiple ? " or more" : ""}` : actions.hasAccount ? "Voting has ended" : "Log in to vote"}</small>
+      <small>${t("Poll")} · ${actions.mayReact ? rule : actions.hasAccount ? t("Voting has ended") : t("Log in to vote")}</small>
       ${options.map(({ Emoji, Text, users }) => html`
-        <button type="button" tabindex=${tabIndex} aria-label="${Text}, votes: ${users.length}" ?disabled=${!actions.mayReact}
+        <button type="button" tabindex=${tabIndex} aria-label=${tn("{option}, {count} vote", "{option}, {count} votes", users.length, { option: Text })} ?disabled=${!actions.mayReact}
           aria-pressed=${actions.hasReacted(/** @type {object} */ (message), Emoji)} @click=${() => actions.toggleReaction(message, Emoji)}>
           <bdi>${Text}</bdi> <b>${users.length}</b><i .style=${`width:${100 * users.length / (voters || 1)}%`}></i>
         </button>`)}
       <details>
-        <summary tabindex=${tabIndex}>${voters} ${voters === 1 ? "person" : "people"} voted</summary>
-        <div class="voters" role="group" aria-label="Who voted" tabindex="0">
-          ${options.map(({ Text, users }) => html`<p><b dir="auto">${Text}</b>: ${users.map(shownName).join(", ") || "–"}</p>`)}
+        <summary tabindex=${tabIndex}>${tn("{count} person voted", "{count} people voted", voters)}</summary>
+        <div class="voters" role="group" aria-label=${t("Who voted")} tabindex="0">
+          ${options.map(({ Text, users }) => html`<p><b dir="auto">${Text}</b>: ${users.map(shownName).map(isolated).join(", ") || "–"}</p>`)}
         </div>
       </details>
     </div>`;

@@ -2,6 +2,7 @@
 
 import { slots } from "../slots.js";
 import { postRefusal } from "../state/room-settings.js";
+import { t } from "../text/i18n.js";
 import { iconButton } from "../ui/controls.js";
 import { onDemand } from "../ui/on-demand.js";
 import { pollView } from "./card.js";
@@ -12,7 +13,7 @@ export function mountPolls(app) {
   const use = onDemand(app, async () => new (await import("./new-poll.js")).NewPoll(app), { preloads: true });
   /** @type {import("./new-poll.js").NewPoll["show"]} */
   const create = (...given) => use((dialog) => dialog.show(...given));
-  const label = "Create a poll";
+  const label = t("Create a poll");
 
   slots.slashCommands.add({ name: "/poll", icon: "poll", note: label, run: (text, done, place) => create(place, text, done) });
   slots.roomActions.add((room) => [

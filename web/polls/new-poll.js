@@ -3,6 +3,7 @@
 import { FormDialog } from "../dialogs/form-dialog.js";
 import { titleOf } from "../frame/rooms.js";
 import { randomKey } from "../raftchat-request.js";
+import { sentences, t } from "../text/i18n.js";
 import { errorText } from "../text/words.js";
 import { html } from "../ui/render.js";
 
@@ -10,8 +11,8 @@ import { html } from "../ui/render.js";
 /** @typedef {{ id: string, invalid: boolean, noteID: string }} Field What a form gives to the control of a field. */
 
 const QUOTED = /["“„]([^"“”]*)["“”]/g;
-const QUESTION = { name: "question", label: "Question", hint: "", codes: /^question_/ };
-const OPTIONS = { name: "options", label: "Options, one on each line", hint: "", codes: /^options_/ };
+const QUESTION = { name: "question", label: t("Question"), hint: "", codes: /^question_/ };
+const OPTIONS = { name: "options", label: t("Options, one per line"), hint: "", codes: /^options_/ };
 
 const linesOf = (/** @type {string} */ text) => text.split("\n").map((line) => line.trim()).filter(Boolean);
 
@@ -30,11 +31,11 @@ export class NewPoll {
   constructor(app) {
     this.#app = app;
     this.#dialog = new FormDialog({
-      name: "poll", title: "Create a poll", yes: "Post the poll",
+      name: "poll", title: t("Create a poll"), yes: t("Post poll"),
       fields: (/** @type {import("../ui/form.js").Form} */ form) => this.#fields(form),
       send: (/** @type {Record<string, string>} */ values) => this.#send(values),
       done: () => app.store.room === this.#asked.place.room && !this.#asked.place.threadOnly && app.store.timeline.toEnd(),
-      failed: (/** @type {Error} */ problem) => app.notice(`Your poll may not have been posted. ${errorText(problem)}`),
+      failed: (/** @type {Error} */ problem) => app.notice(sentences(t("Your poll may not have been posted."), errorText(problem))),
     });
     // The next person at this browser must not see it.
     app.store.on("owner", () => {
@@ -46,7 +47,7 @@ export class NewPoll {
 
   /** @param {Place} place @param {string} typed What follows /poll. @param {() => void} done Called once the poll is posted. */
   show(place, typed = "", done = () => {}) {
-    if (this.#dialog.form.busy) return this.#app.notice("Your last poll is still being posted.");
+    if (this.#dialog.form.busy) return this.#app.notice(t("Your last poll is still being posted."));
     if (place.room !== this.#asked.place.room || (typed && typed !== this.#asked.typed)) this.#entered = null;
     this.#asked = { place, typed, done, key: randomKey() };
     this.#dialog.show();
@@ -55,6 +56,7 @@ export class NewPoll {
   /** @param {import("../ui/form.js").Form} form */
   #fields(form) {
     const { place, typed } = this.#asked;
+    const room = titleOf(this.#app.store, place.room);
     const [first = "", ...others] = partsOf(typed);
     const { question = first, options = others.join("\n"), multiple } = this.#entered ?? {};
     return html`
@@ -64,10 +66,12 @@ export class NewPoll {
       ${form.labelled(OPTIONS, (/** @type {Field} */ { id, invalid, noteID }) => html`
         <textarea id=${id} name="options" rows="5" dir="auto" .defaultValue=${options}
           aria-invalid=${invalid} aria-describedby=${noteID}></textarea>`)}
-      <label class="form-check"><input name="multiple" type="checkbox" .defaultChecked=${Boolean(multiple)} />People may choose several options</label>
+      <label class="form-check"><input name="multiple" type="checkbox" .defaultChecked=${Boolean(multiple)} />${t("People may choose several options")}</label>
       <p class="help">
-        It is posted to ${place.threadOnly && "this thread in "}“<bdi>${titleOf(this.#app.store, place.room)}</bdi>”, and cannot be edited.
-        Everybody there sees who voted for what.
+        ${place.threadOnly
+          ? t("The poll is posted to this thread in “{room}”, and cannot be edited.", { room })
+          : t("The poll is posted to “{room}”, and cannot be edited.", { room })}
+        ${t("Everybody there sees who voted for what.")}
       </p>`;
   }
 
@@ -75,7 +79,7 @@ export class NewPoll {
   async #send({ question, options, multiple }) {
     const { place, key, done } = this.#asked;
     await this.#app.chat.postPoll({ ...place, question, options: linesOf(options), multiple: Boolean(multiple), key }).catch((problem) => {
-      if (problem.code === "key_reused") throw new Error("An earlier attempt got through. Delete that poll if you want another.");
+      if (problem.code === "key_reused") throw new Error(t("An earlier attempt got through. Delete that poll if you want another."));
       // Older nodes do not have the route.
       throw problem.code === "not_found" ? new Error(errorText({ code: "upgrade_pending" })) : problem;
     });

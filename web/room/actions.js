@@ -7,6 +7,7 @@ import { authorName } from "../state/people.js";
 import { messageRights } from "../state/rights.js";
 import { asMention } from "../text/escaping.js";
 import { excerpt } from "../text/excerpt.js";
+import { t } from "../text/i18n.js";
 import { errorText } from "../text/words.js";
 import { hasMouse, permalink } from "../ui/element.js";
 import { showMenu } from "../ui/menu.js";
@@ -64,7 +65,7 @@ export class MessageActions {
   }
 
   get threadLabel() {
-    return this.canWrite ? "Reply in thread" : "Open thread";
+    return this.canWrite ? t("Reply in thread") : t("Open thread");
   }
 
   thread({ ID, Thread = ID }) {
@@ -101,7 +102,7 @@ export class MessageActions {
 
   toggleReaction(message, emoji) {
     if (this.hasAccount) this.#setReaction(this.#timeline.room, message.ID, emoji, !this.hasReacted(message, emoji));
-    else this.#view.showError("Log in to react to messages.");
+    else this.#view.showError(t("Log in to react to messages."));
   }
 
   async #setReaction(room, id, emoji, on) {
@@ -115,7 +116,7 @@ export class MessageActions {
       checked: this.hasReacted(message, reaction.Emoji),
       run: () => this.toggleReaction(message, reaction.Emoji),
     });
-    this.#closeMenu = showMenu(opener, message.Reactions.map(item), "Reactions");
+    this.#closeMenu = showMenu(opener, message.Reactions.map(item), t("Reactions"));
   }
 
   async #togglePin(room, { ID, Pinned }) {
@@ -141,35 +142,36 @@ export class MessageActions {
     const isSaved = this.isSaved(message);
     const save = () => this.#setSaved(message, !isSaved);
     const remove = () => this.#delete(room, message);
-    const copyLink = { label: "Copy link", icon: "link", run: () => this.#view.copy(link) };
-    const copyText = { label: "Copy text", icon: "copy", run: () => this.#view.copy(message.Message) };
+    const copyLink = { label: t("Copy link"), icon: "link", run: () => this.#view.copy(link) };
+    const copyText = { label: t("Copy text"), icon: "copy", run: () => this.#view.copy(message.Message) };
     // A phone's sheet may cover the message.
     const heading = matchMedia("(max-width: 720px)").matches && { heading: excerpt(message, 32) };
     const show = (items) => (this.#closeMenu = showMenu(opener, [heading, ...items]));
     const rare = [
-      !thread && this.canWrite && { label: "Reply in room", icon: "reply", run: () => this.reply(message) },
-      thread && { label: "Show in room", icon: "hash", run: () => this.#app.beside.showInRoom(ThreadOnly ? Thread : ID) },
-      { label: "Forward", icon: "forward", run: () => this.#forward(room, message) },
+      !thread && this.canWrite && { label: t("Reply in room"), icon: "reply", run: () => this.reply(message) },
+      thread && { label: t("Show in room"), icon: "hash", run: () => this.#app.beside.showInRoom(ThreadOnly ? Thread : ID) },
+      // Translators: a verb
+      { label: t("Forward"), icon: "forward", run: () => this.#forward(room, message) },
       hasMouse() ? copyText : copyLink,
-      this.mayReact && { label: Pinned ? "Unpin" : "Pin", icon: "pin", run: () => this.#togglePin(room, message) },
-      Reactions?.length && { label: "Who reacted", icon: "users", run: () => this.#showReactions(message, opener) },
-      this.hasAccount && { label: "About the author", icon: "user", run: () => this.author(message, opener) },
+      this.mayReact && { label: Pinned ? t("Unpin") : /* Translators: a verb */ t("Pin"), icon: "pin", run: () => this.#togglePin(room, message) },
+      Reactions?.length && { label: t("Who reacted"), icon: "users", run: () => this.#showReactions(message, opener) },
+      this.hasAccount && { label: t("About the author"), icon: "user", run: () => this.author(message, opener) },
     ];
     show([
       this.mayReact && matchMedia("(max-width: 720px), (hover: none)").matches && { signs: quickReactions(message, this) },
-      this.mayReact && { label: "Add reaction", icon: "react", run: () => this.react(message, opener) },
+      this.mayReact && { label: t("Add reaction"), icon: "react", run: () => this.react(message, opener) },
       !thread && { label: this.threadLabel, icon: "thread", run: () => this.thread(message) },
-      thread && this.canWrite && { label: "Reply", icon: "reply", run: () => this.reply(message) },
+      thread && this.canWrite && { label: t("Reply"), icon: "reply", run: () => this.reply(message) },
       // A finger cannot select the text: a long press opens this menu.
       hasMouse() ? copyLink : copyText,
       "-",
-      (!ThreadOnly || this.hasAccount) && { label: "Mark as unread", icon: "unread", run: () => this.#markUnread(room, message) },
+      (!ThreadOnly || this.hasAccount) && { label: t("Mark as unread"), icon: "unread", run: () => this.#markUnread(room, message) },
       this.hasAccount && { label: saveLabel(isSaved), icon: "bookmark", run: save },
       ...slots.messageActions.all(room, message).flat(),
-      { label: "More…", icon: "more", run: () => show(rare) },
+      { label: t("More…"), icon: "more", run: () => show(rare) },
       "-",
-      this.mayEdit(message) && { label: "Edit message", icon: "edit", run: () => this.edit(message) },
-      this.#rights(message).delete && { label: "Delete message", icon: "trash", danger: true, run: remove },
+      this.mayEdit(message) && { label: t("Edit message"), icon: "edit", run: () => this.edit(message) },
+      this.#rights(message).delete && { label: t("Delete message"), icon: "trash", danger: true, run: remove },
     ]);
   }
 
@@ -181,7 +183,7 @@ export class MessageActions {
   async #forward(room, message) {
     const loaded = await import("./forward.js").catch(() => null);
     if (loaded) loaded.showForward(this.#app, room, message);
-    else this.#view.showError("This could not be loaded. Reload the page to try again.");
+    else this.#view.showError(t("This could not be loaded. Reload the page to try again."));
   }
 
   #markUnread(room, { ID, Thread, ThreadOnly }) {
@@ -192,9 +194,9 @@ export class MessageActions {
   async #delete(room, message) {
     const { ID, User } = message;
     const { ask, session, store } = this.#app;
-    const question = User === store.name ? "Delete this message?" : `Delete this message from ${authorName(message)}?`;
-    const explain = `“${excerpt(message, 200)}” will be deleted for everyone. This cannot be undone.`;
-    if (!(await ask(question, { explain, yes: "Delete", danger: true }))) return;
+    const question = User === store.name ? t("Delete this message?") : t("Delete this message from {name}?", { name: authorName(message) });
+    const explain = t("“{text}” will be deleted for everyone. This cannot be undone.", { text: excerpt(message, 200) });
+    if (!(await ask(question, { explain, yes: t("Delete"), danger: true }))) return;
     const why = await session.remove(room, ID);
     if (!why && this.isEditing({ ID })) this.#composer.endEdit();
     this.#view.showError(why);
@@ -212,8 +214,8 @@ export class MessageActions {
 
   async discard({ key, state, unsure }) {
     const { ask, chat } = this.#app;
-    const explain = "It may have got through already. Then it stays in the room.";
+    const explain = t("It may already have been sent. If so, it stays in the room.");
     const isSure = state !== "sending" || !unsure;
-    if (isSure || (await ask("Discard this message?", { explain, yes: "Discard", danger: true }))) chat.discard(key);
+    if (isSure || (await ask(t("Discard this message?"), { explain, yes: t("Discard"), danger: true }))) chat.discard(key);
   }
 }

@@ -2,6 +2,7 @@
 // The log is not a live region itself, because its rows also hold times and buttons.
 
 import { authorName } from "../state/people.js";
+import { sentences, t, tn } from "../text/i18n.js";
 import { plainText } from "../text/markdown.js";
 import { errorText } from "../text/words.js";
 import { element, soon } from "../ui/element.js";
@@ -21,7 +22,7 @@ export function mountAnnouncer(store, find, openThread = () => null) {
 
   const announce = soon(() => {
     const each = (message) => `${authorName(message)}: ${plainText(message.Message).slice(0, TEXT_MAX)}`;
-    const lines = arrived.length > EACH_MAX ? [`${arrived.length} new messages`] : arrived.map(each);
+    const lines = arrived.length > EACH_MAX ? [tn("{count} new message", "{count} new messages", arrived.length)] : arrived.map(each);
     lines.push(...problems);
     arrived = [];
     problems = [];
@@ -51,14 +52,14 @@ export function mountAnnouncer(store, find, openThread = () => null) {
   });
   store.on("ephemeral", (added) => {
     if (!added || added.to || added.room !== store.room) return;
-    arrived.push({ User: added.user, Message: `Only you see this. ${added.text}` });
+    arrived.push({ User: added.user, Message: sentences(t("Only visible to you."), added.text) });
     announce();
   });
   store.on("outbox", () => {
     const entries = [...store.outbox.values()].filter(({ state }) => state === "failed");
     for (const { key, room, problem } of entries) {
       if (failed.has(key) || room !== store.room) continue;
-      problems.push(`Not sent. ${problem ? errorText(problem) : ""}`);
+      problems.push(sentences(t("Not sent."), problem && errorText(problem)));
       announce();
     }
     failed = new Set(entries.map(({ key }) => key));

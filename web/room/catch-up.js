@@ -1,8 +1,10 @@
 // The bar at the top of a room or thread that leads to what the reader has not seen.
 
+import { newText } from "../frame/rooms.js";
+import { t } from "../text/i18n.js";
 import { html } from "../ui/render.js";
 
-const LABELS = { mention: "Jump to your mention", skipped: "Jump to unread", thread: "Open unread thread" };
+const LABELS = { mention: t("Jump to your mention"), skipped: t("Jump to unread"), thread: t("Open unread thread") };
 
 /**
  * @param {import("../app.js").App} app
@@ -21,10 +23,9 @@ export function catchUpView({ store, session, beside, threads, chat }, timeline,
   };
   const go = () => (stop.kind === "thread" ? beside.open(stop.id) : show(stop.id));
   const markRead = () => (thread ? threads.read(room, thread, chat.position ?? timeline.window.last, true) : session.markRead(room));
-  const count = unread.toLocaleString() + (some ? "+" : "");
-  return html`<div class="catch-up" role="group" aria-label="Unread messages">
-    ${unread > 0 && html`<span>${count} new</span>`}
+  return html`<div class="catch-up" role="group" aria-label=${t("Unread messages")}>
+    ${unread > 0 && html`<span>${newText(unread, some)}</span>`}
     <button type="button" @click=${leaving(go)}>${LABELS[stop.kind]}</button>
-    ${stop.kind !== "thread" && html`<button type="button" @click=${leaving(markRead)}>Mark as read</button>`}
+    ${stop.kind !== "thread" && html`<button type="button" @click=${leaving(markRead)}>${t("Mark as read")}</button>`}
   </div>`;
 }

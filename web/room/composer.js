@@ -9,6 +9,7 @@ import { authorName } from "../state/people.js";
 import { messageRights } from "../state/rights.js";
 import { postRefusal } from "../state/room-settings.js";
 import { StoredDraft } from "../state/stored-draft.js";
+import { sentences, t, tn, tx } from "../text/i18n.js";
 import { cleanName, NAME_MAX_BYTES } from "../text/names.js";
 import { byteLength } from "../text/units.js";
 import { endedText, errorText } from "../text/words.js";
@@ -30,7 +31,7 @@ import { namedEmoji } from "./suggestions.js";
 
 const COUNT_FROM_BYTES = TEXT_MAX_BYTES * 0.8;
 const PERSIST_AFTER_MS = 300;
-const EMPTY_EDIT = "A message cannot be empty. To remove it, choose “Delete message” in its menu.";
+const EMPTY_EDIT = t("A message cannot be empty. To remove it, choose “Delete message” in its menu.");
 
 // A text field turns every line break into a line feed.
 const isUnchanged = ({ text, original }) => text === original || text === original?.replace(/\r\n?/g, "\n");
@@ -203,8 +204,8 @@ export class Composer {
     const edit = this.#edit;
     if (!edit || isUnchanged(edit)) return true;
     const place = this.#place;
-    const explain = "You are editing a message, and your changes to it are not saved.";
-    const agreed = await this.#ask("Discard your changes?", { explain, yes: "Discard", danger: true });
+    const explain = t("You are editing a message, and your changes to it are not saved.");
+    const agreed = await this.#ask(t("Discard your changes?"), { explain, yes: t("Discard"), danger: true });
     return agreed && place === this.#place;
   }
 
@@ -326,15 +327,17 @@ export class Composer {
     const bytes = byteLength(this.#text);
     const tooLong = bytes > TEXT_MAX_BYTES;
     const isSendable = !this.#edit && !tooLong && Boolean(this.#draft.trim() || !this.tray.isEmpty);
-    const count = `${Math.abs(TEXT_MAX_BYTES - bytes).toLocaleString()} bytes ${tooLong ? "too long" : "left"}`;
+    const count = tooLong
+      ? tn("{count} byte too long", "{count} bytes too long", bytes - TEXT_MAX_BYTES)
+      : tn("{count} byte left", "{count} bytes left", TEXT_MAX_BYTES - bytes);
     // Until the page connects, a stored owner is taken to be logged in, so the name field does not flash.
     const isGuest = !store.account && (!store.owner || store.connection.node);
-    const action = this.#edit ? "Save" : "Send";
+    const action = this.#edit ? t("Save") : t("Send");
     const { thread } = this.#timeline;
     const title = titleOf(store, this.#room);
     const sign = store.rooms.get(this.#room)?.direct ? "" : "#";
     const parent = this.#defaultReply && !this.#reply ? this.#answers() : null;
-    const purpose = thread ? "Reply in thread" : parent && `Reply to ${authorName(parent)} in ${sign}${title}`;
+    const purpose = thread ? t("Reply in thread") : parent && t("Reply to {name} in {room}", { name: authorName(parent), room: sign + title });
     const completion = this.#completion;
     const writing = this.#writing;
     const state = { isEdit: Boolean(this.#edit), isTouch: this.#touch.matches, isCompleting: Boolean(completion.activeID) };
@@ -349,19 +352,21 @@ export class Composer {
       <div class="compose-box" ?hidden=${this.#refusal}>
         ${this.#reply && !this.#edit && this.#replyBar()}
         <p class="editing" id="${prefix}editing" role="status" ?hidden=${!this.#edit}>
-          ${icon("edit")}<span>Editing message${this.#dialect !== chosenDialect() && ` (bold is ${this.#dialect.bold}text${this.#dialect.bold} here)`}</span>
-          <button id="${prefix}editing-no" type="button" aria-keyshortcuts="Escape" title="Esc"
-            @click=${() => this.endEdit()}>Cancel</button>
+          ${icon("edit")}<span>${this.#dialect === chosenDialect()
+            ? t("Editing message")
+            : /* Translators: {mark} is * or ** */ t("Editing message (bold is {mark}text{mark} here)", { mark: this.#dialect.bold })}</span>
+          <button id="${prefix}editing-no" type="button" aria-keyshortcuts="Escape" title=${t("Esc")}
+            @click=${() => this.endEdit()}>${t("Cancel")}</button>
         </p>
         ${!this.#edit && this.tray.view()}
         ${this.#toolbar.view(this.#text, () => this.#markdown)}
         <input class="guest-name" id="${prefix}user" name="user" maxlength=${NAME_MAX_BYTES} dir="auto"
-          aria-label="Your name" placeholder="Your name" .value=${store.user} ?hidden=${!isGuest}
+          aria-label=${t("Your name")} placeholder=${t("Your name")} .value=${store.user} ?hidden=${!isGuest}
           @change=${({ target }) => store.setUser(cleanName(target.value))} />
         ${!this.#edit && this.tray.button()}
         <textarea id="${prefix}message" name="message" rows="1" dir="auto"
-          placeholder=${purpose ?? `Message ${sign}${title}`}
-          aria-label=${purpose ?? `Message to ${title}`}
+          placeholder=${purpose ?? /* Translators: write to a room or person */ t("Message {room}", { room: sign + title })}
+          aria-label=${purpose ?? t("Message to {room}", { room: title })}
           aria-describedby="${prefix}reply-to ${prefix}size" aria-invalid=${tooLong} aria-autocomplete="list"
           aria-controls=${completion.id} aria-activedescendant=${completion.activeID} @blur=${closeList} @click=${closeList}
           enterkeyhint=${this.#touch.matches ? "enter" : "send"} @input=${(event) => this.#onInput(event)}
@@ -369,7 +374,7 @@ export class Composer {
           @keydown=${(event) => this.#onKey(event)} @paste=${(event) => this.#onPaste(event)}></textarea>
         ${slots.composerButtons.all({ prefix, isSendable, handOver: (take) => this.#handOver(take) })}
         ${this.#toolbar.button(`${prefix}format`)}
-        <button class="icon-button" id="${prefix}emoji" type="button" aria-label="Insert emoji" title="Insert emoji"
+        <button class="icon-button" id="${prefix}emoji" type="button" aria-label=${t("Insert emoji")} title=${t("Insert emoji")}
           aria-haspopup="dialog" @click=${({ currentTarget }) => this.#insertEmoji(currentTarget)}>
           ${icon("smile")}
         </button>
@@ -389,7 +394,7 @@ export class Composer {
     };
     return html`<label class="also-send">
       <input id="${this.#prefix}share" type="checkbox" .checked=${this.#isShared} @change=${choose} />
-      <span>Also send to <bdi>${room || "the conversation"}</bdi></span>
+      <span>${room ? t("Also send to {room}", { room }) : t("Also send to the conversation")}</span>
     </label>`;
   }
 
@@ -397,11 +402,13 @@ export class Composer {
     const { quotes } = this.#timeline;
     const { replyTo } = this.#reply;
     quotes.want(replyTo);
+    const parent = quotes.get(replyTo);
+    const unquoted = parent === null ? t("Replying to a deleted message") : t("Replying to an earlier message");
     return html`
       <p class="editing replying">
-        ${icon("reply")}<span id="${this.#prefix}reply-to">Replying to ${quoted(quotes.get(replyTo))}</span>
-        <button type="button" aria-label="Cancel the reply" aria-keyshortcuts="Escape" title="Esc"
-          @click=${() => this.#setReply(null)}>Cancel</button>
+        ${icon("reply")}<span id="${this.#prefix}reply-to">${parent ? /* Translators: an author and their text */ tx("Replying to {quote}", { quote: quoted(parent) }) : unquoted}</span>
+        <button type="button" aria-label=${t("Cancel reply")} aria-keyshortcuts="Escape" title=${t("Esc")}
+          @click=${() => this.#setReply(null)}>${t("Cancel")}</button>
       </p>`;
   }
 
@@ -417,15 +424,15 @@ export class Composer {
     return html`
       <p class="join" id="${prefix}join-offer"
         ?hidden=${rooms.get(this.#room)?.joined !== false || rooms.get(this.#room).archived}>
-        <span>You have not joined <strong>#<bdi>${titleOf(this.#store, this.#room)}</bdi></strong>.</span>
-        <button class="yes" type="button" @click=${() => this.#join()}>Join</button>
+        <span>${tx("You have not joined {room}.", { room: html`<strong>#<bdi>${titleOf(this.#store, this.#room)}</bdi></strong>` })}</span>
+        <button class="yes" type="button" @click=${() => this.#join()}>${t("Join")}</button>
       </p>
       <p class="join read-only" id="${prefix}read-only" role="status" ?hidden=${!this.#refusal}>
         ${this.#refusal && errorText({ code: this.#refusal })}
       </p>
       <p class="error" id="${prefix}login-note" role="alert" ?hidden=${!ended}>
         <span id="${prefix}login-note-why" .textContent=${why}></span>
-        Your text is saved. <a href="#//account">Log in</a>
+        ${t("Your text is saved.")} <a href="#//account">${t("Log in")}</a>
       </p>
       <p class="error" id="${prefix}error" role="alert" ?hidden=${!this.#error}>${this.#error}</p>`;
   }
@@ -513,7 +520,7 @@ export class Composer {
     const { thread, window, quotes } = this.#timeline;
     // With nothing to answer, it would be posted to the room.
     const isThreadGone = thread && !window.messages.length && quotes.get(thread) === null;
-    if (isThreadGone) return this.showError("Not sent: this thread no longer exists.");
+    if (isThreadGone) return this.showError(t("Not sent: this thread no longer exists."));
     if (this.#edit) this.#save();
     else if ((!text.trim() && this.tray.isEmpty) || !(this.#store.account || this.#acceptGuestName())) return;
     else if (needsCheck(this.#timeline, text) || this.#commands.mayBeCall(this.#draft)) this.#call(text);
@@ -522,8 +529,9 @@ export class Composer {
 
   #refuses(markdown) {
     const excess = byteLength(markdown) - TEXT_MAX_BYTES;
-    if (excess > 0) this.showError(`With its formatting, this message is ${excess.toLocaleString()} bytes too long.`);
-    else if (!markdown && this.#text) this.showError(`Write something after ${this.#text.trim()}.`);
+    const tooLong = tn("With its formatting, this message is {count} byte too long.", "With its formatting, this message is {count} bytes too long.", excess);
+    if (excess > 0) this.showError(tooLong);
+    else if (!markdown && this.#text) this.showError(t("Write something after {command}.", { command: this.#text.trim() }));
     else return false;
     return true;
   }
@@ -550,8 +558,8 @@ export class Composer {
       this.#draft = rest;
       this.#showText();
     } catch (problem) {
-      const outcome = problem.status < 500 && problem.status ? "was not sent" : "may not have reached its bot";
-      if (isHere()) this.showError(`Your command ${outcome}. ${errorText(problem)}`);
+      const outcome = problem.status < 500 && problem.status ? t("Your command was not sent.") : t("Your command may not have reached its bot.");
+      if (isHere()) this.showError(sentences(outcome, errorText(problem)));
     } finally {
       this.#isCalling = false;
     }
@@ -627,7 +635,8 @@ export class Composer {
       this.#store.setUser(name);
       return true;
     }
-    this.showError(name ? `That name is too long: at most ${NAME_MAX_BYTES} bytes.` : "Enter a name first.");
+    const tooLong = tn("That name is too long: at most {count} byte.", "That name is too long: at most {count} bytes.", NAME_MAX_BYTES);
+    this.showError(name ? tooLong : t("Enter a name first."));
     this.#nameField.focus();
     return false;
   }
@@ -645,7 +654,7 @@ export class Composer {
     const isSaved = (edit) => !why && edit?.id === id && edit.text === text;
     if (isSaved(readEdit(owner, place))) writeEdit(owner, place, null);
     if (isSaved(this.#edit)) this.endEdit();
-    else if (why) this.showError(`Your edit was not saved. ${why}`);
+    else if (why) this.showError(sentences(t("Your edit was not saved."), why));
     else if (this.editedID === id) this.#edit = { ...this.#edit, original: text };
   }
 }

@@ -1,8 +1,9 @@
 // Templates for what surrounds a message's text: the quote of its parent, its marks, its reactions and its replies.
 
-import { badgeText } from "../frame/rooms.js";
+import { newText } from "../frame/rooms.js";
 import { people, shownName } from "../state/people.js";
 import { excerpt } from "../text/excerpt.js";
+import { isolated, language, t, tc, tn, tx } from "../text/i18n.js";
 import { avatar } from "../ui/avatar.js";
 import { briefText } from "../ui/element.js";
 import { guestTag } from "../ui/guest-tag.js";
@@ -14,11 +15,12 @@ import { emojiView } from "./team-emoji.js";
 
 const QUOTE_MAX = 160; // characters
 const NAMED_MAX = 12;
-const list = new Intl.ListFormat("en");
+const list = new Intl.ListFormat(language);
 
-// Always one line, so that nothing moves when `parent` arrives. parent: as from `Quotes.get`.
+export const spokenOnly = (content) => html`<span class="hidden">${content}</span>`;
+
+// Always one line, so that nothing moves when `parent` arrives.
 export function quoted(parent) {
-  if (!parent) return html`<i>${parent === null ? "a deleted message" : "an earlier message"}</i>`;
   return memo([parent, people.revision], () =>
     html`${guestTag(parent)}<b>${authorView(parent)}</b> <bdi>${excerpt(parent, QUOTE_MAX)}</bdi>`);
 }
@@ -26,23 +28,29 @@ export function quoted(parent) {
 export const quoteView = (id, parent, actions, tabIndex) => html`
   <button class="parent" type="button" data-act="parent" tabindex=${tabIndex} ?disabled=${parent === null}
     @click=${() => actions.show(id)}>
-    ${icon("reply")}<span><span class="hidden">In reply to </span>${quoted(parent)}</span>
+    ${icon("reply")}<span>${parent
+      ? /* Translators: only screen readers get <hidden>. {quote} is an author and their text. */ tx("<hidden>In reply to </hidden>{quote}", { hidden: spokenOnly, quote: quoted(parent) })
+      : html`<i>${parent === null ? t("In reply to a deleted message") : t("In reply to an earlier message")}</i>`}</span>
   </button>`;
 
-export const pinView = () => html`<p class="pin-note">${icon("pin")}Pinned</p>`;
+export const pinView = () => html`<p class="pin-note">${icon("pin")}${/* Translators: said of a message */ t("Pinned")}</p>`;
 
 export const savedView = () =>
-  html`<span class="saved-mark is-saved" role="img" aria-label="Saved" title="Saved">${icon("bookmark")}</span>`;
+  html`<span class="saved-mark is-saved" role="img" aria-label=${tc("message", "Saved")} title=${tc("message", "Saved")}>${icon("bookmark")}</span>`;
 
-export const saveLabel = (isSaved) => (isSaved ? "Remove from saved" : "Save for later");
+export const saveLabel = (isSaved) => (isSaved ? t("Remove from saved") : t("Save for later"));
 
 // "You, Bob, and 3 others reacted with rocket"
 export function reactionText({ Emoji, Count, Users }, me) {
-  const others = Users.filter((name) => name !== me).slice(0, NAMED_MAX).map(shownName);
-  const names = [...(Users.includes(me) ? ["You"] : []), ...others].slice(0, NAMED_MAX);
+  const others = Users.filter((name) => name !== me).slice(0, NAMED_MAX).map(shownName).map(isolated);
+  const names = [...(Users.includes(me) ? [tc("who reacted", "You")] : []), ...others].slice(0, NAMED_MAX);
   const rest = Count - names.length;
-  if (rest > 0) names.push(rest === 1 ? "1 other" : `${rest} others`);
-  return `${list.format(names)} reacted with ${emojiName(Emoji)}`;
+  // Translators: people, at the end of a list of names
+  if (rest > 0) names.push(tn("{count} other", "{count} others", rest));
+  const emoji = emojiName(Emoji);
+  if (Count === 1) return Users.includes(me) ? t("You reacted with {emoji}", { emoji }) : t("{name} reacted with {emoji}", { name: names[0], emoji });
+  // Translators: two or more people. The list may begin with "You" and end with "3 others".
+  return t("{names} reacted with {emoji}", { names: list.format(names), emoji });
 }
 
 export function reactionsView(message, me, actions, tabIndex) {
@@ -55,27 +63,28 @@ export function reactionsView(message, me, actions, tabIndex) {
         @click=${() => actions.toggleReaction(message, Emoji)}><span>${emojiView(Emoji)}</span> ${Count}</button>`;
   };
   return html`
-    <div class="reactions" role="group" aria-label="Reactions">
+    <div class="reactions" role="group" aria-label=${t("Reactions")}>
       ${keyed(message.Reactions, ({ Emoji }) => Emoji, chip)}
-      <button type="button" data-act="another" tabindex=${tabIndex} aria-label="Add another reaction"
-        title="Add another reaction" aria-haspopup="dialog" ?hidden=${!actions.mayReact}
+      <button type="button" data-act="another" tabindex=${tabIndex} aria-label=${t("Add another reaction")}
+        title=${t("Add another reaction")} aria-haspopup="dialog" ?hidden=${!actions.mayReact}
         @click=${({ currentTarget }) => actions.react(message, currentTarget)}>${icon("react")}</button>
     </div>`;
 }
 
-export const repliesText = (count) => (count === 1 ? "1 reply" : `${count.toLocaleString()} replies`);
+export const repliesText = (count) => tn("{count} reply", "{count} replies", count);
 
 function lastText(at) {
   const date = new Date(at);
-  return `Last ${date.toDateString() === new Date().toDateString() ? "at" : "on"} ${briefText(date)}`;
+  const isToday = date.toDateString() === new Date().toDateString();
+  return isToday ? t("Last reply at {time}", { time: briefText(date) }) : t("Last reply on {date}", { date: briefText(date) });
 }
 
 // summary: as from `Threads.summary`.
 export const repliesView = (message, summary, actions, tabIndex) => html`
-  <button class="replies" type="button" data-act="replies" tabindex=${tabIndex} title="Open the thread"
+  <button class="replies" type="button" data-act="replies" tabindex=${tabIndex} title=${t("Open the thread")}
     @click=${() => actions.thread(message)}>
     ${summary ? html`<span class="faces">${summary.people.map(avatar)}</span>` : icon("thread")}
     <span class="count">${repliesText(message.Replies)}</span>
-    ${summary?.unread > 0 && html` <span class="new">${badgeText(summary.unread)} new</span>`}
+    ${summary?.unread > 0 && html` <span class="new">${newText(Math.min(summary.unread, 99), summary.unread > 99)}</span>`}
     ${summary && html` <span class="last">${lastText(summary.lastAt)}</span>`}
   </button>`;

@@ -2,6 +2,7 @@
 
 import { filesView } from "../files/list.js";
 import { RoomFiles } from "../state/room-files.js";
+import { t } from "../text/i18n.js";
 import { briefText, element, fullText } from "../ui/element.js";
 import { guestTag } from "../ui/guest-tag.js";
 import { icon } from "../ui/icons.js";
@@ -31,15 +32,15 @@ export class FilesView {
     const hadFocus = this.#root.contains(document.activeElement);
     const none = html`
       <span class="emblem">${icon("file")}</span>
-      <h3>No files</h3>
-      <p>Files that are posted in this room are listed here.</p>`;
+      <h3>${t("No files")}</h3>
+      <p>${t("Files that are posted in this room are listed here.")}</p>`;
     const row = (/** @type {any} */ message) => this.#row(message);
     const more = html`<button class="more-files" type="button" aria-disabled=${loading}
-      @click=${() => this.#files.more()}>${problem ? "Try again" : "Show older files"}</button>`;
+      @click=${() => this.#files.more()}>${problem ? t("Try again") : t("Show older files")}</button>`;
     const view = html`
       <p class="bad" role="alert" ?hidden=${!problem}>${problem}</p>
       <div class="empty" ?hidden=${problem || messages.length}>
-        ${hasMore ? html`<span class="loading">Loading…</span>` : none}
+        ${hasMore ? html`<span class="loading">${t("Loading…")}</span>` : none}
       </div>
       <ol class="log">${keyed(messages, (/** @type {any} */ { ID }) => ID, row)}</ol>
       ${hasMore && Boolean(problem || messages.length) && more}`;
@@ -56,7 +57,7 @@ export class FilesView {
         <p class="posted-by">
           <b>${authorView(message)}</b>${guestTag(message)}
           <time datetime=${PostedAt} title=${fullText(posted)}>${briefText(posted)}</time>
-          <button type="button" @click=${() => this.#app.beside.showInRoom(ID)}>Show in room</button>
+          <button type="button" @click=${() => this.#app.beside.showInRoom(ID)}>${t("Show in room")}</button>
         </p>
         ${filesView(Files, 0)}
       </li>`;

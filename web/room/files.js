@@ -1,12 +1,13 @@
 // The header's button for a room's files, and their list, which is loaded when it is first opened.
 
+import { t } from "../text/i18n.js";
 import { iconButton } from "../ui/controls.js";
 import { isForeign } from "../ui/external.js";
 
 /** @param {import("../app.js").App} app */
 export function filesButton({ store, beside }) {
   const run = () => (beside.shown === "files" ? beside.close() : beside.open("files"));
-  return iconButton({ id: "to-files", sign: "file", label: "Files of this room", run, hidden: store.shown !== "room" || isForeign(store, store.room) });
+  return iconButton({ id: "to-files", sign: "file", label: t("Files in this room"), run, hidden: store.shown !== "room" || isForeign(store, store.room) });
 }
 
 export class LazyFilesView {
@@ -20,7 +21,7 @@ export class LazyFilesView {
       ({ FilesView }) => this.#isDestroyed || (this.#view = new FilesView(parent, app)),
       () => {
         if (!this.#isDestroyed) app.beside.close();
-        app.notice("The list of files could not be loaded. Reload the page, and try again.");
+        app.notice(t("The list of files could not be loaded. Reload the page, and try again."));
       },
     );
   }

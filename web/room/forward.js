@@ -7,6 +7,7 @@ import { authorName, people } from "../state/people.js";
 import { postRefusal } from "../state/room-settings.js";
 import { asText } from "../text/escaping.js";
 import { excerpt } from "../text/excerpt.js";
+import { t } from "../text/i18n.js";
 import { searchField } from "../ui/controls.js";
 import { permalink, soon } from "../ui/element.js";
 import { html, keyed } from "../ui/render.js";
@@ -60,13 +61,13 @@ function view() {
   };
   const row = (/** @type {Option} */ option) =>
     html`<li><button class="draft" type="button" @click=${() => choose(option)}><strong>${option.view}</strong></button></li>`;
-  const how = roomOf(asked.app.store, asked.room).role ? "This conversation is private. Its text is copied, without files." : "";
+  const how = roomOf(asked.app.store, asked.room).role ? t("This conversation is private. Its text is copied, without files.") : "";
   return html`
-    ${dialog.heading("Forward")}
-    <p class="help" id="forward-about">“<bdi>${excerpt(asked.message, 80)}</bdi>” ${how} You can add a comment before you send it.</p>
-    ${searchField("find-target", "Find a room or person", asked.query, search)}
+    ${dialog.heading(t("Forward"))}
+    <p class="help" id="forward-about">“<bdi>${excerpt(asked.message, 80)}</bdi>” ${how} ${t("You can add a comment before you send it.")}</p>
+    ${searchField("find-target", t("Find a room or person"), asked.query, search)}
     <ul class="drafts">${keyed(found, (/** @type {Option} */ { key }) => key, row)}</ul>
-    <p class="help" role="status">${!found.length && "Nothing found."}</p>`;
+    <p class="help" role="status">${!found.length && t("Nothing found.")}</p>`;
 }
 
 /** @type {Dialog} */

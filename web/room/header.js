@@ -3,6 +3,7 @@
 import { goTo } from "../frame/parts.js";
 import { roomOf } from "../frame/rooms.js";
 import { slots } from "../slots.js";
+import { t } from "../text/i18n.js";
 import { html, memo } from "../ui/render.js";
 import { filesButton } from "./files.js";
 import { pinsButton } from "./pins.js";
@@ -19,7 +20,7 @@ export function addToHeader(app) {
   slots.headerTags.add((room) => retentionButton(app, room));
   slots.headerNotes.add(({ topic, archived }) => topic && memo([topic, store.account, archived], () => topicView(app, topic)), 10);
   slots.headerButtons.add(() => [pinsButton(app), filesButton(app)], 90);
-  slots.roomActions.add((room) => [{ label: "Files", icon: "file", run: () => openFiles(room) }], 20);
+  slots.roomActions.add((room) => [{ label: t("Files"), icon: "file", run: () => openFiles(room) }], 20);
 }
 
 /** @param {import("../app.js").App} app @param {string} topic */
@@ -30,6 +31,6 @@ function topicView({ store, editTopic }, topic) {
   const edit = (/** @type {{ target: Element }} */ { target }) => mayEdit && !target.closest("a") && editTopic(store.room);
   if (linked) return html`<span id="topic" dir="auto" title=${topic} @click=${edit}>${linked}</span>`;
   if (!mayEdit) return html`<span id="topic" dir="auto" title=${topic}>${topic}</span>`;
-  return html`<button id="topic" type="button" dir="auto" title=${topic} aria-label="Topic: ${topic}"
+  return html`<button id="topic" type="button" dir="auto" title=${topic} aria-label=${t("Topic: {topic}", { topic })}
     aria-haspopup="dialog" @click=${() => editTopic(store.room)}>${topic}</button>`;
 }

@@ -1,5 +1,6 @@
 // The page of the open room: its messages, the composer, and the view beside them (`app.beside`).
 
+import { t } from "../text/i18n.js";
 import { isExternal, isForeign } from "../ui/external.js";
 import { acceptDrops } from "../files/drop.js";
 import { titleOf } from "../frame/rooms.js";
@@ -37,33 +38,33 @@ function welcome(app) {
   if (isNotes) {
     return html`
       <span class="emblem">${icon("edit")}</span>
-      <h2>Your notes</h2>
-      <p>Keep drafts, links and files here. Nobody else can join.</p>`;
+      <h2>${t("Your notes")}</h2>
+      <p>${t("Keep drafts, links and files here. Nobody else can join.")}</p>`;
   }
   if (direct) {
     return html`
       <span class="emblem">${icon("users")}</span>
-      <h2>Your conversation with <bdi>${titleOf(app.store, room)}</bdi></h2>
-      <p>Nobody else can join it. Write the first message below.</p>`;
+      <h2>${t("Your conversation with {names}", { names: titleOf(app.store, room) })}</h2>
+      <p>${t("Nobody else can join it. Write the first message below.")}</p>`;
   }
   if (isForeign(app.store, room)) {
     return html`
       <span class="emblem">${icon("lock")}</span>
-      <h2>${rooms.size ? "This is not one of your rooms" : "You are in no room yet"}</h2>
-      <p>You see only the rooms to which you were added. Ask whoever invited you.</p>`;
+      <h2>${rooms.size ? t("This is not one of your rooms") : t("You are not in any room yet")}</h2>
+      <p>${t("You see only the rooms to which you were added. Ask whoever invited you.")}</p>`;
   }
   const isFirst = !rooms.size || (rooms.size === 1 && room === "general" && rooms.has(room));
   const mayAdd = !isFirst && rooms.has(room) && app.store.account && people.size > 1;
   return html`
     <span class="emblem">${icon(role ? "lock" : "hash")}</span>
-    <h2>Welcome to ${isFirst ? teamName(app.store) : html`#<bdi>${titleOf(app.store, room)}</bdi>`}</h2>
-    <p>No messages yet.${!postRefusal(app.store, room, false) && " Write the first one below."}</p>
+    <h2>${isFirst ? t("Welcome to {team}", { team: teamName(app.store) }) : t("Welcome to #{room}", { room: titleOf(app.store, room) })}</h2>
+    <p>${postRefusal(app.store, room, false) ? t("No messages yet.") : t("No messages yet. Write the first one below.")}</p>
     ${setupHint(app.store)}
     <div class="offers" ?hidden=${isExternal(app.store.account) || rooms.get(room)?.archived}>
       <button class="yes" type="button" ?hidden=${!role && !mayAdd && !mayInvite(app.store)}
         @click=${() => (role ? app.showMembers() : mayAdd ? app.showJoined() : app.invite())}>
-        ${icon("users")}<span>${role === "member" ? "Show members" : role || mayAdd ? "Add people" : "Invite people"}</span>
+        ${icon("users")}<span>${role === "member" ? t("Show members") : role || mayAdd ? t("Add people") : t("Invite people")}</span>
       </button>
-      <button type="button" @click=${() => app.createRoom()}>${icon("plus")}<span>Create a room</span></button>
+      <button type="button" @click=${() => app.createRoom()}>${icon("plus")}<span>${t("Create a room")}</span></button>
     </div>`;
 }

@@ -1,18 +1,19 @@
 // Orders a timeline into days and rows, and decides which messages share a byline. Does not know the document.
 
+import { locale, t, tc } from "../text/i18n.js";
 import { repliesText } from "./conversation.js";
 
 const GROUP_MS = 5 * 60_000;
 const PENDING_MAX = 50;
-const thisYear = new Intl.DateTimeFormat(undefined, { weekday: "long", day: "numeric", month: "long" });
-const otherYear = new Intl.DateTimeFormat(undefined, { dateStyle: "long" });
+const thisYear = new Intl.DateTimeFormat(locale, { weekday: "long", day: "numeric", month: "long" });
+const otherYear = new Intl.DateTimeFormat(locale, { dateStyle: "long" });
 
 // Local midnight, `days` after the day of `date`.
 export const midnight = (date, days = 0) => +new Date(date.getFullYear(), date.getMonth(), date.getDate() + days);
 
 export function dayLabel(date, now) {
-  if (midnight(date) === midnight(now)) return "Today";
-  if (midnight(date) === midnight(now, -1)) return "Yesterday";
+  if (midnight(date) === midnight(now)) return t("Today");
+  if (midnight(date) === midnight(now, -1)) return t("Yesterday");
   return (date.getFullYear() === now.getFullYear() ? thisYear : otherYear).format(date);
 }
 
@@ -51,12 +52,12 @@ export function layOut({ room, thread = 0, window, divider, marks, refused }, ou
     const date = new Date(message.PostedAt);
     while (breaks[0]?.after < message.ID) addMark(date, breaks.shift());
     while (asides[0]?.after < message.ID) addAside(new Date(Math.min(asides[0].date, date)), asides.shift());
-    if (message === firstUnread) add(date, { key: "divider", line: "divider", text: "New" });
+    if (message === firstUnread) add(date, { key: "divider", line: "divider", text: tc("line above unread messages", "New") });
     const { ID, User, Hook, Guest, Gone, ReplyTo, Replies } = message;
     // A hook's or a guest's post must not pass under the byline of somebody else with the same name.
     const author = Hook || Guest ? `${User}\n${JSON.stringify(Hook ?? "guest")}` : User;
     add(date, { key: `m${ID}`, message, quotes: quoted(ReplyTo) }, Gone ? null : author);
-    const text = ID === thread && (Replies ? repliesText(Replies) : "No replies yet");
+    const text = ID === thread && (Replies ? repliesText(Replies) : t("No replies yet"));
     if (text) add(date, { key: "replies", line: "thread-start", text });
   }
   for (const mark of breaks) addMark(above?.date ?? now, mark);

@@ -3,6 +3,7 @@
 import { roomOf, titleOf } from "../frame/rooms.js";
 import { people } from "../state/people.js";
 import { excerpt } from "../text/excerpt.js";
+import { t } from "../text/i18n.js";
 import { hrefsIn } from "../text/links.js";
 import { blocks } from "../text/markdown.js";
 import { authorAvatar } from "../ui/avatar.js";
@@ -60,7 +61,7 @@ export function linkedView({ room, id, message, where }, tabIndex) {
       <span class="linked-by">
         ${!Hook && authorAvatar(message)}
         <b>${authorView(message)}</b>${botTag(message)}${guestTag(message)}
-        <small>in <bdi>${where}</bdi> · ${briefText(new Date(PostedAt))}</small>
+        <small>${/* Translators: after an author's name */ t("in {room}", { room: where })} · ${briefText(new Date(PostedAt))}</small>
       </span>
       <span class="linked-text" dir="auto">${memo([message], () => excerpt(message, TEXT_MAX))}</span>
     </a>`;

@@ -5,7 +5,7 @@ import { goTo, goToThread } from "../frame/parts.js";
 import { hasNews, hasUnread } from "../frame/rooms.js";
 import { isMac, letterOf } from "../ui/keys.js";
 
-export const NEXT_UNREAD_KEYS = isMac() ? "⌥J" : "Alt+J";
+export const NEXT_UNREAD_KEYS = isMac() ? "⌥J" : /* untranslated */ "Alt+J";
 const ABOVE_PX = 72; // the line "New" and the bar above it stay in view
 const PAGE_SHARE = 0.8;
 

@@ -1,5 +1,6 @@
 // The list of the open room's pinned messages, and the header's button for it.
 
+import { t } from "../text/i18n.js";
 import { isForeign } from "../ui/external.js";
 import { Pins } from "../state/pins.js";
 import { iconButton } from "../ui/controls.js";
@@ -12,7 +13,7 @@ import { keepingFocus } from "./walk.js";
 
 export function pinsButton({ store, beside }) {
   const run = () => (beside.shown === "pins" ? beside.close() : beside.open("pins"));
-  return iconButton({ id: "to-pins", sign: "pin", label: "Pinned messages", run, hidden: store.shown !== "room" || isForeign(store, store.room) });
+  return iconButton({ id: "to-pins", sign: "pin", label: t("Pinned messages"), run, hidden: store.shown !== "room" || isForeign(store, store.room) });
 }
 
 export class PinsView {
@@ -42,12 +43,12 @@ export class PinsView {
     const error = this.#error || problem;
     const none = html`
       <span class="emblem">${icon("pin")}</span>
-      <h3>No pinned messages</h3>
-      <p>Pin a message from its menu to keep it here for everyone in this room.</p>`;
+      <h3>${t("No pinned messages")}</h3>
+      <p>${t("Pin a message from its menu to keep it here for everyone in this room.")}</p>`;
     const view = html`
       <p class="bad" role="alert" ?hidden=${!error}>${error}</p>
       <div class="empty" ?hidden=${problem || messages?.length}>
-        ${messages ? none : html`<span class="loading">Loading…</span>`}
+        ${messages ? none : html`<span class="loading">${t("Loading…")}</span>`}
       </div>
       <ol>${keyed(messages ?? [], ({ ID }) => ID, (message) => this.#row(message))}</ol>`;
     keepingFocus(this.#root, () => render(view, this.#root));
@@ -65,8 +66,8 @@ export class PinsView {
       <li class="message" tabindex="-1">
         ${messageContent(message, time, false, { me: store.name, rooms: store.rooms })}
         <p class="delivery">
-          <button type="button" @click=${() => beside.showInRoom(ID)}>Show in room</button>
-          <button type="button" ?hidden=${!store.account} @click=${() => this.#unpin(ID)}>Unpin</button>
+          <button type="button" @click=${() => beside.showInRoom(ID)}>${t("Show in room")}</button>
+          <button type="button" ?hidden=${!store.account} @click=${() => this.#unpin(ID)}>${t("Unpin")}</button>
           <button type="button" ?hidden=${!store.account} @click=${() => this.#save(ID, !isSaved)}>
             ${saveLabel(isSaved)}
           </button>

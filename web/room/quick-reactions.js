@@ -1,5 +1,6 @@
 // The three reactions that need no picker: in a message's bar, and in its menu where there is no bar.
 
+import { t } from "../text/i18n.js";
 import { html } from "../ui/render.js";
 import { toned } from "./emoji.js";
 
@@ -10,7 +11,7 @@ export const quickReactions = (message, actions) =>
   QUICK.map((plain) => {
     const emoji = toned(plain);
     const checked = actions.hasReacted(message, emoji);
-    return { sign: emoji, label: `React with ${emoji}`, checked, run: () => actions.toggleReaction(message, emoji) };
+    return { sign: emoji, label: t("React with {emoji}", { emoji }), checked, run: () => actions.toggleReaction(message, emoji) };
   });
 
 /** @param {any} message @param {any} actions @param {number} tabIndex */

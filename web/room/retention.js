@@ -1,5 +1,6 @@
 // Where a room shows that messages do not stay: its header, its start, and a thread's placeholder.
 
+import { t } from "../text/i18n.js";
 import { ageText, retentionText } from "../text/retention.js";
 import { icon } from "../ui/icons.js";
 import { html } from "../ui/render.js";
@@ -11,7 +12,7 @@ export function retentionButton(app, { retention, direct }) {
   const explain = () => (direct ? app.notice(text) : app.showSettings());
   return text && html`
     <button id="to-retention" type="button" title=${text} aria-label=${text} @click=${explain}>
-      ${icon("clock")}<span>${retention.MaxAge ? ageText(retention.MaxAge) : "Limited history"}</span>
+      ${icon("clock")}<span>${retention.MaxAge ? ageText(retention.MaxAge) : t("Limited history")}</span>
     </button>`;
 }
 
@@ -23,4 +24,6 @@ export function retentionNote(room) {
 
 /** @param {{ Gone: string }} placeholder */
 export const goneText = ({ Gone }) =>
-  `The first message of this thread was ${Gone === "expired" ? "removed by the retention policy" : "deleted"}.`;
+  Gone === "expired"
+    ? t("The first message of this thread was removed by the retention policy.")
+    : t("The first message of this thread was deleted.");

@@ -6,6 +6,7 @@ import { addresses } from "../state/mentions.js";
 import { teamLists } from "../state/team-lists.js";
 import { addressesIn } from "../text/addresses.js";
 import { withCards } from "../text/cards.js";
+import { t, tc } from "../text/i18n.js";
 import { inline as parseInline } from "../text/markdown-inline.js";
 import { people, shownName } from "../state/people.js";
 import { blocks, isLong, parsed } from "../text/markdown.js";
@@ -16,6 +17,15 @@ import { AWAY, linkElement } from "./links.js";
 import { emojiPicture, teamEmojiIn } from "./team-emoji.js";
 
 const CODE_BLOCKS_MAX = 50; // in one message; further ones get no colours or buttons
+const CARD_LABELS = {
+  // Translators: a bot's message box, and its colour
+  red: t("Card, red"),
+  orange: t("Card, orange"),
+  yellow: t("Card, yellow"),
+  green: t("Card, green"),
+  blue: t("Card, blue"),
+  purple: t("Card, purple"),
+};
 const SCROLLER = { tabindex: "0", role: "group" };
 const ONLY_EMOJI = /^(?:\p{Emoji_Presentation}|\p{Extended_Pictographic}[\ufe0f\p{EMod}]|[\u200d\ufe0f ]){1,16}$/u;
 
@@ -59,7 +69,7 @@ function item({ number = null, checked, blocks }, context) {
   const content = drawBlocks(blocks, context);
   if (checked === undefined) return element("li", { value: number }, ...content);
   const className = checked ? "checkbox checked" : "checkbox";
-  const box = element("span", { className, role: "img", "aria-label": checked ? "Done" : "Not done" });
+  const box = element("span", { className, role: "img", "aria-label": checked ? tc("task", "Done") : tc("task", "Not done") });
   return element("li", { className: "task", value: number }, box, ...content);
 }
 
@@ -84,17 +94,17 @@ function table({ align, rows: [head, ...body] }, context) {
     inlineElement(inline.length ? tag : "td", { className: `align-${align[n] ?? "start"}` }, inline, context);
   const row = (tag, { cells }) => element("tr", {}, ...cells.map(({ inline }, n) => cell(tag, inline, n)));
   const parts = [element("thead", {}, row("th", head)), element("tbody", {}, ...body.map((each) => row("td", each)))];
-  return element("div", { className: "table", ...SCROLLER, "aria-label": "Table" }, element("table", {}, ...parts));
+  return element("div", { className: "table", ...SCROLLER, "aria-label": t("Table") }, element("table", {}, ...parts));
 }
 
 function code({ text, language = "" }, context) {
-  const pre = element("pre", { dir: "ltr", ...SCROLLER, "aria-label": "Code" }, element("code", { text }));
+  const pre = element("pre", { dir: "ltr", ...SCROLLER, "aria-label": tc("source code", "Code") }, element("code", { text }));
   return context.codeBlocks++ < CODE_BLOCKS_MAX ? codeBlock(pre, language) : pre;
 }
 
 // Screen readers get the colour by its name.
 function card({ colour, blocks }, context) {
-  const attributes = { className: `alert ${colour}`, role: "group", "aria-label": colour ? `Card, ${colour}` : "Card" };
+  const attributes = { className: `alert ${colour}`, role: "group", "aria-label": CARD_LABELS[colour] ?? t("Card") };
   return element("div", attributes, ...drawBlocks(blocks, context));
 }
 
@@ -136,7 +146,7 @@ function foldButton(body) {
   const button = element("button", { className: "fold", type: "button" });
   const fold = (folded) => {
     body.classList.toggle("folded", folded);
-    button.textContent = folded ? "Show more" : "Show less";
+    button.textContent = folded ? t("Show more") : t("Show less");
     button.setAttribute("aria-expanded", String(!folded));
   };
   button.addEventListener("click", () => fold(!body.classList.contains("folded")));
@@ -181,7 +191,8 @@ export function richText(text, { me = "", mentioned = [me], rooms = null, byProg
   const nodes = isLong(text) && !whole ? [body, foldButton(body)] : [body];
   if (!edited) return nodes;
   // The style sheet draws its word, so that it is not copied with the text.
-  const mark = element("small", { className: "edited", title: edited });
+  // Translators: said of a message
+  const mark = element("small", { className: "edited", title: edited, "data-label": t("(edited)") });
   const line = nodes.length === 1 && lastLine(body);
   if (line) line.append(mark);
   return line ? nodes : [...nodes, mark];

@@ -1,5 +1,6 @@
 // Templates for the days and rows that layout.js produces. A row keeps its elements when its message changes.
 
+import { sentences, t } from "../text/i18n.js";
 import { botTag, isByProgram } from "../ui/bot-tag.js";
 import { filesView } from "../files/list.js";
 import { slots } from "../slots.js";
@@ -100,10 +101,10 @@ function messageRow({ key, message: stored, grouped, quotes }, context) {
         @click=${({ currentTarget }) => actions[name](message, currentTarget)}>${inUse && icon(name)}</button>`;
     const shortcuts = inUse && html`
       ${actions.mayReact && quickReactionsView(message, actions, tabIndex)}
-      ${actions.mayReact && button("react", "Add a reaction")}
-      ${thread ? actions.canWrite && button("reply", "Reply to this message") : button("thread", actions.threadLabel)}
+      ${actions.mayReact && button("react", t("Add a reaction"))}
+      ${thread ? actions.canWrite && button("reply", t("Reply to this message")) : button("thread", actions.threadLabel)}
       ${hasAccount && button("bookmark", saveLabel(saved))}
-      ${mayEdit && button("edit", "Edit this message")}`;
+      ${mayEdit && button("edit", t("Edit this message"))}`;
     return html`
       <li class=${classes({ message, grouped, marked, saved, keyword, "in-edit": editing, "in-use": inUse })}
         data-key=${key} data-id=${ID} data-quotes=${quotes || null} tabindex="-1" @click=${onClick}
@@ -113,7 +114,7 @@ function messageRow({ key, message: stored, grouped, quotes }, context) {
         ${messageContent(message, time, grouped, context, quote, tabIndex, linked, layout)}
         ${chips?.length > 0 && reactionsView({ ...message, Reactions: chips }, me, actions, tabIndex)}
         ${Replies > 0 && !thread && repliesView(message, summary, actions, tabIndex)}
-        <div class=${inUse ? "acts" : "acts-idle"}>${shortcuts}${button("more", "More actions")}</div>
+        <div class=${inUse ? "acts" : "acts-idle"}>${shortcuts}${button("more", t("More actions"))}</div>
       </li>`;
   });
 }
@@ -134,8 +135,8 @@ function unsentRow({ entry, grouped, held, quotes }, context) {
   const quote = quotes > 0 && quoteView(quotes, timeline.quotes.get(quotes), actions, -1);
   const failed = state === "failed";
   const why = problem ? errorText(problem) : "";
-  const progress = entry.waiting ? "Waiting for the upload…" : `Sending…${why && ` ${why} It is tried again.`}`;
-  const status = failed ? `Not sent. ${why}` : progress;
+  const progress = entry.waiting ? t("Waiting for the upload…") : sentences(t("Sending…"), why, why && t("Trying again."));
+  const status = failed ? sentences(t("Not sent."), why) : progress;
   const button = (name, label) => html`
     <button type="button" data-act=${name} @click=${() => actions[name](entry)}>${label}</button>`;
   return html`
@@ -144,9 +145,9 @@ function unsentRow({ entry, grouped, held, quotes }, context) {
       ${messageContent({ User: user, Message: text, Files: local }, null, grouped, context, quote)}
       <p class=${classes({ delivery: true, quiet: !held })}>
         <span class="why">${status}</span>
-        ${failed && button("retry", "Try again")}
-        ${(failed || entry.waiting) && actions.canWrite && button("rewrite", "Edit")}
-        ${held && button("discard", "Discard")}
+        ${failed && button("retry", t("Try again"))}
+        ${(failed || entry.waiting) && actions.canWrite && button("rewrite", t("Edit"))}
+        ${held && button("discard", t("Discard"))}
       </p>
     </li>`;
 }
@@ -160,8 +161,8 @@ function ephemeralRow({ key, ephemeral }, context) {
     <li class="message ephemeral" data-key=${key} tabindex="-1">
       ${messageContent(message, time, false, context, null, 0, [], layout)}
       <p class="delivery">
-        <span>${to ? html`Sent to <bdi>${shownName(to)}</bdi>, not to the room` : "Only you see this"}</span>
-        <button type="button" data-act="dismiss" @click=${() => context.app.commands.dismiss(ephemeral)}>Dismiss</button>
+        <span>${to ? t("Sent to {name}, not to the room", { name: shownName(to) }) : t("Only visible to you")}</span>
+        <button type="button" data-act="dismiss" @click=${() => context.app.commands.dismiss(ephemeral)}>${t("Dismiss")}</button>
       </p>
     </li>`;
 }

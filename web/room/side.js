@@ -2,6 +2,7 @@
 // The browser's history entry remembers it, so it survives a reload, and a phone's Back closes it.
 
 import { titleOf } from "../frame/rooms.js";
+import { t } from "../text/i18n.js";
 import { errorText } from "../text/words.js";
 import { setOverlay, updateEntry } from "../ui/back.js";
 import { element, hasMouse, soon } from "../ui/element.js";
@@ -14,7 +15,10 @@ import { PinsView } from "./pins.js";
 import { threadTitle } from "./thread-title.js";
 import { RoomView } from "./view.js";
 
-const LISTS = { pins: { title: "Pinned messages", View: PinsView }, files: { title: "Files", View: LazyFilesView } };
+const LISTS = {
+  pins: { title: t("Pinned messages"), closeLabel: t("Close pinned messages"), View: PinsView },
+  files: { title: t("Files"), closeLabel: t("Close files"), View: LazyFilesView },
+};
 
 class ThreadView {
   #view;
@@ -26,8 +30,8 @@ class ThreadView {
     const readMark = { start: () => threads.start(room, thread), read: (...seen) => threads.read(room, thread, ...seen) };
     this.timeline = session.openTimeline(room, target, thread, readMark);
     this.composer = new Composer(parent, app, this.timeline, { prefix });
-    const empty = () => "The messages of this thread no longer exist.";
-    const options = { prefix, label: "Replies", composer: this.composer, empty };
+    const empty = () => t("The messages of this thread no longer exist.");
+    const options = { prefix, label: t("Replies"), composer: this.composer, empty };
     this.#view = new RoomView(parent, app, this.timeline, options);
     this.#unsubscribe = app.store.on("thread-unread", (back) => back.thread === thread && this.timeline.history.hold(back.readID));
   }
@@ -137,14 +141,14 @@ export class SideView {
   }
 
   #view() {
-    const title = LISTS[this.shown]?.title ?? "Thread";
+    const { title, closeLabel = t("Close thread") } = LISTS[this.shown] ?? {};
     return html`
       <div class="beside-head">
         ${this.shown in LISTS ? html`<h2 id="beside-title">${title}</h2>
           <bdi class="beside-room">${titleOf(this.#app.store, this.#room)}</bdi>` : threadTitle(this.#app.store, this.timeline)}
         ${this.#followButton()}
-        <button class="icon-button" id="beside-close" type="button" aria-label="Close ${title.toLowerCase()}"
-          title="Close" aria-keyshortcuts="Escape" @click=${() => this.close()}>${icon("close")}</button>
+        <button class="icon-button" id="beside-close" type="button" aria-label=${closeLabel}
+          title=${t("Close")} aria-keyshortcuts="Escape" @click=${() => this.close()}>${icon("close")}</button>
       </div>
       <div class="beside-body"></div>`;
   }
@@ -156,8 +160,8 @@ export class SideView {
     const toggle = () =>
       threads.follow(this.#room, this.shown, !following).catch((problem) => this.composer?.showError(errorText(problem)));
     return following !== undefined && html`
-      <button id="follow" type="button" title=${following ? "Stop following this thread" : "Notify me of replies"}
-        @click=${toggle}>${icon(following ? "bell" : "bell-off")}${following ? "Following" : "Follow"}</button>`;
+      <button id="follow" type="button" title=${following ? t("Stop following this thread") : t("Notify me of replies")}
+        @click=${toggle}>${icon(following ? "bell" : "bell-off")}${following ? /* Translators: you follow this thread */ t("Following") : t("Follow")}</button>`;
   }
 
   #onKey(event) {

@@ -1,6 +1,7 @@
 // A composer's formatting buttons, and the preview of its text. The browser remembers whether the buttons are shown.
 
 import { read, write } from "../state/storage.js";
+import { t, tc } from "../text/i18n.js";
 import { icon } from "../ui/icons.js";
 import { html, memo } from "../ui/render.js";
 import { mentionedIn } from "../writing/before-sending.js";
@@ -12,13 +13,14 @@ const PREVIEW_MAX = 32 * 1024; // characters; more cannot be sent
 
 /** @type {[string, string, ReturnType<typeof toggling>][]} */
 const MARKS = [
-  ["bold", "Bold", toggling("bold")],
-  ["italic", "Italic", (field) => toggled(field, "_")],
-  ["struck", "Strikethrough", toggling("struck")],
-  ["code", "Code", asCode],
-  ["link", "Link", asLink],
-  ["list", "List", (field) => prefixed(field, "- ")],
-  ["quote", "Quote", (field) => prefixed(field, "> ")],
+  ["bold", t("Bold"), toggling("bold")],
+  ["italic", t("Italic"), (field) => toggled(field, "_")],
+  ["struck", t("Strikethrough"), toggling("struck")],
+  ["code", tc("source code", "Code"), asCode],
+  ["link", t("Link"), asLink],
+  ["list", t("List"), (field) => prefixed(field, "- ")],
+  // Translators: a block quote
+  ["quote", t("Quote"), (field) => prefixed(field, "> ")],
 ];
 
 // The selection stays in the field, and a phone's keyboard as it is.
@@ -45,7 +47,7 @@ export class Toolbar {
       write("toolbar", this.#isShown);
       this.#draw();
     };
-    return html`<button class="icon-button" id=${id} type="button" aria-label="Formatting" title="Formatting"
+    return html`<button class="icon-button" id=${id} type="button" aria-label=${t("Formatting")} title=${t("Formatting")}
       aria-expanded=${this.#isShown} @mousedown=${keepFocus} @click=${toggle}>${icon("format")}</button>`;
   }
 
@@ -61,10 +63,10 @@ export class Toolbar {
     };
     return html`
       ${this.#isPreviewing && text.trim() && text.length <= PREVIEW_MAX && this.#preview(markdown())}
-      <div class="toolbar" role="group" aria-label="Formatting">
+      <div class="toolbar" role="group" aria-label=${t("Formatting")}>
         ${MARKS.map(([sign, label, edit]) => button(sign, label, () => this.#writing.format(edit)))}
-        ${button("eye", "Preview", preview, this.#isPreviewing)}
-        ${button("help", "Marks and shortcuts", () => this.#writing.showHelp())}
+        ${button("eye", t("Preview"), preview, this.#isPreviewing)}
+        ${button("help", t("Formatting and shortcuts"), () => this.#writing.showHelp())}
       </div>`;
   }
 
@@ -72,6 +74,6 @@ export class Toolbar {
   #preview(text) {
     const { name: me, rooms } = this.#store;
     const shown = () => richText(text, /** @type {any} */ ({ me, mentioned: mentionedIn(text), rooms }));
-    return html`<div class="preview" role="region" aria-label="Preview" tabindex="0">${memo([text], shown)}</div>`;
+    return html`<div class="preview" role="region" aria-label=${t("Preview")} tabindex="0">${memo([text], shown)}</div>`;
   }
 }

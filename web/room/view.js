@@ -1,8 +1,10 @@
 // Shows one Timeline: keeps the reader's place, loads more near either end, and reports what was read.
 
 import { slots } from "../slots.js";
+import { newText } from "../frame/rooms.js";
 import { attention } from "../state/attention.js";
 import { Unseen } from "../state/unseen.js";
+import { t } from "../text/i18n.js";
 import { copyText } from "../ui/copy.js";
 import { element, soon } from "../ui/element.js";
 import { html, render } from "../ui/render.js";
@@ -64,7 +66,7 @@ export class RoomView {
     this.#app = app;
     this.#store = app.store;
     this.#timeline = timeline;
-    this.#options = { prefix: "", label: "Messages", empty: () => "No messages yet.", ...options };
+    this.#options = { prefix: "", label: t("Messages"), empty: () => t("No messages yet."), ...options };
     this.#actions = new MessageActions(app, timeline, this, options.composer);
     this.#unseen = new Unseen(app, timeline);
     render(this.#view(), this.#root);
@@ -99,7 +101,7 @@ export class RoomView {
   }
 
   async copy(text) {
-    this.#showToast((await copyText(text, this.#scroll)) ? "Copied" : "Could not copy");
+    this.#showToast((await copyText(text, this.#scroll)) ? t("Copied") : t("Could not copy"));
   }
 
   showError(text) {
@@ -149,7 +151,7 @@ export class RoomView {
     const singledOut = { currentKey: this.#currentKey, hoveredKey: this.#hoveredKey, markedID: this.#markedID };
     const { name: me, rooms } = this.#store;
     const context = { app: this.#app, timeline, now, me, rooms, actions: this.#actions, ...singledOut };
-    const notice = problem || (!days.length && (loading ? html`<span class="loading">Loading…</span>` : empty()));
+    const notice = problem || (!days.length && (loading ? html`<span class="loading">${t("Loading…")}</span>` : empty()));
     const show = (id) => (id ? this.#actions.show(id) : timeline.history.load(0));
     return html`
       ${window.messages.length > 0 && catchUpView(this.#app, timeline, this.#unseen.next, show)}
@@ -166,7 +168,7 @@ export class RoomView {
       <div class="overlay" role="status">${this.#toast && html`<p class="toast">${this.#toast}</p>`}</div>
       <button class="newest" id="${prefix}newest" type="button"
         ?hidden=${!this.#offersEnd}
-        @click=${() => this.#jumpToEnd()}>${below ? `${below} new ↓` : "Jump to latest ↓"}</button>`;
+        @click=${() => this.#jumpToEnd()}>${below ? newText(below) : t("Jump to latest")} ↓</button>`;
   }
 
   #draw() {
@@ -234,7 +236,7 @@ export class RoomView {
   #mark(id) {
     this.#markedID = id;
     this.#redrawAfter("marked", MARKED_MS, () => (this.#markedID = 0));
-    if (!this.#timeline.window.messages.some(({ ID }) => ID === id)) this.showError("That message no longer exists.");
+    if (!this.#timeline.window.messages.some(({ ID }) => ID === id)) this.showError(t("That message no longer exists."));
   }
 
   // ---- the reader's place

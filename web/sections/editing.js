@@ -2,6 +2,7 @@
 
 import { FormDialog } from "../dialogs/form-dialog.js";
 import { roomOf, titleOf } from "../frame/rooms.js";
+import { t } from "../text/i18n.js";
 import { errorText } from "../text/words.js";
 import { showMenu } from "../ui/menu.js";
 
@@ -9,8 +10,8 @@ import { showMenu } from "../ui/menu.js";
 
 const NAME = {
   name: "name",
-  label: "Name",
-  hint: "Only you see your sections, on all your devices. They are sorted by name.",
+  label: t("Name"),
+  hint: t("Only you see your sections, on all your devices. They are sorted by name."),
   maxlength: 60,
   codes: /^section_(invalid|exists)/,
 };
@@ -42,33 +43,34 @@ export function buildEditing({ store, chat, notice, find, ask }, sections) {
     const { starred, direct } = roomOf(store, room);
     // With its star, the room would stay in "Starred".
     const move = (/** @type {string} */ Section) => chat.setMyRoom(room, { Section, ...(starred && { Starred: false }) }).then(refresh);
-    const create = () => askName({ title: "New section", yes: "Create", send: move });
+    const create = () => askName({ title: t("New section"), yes: t("Create"), send: move });
     if (!sections.all.length) return create();
     const current = sections.all.find(({ Rooms }) => Rooms.includes(room))?.Name ?? "";
     const choice = (/** @type {string} */ name, label = name) =>
       ({ label, radio: true, checked: name === current && !starred, run: () => move(name).catch(failed) });
     return showMenu(document.activeElement, [
-      { heading: `Move ${titleOf(store, room)} to` },
+      // Translators: above a list of sidebar sections
+      { heading: t("Move {room} to", { room: titleOf(store, room) }) },
       ...sections.all.map(({ Name }) => choice(Name)),
-      choice("", direct ? "Direct messages" : "Rooms"),
+      choice("", direct ? t("Direct messages") : t("Rooms")),
       "-",
-      { label: "New section", icon: "plus", run: create },
-    ], "Move to section");
+      { label: t("New section"), icon: "plus", run: create },
+    ], t("Move to section"));
   }
 
   /** Shows a section's menu. @param {EventTarget | null} opener @param {Section} section */
   function showOptions(opener, { ID: id, Name, Rooms }) {
-    const rename = () => askName({ title: "Rename section", yes: "Save", send: (name) => chat.changeSection({ id, name }).then(refresh) }, Name);
+    const rename = () => askName({ title: t("Rename section"), yes: t("Save"), send: (name) => chat.changeSection({ id, name }).then(refresh) }, Name);
     const remove = async () => {
-      const explain = "You stay in its rooms, and they return to their usual place in the sidebar.";
-      if (Rooms.length && !(await ask(`Remove the section ${Name}?`, { explain, yes: "Remove", danger: true }))) return;
+      const explain = t("You stay in its rooms, and they return to their usual place in the sidebar.");
+      if (Rooms.length && !(await ask(t("Remove the section {section}?", { section: Name }), { explain, yes: t("Remove"), danger: true }))) return;
       find("section-rooms").querySelector("button")?.focus({ preventScroll: true });
       await chat.deleteSection(id).then(refresh).catch(failed);
     };
     showMenu(opener, [
       { heading: Name },
-      { label: "Rename", icon: "edit", run: rename },
-      { label: "Remove section", icon: "trash", danger: true, run: remove },
+      { label: t("Rename"), icon: "edit", run: rename },
+      { label: t("Remove section"), icon: "trash", danger: true, run: remove },
     ]);
   }
 

@@ -2,6 +2,7 @@
 
 import { roomOf } from "../frame/rooms.js";
 import { slots } from "../slots.js";
+import { t } from "../text/i18n.js";
 import { errorText } from "../text/words.js";
 import { iconButton } from "../ui/controls.js";
 import { onDemand } from "../ui/on-demand.js";
@@ -20,11 +21,11 @@ export function mountSections(app) {
     isCollapsed: sections.isCollapsed(section),
     toggle: () => sections.toggle(section).catch((problem) => app.notice(errorText(problem))),
     buttons: iconButton(/** @type {any} */ ({
-      sign: "more", label: `Options for the section ${section.Name}`, opens: "menu",
+      sign: "more", label: t("Options for the section {section}", { section: section.Name }), opens: "menu",
       run: (/** @type {Event} */ { currentTarget }) => use((editing) => editing.showOptions(currentTarget, section)),
     })),
   })));
   slots.roomActions.add((room) => [
-    store.account && roomOf(store, room).joined && { label: "Move to section", icon: "list", run: () => use((editing) => editing.showMove(room)) },
+    store.account && roomOf(store, room).joined && { label: t("Move to section"), icon: "list", run: () => use((editing) => editing.showMove(room)) },
   ], 10);
 }

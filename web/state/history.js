@@ -1,6 +1,7 @@
 // Loads a timeline's messages: the first page, more at either end, and what was missed. Does not know the document.
 
 import { Problem } from "../raftchat.js";
+import { t } from "../text/i18n.js";
 import { errorText } from "../text/words.js";
 import { Placeholders } from "./placeholders.js";
 import { isInRoom, roomPage } from "./room-pages.js";
@@ -58,7 +59,7 @@ export class History {
     const page = await this.#read((freshness) => this.#chat.messages(room, { ...query, ...freshness, placeholders: true }, limit));
     // An older node ignores `thread`, and answers with the whole room.
     if (thread && page.messages.some(({ ID, Thread = ID }) => Thread !== thread)) {
-      throw new Problem("This server has no threads.", { status: 409, code: "upgrade_pending" });
+      throw new Problem(t("This server has no threads."), { status: 409, code: "upgrade_pending" });
     }
     return page;
   }
@@ -306,8 +307,8 @@ export class History {
   break(restored) {
     const timeline = this.#timeline;
     const text = restored
-      ? "The cluster was restored from a backup: what was here before may be gone."
-      : "Older messages were removed while you were away.";
+      ? t("The cluster was restored from a backup: what was here before may be gone.")
+      : t("Older messages were removed while you were away.");
     const names = [...this.#store.rooms.keys()];
     const after = new Map(names.map((name) => [name, restored ? 0 : this.#unread.mark(name)]));
     const before = (all) => (restored ? [] : all.slice(1 - BREAKS_MAX));

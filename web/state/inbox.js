@@ -234,7 +234,7 @@ export class Inbox {
 
   /** @param {Item[]} items */
   #countOf(items) {
-    return new Set(items.map((item) => (item.message.ThreadOnly || !this.#isAddressed(item) ? `thread ${item.message.Thread}` : item))).size;
+    return new Set(items.map((item) => (item.message.ThreadOnly || !this.#isAddressed(item) ? /* untranslated */ `thread ${item.message.Thread}` : item))).size;
   }
 
   // Drops the oldest items. Replies that are not their thread's newest go first, so that one thread displaces nothing else.

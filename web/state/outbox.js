@@ -3,6 +3,7 @@
 // Tabs share the storage, so each entry names its tab, and a tab takes over only what no open tab sends. If two should
 // ever send the same entry all the same, its key makes it one message.
 
+import { t } from "../text/i18n.js";
 import { coalesced } from "./coalesce.js";
 import { names, read, unclaimed, write } from "./storage.js";
 
@@ -10,7 +11,7 @@ const PREFIX = "outbox.";
 const ORPHAN_MS = 30_000;
 const OFFERED = "offered"; // keys of what was offered already
 const MAYBE_OTHER_CHAT =
-  "It was written before an update, perhaps for another chat at this address. Send it if it belongs here.";
+  t("It was written before an update, perhaps for another chat at this address. Send it if it belongs here.");
 
 export class StoredOutbox {
   #tab;

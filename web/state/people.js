@@ -3,6 +3,7 @@
 // There is one directory for the page, so any template can ask it. The store's topic "people" tells of each change.
 // A `memo` that shows a name lists `people.revision` among its inputs. Guests have an empty directory, and see `User`.
 
+import { t } from "../text/i18n.js";
 import { byName, initials, lookalikeKey } from "../text/names.js";
 
 /** @typedef {import("../protocol.js").Profile} Person */
@@ -94,7 +95,8 @@ export class People {
     if (this.authorOf(message)) return this.parts(User);
     const mayMislead = !Hook && !Guest && this.#displayed.size > 0;
     const misleads = mayMislead && (this.#displayed.has(letters(folded(User))) || LIKE_LATIN.test(User));
-    return { name: User, note: misleads ? "no account" : "" };
+    // Translators: after an author's name
+    return { name: User, note: misleads ? t("no account") : "" };
   }
 
   /** People with the same initials get different hues, as far as there are hues. @param {string} user */

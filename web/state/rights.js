@@ -1,5 +1,6 @@
 // Predicts what a person may do, so that the page can explain a refusal beforehand. The server still decides.
 
+import { t } from "../text/i18n.js";
 import { messagesText, sizeText } from "../text/units.js";
 import { errorText } from "../text/words.js";
 import { roomFacts } from "./lookups.js";
@@ -78,8 +79,8 @@ export async function guestAdminScope(chat) {
 
 // Describes the room in one line.
 export function aboutText({ isPrivate, role }, facts) {
-  if (!facts) return "This room has no messages yet, or it is private and you are not in it.";
-  const own = role ? `you are ${role === "owner" ? "an owner" : "a member"}` : "you are not in it";
-  const kind = isPrivate ? `Private room · ${own}` : "Public room";
+  if (!facts) return t("This room has no messages yet, or it is private and you are not in it.");
+  const own = role === "owner" ? t("you are an owner") : role ? t("you are a member") : t("you are not in it");
+  const kind = isPrivate ? `${t("Private room")} · ${own}` : t("Public room");
   return `${kind} · ${messagesText(facts.Messages)} (${sizeText(facts.Bytes)})`;
 }

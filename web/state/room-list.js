@@ -88,7 +88,7 @@ export class RoomList {
       if (guess.isAccount !== isAccount()) asked = this.#ask(query, isAccount());
     }
     const page = await asked;
-    if (era !== this.era) throw new Error("the list is of another account or epoch");
+    if (era !== this.era) throw new Error(/* untranslated */ "the list is of another account or epoch");
     return page;
   }
 

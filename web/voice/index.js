@@ -2,6 +2,7 @@
 
 import { trayOf } from "../files/tray.js";
 import { slots } from "../slots.js";
+import { t } from "../text/i18n.js";
 import { icon } from "../ui/icons.js";
 import { onDemand } from "../ui/on-demand.js";
 import { html } from "../ui/render.js";
@@ -15,6 +16,6 @@ export function mountVoice(app) {
     use((note) => note.begin(draft));
   }
   slots.composerButtons.add(({ prefix }) => html`
-    <button class="icon-button record" id="${prefix}record" type="button" aria-label="Record a voice note" title="Record a voice note"
+    <button class="icon-button record" id="${prefix}record" type="button" aria-label=${t("Record a voice note")} title=${t("Record a voice note")}
       aria-haspopup="dialog" @click=${record}>${icon("microphone")}</button>`);
 }

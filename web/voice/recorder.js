@@ -1,5 +1,7 @@
 // Records the microphone into a file. No DOM.
 
+import { t } from "../text/i18n.js";
+
 // AAC plays everywhere. Browsers that cannot write it write Opus, which only older versions of Safari do not play.
 const FORMATS = [
   { mimeType: "audio/mp4;codecs=mp4a.40.2", ending: "m4a", audioBitsPerSecond: 96_000 }, // Windows encodes no less
@@ -11,8 +13,8 @@ export const BYTES_PER_SECOND_MAX = 16_000;
 
 /** @type {Record<string, string>} */
 const REFUSALS = {
-  NotAllowedError: "The microphone is blocked. Allow it for this site in your browser's or your device's settings, and try again.",
-  NotFoundError: "No microphone was found. Connect one, and try again.",
+  NotAllowedError: t("The microphone is blocked. Allow it for this site in your browser's or your device's settings, and try again."),
+  NotFoundError: t("No microphone was found. Connect one, and try again."),
 };
 
 /**
@@ -21,9 +23,9 @@ const REFUSALS = {
  * @param {AbortSignal} stop @param {() => void} started
  */
 export async function record(stop, started) {
-  if (!navigator.mediaDevices) throw new Error("Browsers allow the microphone only over HTTPS. Ask an administrator to turn that on.");
+  if (!navigator.mediaDevices) throw new Error(t("Browsers allow the microphone only over HTTPS. Ask an administrator to turn that on."));
   const format = FORMATS.find(({ mimeType }) => globalThis.MediaRecorder?.isTypeSupported(mimeType));
-  if (!format) throw new Error("This browser cannot record sound. Attach a recording instead.");
+  if (!format) throw new Error(t("This browser cannot record sound. Attach a recording instead."));
   let stream;
   try {
     stream = await navigator.mediaDevices.getUserMedia({ audio: { channelCount: 1 } });
@@ -37,9 +39,10 @@ export async function record(stop, started) {
     recorder.start();
     started();
     await new Promise((resolve) => (recorder.onstop = resolve));
-    return parts.length ? new File(parts, `Voice note.${format.ending}`, { type: format.mimeType.split(";")[0] }) : null;
+    // Translators: also a file's name, so no slash
+    return parts.length ? new File(parts, `${t("Voice note")}.${format.ending}`, { type: format.mimeType.split(";")[0] }) : null;
   } catch (cause) {
-    throw new Error(REFUSALS[/** @type {Error} */ (cause).name] ?? "The microphone could not be started. Another app may be using it.", { cause });
+    throw new Error(REFUSALS[/** @type {Error} */ (cause).name] ?? t("The microphone could not be started. Another app may be using it."), { cause });
   } finally {
     for (const track of stream?.getTracks() ?? []) track.stop();
   }

@@ -2,6 +2,7 @@
 // Only "Discard" loses a recording. Closed in any other way, it stays in the draft where it was begun.
 
 import { Dialog } from "../dialogs/dialog.js";
+import { t } from "../text/i18n.js";
 import { icon } from "../ui/icons.js";
 import { html } from "../ui/render.js";
 import { BYTES_PER_SECOND_MAX, record } from "./recorder.js";
@@ -39,7 +40,7 @@ class Take {
     const file = await record(this.stop.signal, tick).catch(({ message }) => void (this.problem = message));
     clearTimeout(timer);
     if (file) this.url = URL.createObjectURL(file);
-    else this.problem ||= "Nothing was recorded.";
+    else this.problem ||= t("Nothing was recorded.");
     changed();
     return file;
   }
@@ -83,25 +84,26 @@ export class VoiceNote {
 
   /** Returns what the dialog shows now, and its main button. @param {Take} take */
   #step({ problem, url, seconds, secondsMax, draft, stop }) {
-    if (problem) return { body: html`<p class="bad" role="alert">${problem}</p>`, label: "Try again", run: () => this.begin(draft) };
-    if (seconds === null) return { body: html`<p class="help">Waiting for the microphone…</p>`, label: "Stop" };
-    const timer = html`<p class="recording" role="timer" aria-label="Recording">${icon("microphone")}${clock(seconds)}</p>`;
-    if (!url) return { body: timer, label: "Stop", run: () => stop.abort() };
+    if (problem) return { body: html`<p class="bad" role="alert">${problem}</p>`, label: t("Try again"), run: () => this.begin(draft) };
+    if (seconds === null) return { body: html`<p class="help">${t("Waiting for the microphone…")}</p>`, label: t("Stop") };
+    // Translators: is under way
+    const timer = html`<p class="recording" role="timer" aria-label=${t("Recording")}>${icon("microphone")}${clock(seconds)}</p>`;
+    if (!url) return { body: timer, label: t("Stop"), run: () => stop.abort() };
     const player = html`
-      <audio controls aria-label="Your recording" src=${url}></audio>
-      ${seconds >= secondsMax && html`<p class="help" role="alert">The recording stopped at the limit of ${clock(secondsMax)}.</p>`}`;
+      <audio controls aria-label=${t("Your recording")} src=${url}></audio>
+      ${seconds >= secondsMax && html`<p class="help" role="alert">${t("The recording stopped at the limit of {duration}.", { duration: clock(secondsMax) })}</p>`}`;
     // A double click on "Stop" must not send it unheard.
-    return { body: player, label: "Send", run: (/** @type {MouseEvent} */ { detail }) => detail > 1 || this.#end("send") };
+    return { body: player, label: t("Send"), run: (/** @type {MouseEvent} */ { detail }) => detail > 1 || this.#end("send") };
   }
 
   /** @param {Take} take */
   #view(take) {
     const { body, label, run } = this.#step(take);
     return html`
-      ${this.#dialog.heading("Voice note")}
+      ${this.#dialog.heading(t("Voice note"))}
       ${body}
       <div class="buttons trailing">
-        <button type="button" ?hidden=${take.problem} @click=${() => this.#end("discard")}>Discard</button>
+        <button type="button" ?hidden=${take.problem} @click=${() => this.#end("discard")}>${t("Discard")}</button>
         <button class="yes" type="button" aria-disabled=${!run} @click=${run}>${label}</button>
       </div>`;
   }
