@@ -61,7 +61,7 @@ def test_hooks_from_adding_to_removing(new_context: NewContext, node: Node) -> N
         page.keyboard.press("Escape")
         receiver.status = 410
         node.must_post("ops", "deploy")
-        expect(dialog).to_contain_text("Stopped. The receiver answered 410 Gone.", timeout=30_000)
+        expect(dialog).to_contain_text("Stopped. Delivery failed: The receiver answered 410 Gone.", timeout=30_000)
         press(dialog.locator("summary"))
         check(page)
         page.emulate_media(color_scheme="dark")
