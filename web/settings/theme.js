@@ -28,7 +28,7 @@ function apply() {
   const theme = chosenTheme();
   if (theme === "system" && !queries) return;
   for (const { scheme, set } of (queries ??= findQueries())) {
-    set(theme === "system" ? `(prefers-color-scheme: ${scheme})` : theme === scheme ? "all" : "not all");
+    set(theme === "system" ? `(prefers-color-scheme: ${scheme})` : theme === scheme ? "all" : /* untranslated */ "not all");
   }
   document.documentElement.style.colorScheme = theme === "system" ? "" : theme;
 }
