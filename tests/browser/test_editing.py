@@ -149,7 +149,7 @@ def test_whose_edit_is_refused_is_told_why_and_loses_nothing(new_context: NewCon
     assert httpx2.delete(f"{node.url}/me/sessions", headers=token, verify=NO_TLS).status_code == 204
     expect(page.locator("#login-note")).to_be_visible()
     page.press("#message", "Enter")
-    expect(page.locator("#error")).to_have_text("Your edit was not saved. This needs a login.")
+    expect(page.locator("#error")).to_have_text("Your edit was not saved. You need to log in to do this.")
     expect(page.locator("#message")).to_have_value("another text")
     page.press("#message", "Escape")
     expect(page.locator("#error")).to_be_hidden()

@@ -159,7 +159,7 @@ def test_a_photo_loses_its_position_unless_the_sender_keeps_it(new_context, node
         page.get_by_role("button", name="Attach files").click()
     chooser.value.set_files([photo, photo, photo.with_name("photo.heic")])
     page.get_by_role("button", name="GPS: keep").nth(1).click()
-    for card, text in zip(page.locator(".tray li").all(), ("removed", "with its location", "no picture"), strict=True):
+    for card, text in zip(page.locator(".tray li").all(), ("removed", "location included", "a download"), strict=True):
         expect(card).to_contain_text(text)
     enter(page, "")
     files = wait_for("the post", lambda: node.get("/rooms/general").json())[0]["Files"]

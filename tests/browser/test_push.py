@@ -64,7 +64,7 @@ def is_subscription(answer: Response) -> bool:
 def turn_on(page: Page) -> int:
     """Returns the device's ID. The page sends it once more before it lists it, so only then is no request in flight."""
     open_page(page, "notifications")
-    expect(page.get_by_text("No device gets pushes yet.")).to_be_visible()
+    expect(page.get_by_text("No device gets push notifications yet.")).to_be_visible()
     with page.expect_response(is_subscription) as added:
         page.click("#push-toggle")
     expect(page.locator("#devices li")).to_have_count(1)
@@ -199,7 +199,7 @@ def test_devices_quiet_hours_and_the_administrators_view(
     expect(page.locator("#pushes-contact-note")).to_contain_text("Contact must be like")
     page.fill("#pushes-contact", "mailto:it@example.org")
     page.fill("#pushes-allowed", f"{service.url}\nhttps://push.example.org\n")
-    page.get_by_label("Send pushes").uncheck()
+    page.get_by_label("Send push notifications").uncheck()
     page.press("#pushes-contact", "Enter")
     expect(page.locator("#pushes-off")).to_be_visible()
     saved = ask(node, ada, "GET", "/team/push")

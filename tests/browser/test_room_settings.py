@@ -182,7 +182,7 @@ def test_a_rooms_own_policy_is_tried_set_and_taken_away_and_the_room_removed(pag
     expect(dialog.locator("#settings-title")).to_have_text(f"Settings for {name}")
     expect(dialog.locator("#settings-about")).to_contain_text("5 messages")
     # A guest owns nothing, whatever else may be done from here.
-    expect(dialog.locator("#settings-privacy-why")).to_have_text("This needs a login.")
+    expect(dialog.locator("#settings-privacy-why")).to_have_text("You need to log in to do this.")
     expect(dialog.get_by_role("link", name="Log in")).to_be_visible()
     expect(dialog.get_by_role("textbox")).to_have_count(0)
     press(dialog.get_by_role("button", name="Edit limits"))
@@ -210,7 +210,7 @@ def test_a_rooms_own_policy_is_tried_set_and_taken_away_and_the_room_removed(pag
     agree(page)
     expect(dialog.locator("#room-retention-status")).to_have_text("The default now applies.")
     expect(dialog.locator("#room-retention-cluster")).to_have_text(
-        "The default applies here: messages are kept for 30 days."
+        "The default retention period applies here: 30 days."
     )
     expect(dialog.get_by_label("Message limit")).to_have_value("")
     assert node.get(f"{path}/retention").json()["MaxMessages"] is None
@@ -241,8 +241,8 @@ def test_a_rooms_own_policy_is_tried_set_and_taken_away_and_the_room_removed(pag
     register(node, "root", Role="admin")
     settings(page)
     for why in ("privacy", "remove"):
-        expect(dialog.locator(f"#settings-{why}-why")).to_have_text("This needs a login.")
-    expect(dialog.locator("#room-retention-why")).to_have_text("This needs a login.")
+        expect(dialog.locator(f"#settings-{why}-why")).to_have_text("You need to log in to do this.")
+    expect(dialog.locator("#room-retention-why")).to_have_text("You need to log in to do this.")
     dialog.get_by_role("link", name="Log in").press("Enter")
     expect(dialog).to_be_hidden()
     expect(page.locator("#login")).to_be_visible()

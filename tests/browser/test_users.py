@@ -36,9 +36,9 @@ def test_the_first_administrator_is_made_here_and_then_it_is_for_administrators(
     form.get_by_label("administrator").press("Space")
     press(form.get_by_role("button", name="Add"))
     # It is for administrators from now on, and this is a guest.
-    expect(page.locator("#users-barred-why")).to_have_text("This needs a login.")
+    expect(page.locator("#users-barred-why")).to_have_text("You need to log in to do this.")
     open_page(page, "cluster")
-    expect(page.locator("#cluster-barred-why")).to_have_text("This needs a login.")
+    expect(page.locator("#cluster-barred-why")).to_have_text("You need to log in to do this.")
     expect(page.locator("#cluster-open")).to_be_hidden()
     press(page.locator("#cluster-login"))
     expect(page.locator("#login [name=user]")).to_be_focused()

@@ -119,7 +119,7 @@ def test_fences_lists_marks_and_their_help_work_by_keyboard(new_context: NewCont
     page = as_ada(new_context().pages[0], node)
     field, keyboard = page.locator("#message"), page.keyboard
     field.press_sequentially("```py\nx = 1 :tada:\n")
-    expect(page.locator("#hint")).to_contain_text("Enter begins a new line")
+    expect(page.locator("#hint")).to_contain_text("Enter starts a new line")
     assert_accessible(page)
     keyboard.type("```\n")
     expect(last_text(page).locator("pre")).to_have_text("x = 1 :tada:")

@@ -71,7 +71,7 @@ test("that a message could not be sent is said once, and why", (t) => {
   };
   assert.deepEqual(
     [change("sending"), change("failed"), change("failed"), change("sending"), change("failed")],
-    [[], ["Not sent. This needs a login."], [], [], ["Not sent. This needs a login."]],
+    [[], ["Not sent. You need to log in to do this."], [], [], ["Not sent. You need to log in to do this."]],
   );
 });
 

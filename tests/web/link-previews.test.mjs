@@ -65,7 +65,7 @@ test("a card is replaced by a note before its token expires", async (context) =>
   await answers[0]();
   assert.equal(draft.fetched.Token, LINK);
   context.mock.timers.tick(23.5 * 3600_000);
-  assert.deepEqual([draft.fetched, draft.failure.message], [null, "It has expired."]);
+  assert.deepEqual([draft.fetched, draft.failure.message], [null, "The preview has expired."]);
 });
 
 test("links in code, in commands and to the chat are not fetched", (context) => {

@@ -58,6 +58,6 @@ test("retention limits and previews are told in plain words", () => {
   const preview = { Messages: 9, Bytes: 900, Rooms: [], Pinned: 2, SavedByYou: 1, ThreadStarts: 1 };
   assert.equal(
     previewText(preview).split("now. ")[1],
-    "That includes 2 pinned messages and 1 message that you saved. 1 thread would go on without the first message.",
+    "That includes 2 pinned messages. 1 is among your saved messages. 1 thread would lose its first message.",
   );
 });

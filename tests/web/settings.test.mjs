@@ -28,8 +28,8 @@ test("who may make a room private", () => {
   assert.equal(may(ada, null, ADMIN_ONLY).makePrivate, "");
   assert.match(may(ada, PUBLIC, ADMIN_ONLY).makePrivate, /in use/);
   assert.equal(may(root, PUBLIC).makePrivate, "");
-  assert.match(may(null, null).makePrivate, /needs a login/);
-  assert.match(may(null, PUBLIC, refusedWith(401, "login_required")).makePrivate, /needs a login/);
+  assert.match(may(null, null).makePrivate, /need to log in/);
+  assert.match(may(null, PUBLIC, refusedWith(401, "login_required")).makePrivate, /need to log in/);
   assert.match(may(root, null, null, "open").makePrivate, /any name/);
 });
 
@@ -127,7 +127,7 @@ test("what is asked of a node about a room", async () => {
 });
 
 test("what a policy would delete, in words", () => {
-  const oneDay = "The default applies here: messages are kept for 1 day.";
+  const oneDay = "The default retention period applies here: 1 day.";
   const nothing = { Messages: 0, Bytes: 0, Rooms: [], Truncated: false };
   assert.equal(previewText(nothing), "Nothing would be deleted now.");
   assert.equal(previewText({ ...nothing, Rooms: [{ Removed: true }] }), "1 room would be deleted now.");

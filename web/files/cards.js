@@ -1,6 +1,7 @@
 // A file as a named row: in the composer, in an unsent message, and in a message.
 
-import { sizeText } from "../text/units.js";
+import { sentences, t } from "../text/i18n.js";
+import { numberText, sizeText } from "../text/units.js";
 import { errorText } from "../text/words.js";
 import { iconButton } from "../ui/controls.js";
 import { icon } from "../ui/icons.js";
@@ -16,10 +17,11 @@ export const fileButton = (sign, label, run) => iconButton({ sign, label, run })
 
 function statusOf({ Size, KeepsLocation }, { state, problem, progress, located, isUnreadable }) {
   if (state === "failed") return html`<span class="bad" role="alert">${errorText(problem)}</span>`;
-  if (isUnreadable && !problem) return html`<span role="status">Others will see no picture, only a download</span>`;
-  if (state !== "sending") return sizeText(Size) + (located ? ` · ${KeepsLocation ? "with its location" : "location removed"}` : "");
-  if (problem) return `${errorText(problem)} Trying again…`;
-  return progress < 1 ? `${Math.floor(progress * 100)}% of ${sizeText(Size)}` : "Saving…";
+  if (isUnreadable && !problem) return html`<span role="status">${t("Others will see a download instead of a picture")}</span>`;
+  if (state !== "sending") return sizeText(Size) + (located ? ` · ${KeepsLocation ? /* Translators: Of a photo: the GPS position where it was taken. */ t("location included") : t("location removed")}` : "");
+  if (problem) return sentences(errorText(problem), t("Trying again…"));
+  // Translators: The progress of an upload: "40% of 2.5 MiB".
+  return progress < 1 ? t("{percent}% of {size}", { percent: numberText(Math.floor(progress * 100)), size: sizeText(Size) }) : t("Saving…");
 }
 
 export function unsentCard(file, upload, buttons = null) {
@@ -28,8 +30,8 @@ export function unsentCard(file, upload, buttons = null) {
     <li class="file-card" data-upload=${state}>
       ${thumbnail ? html`<img class="file-sign" src=${thumbnail} alt=${file.Alt ?? ""} />` : fileSign("file")}
       ${fileLabel(file, statusOf(file, upload))}
-      ${state === "failed" && fileButton("retry", `Upload ${shownName(file)} again`, () => upload.start())}
+      ${state === "failed" && fileButton("retry", t("Upload {file} again", { file: shownName(file) }), () => upload.start())}
       ${buttons}
-      ${state === "sending" && html`<progress aria-label="Upload of ${shownName(file)}" value=${progress}></progress>`}
+      ${state === "sending" && html`<progress aria-label=${t("Upload of {file}", { file: shownName(file) })} value=${progress}></progress>`}
     </li>`;
 }

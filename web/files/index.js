@@ -10,7 +10,7 @@ import { examine } from "./previews.js";
 import { UnsentFiles } from "./unsent.js";
 
 // One rule for each person reaches every avatar without a redraw. The browser loads only the pictures that it shows.
-const avatarRule = (base) => ([name, hash]) => `.avatar[data-user="${CSS.escape(name)}"] {
+const avatarRule = (base) => ([name, hash]) => /* untranslated */ `.avatar[data-user="${CSS.escape(name)}"] {
   background: url("${base}files/${hash}/avatar") center / cover var(--code);
   color: transparent;
 }`;

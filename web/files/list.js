@@ -1,6 +1,7 @@
 // <file-list>: the files of one message. It redraws itself, so progress and failures cost the room's view nothing.
 
 import { slots } from "../slots.js";
+import { t } from "../text/i18n.js";
 import { soon } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { html, keyed, render } from "../ui/render.js";
@@ -19,7 +20,7 @@ const measured = new Map(); // hash → { Width, Height } of what was posted wit
 // Assigned as a property: the page's CSP forbids style attributes.
 function boxStyle(file) {
   const [width, height] = boxOf(measured.get(file.Hash) ?? file);
-  return `width: ${width}px; aspect-ratio: ${width} / ${height}`;
+  return /* untranslated */ `width: ${width}px; aspect-ratio: ${width} / ${height}`;
 }
 
 // With a modifier key, a click is the browser's.
@@ -41,7 +42,7 @@ function documentView(file, context) {
         ${fileSign("file")}${fileLabel(file, whole.failure || undefined)}
       </a>
       <a class="icon-button" href="${filePath(file)}?download=true" download=${file.Name} tabindex=${tabIndex}
-        aria-label="Download ${shownName(file)}" title="Download" @click=${download}>${icon("download")}</a>
+        aria-label=${t("Download {file}", { file: shownName(file) })} title=${t("Download")} @click=${download}>${icon("download")}</a>
     </div>`;
 }
 

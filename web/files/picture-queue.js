@@ -2,6 +2,7 @@
 // `loading="lazy"` begins several screens ahead and never gives up, so pictures took all connections from the messages.
 // On a slow link, or if the browser is set to save data, a large picture is deferred until the user asks for it.
 
+import { t } from "../text/i18n.js";
 import { sizeText } from "../text/units.js";
 import { html, keyed, memo } from "../ui/render.js";
 import { Source } from "./source.js";
@@ -60,7 +61,7 @@ export function defineQueuedPicture(chat) {
   /** Aborts the downloads that are no longer needed, and starts the next ones. */
   function advance() {
     for (const picture of running.keys()) if (!visible.has(picture) || isDeferred(picture)) picture.abort();
-    for (const picture of visible) picture.dataset.deferred = isDeferred(picture) ? sizeText(picture.source.size) : "";
+    for (const picture of visible) picture.dataset.deferred = isDeferred(picture) ? `${t("Show picture")}\n${sizeText(picture.source.size)}` : "";
     const waiting = [...visible].filter((each) => !each.isDone && !running.has(each) && !each.dataset.deferred);
     // The smallest first, so that thumbnails do not wait for an original.
     waiting.sort((a, b) => a.source.size - b.source.size);

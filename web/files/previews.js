@@ -1,5 +1,6 @@
 // Makes smaller pictures in the browser, as servers decode none. A canvas holds only pixels, so they carry no location.
 
+import { t } from "../text/i18n.js";
 import { fitted } from "./kinds.js";
 
 const PREVIEW_PX = 1600;
@@ -23,7 +24,7 @@ export async function withDecoded(tag, blob, use) {
   const url = URL.createObjectURL(blob);
   try {
     await new Promise((resolve, reject) => {
-      const fail = () => reject(new Error("This is not a picture that your browser can read."));
+      const fail = () => reject(new Error(t("This is not a picture that your browser can read.")));
       media.addEventListener(tag === "img" ? "load" : "seeked", resolve);
       media.addEventListener("error", fail);
       if (tag === "video") {

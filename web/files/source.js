@@ -2,6 +2,7 @@
 // fetches it from the node that it is connected to.
 
 import { filePath } from "../raftchat-files.js";
+import { t } from "../text/i18n.js";
 import { errorText } from "../text/words.js";
 import { element } from "../ui/element.js";
 
@@ -48,7 +49,7 @@ export class Source {
     if (status in ABSENT) this.#fail(errorText({ code: ABSENT[status] }));
     // A picture is small enough for a second try.
     else if (status !== 200 || (!this.#isFetched && this.#file.Type.startsWith("image/"))) await this.#fetch(signal);
-    else this.#fail("This browser cannot show it. Download it instead.");
+    else this.#fail(t("This browser cannot show the file. Download it instead."));
   }
 
   // Handles a click on a download link. isAway: the page has left its own node.

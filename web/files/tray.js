@@ -1,5 +1,6 @@
 // The files of one composer's draft: the ＋ button, and the list above the text.
 
+import { sentences, t, tc, tn } from "../text/i18n.js";
 import { sizeText } from "../text/units.js";
 import { hasMouse } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
@@ -45,15 +46,15 @@ export class Tray {
       else draft.push(this.#files.unsent.add(blob));
     }
     this.#draft = draft;
-    this.#composer.showError([...refusals].join(" "));
+    this.#composer.showError(sentences(...refusals));
     this.#focus();
   }
 
   #refusal({ name, size }, count) {
     const { maxUpload } = this.#files;
-    if (this.#composer.editedID) return "An edit cannot add files. Save or cancel it first.";
-    if (count >= FILES_MAX) return `A message can have at most ${FILES_MAX} files.`;
-    return size > maxUpload && `${shownName({ Name: name })} is larger than ${sizeText(maxUpload)}, the limit here.`;
+    if (this.#composer.editedID) return t("You cannot add files while editing. Save or cancel the edit first.");
+    if (count >= FILES_MAX) return tn("A message can have at most {count} file.", "A message can have at most {count} files.", FILES_MAX);
+    return size > maxUpload && t("{file} is larger than {size}, the limit here.", { file: shownName({ Name: name }), size: sizeText(maxUpload) });
   }
 
   // A phone's keyboard would cover the files.
@@ -87,13 +88,13 @@ export class Tray {
   }
 
   button() {
-    return html`<button class="icon-button attach" type="button" aria-label="Attach files" title="Attach files" .tray=${this}
+    return html`<button class="icon-button attach" type="button" aria-label=${t("Attach files")} title=${t("Attach files")} .tray=${this}
       @click=${() => chooseFiles({ multiple: true }, (blobs) => this.add(blobs))}>${icon("plus")}</button>`;
   }
 
   view() {
     const draft = this.#draft;
-    return draft.length > 0 && html`<ul class="files tray" aria-label="Attached files">
+    return draft.length > 0 && html`<ul class="files tray" aria-label=${t("Attached files")}>
       ${keyed(draft, ({ Local }) => Local, (file) => this.#card(file))}
     </ul>`;
   }
@@ -109,12 +110,12 @@ export class Tray {
     return unsentCard(file, upload, html`
       ${upload.located && html`
         <button class="icon-button alt-text ${file.KeepsLocation && "given"}" type="button"
-          aria-pressed=${Boolean(file.KeepsLocation)} aria-label="GPS: keep the location in ${shownName(file)}"
-          title="Send the original, with its location" @click=${toggle}>GPS</button>`}
+          aria-pressed=${Boolean(file.KeepsLocation)} aria-label=${t("GPS: keep the location in {file}", { file: shownName(file) })}
+          title=${t("Send the original, with its location")} @click=${toggle}>${t("GPS")}</button>`}
       ${upload.thumbnail && html`
         <button class="icon-button alt-text ${file.Alt && "given"}" type="button" aria-haspopup="dialog"
-          aria-label="Alt text of ${shownName(file)}" title=${file.Alt ?? "Add a description"}
-          @click=${describe}>Alt</button>`}
-      ${fileButton("close", `Remove ${shownName(file)}`, () => replace())}`);
+          aria-label=${t("Alt text of {file}", { file: shownName(file) })} title=${file.Alt ?? t("Add a description")}
+          @click=${describe}>${/* Translators: A tiny button: at most four letters. */ tc("alternative text", "Alt")}</button>`}
+      ${fileButton("close", t("Remove {file}", { file: shownName(file) }), () => replace())}`);
   }
 }

@@ -1,10 +1,11 @@
 // One unsent file on its way to the cluster: its bytes, its preview, its progress, and retries.
 
 import { backoffMs } from "../raftchat-request.js";
+import { t } from "../text/i18n.js";
 import { isCommonPicture } from "./kinds.js";
 import { isPhoto, withoutLocation } from "./location.js";
 
-const LOST = "This browser no longer has the file. Attach it again.";
+const LOST = t("This browser no longer has the file. Attach it again.");
 const RETRIES_MAX = 2; // each tries every node; then it waits for the user, or for a new connection
 
 export class Upload {

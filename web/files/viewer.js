@@ -1,5 +1,6 @@
 // Shows a picture across the screen. Arrow keys and swipes go through the pictures of the messages around it.
 
+import { t } from "../text/i18n.js";
 import { sizeText } from "../text/units.js";
 import { element } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
@@ -12,7 +13,7 @@ const SWIPE_PX = 60;
 const STEPS = { ArrowLeft: -1, ArrowRight: 1 };
 
 export class Viewer {
-  #dialog = element("dialog", { className: "viewer", id: "viewer", "aria-label": "Picture" });
+  #dialog = element("dialog", { className: "viewer", id: "viewer", "aria-label": t("Picture") });
   // A picture goes with its message: deleted, or no longer for this reader.
   #removals = new MutationObserver(() => this.#link.isConnected || this.#dialog.close());
   #app;
@@ -78,20 +79,22 @@ export class Viewer {
     const source = (this.#zoomed || file.Type === "image/gif") && isCommonPicture(file) ? whole : small;
     const close = () => this.#dialog.close();
     const standIn = file.Thumbnail && this.#link.querySelector("img")?.src;
-    const picture = () => html`<img class=${standIn && "standing-in"} .style=${standIn ? `--thumbnail: url("${standIn}")` : ""}
+    const picture = () => html`<img class=${standIn && "standing-in"} .style=${standIn ? /* untranslated */ `--thumbnail: url("${standIn}")` : ""}
       src=${source.url} alt=${file.Alt || shownName(file)} @error=${() => source.recover(this.#shown.signal)}
       @load=${({ target }) => target.classList.add("loaded")} />`;
+    // Translators: Which picture is shown: "2 of 5".
+    const position = t("{number} of {total}", { number: links.indexOf(this.#link) + 1, total: links.length });
     render(html`
       <div class="viewer-bar">
         <div role="status">
-          ${fileLabel(file, whole.failure || `${links.indexOf(this.#link) + 1} of ${links.length} · ${sizeText(file.Size)}`)}
+          ${fileLabel(file, whole.failure || `${position} · ${sizeText(file.Size)}`)}
         </div>
-        ${links.length > 1 && fileButton("previous", "Previous picture", () => this.#step(-1))}
-        ${links.length > 1 && fileButton("next", "Next picture", () => this.#step(1))}
-        ${fileButton("search", this.#zoomed ? "Fit to the screen" : "Show in full size", () => this.#toggleZoom())}
-        <a class="button icon-button" href="${filePath(file)}?download=true" download=${file.Name} aria-label="Download"
-          title="Download" @click=${(event) => whole.download(event, this.#app.store.other)}>${icon("download")}</a>
-        ${fileButton("close", "Close", close)}
+        ${links.length > 1 && fileButton("previous", t("Previous picture"), () => this.#step(-1))}
+        ${links.length > 1 && fileButton("next", t("Next picture"), () => this.#step(1))}
+        ${fileButton("search", this.#zoomed ? t("Fit to the screen") : t("Show in full size"), () => this.#toggleZoom())}
+        <a class="button icon-button" href="${filePath(file)}?download=true" download=${file.Name} aria-label=${t("Download")}
+          title=${t("Download")} @click=${(event) => whole.download(event, this.#app.store.other)}>${icon("download")}</a>
+        ${fileButton("close", t("Close"), close)}
       </div>
       <div class="viewer-stage ${this.#zoomed && "zoomed"}" tabindex="0" autofocus
         @click=${({ target }) => (target.matches("img") ? this.#toggleZoom() : close())}

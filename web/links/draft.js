@@ -1,5 +1,6 @@
 // Which link of a draft gets a preview, and when it is fetched. No DOM.
 
+import { t } from "../text/i18n.js";
 import { hrefsIn, parseURL } from "../text/links.js";
 import { blocks } from "../text/markdown.js";
 import { withClosedFence } from "../writing/code.js";
@@ -101,7 +102,7 @@ export class DraftPreview {
     };
     setTimeout(() => wanted === this.#wanted && this.#fetch(url).then((fetched) => {
       show({ fetched });
-      setTimeout(show, EXPIRES_AFTER_MS, { fetched: null, failure: new Error("It has expired.") });
+      setTimeout(show, EXPIRES_AFTER_MS, { fetched: null, failure: new Error(t("The preview has expired.")) });
     }, (failure) => show({ failure })), FETCH_AFTER_MS);
   }
 }

@@ -2,6 +2,7 @@
 
 import { slots } from "../slots.js";
 import { messageRights } from "../state/rights.js";
+import { sentences, t } from "../text/i18n.js";
 import { errorText } from "../text/words.js";
 import { iconButton } from "../ui/controls.js";
 import { html } from "../ui/render.js";
@@ -21,7 +22,7 @@ export function mountLinks(app) {
   // A node posts a message without its preview rather than refuse it, and only the stored message shows that.
   chat.on("outbox", async ({ state, linkPreview, room, ID }) => {
     const posted = state === "sent" && linkPreview && ID && (await chat.message({ room, id: ID }).catch(() => null));
-    if (posted && !posted.LinkPreview && !posted.EditedAt) app.notice("Your message was sent, but its link preview could not be added.");
+    if (posted && !posted.LinkPreview && !posted.EditedAt) app.notice(t("Your message was sent, but its link preview could not be added."));
   });
 
   slots.composerParts.add(({ prefix, draw, focus }) => {
@@ -36,25 +37,25 @@ export function mountLinks(app) {
         draft.follow(text, place, settings.On && store.account ? settings : null);
         const { fetched, failure } = draft;
         return html`<div class="link-draft" aria-live="polite">${(fetched || failure) && html`
-          ${fetched ? cardView(chat, fetched.Preview, -1) : html`<small>No preview. ${errorText(failure)}</small>`}
-          ${iconButton({ id: `${prefix}no-preview`, sign: "close", label: fetched ? "Remove preview" : "Dismiss", run: remove })}`}</div>`;
+          ${fetched ? cardView(chat, fetched.Preview, -1) : html`<small>${sentences(t("No preview."), errorText(failure))}</small>`}
+          ${iconButton({ id: `${prefix}no-preview`, sign: "close", label: fetched ? t("Remove preview") : t("Dismiss"), run: remove })}`}</div>`;
       },
     };
   });
   slots.messageParts.add(({ LinkPreview }, tabIndex) => LinkPreview && cardView(chat, LinkPreview, tabIndex));
   slots.messageActions.add((room, message) => [
     message.LinkPreview && messageRights(store, { Guest: false, ...message }).edit && {
-      label: "Remove preview", icon: "close",
+      label: t("Remove preview"), icon: "close",
       run: () => chat.removeLinkPreview({ room, id: message.ID }).catch((problem) => app.notice(errorText(problem))),
     },
   ]);
   slots.setupQuestions.add({
     view: () => previewsChoice("setup-previews", false),
     save: ({ previews }) => previews && chat.setLinkPreviewSettings({ on: true })
-      .catch((problem) => app.notice(`Link previews are still off. ${errorText(problem)}`)),
+      .catch((problem) => app.notice(sentences(t("Link previews are still off."), errorText(problem)))),
   });
   slots.pages.add({
-    name: "links", title: "Link previews", icon: "link", place: "team",
+    name: "links", title: t("Link previews"), icon: "link", place: "team",
     load: async (draw) => new (await import("./page.js")).LinksPage(app, draw),
   }, 70);
 }

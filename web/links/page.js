@@ -1,6 +1,7 @@
 // For administrators: whether links get previews, and which sites of the intranet.
 
 import { isRefusal } from "../state/rights.js";
+import { t } from "../text/i18n.js";
 import { refusalView } from "../ui/controls.js";
 import { Form } from "../ui/form.js";
 import { html } from "../ui/render.js";
@@ -8,9 +9,10 @@ import { previewsChoice } from "./choice.js";
 
 const ALLOWED = {
   name: "allowed",
-  label: "Sites of the intranet",
-  hint: `One a line: the site, such as https://wiki.example.org, and the network that it is in, such as 10.0.0.0/24.
-    Every member can then read the titles, descriptions and pictures there. Public sites need no entry.`,
+  label: t("Intranet sites"),
+  hint: t("One per line: the site, such as {site}, and the network that it is in, such as {network}. " +
+    "Every member can then read the titles, descriptions and pictures there. Public sites need no entry.",
+  { site: "https://wiki.example.org", network: "10.0.0.0/24" }),
   codes: /^allowed_/,
 };
 
@@ -51,7 +53,7 @@ export class LinksPage {
     await this.#form.run(async (/** @type {() => boolean} */ isCurrent) => {
       const settings = await this.#chat.setLinkPreviewSettings(change);
       if (isCurrent()) this.#settings = settings;
-    }, previews ? "Saved. New links get previews." : "Saved. New links get no previews; messages keep theirs.");
+    }, previews ? t("Saved. New links get previews.") : t("Saved. New links get no previews; messages keep theirs."));
   }
 
   view() {
@@ -59,12 +61,12 @@ export class LinksPage {
     if (this.#refusal) return refusalView("links", this.#refusal);
     if (!settings) return form.status();
     return form.view(this.#save.bind(this), html`
-      <h2>Link previews</h2>
+      <h2>${t("Link previews")}</h2>
       ${previewsChoice("links-on", settings.On)}
       ${form.labelled(ALLOWED, (/** @type {any} */ { id, invalid, noteID }) => html`
         <textarea id=${id} name="allowed" rows="4" autocapitalize="none" spellcheck="false"
           .value=${settings.Allowed.join("\n")} aria-invalid=${invalid} aria-describedby=${noteID}></textarea>`)}
-      <div class="buttons">${form.submitButton("Save")}</div>
+      <div class="buttons">${form.submitButton(t("Save"))}</div>
       ${form.status()}`);
   }
 }

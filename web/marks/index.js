@@ -2,6 +2,7 @@
 
 import { slots } from "../slots.js";
 import { read, write } from "../state/storage.js";
+import { t } from "../text/i18n.js";
 import { asAction, withShrug } from "./commands.js";
 import { fromMarkdown, toMarkdown } from "./slack.js";
 
@@ -19,10 +20,10 @@ export function mountMarks(app) {
   });
   const isChosen = () => told.get(key()) ?? read(key(), false);
   slots.dialects.add({ name: "slack", bold: "*", struck: "~", toMarkdown, fromMarkdown, isChosen });
-  slots.slashCommands.add({ name: "/me", icon: "italic", note: "Say what you are doing", rewrite: asAction });
-  slots.slashCommands.add({ name: "/shrug", icon: "smile", note: `Add ${withShrug("")}`, rewrite: withShrug });
+  slots.slashCommands.add({ name: "/me", icon: "italic", note: t("Say what you are doing"), rewrite: asAction });
+  slots.slashCommands.add({ name: "/shrug", icon: "smile", note: t("Add {emoticon}", { emoticon: withShrug("") }), rewrite: withShrug });
   slots.pages.add({
-    name: "writing", title: "Writing", icon: "format", place: "own", needsAccount: true,
+    name: "writing", title: /* Translators: The page of settings for writing messages. */ t("Writing"), icon: "format", place: "own", needsAccount: true,
     load: async (draw) => new (await import("./page.js")).WritingPage(app, draw),
   }, 35);
 }

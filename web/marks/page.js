@@ -1,5 +1,6 @@
 // The page on which a person chooses between Markdown's marks and Slack's.
 
+import { t, tc } from "../text/i18n.js";
 import { Form } from "../ui/form.js";
 import { html } from "../ui/render.js";
 import { chosenDialect } from "../writing/dialect.js";
@@ -26,24 +27,24 @@ export class WritingPage {
   view() {
     const [form, chosen] = [this.#form, chosenDialect().name];
     const save = async (/** @type {{ marks: "markdown" | "slack" }} */ { marks }) => {
-      await form.run(() => this.#chat.setWritingMarks(marks), "Saved for all your devices.");
+      await form.run(() => this.#chat.setWritingMarks(marks), t("Saved for all your devices."));
     };
     const option = (/** @type {string} */ value, /** @type {string} */ label, /** @type {string} */ bold, /** @type {string} */ struck) => html`
       <div class="form-field">
         <label class="form-check">
           <input type="radio" name="marks" value=${value} .checked=${value === chosen} aria-describedby="marks-${value}" />${label}
         </label>
-        <small id="marks-${value}">${bold}<strong>bold</strong>${bold}, _<em>italic</em>_, ${struck}<s>struck</s>${struck}</small>
+        <small id="marks-${value}">${bold}<strong>${tc("text style", "bold")}</strong>${bold}, _<em>${tc("text style", "italic")}</em>_, ${struck}<s>${tc("text style", "strikethrough")}</s>${struck}</small>
       </div>`;
     return form.view(save, html`
       <div>
-        <h2 id="marks-title">The marks that you type</h2>
-        <p class="help">Messages look the same to everyone, whichever you choose.</p>
+        <h2 id="marks-title">${t("Formatting syntax")}</h2>
+        <p class="help">${t("Messages look the same to everyone, whichever you choose.")}</p>
       </div>
       <div class="form" role="radiogroup" aria-labelledby="marks-title">
-        ${option("markdown", "Markdown", "**", "~~")}${option("slack", "As in Slack", "*", "~")}
+        ${option("markdown", /* untranslated */ "Markdown", "**", "~~")}${option("slack", t("As in Slack"), "*", "~")}
       </div>
-      <div class="buttons">${form.submitButton("Save")}</div>
+      <div class="buttons">${form.submitButton(t("Save"))}</div>
       ${form.status()}`);
   }
 }

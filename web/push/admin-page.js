@@ -1,7 +1,7 @@
 // The administrators' page of pushes: how each service fares, and where pushes may go.
 
 import { isRefusal } from "../state/rights.js";
-import { countText } from "../text/units.js";
+import { t, tc, tn } from "../text/i18n.js";
 import { refusalView } from "../ui/controls.js";
 import { momentText } from "../ui/element.js";
 import { Form } from "../ui/form.js";
@@ -11,17 +11,17 @@ import { obstacle, OBSTACLES } from "./support.js";
 /** @typedef {import("../protocol.js").PushService} Service */
 /** @typedef {import("../protocol.js").TeamPush} Settings */
 
-const NOT_YOURS = { detail: "Your account is not an administrator's." };
+const NOT_YOURS = new Error(t("You are not an administrator."));
 const CONTACT = {
   name: "contact",
-  label: "Contact",
-  hint: "Whom a push service may ask, such as mailto:it@example.org. If it is empty, the chat's domain is given.",
+  label: tc("noun", "Contact"),
+  hint: t("Where a push service can reach you, such as {example}. If it is empty, the chat's domain is used.", { example: "mailto:it@example.org" }),
   codes: /^contact_/,
 };
 const ALLOWED = {
   name: "allowed",
-  label: "Allowed services",
-  hint: "One address on each line. A host may begin with “*.”. The servers connect to no other service.",
+  label: t("Allowed services"),
+  hint: t("One address on each line. A host may begin with “*.”. The servers connect to no other service."),
   codes: /^allowed_/,
 };
 
@@ -29,10 +29,11 @@ const ALLOWED = {
 const serviceView = ({ Origin, Devices, Failing, Error: reason, FailedAt }) => html`<li>
   <div>
     <span class="label">${Origin}</span>
-    <small>${countText(Devices, "device")}${FailedAt && ` · last failure ${momentText(new Date(FailedAt))}`}</small>
+    <small>${tn("{count} device", "{count} devices", Devices)}
+      ${FailedAt && ` · ${t("last failure {time}", { time: momentText(new Date(FailedAt)) })}`}</small>
     ${reason && html`<small><span class="form-error">${reason}</span></small>`}
   </div>
-  <span class="tag ${Failing > 0 && "bad"}">${Failing ? `${Failing} failing` : "No failures"}</span>
+  <span class="tag ${Failing > 0 && "bad"}">${Failing ? /* Translators: Counts devices. */ tn("{count} failing", "{count} failing", Failing) : t("No failures")}</span>
 </li>`;
 
 export class PushesPage {
@@ -79,7 +80,7 @@ export class PushesPage {
     await this.#form.run(async (/** @type {() => boolean} */ isCurrent) => {
       const settings = await this.#chat.setPushSettings(change);
       if (isCurrent()) this.#settings = settings;
-    }, "The settings were saved.");
+    }, t("The settings were saved."));
   }
 
   view() {
@@ -88,23 +89,23 @@ export class PushesPage {
     if (!this.#settings) return form.status();
     const { On, Contact, Allowed, Services } = /** @type {Required<Settings>} */ (this.#settings);
     return html`
-      <h2>Push services</h2>
-      <p class="help">The leader sends each push, encrypted, to the service of the person's browser.</p>
+      <h2>${t("Push services")}</h2>
+      <p class="help">${t("The leader sends each push notification, encrypted, to the push service of the person's browser.")}</p>
       ${obstacle() === "insecure" && html`<p class="status-line bad">${OBSTACLES.insecure}</p>`}
-      ${!On && html`<p class="status-line bad" id="pushes-off">Pushes are off. They are also off after a restore.</p>`}
+      ${!On && html`<p class="status-line bad" id="pushes-off">${t("Push notifications are off. Restoring a backup also turns them off.")}</p>`}
       <ul class="entries sessions" id="push-services">${Services.map(serviceView)}</ul>
-      ${!Services.length && html`<p class="help">Nobody has turned notifications on yet.</p>`}
+      ${!Services.length && html`<p class="help">${t("Nobody has turned notifications on yet.")}</p>`}
       <section>
-        <h2>Settings</h2>
+        <h2>${t("Settings")}</h2>
         ${form.view(this.#save.bind(this), html`
-          <label class="form-check"><input name="on" type="checkbox" .checked=${On} />Send pushes</label>
+          <label class="form-check"><input name="on" type="checkbox" .checked=${On} />${t("Send push notifications")}</label>
           ${form.labelled(CONTACT, (/** @type {any} */ { id, invalid, noteID }) => html`
             <input id=${id} name="contact" autocomplete="off" autocapitalize="none" spellcheck="false" .value=${Contact}
               aria-invalid=${invalid} aria-describedby=${noteID} />`)}
           ${form.labelled(ALLOWED, (/** @type {any} */ { id, invalid, noteID }) => html`
             <textarea id=${id} name="allowed" rows="6" autocapitalize="none" spellcheck="false"
               .value=${Allowed.join("\n")} aria-invalid=${invalid} aria-describedby=${noteID}></textarea>`)}
-          <div class="buttons">${form.submitButton("Save")}</div>
+          <div class="buttons">${form.submitButton(t("Save"))}</div>
           ${form.status()}
         `)}
       </section>`;

@@ -1,15 +1,16 @@
 // The form for what notifies an account on all its devices: the default for rooms, keywords, muted rooms, and the sound.
 
+import { t } from "../text/i18n.js";
 import { chime } from "../ui/chime.js";
 import { html } from "../ui/render.js";
 
-const LEVELS = { all: "All messages", mentions: "Mentions, keywords and replies", nothing: "Nothing (mute)" };
-const SOUNDS = { system: "The device’s own", chime: "A chime while the chat is open", none: "No sound" };
+const LEVELS = { all: t("All messages"), mentions: t("Mentions, keywords and replies"), nothing: t("Nothing (mute)") };
+const SOUNDS = { system: /* Translators: The sound of notifications. */ t("Device default"), chime: t("A chime while the chat is open"), none: t("No sound") };
 const COMMA = /[,\n\u060c\u3001\uff0c]/; // also as Arabic, Japanese and Chinese keyboards type it
 const KEYWORDS = {
   name: "keywords",
-  label: "Keywords",
-  hint: "Separate them with commas. They count in new messages of your rooms and of the threads that you follow. Others do not see them.",
+  label: t("Keywords"),
+  hint: t("Separate them with commas. They count in new messages of your rooms and of the threads that you follow. Others do not see them."),
   codes: /keyword/,
 };
 
@@ -25,7 +26,7 @@ export function choicesView(form, quiet) {
       keywords: changed(typed, Keywords),
       nameInMuted: changed(Boolean(muted), NameInMuted),
       sound: changed(sound, Sound),
-    }), "Saved for all your devices.");
+    }), t("Saved for all your devices."));
   };
   /** @param {string} name @param {string} label @param {Record<string, string>} options @param {string} chosen */
   const select = (name, label, options, chosen, hint = "") =>
@@ -34,15 +35,15 @@ export function choicesView(form, quiet) {
         ${Object.entries(options).map(([value, text]) => html`<option value=${value} .selected=${value === chosen}>${text}</option>`)}
       </select>`);
   return html`
-    <h2>What notifies you</h2>
+    <h2>${t("What notifies you")}</h2>
     ${form.view(save, html`
-      ${select("notify", "In rooms", LEVELS, Notify, "A room’s menu can override this. It does not affect direct messages.")}
-      <label class="form-check"><input name="muted" type="checkbox" .checked=${NameInMuted} />Mentions of my name in muted rooms</label>
+      ${select("notify", t("In rooms"), LEVELS, Notify, t("A room’s menu can override this. It does not affect direct messages."))}
+      <label class="form-check"><input name="muted" type="checkbox" .checked=${NameInMuted} />${t("Mentions of my name in muted rooms")}</label>
       ${form.labelled(KEYWORDS, (/** @type {any} */ { id, invalid, noteID }) => html`
         <textarea id=${id} name="keywords" rows="2" dir="auto" autocapitalize="none" spellcheck="false"
           .value=${Keywords.join(", ")} aria-invalid=${invalid} aria-describedby=${noteID}></textarea>`)}
-      ${select("sound", "Sound", SOUNDS, Sound)}
-      <div class="buttons">${form.submitButton("Save")}</div>
+      ${select("sound", t("Sound"), SOUNDS, Sound)}
+      <div class="buttons">${form.submitButton(t("Save"))}</div>
       ${form.status()}
     `)}`;
 }

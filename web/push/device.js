@@ -1,6 +1,7 @@
 // This browser as a device of the account. Each account chooses for itself, and the subscription belongs to one of them.
 
 import { read, storedAs, write } from "../state/storage.js";
+import { t } from "../text/i18n.js";
 
 /** @typedef {{ title: string, body: string, id: number, fragment: string, silent?: boolean }} Note */
 /** @typedef {typeof import("./subscription.js")} Browser */
@@ -126,7 +127,7 @@ export class Device {
     }
     write(HOLDER, account);
     const { subscription, page } = await browser.subscribe(Key);
-    if (account !== this.#account) throw new Error("The login has changed.");
+    if (account !== this.#account) throw new Error(t("The login has changed."));
     await this.#chat.addDevice(subscription, { page });
     this.#sent = { account, at: Date.now() };
     this.#isMissing = false;

@@ -4,6 +4,7 @@
 import { slots } from "../slots.js";
 import { attention } from "../state/attention.js";
 import { write } from "../state/storage.js";
+import { t } from "../text/i18n.js";
 import { errorText } from "../text/words.js";
 import { permalink } from "../ui/element.js";
 import { atFirstUse } from "../ui/on-demand.js";
@@ -77,11 +78,11 @@ export function mountPush(app) {
     return device.isOn;
   });
   slots.pages.add({
-    name: "notifications", title: "Notifications", icon: "bell", place: "own",
+    name: "notifications", title: t("Notifications"), icon: "bell", place: "own",
     load: async (draw) => new (await import("./settings-page.js")).NotificationsPage(app, draw, { device, quiet, turnOn, turnOff }),
   }, 20);
   slots.pages.add({
-    name: "pushes", title: "Push services", icon: "bell", place: "team", needsAccount: true,
+    name: "pushes", title: t("Push services"), icon: "bell", place: "team", needsAccount: true,
     load: async (draw) => new (await import("./admin-page.js")).PushesPage(app, draw),
   }, 90);
 }

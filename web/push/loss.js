@@ -1,14 +1,15 @@
 // Tells a person who had turned pushes on in this browser that they have ended. Each loss is told once.
 
 import { read, write } from "../state/storage.js";
+import { t } from "../text/i18n.js";
 
 const TOLD = "push.told";
 
 export const LOSSES = {
-  login: "Notifications ended with your login. Log in to get them again.",
-  permission: "Notifications on this device have ended, because the browser no longer allows them for this site.",
-  device: "Notifications on this device have ended. Turn them on again in your settings.",
-  team: "Pushes are off for the whole team. An administrator can turn them on.",
+  login: t("Notifications ended with your login. Log in to get them again."),
+  permission: t("Notifications on this device have ended, because the browser no longer allows them for this site."),
+  device: t("Notifications on this device have ended. Turn them on again in your settings."),
+  team: t("Push notifications are off for the whole team. An administrator can turn them on."),
 };
 
 /** @param {import("../app.js").App} app @param {import("./device.js").Device} device */

@@ -2,6 +2,7 @@
 // answers once in each browser.
 
 import { read, write } from "../state/storage.js";
+import { t } from "../text/i18n.js";
 import { html } from "../ui/render.js";
 import { obstacle, OBSTACLES } from "./support.js";
 
@@ -34,11 +35,11 @@ export function mountOffer({ store, chat, find }, device, turnOn) {
 
   return () => shownFor === store.account?.ID && isOfUse() && html`
     <section class="offer" id="offer" aria-labelledby="offer-title">
-      <h2 id="offer-title">Notify me of replies and mentions</h2>
-      <p>${obstacle() ? OBSTACLES.uninstalled : "Also when this page is closed."}</p>
+      <h2 id="offer-title">${t("Notify me of replies and mentions")}</h2>
+      <p>${obstacle() ? OBSTACLES.uninstalled : t("Even when this page is closed.")}</p>
       <div class="buttons">
-        <button class="yes" type="button" ?hidden=${obstacle()} @click=${accept}>Turn on</button>
-        <button type="button" @click=${dismiss}>${obstacle() ? "Got it" : "Not now"}</button>
+        <button class="yes" type="button" ?hidden=${obstacle()} @click=${accept}>${t("Turn on")}</button>
+        <button type="button" @click=${dismiss}>${obstacle() ? t("Got it") : t("Not now")}</button>
       </div>
     </section>`;
 }

@@ -1,6 +1,7 @@
 // The account's quiet hours and its pause, as `GET /me/settings` has them, and the bell in the sidebar's foot.
 
 import { read, write } from "../state/storage.js";
+import { locale, t, tc } from "../text/i18n.js";
 import { errorText } from "../text/words.js";
 import { iconButton } from "../ui/controls.js";
 import { clockText, dateText } from "../ui/element.js";
@@ -11,13 +12,13 @@ import { onDemand } from "../ui/on-demand.js";
 
 const DAY_MS = 24 * 3_600_000;
 const MORNING_HOUR = 8;
-const PAUSES = { "For 30 minutes": 30, "For 1 hour": 60, "For 2 hours": 120 };
+const PAUSES = { 30: t("For 30 minutes"), 60: t("For 1 hour"), 120: t("For 2 hours") };
 
 /** @param {Date} time */
 function untilText(time) {
   if (time.toDateString() === new Date().toDateString()) return clockText(time);
   const isNear = time.getTime() - Date.now() < 6 * DAY_MS;
-  return isNear ? `${time.toLocaleDateString(undefined, { weekday: "short" })} ${clockText(time)}` : dateText(time);
+  return isNear ? `${time.toLocaleDateString(locale, { weekday: "short" })} ${clockText(time)}` : dateText(time);
 }
 
 function nextMorning() {
@@ -79,9 +80,11 @@ export class Quiet {
   /** Empty if there is neither a pause nor quiet hours, and it is no quiet day. */
   get summary() {
     const { QuietFrom, QuietTo } = this.settings;
-    if (this.pausedUntil) return `Paused until ${untilText(this.pausedUntil)}`;
-    if (this.#isQuietDay) return "Quiet today";
-    return QuietFrom && QuietTo ? `Quiet ${QuietFrom} to ${QuietTo}`.replace(/ 0/g, " ") : "";
+    // Translators: Of notifications. {time} is "14:30", "Mon 8:00" or a date.
+    if (this.pausedUntil) return t("Paused until {time}", { time: untilText(this.pausedUntil) });
+    if (this.#isQuietDay) return /* Translators: Notifications are silenced all day. */ t("Quiet today");
+    // Translators: The hours without notifications: "Quiet 22:00 to 7:00".
+    return QuietFrom && QuietTo ? t("Quiet {start} to {end}", { start: QuietFrom.replace(/^0/, ""), end: QuietTo.replace(/^0/, "") }) : "";
   }
 
   async load() {
@@ -96,7 +99,7 @@ export class Quiet {
   /** @param {(text: string) => void} notice */
   button(notice) {
     const run = (/** @type {Event} */ event) => this.showMenu(event, notice);
-    const [sign, label] = this.pausedUntil ? ["bell-off", "Resume notifications"] : ["bell", "Pause notifications"];
+    const [sign, label] = this.pausedUntil ? ["bell-off", t("Resume notifications")] : ["bell", t("Pause notifications")];
     const bell = { id: "pause", sign, label, opens: /** @type {any} */ ("menu"), run };
     return iconButton(bell);
   }
@@ -106,25 +109,25 @@ export class Quiet {
     const pause = (/** @type {Date | null} */ pausedUntil) =>
       this.change({ pausedUntil }).catch((problem) => notice(errorText(problem)));
     showMenu(currentTarget, [
-      { heading: this.pausedUntil ? this.summary : "Pause notifications" },
-      this.pausedUntil && { label: "Resume notifications", icon: "bell", run: () => pause(null) },
-      ...Object.entries(PAUSES).map(([label, minutes]) => (
-        { label, icon: "bell-off", run: () => pause(new Date(Date.now() + minutes * 60_000)) }
+      { heading: this.pausedUntil ? this.summary : t("Pause notifications") },
+      this.pausedUntil && { label: t("Resume notifications"), icon: "bell", run: () => pause(null) },
+      ...Object.entries(PAUSES).map(([minutes, label]) => (
+        { label, icon: "bell-off", run: () => pause(new Date(Date.now() + Number(minutes) * 60_000)) }
       )),
-      { label: `Until ${untilText(nextMorning())}`, icon: "bell-off", run: () => pause(nextMorning()) },
-      { label: "Until a date…", icon: "calendar", run: () => this.#askForEnd(notice) },
+      { label: t("Until {time}", { time: untilText(nextMorning()) }), icon: "bell-off", run: () => pause(nextMorning()) },
+      { label: t("Until a date…"), icon: "calendar", run: () => this.#askForEnd(notice) },
       "-",
-      { label: "Notification settings", icon: "gear", href: "#//notifications" },
-    ], "Pause notifications");
+      { label: t("Notification settings"), icon: "gear", href: "#//notifications" },
+    ], t("Pause notifications"));
   }
 
   /** @param {(text: string) => void} notice */
   #askForEnd(notice) {
     const app = { store: this.#store, chat: this.#chat, notice };
     onDemand(app, () => import("../dialogs/when.js"))(({ askWhen }) => askWhen(app, {
-      title: "Pause notifications",
-      yes: "Pause",
-      about: "Nothing rings until then, and your inbox still fills.",
+      title: t("Pause notifications"),
+      yes: tc("notifications", "Pause"),
+      about: t("You get no notifications until then. Messages still arrive in your inbox."),
       save: (pausedUntil) => this.change({ pausedUntil }),
     }));
   }

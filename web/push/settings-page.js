@@ -1,5 +1,6 @@
 // The page on which people choose when and where they are notified: this browser, rooms and keywords, quiet hours, devices.
 
+import { locale, t, tc, tx } from "../text/i18n.js";
 import { deviceText, errorText } from "../text/words.js";
 import { momentText } from "../ui/element.js";
 import { Form } from "../ui/form.js";
@@ -12,7 +13,9 @@ import { obstacle, OBSTACLES } from "./support.js";
 /** @typedef {import("../protocol.js").Device} Listed */
 
 const DAYS = ["monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday"];
-const REMOVED = "Removed. It comes back when the chat is opened there. To prevent that, revoke its login under Account.";
+// The year 2024 began on a Monday.
+const dayName = (/** @type {string} */ day) => new Date(2024, 0, 1 + DAYS.indexOf(day)).toLocaleDateString(locale, { weekday: "long" });
+const REMOVED = t("Device removed. It comes back when the chat is opened on it. To prevent that, revoke its login under Account.");
 
 export class NotificationsPage {
   #app;
@@ -68,7 +71,9 @@ export class NotificationsPage {
   view() {
     if (!this.#app.store.account) {
       return html`${pageNotificationsView(this.#app, this.#draw)}
-        <p class="help"><a href="#//account">Log in</a> for pushes, keywords and quiet hours.</p>`;
+        <p class="help">${tx("<link>Log in</link> for push notifications, keywords and quiet hours.", {
+          link: (content) => html`<a href="#//account">${content}</a>`,
+        })}</p>`;
     }
     const { push, notifier } = this.#app;
     return html`
@@ -77,13 +82,13 @@ export class NotificationsPage {
       <section>${choicesView(this.#choices, push.quiet)}</section>
       <section>${this.#quietView()}</section>
       <section>
-        <h2>Devices</h2>
-        <p class="help">Each gets pushes until its login ends.</p>
+        <h2>${t("Devices")}</h2>
+        <p class="help">${t("Each device gets push notifications until its login ends.")}</p>
         ${this.#list.status()}
         <ul class="entries sessions" id="devices">
           ${keyed(this.#devices ?? [], (/** @type {Listed} */ { ID }) => ID, this.#deviceView.bind(this))}
         </ul>
-        ${this.#devices?.length === 0 && html`<p class="help">No device gets pushes yet.</p>`}
+        ${this.#devices?.length === 0 && html`<p class="help">${t("No device gets push notifications yet.")}</p>`}
       </section>`;
   }
 
@@ -91,13 +96,14 @@ export class NotificationsPage {
     const { device, turnOn, turnOff } = this.#app.push;
     const [form, why, { isOn }] = [this.#here, obstacle(), device];
     const toggle = () => form.run(isOn ? turnOff : turnOn).then(() => this.#load());
-    const state = isOn ? "On" : "Off";
-    const about = `${state}. Direct messages, mentions and replies can notify you here, also when this page is closed.`;
+    const about = isOn
+      ? t("On. You are notified here of direct messages, mentions and replies, even when this page is closed.")
+      : t("Off. Turn this on to be notified here of direct messages, mentions and replies, even when this page is closed.");
     return html`
       <div class="section-head">
-        <div><h2>This browser</h2><p class="help" id="push-about">${why ? OBSTACLES[why] : about}</p></div>
+        <div><h2>${t("This browser")}</h2><p class="help" id="push-about">${why ? OBSTACLES[why] : about}</p></div>
         <button class=${isOn ? "" : "yes"} id="push-toggle" type="button" ?hidden=${why} aria-disabled=${form.busy}
-          @click=${toggle}>${isOn ? "Turn off" : "Turn on"}</button>
+          @click=${toggle}>${isOn ? t("Turn off") : t("Turn on")}</button>
       </div>
       ${form.status()}
       ${device.problem && html`<p class="status-line bad">${errorText(device.problem)}</p>`}
@@ -110,37 +116,37 @@ export class NotificationsPage {
     const { QuietFrom = "", QuietTo = "", QuietDays = [], TimeZone } = quiet.settings;
     const zone = TimeZone || new Intl.DateTimeFormat().resolvedOptions().timeZone;
     const save = async (/** @type {Record<string, string>} */ { from, to, ...ticked }) => {
-      if (!from !== !to) return form.reject({ [from ? "to" : "from"]: "Enter a time." });
-      if (from && from === to) return form.reject({ to: "Enter another time than the start." });
+      if (!from !== !to) return form.reject({ [from ? "to" : "from"]: t("Enter a time.") });
+      if (from && from === to) return form.reject({ to: t("The end must differ from the start.") });
       const days = Object.keys(ticked);
       // A cluster with an older node takes hours, but no days.
       const quietDays = String(days) === String(QuietDays) ? undefined : days;
       const change = { quietFrom: from, quietTo: to, quietDays, timeZone: TimeZone ? undefined : zone };
-      await form.run(() => quiet.change(change), "Your quiet hours and days were saved.");
+      await form.run(() => quiet.change(change), t("Your quiet hours and days were saved."));
     };
-    const clear = () => form.run(() => quiet.change({ quietFrom: "", quietTo: "" }), "You have no quiet hours.");
+    const clear = () => form.run(() => quiet.change({ quietFrom: "", quietTo: "" }), t("You have no quiet hours."));
     const field = (/** @type {string} */ name, /** @type {string} */ label, /** @type {string} */ value) =>
       form.labelled({ name, label, hint: "", codes: null }, (/** @type {any} */ { id, invalid, noteID }) => html`
         <input id=${id} name=${name} type="time" .value=${value} aria-invalid=${invalid} aria-describedby=${noteID} />`);
     const box = (/** @type {any} */ day) => html`<label class="form-check">
-      <input name=${day} type="checkbox" .checked=${QuietDays.includes(day)} />${day[0].toUpperCase() + day.slice(1)}</label>`;
+      <input name=${day} type="checkbox" .checked=${QuietDays.includes(day)} />${dayName(day)}</label>`;
     return html`
       <div class="section-head">
         <div>
-          <h2>Quiet hours and days</h2>
-          <p class="help">Nothing rings on any device, and your inbox still fills. The times are those of
-            ${zone.replaceAll("_", " ")}, the time zone in your profile.</p>
+          <h2>${t("Quiet hours and days")}</h2>
+          <p class="help">${t("You get no notifications on any device, but messages still arrive in your inbox. " +
+            "Times are in {zone}, the time zone in your profile.", { zone: zone.replaceAll("_", " ") })}</p>
         </div>
         <button type="button" aria-haspopup="menu" @click=${(/** @type {Event} */ event) => quiet.showMenu(event, notice)}>
-          ${quiet.pausedUntil ? quiet.summary : "Pause now"}</button>
+          ${quiet.pausedUntil ? quiet.summary : t("Pause now")}</button>
       </div>
       ${form.view(save, html`
-        <div class="quiet-times">${field("from", "From", QuietFrom)}${field("to", "To", QuietTo)}</div>
-        <p class="help" id="quiet-days-title">And all day on:</p>
+        <div class="quiet-times">${field("from", tc("time of day", "From"), QuietFrom)}${field("to", tc("time of day", "To"), QuietTo)}</div>
+        <p class="help" id="quiet-days-title">${/* Translators: Checkboxes for the days of the week follow. */ t("And all day on:")}</p>
         <div class="quiet-days" role="group" aria-labelledby="quiet-days-title">${DAYS.map(box)}</div>
         <div class="buttons">
-          ${form.submitButton("Save")}
-          ${QuietFrom && html`<button type="button" @click=${clear}>No quiet hours</button>`}
+          ${form.submitButton(t("Save"))}
+          ${QuietFrom && html`<button type="button" @click=${clear}>${t("No quiet hours")}</button>`}
         </div>
         ${form.status()}
       `)}`;
@@ -150,32 +156,32 @@ export class NotificationsPage {
   async #test({ ID }) {
     await this.#list.run(async () => {
       const { Error: reason } = await this.#app.chat.testDevice(ID);
-      if (reason) throw new Error(`The push service did not take the test: ${reason}`);
-    }, "The push service took the test. If nothing appears, look at the notification settings of that device.");
+      if (reason) throw new Error(t("The push service did not accept the test: {reason}", { reason }));
+    }, t("The push service accepted the test. If nothing appears, check that device’s notification settings."));
     this.#load();
   }
 
   /** @param {Listed} device */
   async #remove({ ID, Current }) {
     const { chat, push } = this.#app;
-    await this.#list.run(Current ? push.turnOff : () => chat.removeDevice(ID), Current ? "Removed." : REMOVED);
+    await this.#list.run(Current ? push.turnOff : () => chat.removeDevice(ID), Current ? t("Device removed.") : REMOVED);
     this.#load();
   }
 
   /** @param {Listed} device */
   #deviceView(device) {
-    const name = deviceText(device.Login) || "Unnamed";
-    const last = device.TriedAt ? `last push ${momentText(new Date(device.TriedAt))}` : "no push yet";
+    const name = deviceText(device.Login) || t("Unnamed");
+    const last = device.TriedAt ? t("last push {time}", { time: momentText(new Date(device.TriedAt)) }) : t("no push yet");
     return html`<li>
       <div>
-        <bdi class="label">${name}</bdi> ${device.Current && html`<span class="tag">This browser</span>`}
+        <bdi class="label">${name}</bdi> ${device.Current && html`<span class="tag">${t("This browser")}</span>`}
         <small>${new URL(device.Service).host} · ${last}</small>
         ${device.Error && html`<small><span class="form-error">${device.Error}</span></small>`}
       </div>
-      <button type="button" aria-label="Test ${name}" aria-disabled=${this.#list.busy}
-        @click=${() => this.#test(device)}>Test</button>
-      <button type="button" aria-label="Remove ${name}" aria-disabled=${this.#list.busy}
-        @click=${() => this.#remove(device)}>Remove</button>
+      <button type="button" aria-label=${t("Test {device}", { device: name })} aria-disabled=${this.#list.busy}
+        @click=${() => this.#test(device)}>${tc("verb", "Test")}</button>
+      <button type="button" aria-label=${t("Remove {device}", { device: name })} aria-disabled=${this.#list.busy}
+        @click=${() => this.#remove(device)}>${t("Remove")}</button>
     </li>`;
   }
 }

@@ -1,6 +1,7 @@
 // This browser's subscription at its push service, and the notifications that the service worker shows.
 
 import { activeRegistration, home, ownRegistration } from "../offline/registration.js";
+import { t } from "../text/i18n.js";
 
 const PATIENCE_MS = 30_000; // a browser that cannot reach its push service may never answer
 
@@ -19,11 +20,11 @@ async function subscriptionFor(key) {
 export async function subscribe(key) {
   let timer = 0;
   /** @type {Promise<never>} */
-  const timeout = new Promise((_, reject) => (timer = setTimeout(reject, PATIENCE_MS, new Error("no answer"))));
+  const timeout = new Promise((_, reject) => (timer = setTimeout(reject, PATIENCE_MS, new Error(/* Translators: Why a browser could not subscribe to its push service. */ t("no answer")))));
   try {
     return { subscription: (await Promise.race([subscriptionFor(key), timeout])).toJSON(), page: home() };
   } catch (cause) {
-    throw new Error(`This browser could not subscribe at its push service (${Object(cause).message}).`, { cause });
+    throw new Error(t("This browser could not subscribe to its push service ({reason}).", { reason: Object(cause).message }), { cause });
   } finally {
     clearTimeout(timer);
   }

@@ -1,5 +1,7 @@
 // Loads pdf.js and Papa Parse from the page's node. scripts/vendor_readers.py keeps their versions here up to date.
 
+import { t } from "../text/i18n.js";
+
 export const PDFJS = "web/libraries/pdfjs-dist-6.5.438/";
 const PAPA = "web/libraries/papaparse-5.7.2/";
 
@@ -9,7 +11,7 @@ const policy = globals.trustedTypes?.createPolicy("reader", { createScriptURL: S
 const trusted = (/** @type {string} */ url) => policy?.createScriptURL(url) ?? url;
 let failures = 0;
 
-export const notLoaded = () => new Error("The reader for this file could not be loaded. Try again, or download the file.");
+export const notLoaded = () => new Error(t("The reader for this file could not be loaded. Try again, or download the file."));
 
 /** Loads a script once, and resolves to the global `name` that it sets. @param {string} name @param {string} url @param {string} type */
 async function load(name, url, type) {
@@ -23,6 +25,6 @@ async function load(name, url, type) {
   throw notLoaded();
 }
 
-export const loadPapa = () => load("Papa", `${PAPA}papaparse.min.js`, "");
+export const loadPapa = () => load(/* untranslated */ "Papa", `${PAPA}papaparse.min.js`, "");
 export const loadPdfjs = () => load("pdfjsLib", `${PDFJS}legacy/build/pdf.min.mjs`, "module");
 export const startPdfWorker = () => new Worker(trusted(`${PDFJS}legacy/build/pdf.worker.min.mjs`), { type: "module" });

@@ -1,6 +1,7 @@
 // A PDF in the reader. pdf.js draws the pages near the screen, and their text for selecting and for screen readers.
 // Scripts, forms and links get no layer, so a document can neither run nor request anything.
 
+import { t } from "../text/i18n.js";
 import { element } from "../ui/element.js";
 import { html } from "../ui/render.js";
 import { loadPdfjs, notLoaded, PDFJS, startPdfWorker } from "./libraries.js";
@@ -9,8 +10,8 @@ import { loadPdfjs, notLoaded, PDFJS, startPdfWorker } from "./libraries.js";
 
 const PART_PAGES = 200;
 const PIXELS_MAX = 5_000_000; // of one page; phones have little memory for canvases
-const UNREADABLE = "This PDF cannot be read: it is damaged, or not a PDF. Download it to try another program.";
-const LOCKED = "This PDF is protected by a password. Download it to open it in another program.";
+const UNREADABLE = t("This PDF cannot be read: it is damaged, or not a PDF. Download it to try another program.");
+const LOCKED = t("This PDF is protected by a password. Download it to open it in another program.");
 
 /** Fetches the character maps and symbol fonts that a document leaves out. For other fonts, the system's stand in. */
 class BinaryDataFactory {
@@ -95,7 +96,7 @@ export async function openPdf(host) {
     const drawing = new AbortController();
     drawn.set(sheet, drawing);
     drawPage(pdfjs, pdf, /** @type {HTMLElement} */ (sheet), drawing.signal).catch(() => {
-      if (!drawing.signal.aborted) sheet.replaceChildren(element("p", { className: "reader-note", role: "alert", text: "This page cannot be read." }));
+      if (!drawing.signal.aborted) sheet.replaceChildren(element("p", { className: "reader-note", role: "alert", text: /* Translators: A page of a PDF. */ t("This page cannot be read.") }));
     });
   }
   const near = new IntersectionObserver(
@@ -110,7 +111,7 @@ export async function openPdf(host) {
   /** @param {{ currentTarget: HTMLElement }} event */
   function zoom({ currentTarget }) {
     const place = host.stage.scrollTop / host.stage.scrollHeight;
-    currentTarget.textContent = sheets.classList.toggle("zoomed") ? "Zoom out" : "Zoom in";
+    currentTarget.textContent = sheets.classList.toggle("zoomed") ? t("Zoom out") : t("Zoom in");
     host.stage.scrollTop = place * host.stage.scrollHeight;
     for (const sheet of [...drawn.keys()]) update(sheet, true);
   }
@@ -118,13 +119,13 @@ export async function openPdf(host) {
 
   return {
     parts: Math.ceil(pdf.numPages / PART_PAGES),
-    controls: () => html`<button type="button" @click=${zoom}>Zoom in</button>`,
+    controls: () => html`<button type="button" @click=${zoom}>${t("Zoom in")}</button>`,
     async view(part) {
       clear();
       for (let page = part * PART_PAGES + 1; page <= Math.min(pdf.numPages, (part + 1) * PART_PAGES); page++) {
         const sheet = element("div", { "data-page": page });
         sheet.style.aspectRatio = `${width} / ${height}`;
-        sheets.append(element("small", { text: `Page ${page} of ${pdf.numPages}` }), sheet);
+        sheets.append(element("small", { text: t("Page {number} of {total}", { number: page, total: pdf.numPages }) }), sheet);
         near.observe(sheet);
       }
       return sheets;

@@ -3,6 +3,7 @@
 import { fileLabel } from "../files/cards.js";
 import { shownName } from "../files/kinds.js";
 import { filePath, Source } from "../files/source.js";
+import { t, tc } from "../text/i18n.js";
 import { errorText } from "../text/words.js";
 import { icon } from "../ui/icons.js";
 import { html, render } from "../ui/render.js";
@@ -122,7 +123,7 @@ export class Reader {
     this.#view = html`
       <div class="reader-note">
         <p role="alert">${errorText(problem)}</p>
-        <button type="button" @click=${() => this.#load()}>Try again</button>
+        <button type="button" @click=${() => this.#load()}>${t("Try again")}</button>
       </div>`;
     this.#draw();
   }
@@ -138,13 +139,13 @@ export class Reader {
     const button = (label, part, sign) => {
       const isOff = part < 0 || part >= parts || part === at || !this.#view;
       return html`<button class=${sign && "icon-button"} type="button" aria-label=${label} aria-disabled=${isOff}
-        @click=${() => isOff || this.#show(part, label === "End")}>${sign ? icon(sign) : label}</button>`;
+        @click=${() => isOff || this.#show(part, !sign && part > 0)}>${sign ? icon(sign) : label}</button>`;
     };
     return parts > 1 && html`
       <div>
-        ${button("Start", 0)}${button("Previous part", at - 1, "previous")}
-        <span role="status">${`Part ${at + 1} of ${parts}`}</span>
-        ${button("Next part", at + 1, "next")}${!isSequential && button("End", parts - 1)}
+        ${button(tc("place in a file", "Start"), 0)}${button(t("Previous part"), at - 1, "previous")}
+        <span role="status">${/* Translators: A large file is shown in parts. */ t("Part {number} of {total}", { number: at + 1, total: parts })}</span>
+        ${button(t("Next part"), at + 1, "next")}${!isSequential && button(tc("place in a file", "End"), parts - 1)}
       </div>`;
   }
 
@@ -154,12 +155,12 @@ export class Reader {
     render(html`
       <div class="viewer-bar">
         ${fileLabel(file, this.#source.failure || undefined)}
-        <a class="button icon-button" href="${filePath(file)}?download=true" download=${file.Name} aria-label="Download" title="Download"
+        <a class="button icon-button" href="${filePath(file)}?download=true" download=${file.Name} aria-label=${t("Download")} title=${t("Download")}
           @click=${(/** @type {Event} */ event) => this.#source.download(event, this.#app.store.other)}>${icon("download")}</a>
-        <button class="icon-button" type="button" aria-label="Close" title="Close" @click=${() => dialog.close()}>${icon("close")}</button>
+        <button class="icon-button" type="button" aria-label=${t("Close")} title=${t("Close")} @click=${() => dialog.close()}>${icon("close")}</button>
       </div>
-      <div class="reader-stage" role="region" aria-label="Content" tabindex="0" autofocus>
-        ${this.#view ?? html`<p class="reader-note" role="status">Loading…</p>`}
+      <div class="reader-stage" role="region" aria-label=${t("Content")} tabindex="0" autofocus>
+        ${this.#view ?? html`<p class="reader-note" role="status">${t("Loading…")}</p>`}
       </div>
       <div class="reader-controls">${content && [this.#pager(content), content.controls()]}</div>`, dialog);
     if (!dialog.contains(document.activeElement)) this.#stage.focus();

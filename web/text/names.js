@@ -1,6 +1,8 @@
 // Compares names of rooms and users. Keyboards and copied texts spell one name in several ways, and nodes store each
 // spelling as it came.
 
+import { locale } from "./i18n.js";
+
 export const NAME_MAX_BYTES = 255;
 
 // Characters that are invisible or change the direction of text. No name may contain them.
@@ -38,7 +40,7 @@ export function resolveName(names, text) {
 }
 
 // The order of every list of names. Nodes sort by code points, which puts "Tom" before "carla".
-export const byName = new Intl.Collator(undefined, { numeric: true, sensitivity: "base" }).compare;
+export const byName = new Intl.Collator(locale, { numeric: true, sensitivity: "base" }).compare;
 export const byUser = (a, b) => byName(a.User, b.User);
 export const sortedNames = (names) => [...names].sort(byName);
 

@@ -1,19 +1,17 @@
 // The messages in a retention preview whose loss would surprise.
 
-import { countText } from "./units.js";
-
-const list = new Intl.ListFormat("en");
+import { sentences, tn } from "./i18n.js";
 
 /**
- * Sentences that follow those about all messages, each with a space before it.
+ * Sentences that follow those about all messages.
  * @param {import("../protocol.js").DryRun} preview
  */
 export function notableText({ Pinned, WithFiles, SavedByYou, ThreadStarts }) {
-  const kinds = [
-    Pinned ? countText(Pinned, "pinned message") : "",
-    WithFiles ? `${countText(WithFiles, "message")} with files` : "",
-    SavedByYou ? `${countText(SavedByYou, "message")} that you saved` : "",
-  ].filter(Boolean);
-  const included = kinds.length ? ` That includes ${list.format(kinds)}.` : "";
-  return ThreadStarts ? `${included} ${countText(ThreadStarts, "thread")} would go on without the first message.` : included;
+  // Translators: These sentences follow "120 messages would be deleted now."
+  return sentences(
+    Pinned && tn("That includes {count} pinned message.", "That includes {count} pinned messages.", Pinned),
+    WithFiles && tn("{count} of the messages has files.", "{count} of the messages have files.", WithFiles),
+    SavedByYou && tn("{count} is among your saved messages.", "{count} are among your saved messages.", SavedByYou),
+    ThreadStarts && tn("{count} thread would lose its first message.", "{count} threads would lose their first message.", ThreadStarts),
+  );
 }

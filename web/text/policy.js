@@ -1,7 +1,8 @@
 // Retention limits as people read and write them: a number and a unit.
 
+import { sentences, t, tc, tn } from "./i18n.js";
 import { notableText } from "./notable-losses.js";
-import { countText, messagesText, numberText, sizeText } from "./units.js";
+import { durationText, messagesText, SIZE_UNITS, sizeText } from "./units.js";
 
 // Largest first, in milliseconds or bytes. A rare unit is offered only when the stored value needs it.
 const AGE = {
@@ -16,20 +17,26 @@ const SIZE = {
 };
 const COUNT = { usual: "", units: { "": 1 }, rare: [] };
 
+export const UNIT_NAMES = {
+  days: tc("unit", "days"), hours: tc("unit", "hours"), minutes: tc("unit", "minutes"), seconds: tc("unit", "seconds"),
+  milliseconds: tc("unit", "milliseconds"),
+  ...SIZE_UNITS, TB: tc("unit", "TB"), GB: tc("unit", "GB"), MB: tc("unit", "MB"), kB: tc("unit", "kB"), bytes: tc("unit", "bytes"),
+};
+
 // `empty` says what an empty field means.
-const MAX_AGE = { name: "MaxAge", label: "Keep messages for", kind: AGE, empty: "Forever" };
+const MAX_AGE = { name: "MaxAge", label: /* Translators: A field for a number of days or hours follows. */ t("Keep messages for"), kind: AGE, empty: t("Forever") };
 const AMOUNTS = [
-  { name: "MaxMessages", label: "Message limit", kind: COUNT, empty: "No limit" },
-  { name: "MaxBytes", label: "Storage limit", kind: SIZE, empty: "No limit" },
+  { name: "MaxMessages", label: t("Message limit"), kind: COUNT, empty: t("No limit") },
+  { name: "MaxBytes", label: t("Storage limit"), kind: SIZE, empty: t("No limit") },
   // Older nodes refuse this member, so it is sent only with a value.
-  { name: "MaxFileBytes", label: "Space for files", kind: SIZE, empty: "No limit", optional: true },
+  { name: "MaxFileBytes", label: t("Space for files"), kind: SIZE, empty: t("No limit"), optional: true },
 ];
-export const ROOM_LIMITS = [{ ...MAX_AGE, empty: "Default" }, ...AMOUNTS];
+export const ROOM_LIMITS = [{ ...MAX_AGE, empty: t("Default") }, ...AMOUNTS];
 export const CLUSTER_LIMITS = [
   MAX_AGE,
   ...AMOUNTS,
-  { name: "MaxRooms", label: "Room limit", kind: COUNT, empty: "No limit" },
-  { name: "EmptyRoomAge", label: "Keep empty rooms for", kind: AGE, empty: "Forever", allowsZero: true },
+  { name: "MaxRooms", label: t("Room limit"), kind: COUNT, empty: t("No limit") },
+  { name: "EmptyRoomAge", label: t("Keep empty rooms for"), kind: AGE, empty: t("Forever"), allowsZero: true },
 ];
 
 // The server's value (seconds, bytes or a count) as { text, unit, units }, in the largest unit that is exact.
@@ -45,12 +52,12 @@ export function toField({ kind }, value = null) {
 export function fromField({ kind, allowsZero }, { text, unit }) {
   const digits = text.normalize("NFKC").trim();
   if (!digits) return { value: null };
-  if (kind === COUNT && !/^\d+$/.test(digits)) return { error: "Enter a whole number, such as 1000." };
+  if (kind === COUNT && !/^\d+$/.test(digits)) return { error: /* Translators: Keep the digits, without a separator. */ t("Enter a whole number, such as 1000.") };
   // Three decimals are refused: "1,000" and "1.000" are a thousand to some people, and a wrong guess deletes messages.
-  if (!/^\d+([.,]\d\d?)?$/.test(digits)) return { error: "Enter a number, such as 30 or 1.5." };
+  if (!/^\d+([.,]\d\d?)?$/.test(digits)) return { error: t("Enter a number, such as 30 or 1.5.") };
   const amount = Math.round(Number(digits.replace(",", ".")) * kind.units[unit]);
-  if (!amount && !allowsZero) return { error: "Enter more than 0, or leave this empty." };
-  if (!Number.isSafeInteger(amount)) return { error: "This number is too large." };
+  if (!amount && !allowsZero) return { error: t("Enter more than 0, or leave this empty.") };
+  if (!Number.isSafeInteger(amount)) return { error: t("This number is too large.") };
   return { value: kind === AGE ? `${amount}ms` : amount };
 }
 
@@ -59,20 +66,31 @@ export const lossText = ({ Messages, Bytes }) => `${messagesText(Messages)} (${s
 // The result of a dry run, in words.
 export function previewText(preview) {
   const { Messages, Bytes, Rooms, Truncated, FileBytes } = preview;
-  const files = FileBytes ? ` At least ${sizeText(FileBytes)} of the oldest files would be deleted.` : "";
+  const files = FileBytes && t("At least {size} of the oldest files would be deleted.", { size: sizeText(FileBytes) });
   const removed = Rooms.filter((room) => room.Removed).length;
-  if (!Messages && !removed) return `${files ? "No message" : "Nothing"} would be deleted now.${files}`;
-  const losses = [Messages && lossText({ Messages, Bytes }), removed && countText(removed, "room")];
-  return `${Truncated ? "More than " : ""}${losses.filter(Boolean).join(" and ")} would be deleted now.${notableText(preview)}${files}`;
+  if (!Messages && !removed) return files ? sentences(t("No message would be deleted now."), files) : t("Nothing would be deleted now.");
+  const size = sizeText(Bytes);
+  const messages = Truncated
+    ? tn("More than {count} message ({size}) would be deleted now.", "More than {count} messages ({size}) would be deleted now.", Messages, { size })
+    : tn("{count} message ({size}) would be deleted now.", "{count} messages ({size}) would be deleted now.", Messages, { size });
+  const rooms = Truncated
+    ? tn("At least {count} room would be deleted now.", "At least {count} rooms would be deleted now.", removed)
+    : tn("{count} room would be deleted now.", "{count} rooms would be deleted now.", removed);
+  return sentences(Messages && messages, notableText(preview), removed && rooms, files);
 }
 
-export const roomPreviewText = (room) =>
-  `${lossText(room)}${room.Removed ? " and the room itself" : ""}${room.Pinned ? `, ${numberText(room.Pinned)} pinned` : ""}`;
+export const roomPreviewText = ({ Messages, Bytes, Removed, Pinned }) => [
+  // Translators: What a new limit would delete in one room.
+  Removed ? tn("{count} message ({size}) and the room itself", "{count} messages ({size}) and the room itself", Messages, { size: sizeText(Bytes) })
+    : lossText({ Messages, Bytes }),
+  Pinned && tn("{count} pinned message", "{count} pinned messages", Pinned),
+].filter(Boolean).join(" · ");
 
 // The cluster's age limit, if that is the one in effect for a room with this policy.
 export function defaultAgeText({ MaxAge, Effective }) {
   const age = Effective?.MaxAge ?? null;
   if (age === null || age === MaxAge) return "";
   const { text, unit } = toField(MAX_AGE, age);
-  return `The default applies here: messages are kept for ${countText(Number(text), unit.slice(0, -1))}.`;
+  // Translators: {duration} is in the nominative, such as "30 days".
+  return t("The default retention period applies here: {duration}.", { duration: durationText(Number(text), unit.slice(0, -1)) });
 }

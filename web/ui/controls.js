@@ -1,5 +1,6 @@
 // Small templates that pages and dialogs share.
 
+import { t } from "../text/i18n.js";
 import { errorText } from "../text/words.js";
 import { copy } from "./copy.js";
 import { icon } from "./icons.js";
@@ -27,13 +28,13 @@ export const copyField = (name, label, value) => html`
     <input id="${name}-value" aria-label=${label} data-secret readonly autocomplete="off" spellcheck="false" .value=${value}
       @focus=${(event) => event.target.select()} />
     <button class="yes" id="${name}-copy" type="button"
-      @click=${(event) => copy(value, event.currentTarget)}>Copy</button>
+      @click=${(event) => copy(value, event.currentTarget)}>${t("Copy")}</button>
   </div>
 `;
 
 // The button that opens the actions of a row. `items()` are as for `showMenu`.
 export const rowMenu = (subject, busy, items) => html`
-  <button class="icon-button" type="button" aria-haspopup="menu" aria-label="Actions for ${subject}"
+  <button class="icon-button" type="button" aria-haspopup="menu" aria-label=${t("Actions for {name}", { name: subject })}
     aria-disabled=${busy} @click=${(event) => busy || showMenu(event.currentTarget, items())}>${icon("more")}</button>
 `;
 
@@ -41,8 +42,8 @@ export const rowMenu = (subject, busy, items) => html`
 export const refusalView = (page, problem) => html`
   <div class="refusal" id="${page}-barred">
     ${icon("lock")}
-    <h2>This page is for administrators</h2>
+    <h2>${t("This page is for administrators")}</h2>
     <p class="help" id="${page}-barred-why">${errorText(problem)}</p>
-    <a class="button yes" id="${page}-login" href="#//account" ?hidden=${problem.code !== "login_required"}>Log in</a>
+    <a class="button yes" id="${page}-login" href="#//account" ?hidden=${problem.code !== "login_required"}>${t("Log in")}</a>
   </div>
 `;

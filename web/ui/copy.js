@@ -1,5 +1,7 @@
 // Copies text to the clipboard.
 
+import { t } from "../text/i18n.js";
+
 const FEEDBACK_MS = 1500;
 
 // `navigator.clipboard` exists only on HTTPS and localhost. Elsewhere only a selection can be copied.
@@ -27,7 +29,9 @@ export async function copyText(text, near) {
 
 // Shows the result as the button's label for a moment. The label must be fixed text.
 export async function copy(text, button) {
-  button.dataset.name ??= button.textContent;
-  button.textContent = (await copyText(text, button)) ? "Copied" : "Could not copy";
-  setTimeout(() => (button.textContent = button.dataset.name), FEEDBACK_MS);
+  // The renderer owns the button's other nodes.
+  const label = [...button.childNodes].find((node) => node instanceof Text && node.data.trim()) ?? button;
+  button.dataset.name ??= label.textContent;
+  label.textContent = (await copyText(text, button)) ? t("Copied") : t("Could not copy");
+  setTimeout(() => (label.textContent = button.dataset.name), FEEDBACK_MS);
 }

@@ -1,5 +1,7 @@
 // Small helpers for views: elements, deferred drawing, dates and addresses.
 
+import { locale } from "../text/i18n.js";
+
 // `attributes` may also have `className` and `text`. An attribute that is false or null is left out.
 export function element(name, attributes = {}, ...children) {
   const made = document.createElement(name);
@@ -34,11 +36,11 @@ export function soon(draw) {
   };
 }
 
-const full = new Intl.DateTimeFormat(undefined, { dateStyle: "full", timeStyle: "medium" });
-const clock = new Intl.DateTimeFormat(undefined, { timeStyle: "short" });
-const short = new Intl.DateTimeFormat(undefined, { day: "numeric", month: "short" });
-const date = new Intl.DateTimeFormat(undefined, { dateStyle: "medium" });
-const moment = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short" });
+const full = new Intl.DateTimeFormat(locale, { dateStyle: "full", timeStyle: "medium" });
+const clock = new Intl.DateTimeFormat(locale, { timeStyle: "short" });
+const short = new Intl.DateTimeFormat(locale, { day: "numeric", month: "short" });
+const date = new Intl.DateTimeFormat(locale, { dateStyle: "medium" });
+const moment = new Intl.DateTimeFormat(locale, { dateStyle: "medium", timeStyle: "short" });
 export const dateText = (at) => date.format(at);
 export const momentText = (at) => moment.format(at);
 export const fullText = (date) => full.format(date);

@@ -1,32 +1,35 @@
 // The state of a form or a group of actions: one request at a time, its outcome, and errors beside their fields.
 // A busy button is only `aria-disabled`, because a disabled one would lose the focus.
 
+import { isolated, locale, sentences, t, tn } from "../text/i18n.js";
 import { errorText } from "../text/words.js";
 import { html } from "./render.js";
 
-export const NAME = { name: "user", label: "Name", maxlength: 255, codes: /^(user_|name_|account_)/ };
+export const NAME = { name: "user", label: t("Name"), maxlength: 255, codes: /^(user_|name_|account_)/ };
 export const NEW_PASSWORD = {
   name: "password",
-  label: "Password",
+  label: t("Password"),
   type: "password",
   autocomplete: "new-password",
   minlength: 8,
-  hint: "At least 8 characters.",
+  hint: t("At least 8 characters."),
   codes: /^password_/,
 };
 export const REPEAT_PASSWORD = {
   name: "again",
-  label: "Repeat password",
+  label: t("Repeat password"),
   type: "password",
   autocomplete: "new-password",
 };
 
 export const passwordMismatch = ({ password, again = password }) =>
-  password !== again && { again: "The passwords do not match." };
+  password !== again && { again: t("The passwords do not match.") };
 
 function invalidText({ validity, minLength, validationMessage }) {
-  if (validity.valueMissing) return "Fill in this field.";
-  return validity.tooShort ? `Use at least ${minLength} characters.` : validationMessage;
+  if (validity.valueMissing) return t("Fill in this field.");
+  if (validity.tooShort) return tn("Use at least {count} character.", "Use at least {count} characters.", minLength);
+  // The browser's message names the bound, but in the browser's language.
+  return navigator.language.slice(0, 2) === locale.slice(0, 2) ? validationMessage : sentences(t("This value is not valid."), isolated(validationMessage));
 }
 
 export function focusInvalid(form) {
@@ -78,7 +81,7 @@ export class Form {
     const resets = this.#resets;
     const isCurrent = () => resets === this.#resets;
     this.busy = true;
-    this.setStatus("Working…");
+    this.setStatus(/* Translators: Shown while a request is under way. */ t("Working…"));
     let problem = null;
     try {
       await call(isCurrent);

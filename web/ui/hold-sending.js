@@ -1,8 +1,9 @@
 // People type on while a dialog or a direct room opens. What they mean for it must not be posted to the room before.
 
 import { slots } from "../slots.js";
+import { t } from "../text/i18n.js";
 
-const NOT_SENT = "Not sent, because what you chose had not opened yet. Your text is kept under Later › Drafts.";
+const NOT_SENT = t("Not sent, because the room or dialog was still opening. Your text is kept under Later › Drafts.");
 
 /** @typedef {Pick<import("../app.js").App, "notice">} App */
 

@@ -1,6 +1,7 @@
 // A menu: a popover beside the element that opened it, or a bottom sheet on phones. It is a modal dialog, so the
 // browser puts it on top, closes it on Escape and gives the focus back.
 
+import { t } from "../text/i18n.js";
 import { element } from "./element.js";
 import { icon } from "./icons.js";
 import { html, render } from "./render.js";
@@ -11,7 +12,7 @@ const MARGIN = 8;
 // An item is { label, icon, run or href, id, danger, checked, radio, disabled }, { heading }, or "-" for a line.
 // { signs } is a row of items that show only their `sign`.
 // Falsy items are left out. The menu is closed before `run` is called. Returns a function that closes it.
-export function showMenu(opener, items, label = opener.getAttribute("aria-label") ?? "Actions") {
+export function showMenu(opener, items, label = opener.getAttribute("aria-label") ?? t("Actions")) {
   const dialog = element("dialog", { className: "popup", "aria-label": label });
   const expand = (open) => opener.hasAttribute("aria-haspopup") && opener.setAttribute("aria-expanded", open);
   const reposition = () => place(dialog, opener);

@@ -1,5 +1,6 @@
 // A field for an account's name that suggests names while one types (an ARIA combobox).
 
+import { t } from "../text/i18n.js";
 import { cleanName } from "../text/names.js";
 import { avatar } from "./avatar.js";
 import { isComposed } from "./keys.js";
@@ -69,12 +70,12 @@ export class PersonField {
     // Removing a focused field blurs it in the middle of a draw, so the next draw has to wait.
     const blur = () => queueMicrotask(() => this.collapse());
     return html`<div class="suggesting">
-      <input id=${id} name="user" role="combobox" required maxlength="255" dir="auto" placeholder="Type a name"
+      <input id=${id} name="user" role="combobox" required maxlength="255" dir="auto" placeholder=${t("Type a name")}
         autocomplete="off" autocapitalize="none" spellcheck="false" aria-autocomplete="list"
         aria-controls="${id}-options" aria-expanded=${isOpen} aria-invalid=${invalid} aria-describedby=${noteID}
         aria-activedescendant=${this.#active < 0 ? null : `${id}-${this.#active}`} .value=${this.#value}
         @input=${(event) => this.#type(event.target.value)} @keydown=${(event) => this.#press(event)} @blur=${blur} />
-      <div id="${id}-options" role="listbox" aria-label="Suggestions" ?hidden=${!isOpen}
+      <div id="${id}-options" role="listbox" aria-label=${t("Suggestions")} ?hidden=${!isOpen}
         @mousedown=${(event) => event.preventDefault()}>${this.#names.map(option)}</div>
     </div>`;
   }

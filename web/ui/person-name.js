@@ -1,6 +1,7 @@
 // A person's name in a line that may be cut off. The name is shortened first, so the `@User` beside it stays in sight.
 
 import { people } from "../state/people.js";
+import { t } from "../text/i18n.js";
 import { statusEmoji } from "../text/profile.js";
 import { externalTag } from "./external.js";
 import { html } from "./render.js";
@@ -21,7 +22,7 @@ export const authorView = (message) => view(people.authorParts(message));
 
 /** What follows a name: that the person has left or is external, and the emoji of their status. @param {Person | undefined} person */
 export function statusView(person) {
-  if (person?.Disabled) return html`<span class="left-tag">deactivated</span>`;
+  if (person?.Disabled) return html`<span class="left-tag">${/* Translators: A tag beside a name. */ t("deactivated")}</span>`;
   const status = person?.Status;
   const emoji = statusEmoji(status);
   return [externalTag(person), emoji && html`<span class="status-emoji" role="img" aria-label=${status} title=${status}>${emoji}</span>`];

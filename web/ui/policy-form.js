@@ -1,14 +1,14 @@
 // The form for the retention limits of a room or the cluster. It saves only what was previewed and confirmed.
 
-import { fromField, previewText, roomPreviewText, toField } from "../text/policy.js";
-import { countText } from "../text/units.js";
+import { sentences, t, tc, tn } from "../text/i18n.js";
+import { CLUSTER_LIMITS, fromField, previewText, roomPreviewText, toField, UNIT_NAMES } from "../text/policy.js";
 import { permalink } from "./element.js";
 import { focusInvalid, Form } from "./form.js";
 import { html, keyed } from "./render.js";
 
 const SHOWN_MAX = 100;
-const RELOADED = "Nothing was changed, because the form was reloaded. Try again.";
-const TOO_LONG = "Only administrators can keep messages longer than the default.";
+const RELOADED = t("Nothing was changed, because the form was reloaded. Try again.");
+const TOO_LONG = t("Only administrators can keep messages longer than the default.");
 
 export class PolicyForm {
   loaded = false; // until then nothing can be saved: empty fields would erase the stored limits
@@ -18,8 +18,8 @@ export class PolicyForm {
   #turn = 0;
 
   // api: policy(), tryPolicy(policy), setPolicy(policy), tryRemoval(), removePolicy().
-  // `subject()` names what the limits are for.
-  constructor({ id, limits, api, subject, aboutDefault, ask, draw, saved = () => {} }) {
+  // `subject()` names the room, unless the limits are the cluster's.
+  constructor({ id, limits, api, subject = () => "", aboutDefault, ask, draw, saved = () => {} }) {
     this.#options = { limits, api, subject, aboutDefault, ask, draw, saved };
     this.form = new Form(id, draw);
     this.#fill(null);
@@ -77,22 +77,23 @@ export class PolicyForm {
   }
 
   async save() {
-    const { api, subject } = this.#options;
+    const { limits, api, subject } = this.#options;
     const policy = await this.dryRun();
     if (!policy) return;
-    const explain = `${previewText(this.preview)} From then on, whatever exceeds a limit is deleted permanently.`;
-    const texts = { question: `Save these limits for ${subject()}?`, explain, yes: "Save", done: "Saved." };
+    const explain = sentences(previewText(this.preview), t("From then on, whatever exceeds a limit is deleted permanently."));
+    const question = limits === CLUSTER_LIMITS ? t("Save these limits for all rooms?") : t("Save these limits for {room}?", { room: subject() });
+    const texts = { question, explain, yes: t("Save"), done: t("Saved.") };
     await this.#change(texts, () => api.setPolicy(policy));
   }
 
   async useDefault() {
     if (!this.loaded || this.form.busy) return;
-    const { api, subject, aboutDefault } = this.#options;
+    const { limits, api, subject, aboutDefault } = this.#options;
     let preview = null;
     if (!(await this.form.run(async () => (preview = await api.tryRemoval())))) return;
-    const explain = `${aboutDefault} ${previewText(preview)}`;
-    const question = `Use the default for ${subject()}?`;
-    const texts = { question, explain, yes: "Use default", done: "The default now applies." };
+    const explain = sentences(aboutDefault, previewText(preview));
+    const question = limits === CLUSTER_LIMITS ? t("Use the default for all rooms?") : t("Use the default for {room}?", { room: subject() });
+    const texts = { question, explain, yes: t("Use default"), done: t("The default now applies.") };
     await this.#change(texts, () => api.removePolicy().then(() => api.policy()));
   }
 
@@ -111,14 +112,14 @@ export class PolicyForm {
       if (this.preview) requestAnimationFrame(() => document.getElementById(`${form.id}-goes`)?.scrollIntoView({ block: "nearest" }));
     });
     return form.view(() => this.save(), html`
-      <fieldset class="form limits" id="${form.id}-fields" aria-label="Limits" ?disabled=${!this.loaded}>
+      <fieldset class="form limits" id="${form.id}-fields" aria-label=${t("Limits")} ?disabled=${!this.loaded}>
         ${this.#options.limits.map((limit) => this.#field(limit))}
         <div class="buttons">
-          ${form.submitButton("Save")}
+          ${form.submitButton(t("Save"))}
           <button id="${form.id}-try" type="button" aria-disabled=${form.busy}
-            @click=${dryRun}>Preview</button>
+            @click=${dryRun}>${tc("verb", "Preview")}</button>
           <button id="${form.id}-remove" type="button" aria-disabled=${form.busy}
-            @click=${() => this.useDefault()}>Use default</button>
+            @click=${() => this.useDefault()}>${t("Use default")}</button>
         </div>
       </fieldset>
       ${form.status()}
@@ -130,14 +131,14 @@ export class PolicyForm {
 
   #field({ name, label, empty }) {
     const { text, unit, units } = this.fields[name];
-    const option = (each) => html`<option value=${each} .selected=${each === unit}>${each}</option>`;
+    const option = (each) => html`<option value=${each} .selected=${each === unit}>${UNIT_NAMES[each]}</option>`;
     return this.form.labelled({ name, label }, ({ id, invalid, noteID }) => html`
       <div class="form-pair">
         <input id=${id} name=${name} inputmode=${unit ? "decimal" : "numeric"} placeholder=${empty} autocomplete="off"
           aria-invalid=${invalid} aria-describedby=${noteID} ?readonly=${this.form.busy} .value=${text}
           @input=${({ target }) => this.edit(name, { text: target.value })} />
         ${unit && html`
-          <select name="${name}Unit" aria-label="${label}: unit" ?disabled=${this.form.busy}
+          <select name="${name}Unit" aria-label="${label}: ${/* Translators: Of measurement, such as days or GiB. */ t("unit")}" ?disabled=${this.form.busy}
             @change=${({ target }) => this.edit(name, { unit: target.value })}>${keyed(units, String, option)}</select>
         `}
       </div>
@@ -152,6 +153,6 @@ function previewView(preview) {
   return html`
     ${previewText(preview)}
     ${Rooms.length > 0 && html`<ul>${Rooms.slice(0, SHOWN_MAX).map(row)}</ul>`}
-    ${Rooms.length > SHOWN_MAX && `and ${countText(Rooms.length - SHOWN_MAX, "more room")}`}
+    ${Rooms.length > SHOWN_MAX && tn("and {count} more room", "and {count} more rooms", Rooms.length - SHOWN_MAX)}
   `;
 }

@@ -3,6 +3,7 @@
 import { CALL } from "../state/commands.js";
 import { people } from "../state/people.js";
 import { teamLists } from "../state/team-lists.js";
+import { t, tn } from "../text/i18n.js";
 import { parsed } from "../text/markdown.js";
 import { markMentions } from "../text/mentions.js";
 
@@ -40,13 +41,13 @@ export const needsCheck = (place, text) => CALL.test(text) || readsUnseen(place)
 export async function mayPost(app, place, text, isInRoom) {
   const [{ room }, command] = [place, CALL.exec(text)?.[1]];
   if (command) {
-    const explain = "There is no such command here. Everybody in the room would see the whole text.";
-    const question = `Send “${command.slice(0, 40)}” as a message?`;
-    if (!(await app.ask(question, { explain, yes: "Send as a message", danger: true }))) return false;
+    const explain = t("There is no such command here. Everybody in the room would see the whole text.");
+    const question = t("Send “{command}” as a message?", { command: command.slice(0, 40) });
+    if (!(await app.ask(question, { explain, yes: t("Send as a message"), danger: true }))) return false;
   }
   if (!isInRoom && readsUnseen(place)) {
-    const explain = "This thread has something for you that you have not seen. Your reply marks it as read.";
-    if (!(await app.ask("Reply before reading?", { explain, yes: "Reply" }))) return false;
+    const explain = t("This thread has something for you that you have not seen. Your reply marks it as read.");
+    if (!(await app.ask(t("Reply before reading?"), { explain, yes: t("Reply") }))) return false;
   }
   const group = isInRoom && !app.store.rooms.get(room)?.direct && groupIn(text);
   return !group || mayNotify(app, room, group);
@@ -56,7 +57,8 @@ export async function mayPost(app, place, text, isInRoom) {
 async function mayNotify({ ask, chat, store }, room, group) {
   const counted = store.state === "live" ? await chat.roomPeople(room, { limit: 1 }).catch(() => null) : null;
   if (counted && counted.Count - 1 < MANY) return true;
-  const who = counted ? `${(counted.Count - 1).toLocaleString()} people` : "everybody in this room";
-  const explain = `@${group} reaches all who have joined the room, in their inbox and on their phone.`;
-  return Boolean(await ask(`Notify ${who}?`, { explain, yes: "Send" }));
+  const question = counted ? tn("Notify {count} person?", "Notify {count} people?", counted.Count - 1) : t("Notify everybody in this room?");
+  // Translators: {mention} is @all or @here.
+  const explain = t("{mention} reaches everyone who has joined the room, in their inbox and on their phone.", { mention: `@${group}` });
+  return Boolean(await ask(question, { explain, yes: t("Send") }));
 }

@@ -1,5 +1,6 @@
 // Writes as plain characters what pasted HTML says by position or by font: superscripts, subscripts, formulas and symbols.
 
+import { t } from "../text/i18n.js";
 import { below, textOf } from "./html.js";
 
 /** @typedef {import("./html.js").Tag} Tag */
@@ -87,5 +88,6 @@ export function formulaOf(element) {
   if (!math) return null;
   if (!below(math, (each) => STACKED.test(each.tag)).length) return { text: linear(math) };
   const source = math.attributes.get("alttext") ?? below(math, (each) => /tex/i.test(each.attributes.get("encoding") ?? "")).map(textOf)[0];
-  return source ? asTeX(source) : { text: "[formula]" };
+  // Translators: Stands in a draft for a mathematical formula that could not be pasted.
+  return source ? asTeX(source) : { text: `[${t("formula")}]` };
 }

@@ -5,21 +5,21 @@
 /** @typedef {{ tag: string, attributes: Map<string, string>, children: (Tag | string)[] }} Tag */
 
 const DEPTH_MAX = 100;
-const VOID = new Set("area base br col embed hr img input link meta source track wbr".split(" "));
-const RAW = new Set("script style title textarea iframe noscript xml".split(" "));
+const VOID = new Set(/* untranslated */ "area base br col embed hr img input link meta source track wbr".split(" "));
+const RAW = new Set(/* untranslated */ "script style title textarea iframe noscript xml".split(" "));
 /** @type {Map<string, RegExp>} The open tags that a start tag ends. */
 const ENDS = new Map([["li", /^(li|p)$/], ["td", /^(td|th|p)$/], ["th", /^(td|th|p)$/], ["tr", /^(tr|td|th|p)$/], ["p", /^p$/]]);
 const MARKUP = /<(?:!--|[!?]|(\/?)([a-z][^\s/>]*))/gi;
 const ATTRIBUTE = /[\s/]*(?:>|$|([^\s/>][^\s/>=]*)(?:\s*=\s*(?:"([^"]*)"?|'([^']*)'?|([^\s>]*)))?)/y;
 
 // The names of U+00A0 to U+00FF, which older office programs use.
-const LATIN_1 = `nbsp iexcl cent pound curren yen brvbar sect uml copy ordf laquo not shy reg macr deg plusmn sup2 sup3 acute
+const LATIN_1 = /* untranslated */ `nbsp iexcl cent pound curren yen brvbar sect uml copy ordf laquo not shy reg macr deg plusmn sup2 sup3 acute
   micro para middot cedil sup1 ordm raquo frac14 frac12 frac34 iquest Agrave Aacute Acirc Atilde Auml Aring AElig Ccedil
   Egrave Eacute Ecirc Euml Igrave Iacute Icirc Iuml ETH Ntilde Ograve Oacute Ocirc Otilde Ouml times Oslash Ugrave Uacute
   Ucirc Uuml Yacute THORN szlig agrave aacute acirc atilde auml aring aelig ccedil egrave eacute ecirc euml igrave iacute
   icirc iuml eth ntilde ograve oacute ocirc otilde ouml divide oslash ugrave uacute ucirc uuml yacute thorn yuml`;
 // From U+03B1, and with a capital from U+0391.
-const GREEK = "alpha beta gamma delta epsilon zeta eta theta iota kappa lambda mu nu xi omicron pi rho sigmaf sigma tau upsilon phi chi psi omega";
+const GREEK = /* untranslated */ "alpha beta gamma delta epsilon zeta eta theta iota kappa lambda mu nu xi omicron pi rho sigmaf sigma tau upsilon phi chi psi omega";
 const ENTITIES = new Map([
   ...Object.entries({ amp: "&", lt: "<", gt: ">", quot: '"', apos: "'", ndash: "–", mdash: "—", hellip: "…", bull: "•" }),
   ...Object.entries({ lsquo: "‘", rsquo: "’", ldquo: "“", rdquo: "”", bdquo: "„", euro: "€", trade: "™", rarr: "→" }),

@@ -4,6 +4,7 @@
 import { slots } from "../slots.js";
 import { people, shownName } from "../state/people.js";
 import { teamLists } from "../state/team-lists.js";
+import { listText, sentences, t, tn } from "../text/i18n.js";
 import { errorText } from "../text/words.js";
 import { iconButton } from "../ui/controls.js";
 import { isExternal } from "../ui/external.js";
@@ -13,7 +14,17 @@ import { mentionedIn } from "./before-sending.js";
 const OFFERED_MAX = 3;
 const NAMED_MAX = 6;
 const JOINED_MAX = 200; // of the names that begin like a bot's
-const LIST = new Intl.ListFormat("en");
+
+/** Says who was not notified, and why. @param {string[]} all Their names. @param {boolean} isPrivate */
+function missedText(all, isPrivate) {
+  if (all.length === 1) {
+    const [name] = all;
+    return isPrivate ? t("{name} cannot read this room, and was not notified.", { name }) : t("{name} is not in this room, and was not notified.", { name });
+  }
+  // Translators: The end of a list of names: "Ann, Ben and 3 others".
+  const names = listText(all.length > NAMED_MAX ? [...all.slice(0, NAMED_MAX - 1), tn("{count} other", "{count} others", all.length - NAMED_MAX + 1)] : all);
+  return isPrivate ? t("{names} cannot read this room, and were not notified.", { names }) : t("{names} are not in this room, and were not notified.", { names });
+}
 
 export class Outsiders {
   #app;
@@ -73,22 +84,19 @@ export class Outsiders {
     const { role, direct } = this.#app.store.rooms.get(room) ?? {};
     const users = this.#users;
     if (room !== this.#room || this.#writer !== this.#app.store.owner || !users.length || !(role || users.every((user) => people.get(user)?.Bot))) return null;
-    const names = users.length > NAMED_MAX ? [...users.slice(0, NAMED_MAX - 1).map(shownName), `${users.length - NAMED_MAX + 1} others`] : users.map(shownName);
     const mayAdd = role ? role === "owner" && !direct : !isExternal(this.#app.store.account);
-    const ownersAdvice = mayAdd ? "New members see all earlier messages." : !direct && "An owner of the room can add people.";
-    const advice = role ? ownersAdvice : mayAdd && "After adding a bot, mention it again.";
-    const where = role ? "cannot read this room" : `${users.length > 1 ? "are" : "is"} not in this room`;
+    const ownersAdvice = mayAdd ? t("New members see all earlier messages.") : !direct && t("An owner of the room can add people.");
+    const advice = role ? ownersAdvice : mayAdd && t("After adding a bot, mention it again.");
     const offer = (/** @type {string} */ user) =>
-      html`<button type="button" @click=${() => this.#add(room, user)}>Add <bdi>${shownName(user)}</bdi></button>`;
+      html`<button type="button" @click=${() => this.#add(room, user)}>${t("Add {name}", { name: shownName(user) })}</button>`;
     const dismiss = () => {
       this.#host.focus();
       this.#show(room, []);
     };
     return html`<p class="hint">
-      <span><bdi>${LIST.format(names)}</bdi> ${where}, and ${users.length > 1 ? "were" : "was"}
-        not notified. ${advice}</span>
+      <span>${sentences(missedText(users.map(shownName), Boolean(role)), advice)}</span>
       ${mayAdd && users.slice(0, OFFERED_MAX).map(offer)}
-      ${iconButton({ id: null, sign: "close", label: "Dismiss", run: dismiss })}
+      ${iconButton({ id: null, sign: "close", label: t("Dismiss"), run: dismiss })}
     </p>`;
   }
 }

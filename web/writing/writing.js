@@ -2,6 +2,7 @@
 
 import { people, shownName } from "../state/people.js";
 import { asMention } from "../text/escaping.js";
+import { t, tc } from "../text/i18n.js";
 import { byteLength, sizeText } from "../text/units.js";
 import { iconButton } from "../ui/controls.js";
 import { isMac, letterOf } from "../ui/keys.js";
@@ -81,7 +82,7 @@ export class Writing {
   async showHelp() {
     const help = await import("./help.js").catch(() => null);
     if (help) help.showHelp(this.#host.dialect());
-    else this.#host.showError("The help could not be loaded. Reload the page to try again.");
+    else this.#host.showError(t("The help could not be loaded. Reload the page to try again."));
   }
 
   /** @param {(field: HTMLTextAreaElement, dialect: Dialect) => Edit} edit */
@@ -162,7 +163,7 @@ export class Writing {
     // Meanwhile the user may have changed the text, or gone to another room. What is typed after it does no harm.
     if (history !== this.#history || !field.value.startsWith(value.slice(0, found?.edit?.end ?? end))) return true;
     const { edit, escape } = found ?? {};
-    if (!found && html && !isPlain) this.#host.showError("The pasted text has lost its formatting. Check it before you send it.");
+    if (!found && html && !isPlain) this.#host.showError(t("The pasted text has lost its formatting. Check it before you send it."));
     if (!edit) {
       this.#pasted = { value, start, end, escape };
       this.#host.draw();
@@ -258,14 +259,15 @@ export class Writing {
    */
   view(text, { isEdit, isTouch, isCompleting }) {
     if (byteLength(text) > TEXT_MAX_BYTES) {
-      const limit = `A message can have ${sizeText(TEXT_MAX_BYTES)} of text.`;
-      return hint(limit, !isEdit && button("Send as a file", () => this.#sendFile()));
+      const limit = t("A message can have up to {size} of text.", { size: sizeText(TEXT_MAX_BYTES) });
+      return hint(limit, !isEdit && button(t("Send as a file"), () => this.#sendFile()));
     }
     const { undo, escape } = this.#pasted?.value === text ? this.#pasted : {};
-    if (undo) return hint("Pasted with formatting.", button("Use plain text", () => this.#repaste(undo)));
-    if (escape) return hint("The pasted text will be read as Markdown.", button("Keep every character", () => this.#repaste(escape)));
+    if (undo) return hint(t("Pasted with formatting."), button(t("Use plain text"), () => this.#repaste(undo)));
+    if (escape) return hint(t("The pasted text will be read as Markdown."), button(/* Translators: Shows characters such as * instead of formatting with them. */ t("Keep every character"), () => this.#repaste(escape)));
     if (!isTouch && text.length > 2 && codeIn(text).some(({ fence, isOpen }) => fence && isOpen)) {
-      return hint(`In code, Enter begins a new line. End it with \`\`\`, or send with ${isMac() ? "⌘" : "Ctrl"}+Enter.`);
+      return hint(t("In a code block, Enter starts a new line. End the block with {backticks}, or send with {key}+Enter.",
+        { backticks: "```", key: isMac() ? "⌘" : tc("key", "Ctrl") }));
     }
     if (isCompleting) return null;
     const { revision } = people;
@@ -290,8 +292,8 @@ export class Writing {
       this.#host.field().focus();
       this.#host.draw();
     };
-    const offers = users.map((user) => button(`Mention ${shownName(user)}`, mention(user)));
-    return hint(html`<bdi>${typed}</bdi> notifies nobody.`, [offers, iconButton({ id: null, sign: "close", label: "Leave it as it is", run: keep })]);
+    const offers = users.map((user) => button(/* Translators: A button. */ t("Mention {name}", { name: shownName(user) }), mention(user)));
+    return hint(t("{mention} notifies nobody.", { mention: typed }), [offers, iconButton({ id: null, sign: "close", label: t("Leave it as it is"), run: keep })]);
   }
 }
 
