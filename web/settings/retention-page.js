@@ -29,7 +29,6 @@ export class RetentionPage {
       id: "retention",
       limits: CLUSTER_LIMITS,
       api: retentionCalls(app.chat),
-      subject: () => "all rooms",
       aboutDefault: t("Messages will be kept forever, except in rooms with their own limits."),
       ask: app.ask,
       draw,
