@@ -1,0 +1,49 @@
+"""The page, its catalog and the service worker are served in the browser's language, or in the chosen one."""
+
+import re
+
+import orjson
+import pytest
+
+from raftchat.languages.po_file import load
+from raftchat.server.routes import static
+from tests.support.server.worker import running
+
+GERMAN = {"Accept-Language": "de-AT,en;q=0.5"}
+
+
+def catalogs_in(page):
+    return re.findall(r'src="(web/assets/catalog-[^"]+)"', page.text)
+
+
+@pytest.mark.parametrize(
+    ("cookie", "language", "direction"),
+    [("", "de", "ltr"), ("ar", "ar", "rtl"), ("../x", "de", "ltr"), ("ja; raft-chat-language=fr", "ja", "ltr")],
+)
+def test_the_page_names_only_its_own_catalog(shared, cookie, language, direction):
+    page = shared.client.get("/", headers=GERMAN | {"Cookie": f"a=b; raft-chat-language={cookie}"})
+    assert f'<html lang="{language}" dir="{direction}">' in page.text
+    assert {"Accept-Language", "Cookie"} <= set(page.headers["vary"].split(", "))
+    (catalog,) = catalogs_in(page)
+    assert f'"language":"{language}"' in shared.client.get(catalog).text
+
+
+def test_english_has_no_catalog(shared):
+    assert catalogs_in(shared.client.get("/", headers=GERMAN | {"Cookie": "raft-chat-language=en"})) == []
+
+
+def test_a_worker_that_did_not_serve_the_page_has_its_catalog(shared, tmp_path):
+    (catalog,) = catalogs_in(shared.client.get("/", headers=GERMAN))
+    with running(tmp_path) as other:
+        assert "immutable" in other.client.get(catalog).raise_for_status().headers["cache-control"]
+        assert other.client.get("/web/assets/catalog-de.0123456789abcdef.js").status_code == 404
+
+
+def test_translations_are_escaped_in_the_page_and_the_service_worker(tmp_path, monkeypatch):
+    hostile = '"><img src=x>\\'
+    texts = {text: [hostile] for text in ("Sidebar", "Reload", "New message")}
+    monkeypatch.setattr(static, "load", lambda language: load(language)._replace(for_page=texts))
+    with running(tmp_path) as worker:
+        page, script = (worker.client.get(path, headers=GERMAN) for path in ("/", "/web/service-worker.js"))
+    assert (page.text.count("&quot;&gt;&lt;img"), "<img src=x" in page.text) == (2, False)
+    assert b"t(%b)" % orjson.dumps(hostile) in script.content
