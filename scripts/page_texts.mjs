@@ -23,7 +23,7 @@ const PROSE = /^[^\w/#.&?[-]*[A-Z][a-z]+(?![\w=/-])|[a-zA-Z]{2}[,.:]? [a-zA-Z]+(
 const SHOWN_ATTRIBUTE = /^\.?(alt|aria-(label|description|valuetext|roledescription)|label|placeholder|title|text|textContent)$/;
 /** Calls, constructors and properties that take only names and syntax. */
 const TAKES_CODE =
-  /^(addEventListener|className|class|closest|error|get|has|includes|matches|matchMedia|on|onFrame|querySelector|querySelectorAll|raw|rel|startsWith|endsWith|warn|RegExp|TypeError|RangeError)$/;
+  /^(addEventListener|className|class|closest|error|get|has|includes|key|matches|matchMedia|memberMay|on|onFrame|querySelector|querySelectorAll|raw|rel|sendFrame|storedAs|startsWith|endsWith|warn|RegExp|TypeError|RangeError)$/;
 const TAKES_LOCALE = /^(DateTimeFormat|NumberFormat|RelativeTimeFormat|ListFormat|DisplayNames|toLocale(Date|Time)?String)$/;
 
 const nameOf = (node) => String(node?.property?.name ?? node?.name ?? node?.value ?? "");
@@ -60,7 +60,7 @@ function useOf(node) {
     case "MemberExpression":
       return parent.property === node ? "code" : "either";
     case "Property":
-      return byName(nameOf(parent.key));
+      return parent.key === node && /^[a-z]/.test(node.value) ? "code" : byName(nameOf(parent.key));
     case "AssignmentExpression":
       return parent.left.property ? byName(nameOf(parent.left)) : "either";
     case "VariableDeclarator":

@@ -62,7 +62,7 @@ export function mountRinging(app) {
     </div>`, banner);
     setTimeout(stop, RING_MS, message.ID);
     if (slots.quietTimes.first()) return;
-    if (navigator.locks) navigator.locks.request(storedAs(/* untranslated */ `ringing ${message.ID}`), { ifAvailable: true }, (lock) => lock && sound(signal));
+    if (navigator.locks) navigator.locks.request(storedAs(`ringing ${message.ID}`), { ifAvailable: true }, (lock) => lock && sound(signal));
     else sound(signal);
   };
 

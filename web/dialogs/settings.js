@@ -83,7 +83,7 @@ export class RoomSettings {
     if (!this.dialog.open) return;
     clearTimeout(this.#timer);
     const turn = ++this.#turn;
-    const found = await loadRoomAccess(this.#app.chat, this.room, memberMay(this.#app.store, /* untranslated */ "Rooms")).then(
+    const found = await loadRoomAccess(this.#app.chat, this.room, memberMay(this.#app.store, "Rooms")).then(
       (known) => ({ known, problem: null }),
       (problem) => ({ problem }),
     );

@@ -20,7 +20,7 @@ export function mountMembers(app) {
     load: async (draw) => new (await import("./page.js")).PermissionsPage(app, draw),
   }, 25);
   slots.pages.add({
-    name: "my-invites", title: t("Invite links"), icon: "link", place: "own", isListed: () => memberMay(store, /* untranslated */ "Invites"),
+    name: "my-invites", title: t("Invite links"), icon: "link", place: "own", isListed: () => memberMay(store, "Invites"),
     load: async (draw) => new (await import("./invites-page.js")).OwnInvitesPage(app, draw),
   }, 70);
 }

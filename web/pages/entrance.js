@@ -2,7 +2,7 @@
 
 import { slots } from "../slots.js";
 import { sentences, t, tc, tx } from "../text/i18n.js";
-import { accessEndText } from "../team/access-end.js";
+import { accessEndText } from "../ui/external.js";
 import { OR } from "../ui/login-parts.js";
 import { cleanName } from "../text/names.js";
 import { errorText } from "../text/words.js";

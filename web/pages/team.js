@@ -36,7 +36,7 @@ export class TeamPage {
 
   view() {
     // Members who may invite get a list too, but nothing else on this page is for them.
-    const refusal = memberMay(this.#app.store, /* untranslated */ "Invites") ? { code: "admin_only" } : this.#list.refusal;
+    const refusal = memberMay(this.#app.store, "Invites") ? { code: "admin_only" } : this.#list.refusal;
     if (refusal) return refusalView("team", refusal);
     if (!this.#list.invites) return this.#list.view();
     return html`

@@ -17,7 +17,7 @@ const firstComplete = (...choices) =>
  *
  * @type {Record<string, (names: ReturnType<typeof namesIn>) => unknown[]>}
  */
-const WORDINGS = /* untranslated: the keys */ {
+const WORDINGS = {
   // Translators: In all sentences of the audit log, {actor} is an account's name, "Somebody on the server" or "The system user …". Keep it the subject. Its gender is unknown.
   "register admin": ({ actor, of }) => tx("{actor} created the account {user} as an administrator.", { actor, user: of }),
   "register member": ({ actor, of }) => tx("{actor} created the account {user} as a member.", { actor, user: of }),

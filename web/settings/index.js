@@ -34,7 +34,7 @@ export function mountSettings(app) {
     load: async (/** @type {() => void} */ draw) => new (await import("./emoji-page.js")).EmojiPage(app, draw, name),
   });
   slots.pages.add({ ...emojiPage("emoji"), place: "team" }, 60);
-  slots.pages.add({ ...emojiPage("my-emoji"), place: "own", isListed: () => memberMay(app.store, /* untranslated */ "Emoji") }, 60);
+  slots.pages.add({ ...emojiPage("my-emoji"), place: "own", isListed: () => memberMay(app.store, "Emoji") }, 60);
   slots.pages.add({
     name: "retention", title: /* Translators: The settings for how long messages are kept. */ t("Retention"), icon: "archive", place: "team",
     load: async (draw) => new (await import("./retention-page.js")).RetentionPage(app, draw),

@@ -13,7 +13,7 @@ export function claims(chat) {
   chat.onFrame("claims", "Claimed", ({ Claimed }) => waiting.get(Claimed.ID)?.(Claimed.Notify));
   chat.on("hello", () => waiting.forEach((end) => end(null)));
   return (room, id) => {
-    if (!chat.sendFrame(/* untranslated */ "Claims", { Claim: { RoomName: room, ID: id, IfMeant: true } })) {
+    if (!chat.sendFrame("Claims", { Claim: { RoomName: room, ID: id, IfMeant: true } })) {
       return chat.claimNotification({ room, id, ifMeant: true }).catch(() => null);
     }
     // No request follows a lost answer: the claim may have won, and a second one would lose against it.

@@ -96,7 +96,7 @@ export class Focus {
     if (text === this.#sent || this.#takesAll) return;
     const fits = Show.Rooms.length <= ROOMS_MAX && Show.People.length <= PEOPLE_MAX && new Blob([text]).size < FRAME_MAX_BYTES;
     if (!fits) this.#shed();
-    else if (this.#chat.sendFrame(/* untranslated */ "Focus", { Show })) this.#sent = text;
+    else if (this.#chat.sendFrame("Focus", { Show })) this.#sent = text;
   }
 
   // Those who are still on the screen are asked for again when it is drawn. If even they are too many, the tab takes all.

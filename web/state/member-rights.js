@@ -8,7 +8,7 @@ import { slots } from "../slots.js";
 export const memberMay = ({ account }, right) => account?.Role === "member" && Boolean(slots.memberRights.first(right));
 
 /** @param {Store} store */
-export const mayCreateInvite = (store) => store.account?.Role === "admin" || memberMay(store, /* untranslated */ "Invites");
+export const mayCreateInvite = (store) => store.account?.Role === "admin" || memberMay(store, "Invites");
 
 /** Whether "Invite people" leads anywhere: to a link, or to an address that is enough to get in. @param {Store} store */
 export const mayInvite = (store) => store.auth !== "required" || mayCreateInvite(store);

@@ -4,7 +4,7 @@ import { isRefusal } from "../state/rights.js";
 import { isolated, t, tc, tn } from "../text/i18n.js";
 import { sortedNames } from "../text/names.js";
 import { momentText } from "../ui/element.js";
-import { accessEndText } from "./access-end.js";
+import { accessEndText } from "../ui/external.js";
 import { Form } from "../ui/form.js";
 import { html, keyed } from "../ui/render.js";
 
@@ -13,7 +13,7 @@ import { html, keyed } from "../ui/render.js";
 /** @type {Record<string, string>} */
 const ENDED = {
   expired: tc("state of an invite link", "Expired"),
-  /* untranslated */ "used up": tc("state of an invite link", "Used up"),
+  "used up": tc("state of an invite link", "Used up"),
   void: tc("state of an invite link", "Its creator is no longer an administrator"),
 };
 

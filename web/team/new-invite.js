@@ -55,7 +55,7 @@ export class NewInvite {
       this.#request.dialog.close();
       dialogs.inviteExternal(app, created);
     });
-    const view = () => this.#resultView(memberMay(store, /* untranslated */ "Invites"));
+    const view = () => this.#resultView(memberMay(store, "Invites"));
     this.#result = new Dialog({ name: "invite-link", view, closed: () => (this.#invite = null) });
     this.#request = new FormDialog({
       name: "new-invite",
@@ -122,7 +122,7 @@ function fieldsView(form, store, inviteExternal) {
       ${Object.entries(options).map(([value, text]) =>
         html`<option value=${value} ?selected=${value === chosen}>${text}</option>`)}
     </select>`);
-  const isMember = memberMay(store, /* untranslated */ "Invites");
+  const isMember = memberMay(store, "Invites");
   const rooms = [...store.rooms].filter(([, { role, direct }]) => (isMember ? role === "owner" : role) && !direct).map(([name]) => name);
   const [provider] = slots.loginProviders.items;
   return html`

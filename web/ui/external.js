@@ -15,12 +15,14 @@ export const isExternal = (person) => person?.Role === "external";
  */
 export const isForeign = ({ account, rooms }, name) => isExternal(account) && !rooms.has(name);
 
-/** An end at midnight is shown as the last day. @param {string} until */
-export function untilText(until) {
+/** Formats the end of access. An end at midnight is shown as the last day. @param {string} until */
+export function accessEndText(until) {
   const end = new Date(until);
-  // Translators: When a status or a person's access ends. {time} is a date, a time, or both.
-  return t("until {time}", { time: end.getHours() || end.getMinutes() ? momentText(end) : dateText(new Date(end.getTime() - 1)) });
+  return end.getHours() || end.getMinutes() ? momentText(end) : dateText(new Date(end.getTime() - 1));
 }
+
+// Translators: When a status or a person's access ends. {time} is a date, a time, or both.
+export const untilText = (/** @type {string} */ until) => t("until {time}", { time: accessEndText(until) });
 
 /** @param {Somebody} person */
 export const externalTag = (person) =>
