@@ -55,7 +55,7 @@ export class FormerDomainsSection {
   /** @param {string} name */
   async #drop(name) {
     const { ask, chat } = this.#app;
-    const explain = t("Hooks, programs and links that still use this name will fail.");
+    const explain = t("Webhooks, programs and links that still use this name will fail.");
     if (!(await ask(/* Translators: To stop serving a former domain name. */ t("Drop {domain}?", { domain: name }), { yes: t("Drop domain"), explain, danger: true }))) return;
     if (await this.#form.run(() => chat.dropFormerDomain(name), t("{domain} was dropped. You can delete its DNS records now.", { domain: name }))) this.#refresh();
   }

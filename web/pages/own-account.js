@@ -102,7 +102,7 @@ export class OwnAccount {
       </section>
       <section>
         <div class="section-head">
-          <div><h2>${t("Tokens and invites you created")}</h2><p class="help">${t("The hooks, links and tokens that were created with your account.")}</p></div>
+          <div><h2>${t("Tokens and invites you created")}</h2><p class="help">${t("The webhooks, links and tokens that were created with your account.")}</p></div>
           <button id="to-grants" type="button" aria-haspopup="dialog"
             @click=${() => this.#form.run(() => showGrants(this.#app))}>${/* Translators: A button that opens a list to check. */ t("Review")}</button>
         </div>

@@ -26,7 +26,7 @@ function factsView(store, author) {
   const { User, Hook, Guest } = author;
   const person = people.authorOf(author);
   if (!person) {
-    const kind = Hook ? t("A program that posts through a hook") : Guest && t("A guest: anyone can choose this name");
+    const kind = Hook ? t("A program that posts through a webhook") : Guest && t("A guest: anyone can choose this name");
     return html`${authorAvatar(author)}<div>
       <h2><bdi>${User}</bdi></h2>
       <p class="soft">${kind || (people.size > 0 && t("The author has no current account"))}</p>

@@ -6,13 +6,13 @@ import { checkbox } from "../ui/controls.js";
 import { html } from "../ui/render.js";
 import { lossView } from "./grants.js";
 
-const KEEPS_URL = t("A hook that you take over keeps its secret URL, which they may still know.");
+const KEEPS_URL = t("A webhook that you take over keeps its secret URL, which they may still know.");
 
 /** @typedef {import("../protocol.js").AccountHook} Hook */
 
 /** @param {Hook} hook */
 function hookView({ ID, RoomName, Label, Target, MayTake }) {
-  const [hook, room] = [html`<bdi>${Label || t("Hook")}</bdi>`, html`<bdi>#${RoomName}</bdi>`];
+  const [hook, room] = [html`<bdi>${Label || t("Webhook")}</bdi>`, html`<bdi>#${RoomName}</bdi>`];
   const text = html`<span>${Target ? tx("{hook} in {room}, sends to {url}", { hook, room, url: Target }) : tx("{hook} in {room}", { hook, room })}</span>`;
   return MayTake ? checkbox(`hook-${ID}`, text) : html`<p class="help">${text} · ${t("You are not in this private room.")}</p>`;
 }
@@ -26,10 +26,10 @@ async function hookChoice(chat, user) {
   const hooks = await chat.userHooks(user).catch(() => null);
   const view = html`
     ${hooks?.length ? html`<fieldset id="leaver-hooks">
-      <legend>${t("Their hooks will stop. Take over:")}</legend>
+      <legend>${t("Their webhooks will stop. Take over:")}</legend>
       ${hooks.map(hookView)}
       ${hooks.some(({ MayTake }) => MayTake) && html`<p class="help">${KEEPS_URL}</p>`}
-    </fieldset>` : !hooks && html`<p class="help">${t("Any hooks of theirs will stop.")}</p>`}`;
+    </fieldset>` : !hooks && html`<p class="help">${t("Any webhooks of theirs will stop.")}</p>`}`;
   const take = async (/** @type {Chosen} */ chosen) => {
     for (const { ID } of hooks ?? []) if (chosen[`hook-${ID}`]) await chat.takeOverHook({ user, id: ID });
   };
@@ -56,7 +56,7 @@ export async function disabling(chat, user) {
   const more = html`
     ${hooks.view}
     ${checkbox("purge", t("Also delete their messages"))}
-    <p class="help">${t("Use this for spam. It deletes their messages in all rooms, including those that their hooks posted. This cannot be undone.")}</p>`;
+    <p class="help">${t("Use this for spam. It deletes their messages in all rooms, including those that their webhooks posted. This cannot be undone.")}</p>`;
   const call = async (/** @type {Chosen} */ chosen) => {
     await hooks.take(chosen);
     await (chosen.purge ? chat.deleteUserMessages(user) : chat.disableUser(user));
