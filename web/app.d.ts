@@ -21,7 +21,7 @@ export type App = {
   files: { avatars: Map<string, string>; maxUpload: number };
   find(id: string): HTMLElement;
   ask(question: string, options: object): Promise<unknown>;
-  notice(text: string): void;
+  notice(text: string | ReturnType<typeof import("./ui/render.js").html>): void;
   browseRooms(): void;
   createRoom(name?: string): void;
   editProfile(): void;

@@ -1321,6 +1321,8 @@ export type NotificationChoices = {
   Notify: "all" | "mentions" | "nothing";
   NameInMuted: boolean;
   Sound: "chime" | "none" | "system";
+  Language?: string;
+  BrowserLanguage?: string;
 };
 
 export type NotificationsFrame = {
@@ -1350,6 +1352,8 @@ export type OwnSettings = {
   Notify?: "all" | "mentions" | "nothing";
   NameInMuted?: boolean;
   Sound?: "chime" | "none" | "system";
+  Language?: string;
+  BrowserLanguage?: string;
 };
 
 export type OwnSettingsFrame = {

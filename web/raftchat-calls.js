@@ -529,11 +529,11 @@ export class Calls {
    * What is missing stays. Quiet hours are times such as "19:00", or empty. `pausedUntil: null` ends a pause.
    * @param {{ timeZone?: string, quietFrom?: string, quietTo?: string, quietDays?: string[],
    *   pausedUntil?: Date | string | null, keywords?: string[], notify?: "all" | "mentions" | "nothing",
-   *   nameInMuted?: boolean, sound?: "system" | "chime" | "none" }} settings
+   *   nameInMuted?: boolean, sound?: "system" | "chime" | "none", language?: string, browserLanguage?: string }} settings
    */
-  async setSettings({ timeZone, quietFrom, quietTo, quietDays, pausedUntil, keywords, notify, nameInMuted, sound }) {
+  async setSettings({ timeZone, quietFrom, quietTo, quietDays, pausedUntil, keywords, notify, nameInMuted, sound, language, browserLanguage }) {
     const body = { TimeZone: timeZone, QuietFrom: quietFrom, QuietTo: quietTo, QuietDays: quietDays, PausedUntil: pausedUntil };
-    const newer = { Keywords: keywords, Notify: notify, NameInMuted: nameInMuted, Sound: sound };
+    const newer = { Keywords: keywords, Notify: notify, NameInMuted: nameInMuted, Sound: sound, Language: language, BrowserLanguage: browserLanguage };
     if (Object.values(newer).some((value) => value !== undefined)) await refuseOldNode(this);
     return this.#call("PUT", "me/settings", { ...body, ...newer });
   }

@@ -34,8 +34,8 @@ function parse(data) {
  * @param {{ notification?: Record<string, string>, app_badge?: number }} push
  */
 async function show({ notification, app_badge: count }) {
-  const { title, body, tag, navigate, silent, requireInteraction } = notification ?? {};
-  const options = { body, tag, silent, requireInteraction, icon: `${HOME}web/push/icon-192.png`, data: { fragment: fragmentOf(navigate) } };
+  const { title, body, lang, dir, tag, navigate, silent, requireInteraction } = notification ?? {};
+  const options = { body, lang, dir, tag, silent, requireInteraction, icon: `${HOME}web/push/icon-192.png`, data: { fragment: fragmentOf(navigate) } };
   await worker.registration.showNotification(title || t("New message"), options);
   if (Number.isInteger(count)) await worker.navigator.setAppBadge?.(count).catch(() => {});
 }

@@ -113,6 +113,8 @@ export const slots = {
   setupQuestions: new Slot(),
   /** @type {Slot<import("./slot-items.js").LoginProvider>} Only the first one is used. */
   loginProviders: new Slot(),
+  /** @type {Slot<View>} At the foot of the login screen. */
+  loginLinks: new Slot(),
   /** @type {Slot<import("./slot-items.js").SecondFactor>} Only the first one is used. */
   secondFactors: new Slot(),
   /** @type {Slot<(host: import("./slot-items.js").AccountHost) => import("./slot-items.js").Page>} On the page Account. */

@@ -26,6 +26,7 @@ SIGNS = {
     "cluster": "#cluster-page",
     "factors": "#two-step-page",
     "inbox": "#to-inbox",
+    "language": "#language-page",
     "later": "#to-later",
     "links": "#links-page",
     "marks": "#writing-page",

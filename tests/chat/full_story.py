@@ -465,6 +465,7 @@ class FullStory(Story):
         pick = self.random.choice
         return [
             SetPreferences(self.account, pick(([], ["a"], ["b", "a", "a"])), pick(NOTIFY)).command(),
+            SetPreferences(self.account, language=pick(("", "de")), browser_language=pick(("", "tlh"))).command(),
             SetPreferences(self.account, name_in_muted=pick((True, False)), sound=pick(("system", "none"))).command(),
             set_marks([Mark(self.account, self.session, self.key.decode(), notify=ONLY_MENTIONS)]),
             *[MarkDone(self.account, pick((0, self.log.last_index))).command(self.key)] * 2,

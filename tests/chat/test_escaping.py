@@ -8,6 +8,9 @@ import pytest
 
 from raftchat.chat.accounts.alerts import Alert, Pending
 from raftchat.chat.conversation.escaping import as_mention, as_room, as_sentence, as_text
+from raftchat.languages.catalog import ENGLISH, Catalog
+from raftchat.languages.po_file import ENGLISH_PLURALS, Translations
+from raftchat.server.services.wording import Markdown
 from raftchat.server.timer.accounts import alert_text
 from raftchat.slack_text.message import converted
 from tests.support.nodejs import NODEJS
@@ -100,7 +103,7 @@ def test_ordinary_names_are_not_escaped(name):
 
 @pytest.mark.parametrize("label", [LURE, "see www.evil.example"])
 def test_label_of_a_passkey_is_no_link_in_its_alert(label):
-    assert markup_of(alert_text(Pending(1, Alert.PASSKEY_ADDED, "::1", label))) == []
+    assert markup_of(alert_text(Pending(1, Alert.PASSKEY_ADDED, "::1", label), Markdown(ENGLISH))) == []
 
 
 @pytest.mark.parametrize("payload", [{"text": "[<@U1>] in <#C1>"}, {"markdown_text": "[<@U1>] in <#C1>"}])
@@ -136,3 +139,30 @@ def test_slacks_plain_text_hides_no_url_behind_a_label(payload):
 def test_names_in_slacks_code_are_not_escaped():
     payload = rich("rich_text_preformatted", {"type": "user", "user_id": "U1"}, {"type": "channel", "channel_id": "C1"})
     assert converted(payload, {"U1": "*a*"}, {"C1": "*b*"}).markdown == "```\n@*a*#*b*\n```"
+
+
+def filled(language, translation, **values):
+    words = Catalog(Translations(language, ENGLISH_PLURALS, {}, {"text": [translation]}, []))
+    return Markdown(words).t("text", **values)
+
+
+def test_a_translation_cannot_add_markup(names):
+    usable = [name for name in names if not {"<", ">"} & set(name)]  # A catalog refuses stray brackets.
+    texts = [filled("de", f"{name}{{a}} {name}{{b}}{name}", a="ann", b=as_text(LURE)) for name in usable]
+    shown = on_the_page(texts)["texts"]
+    assert [(text, each["markup"]) for text, each in zip(texts, shown, strict=True) if each["markup"]] == []
+
+
+@pytest.mark.parametrize(
+    ("language", "translation"),
+    [
+        ("ja", "{name}の<b>「通知」</b>は{room}にあります"),
+        ("ar", "<b>تذكير:</b>{name} في {room}"),
+        ("de", "<b>Halt! </b>{name} im {room}-Raum"),
+        ("de", "<b>Halt!</b>{name}: {room}"),
+    ],
+)
+def test_bold_and_room_links_work_in_any_script(language, translation):
+    text = filled(language, translation, name="bo", room=as_room("ops"))
+    assert markup_of(text) == markup_of("**bold** #ops") != markup_of("**bold**")
+    assert ("\u2068bo\u2069" in text) == (language == "ar")

@@ -50,6 +50,8 @@ def test_client_sets_keywords_and_marks_their_messages_as_done(away: Away) -> No
     with SyncClient(str(away.worker.client.base_url), token=away.bob) as bob:
         chosen = bob.set_settings(keywords=["outage"], notify="all", name_in_muted=True, sound="none")
         assert chosen == Settings("", "", "", None, (), ("outage",), "all", True, "none")
+        chosen = bob.set_settings(language="de", browser_language="ja")
+        assert (chosen.language, chosen.browser_language) == ("de", "ja")
         found = away.write(away.zoe, "an outage")
         assert [each.reason for each in bob.inbox(collapse=True)] == ["keyword"]
         bob.mark_done("a", found)

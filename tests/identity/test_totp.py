@@ -218,7 +218,7 @@ def test_the_uri_percent_encodes_the_names_of_team_and_person():
 
 def test_error_in_one_security_alert_does_not_block_other_alerts(company, monkeypatch):
     ada = company.state.accounts.named("ada").id
-    plant(monkeypatch, account_duties, "alert_text", lambda pending: pending.account == ada)
+    plant(monkeypatch, account_duties, "alert_text", lambda pending, _: pending.account == ada)
     for token in (company.ada, company.bob):
         company.add_app(token)
     wait_for("bob's is posted", lambda: [each.account for each in company.state.alerts.pending.values()] == [ada])

@@ -74,10 +74,11 @@ def test_the_cluster_keeps_its_own_account_and_nobody_gets_a_link_for_it(team):
 
 def test_keywords_and_other_choices_of_notifications_stay(team):
     team.post("ada")
-    team.do(SetPreferences(team.ids["ada"], ["on call", "障害"], "all", True, "chime").command())
+    team.do(SetPreferences(team.ids["ada"], ["on call", "障害"], "all", True, "chime", "tlh", "ja").command())
     team.mark("ada", b"a", notify=ONLY_MENTIONS)
     state = team.moved()[1]
     chosen = {"Keywords": ["on call", "障害"], "Notify": "all", "NameInMuted": True, "Sound": "chime"}
+    chosen |= {"Language": "tlh", "BrowserLanguage": "ja"}
     assert state.preferences.of(state.accounts.named("ada").id).to_json() == chosen
     assert choices(state) == choices(team.state)
 

@@ -30,6 +30,7 @@ from tests.support.server.clock import time_passes
 from tests.support.server.people import FAST, PASSWORD, member
 from tests.support.server.team import ADMIN, Office
 from tests.support.server.worker import running
+from tests.support.translations import translated
 from tests.support.waiting import wait_for
 
 DAY_MS = 86_400_000
@@ -377,6 +378,17 @@ def test_a_problem_does_not_end_while_its_member_is_silent_or_just_over_the_limi
         assert team.check(times=6) == []
     del team.reports[3]
     assert team.check(times=6)[0].count("**Resolved.**") == 2
+
+
+def test_each_administrator_gets_the_frame_of_a_notice_in_their_language(team):
+    team.commit(raise_level(5))
+    assert team.ask("PUT", "/users/zoe/role", team.ada, {"Role": "admin"}).is_success
+    assert team.ask("PUT", "/me/settings", team.zoe, {"Language": "de"}).is_success
+    team.commit(Announce(0, "**Warning:** It is slow.\nWait.", [], True).command())
+    team.check()
+    assert team.notices() == ["**Warning:** It is slow.\nWait."]
+    german = translated("de", "<b>Warning:</b> {detail}", markdown=True, detail="It is slow.")
+    assert team.notices(team.zoe) == [f"{german}\nWait."]
 
 
 def test_a_new_leader_finishes_a_notice_without_repeating_it(team, monkeypatch):

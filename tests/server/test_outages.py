@@ -3,6 +3,7 @@
 import asyncio
 import ssl
 import time
+from concurrent.futures import Future
 from dataclasses import replace
 
 import msgspec
@@ -10,10 +11,12 @@ import pytest
 import trustme
 
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN
+from raftchat.chat.attention.preferences import SetPreferences
 from raftchat.chat.attention.push import SetPolicy
 from raftchat.chat.feature_level import raise_level
 from raftchat.config import Config
 from raftchat.datadir import outage_note
+from raftchat.languages.catalog import ENGLISH
 from raftchat.server.health.members import ClusterStatus
 from raftchat.server.health.obstacles import Obstacle, disk_obstacle
 from raftchat.server.outage.check import PostCheck
@@ -23,6 +26,7 @@ from tests.support.server.pushes import Away
 from tests.support.server.worker import running
 from tests.support.stand_ins.hook_receiver import Receiver
 from tests.support.stand_ins.push_service import PushService
+from tests.support.translations import translated
 from tests.support.waiting import later, wait_for
 
 FULL, HUNG, DEAD = {"DiskFull": True}, {"FlushingMs": 11_000}, {"LastContactMs": 60_000}
@@ -42,7 +46,7 @@ FULL, HUNG, DEAD = {"DiskFull": True}, {"FlushingMs": 11_000}, {"LastContactMs":
 def test_disks_stop_the_chat_only_if_no_majority_is_left(members, title, others_tell):
     rows = [{"ID": number, "Role": "voter", "MatchIndex": 5} | each for number, each in enumerate(members, 1)]
     found = disk_obstacle(Config(), msgspec.convert({"ID": 1, "Leader": 2, "Members": rows}, ClusterStatus))
-    assert (found and found.title, found and found.others_tell) == (title, others_tell)
+    assert (found and found.title(ENGLISH), found and found.others_tell) == (title, others_tell)
 
 
 def test_check_needs_no_login_writes_nothing_and_gives_no_reason(tmp_path):
@@ -90,6 +94,19 @@ def team(tmp_path):
         yield team
 
 
+@pytest.mark.parametrize("catalog_hangs", [False, True])
+def test_alarm_is_in_the_administrators_language_unless_the_catalog_hangs(team, monkeypatch, catalog_hangs):
+    team.commit(raise_level(5), SetPreferences(team.account("ada"), language="de").command())
+    expected = translated("de", "Nobody can post")
+    if catalog_hangs:
+        monkeypatch.setattr("raftchat.languages.catalog._loaded", lambda _: Future())
+        monkeypatch.setattr("raftchat.server.outage.alarm._CATALOG_WAIT_S", 0.01)
+        expected = "Nobody can post"
+    team.worker.raft.member |= FULL
+    (push,) = wait_for("the alarm", lambda: team.phone.pushes)
+    assert push["notification"]["title"] == f"raft-chat: {expected}"
+
+
 def test_alarm_is_repeated_until_the_push_service_takes_it(team, tmp_path):
     team.service.refuse(503)
     team.worker.raft.member |= FULL
@@ -114,8 +131,10 @@ def test_alarm_that_may_ring_no_device_says_so_in_the_log(team, tmp_path, caplog
 
 
 def test_second_outage_rings_although_this_node_could_not_post_between_the_two(team, monkeypatch):
-    first, second = Obstacle("Nobody can post", "First.", ""), Obstacle("Nobody can post", "Second.", "")
-    own_disk = Obstacle("Server 1 takes no posts", "Its disk is full.", "", others_tell=True)
+    def caused_by(cause, **more):
+        return Obstacle(lambda _: "No posts", lambda _: cause, lambda _: "", **more)
+
+    first, second, own_disk = caused_by("First."), caused_by("Second."), caused_by("Full.", others_tell=True)
     checks = [first] * 3 + [own_disk] + [first] * 3 + [own_disk] * 5 + [second] * 4
 
     async def obstacle(_):

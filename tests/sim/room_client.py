@@ -161,7 +161,10 @@ class RoomClient(Client):
         random, account = self._random, self._random.choice(self._simulation.account_client.accounts)
         if random.random() < 0.5:
             return MarkDone(account, self._simulation.committed.last_index).command(self._room().encode())
-        return preferences.SetPreferences(account, random.sample("abc", 2), random.choice(NOTIFY)).command()
+        keywords, tags = random.sample("abc", 2), {"a": "", "b": "de", "c": "tlh"}
+        chosen = preferences.SetPreferences(account, keywords, random.choice(NOTIFY))
+        chosen.language, chosen.browser_language = (tags[each] for each in keywords)
+        return chosen.command()
 
     def _member_rights(self, session: tuple[int, int]) -> list[Command]:
         """Return commands that set the team's switches and then use one right, whether it is on or not."""

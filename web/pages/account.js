@@ -156,6 +156,7 @@ export class AccountPage {
           ${registers ? t("I already have an account") : title}
         </button>
       </section>
+      ${slots.loginLinks.items}
     `;
   }
 }

@@ -100,7 +100,7 @@ class InboxCalls(Connection):
         return MyThread.from_json(response.json())
 
     async def settings(self) -> Settings:
-        """Your time zone, quiet times and choices of notifications."""
+        """Your time zone, language, quiet times and choices of notifications."""
         return Settings.from_json(await self._get("/me/settings"))
 
     async def set_settings(
@@ -115,17 +115,21 @@ class InboxCalls(Connection):
         notify: Literal["all", "mentions", "nothing"] | None = None,
         name_in_muted: bool | None = None,
         sound: Literal["system", "chime", "none"] | None = None,
+        language: str | None = None,
+        browser_language: str | None = None,
     ) -> Settings:
         """None leaves a value as it is, and an empty text removes it.
 
         `time_zone` is an IANA name, such as `Europe/Berlin`. Nothing rings from `quiet_from` to `quiet_to` of each day,
         such as `19:00` and `08:00`, nor before `paused_until`, nor on `quiet_days`, such as `saturday`.
         `keywords` replaces the list. `notify` is the default for rooms. With `name_in_muted`, a mention of your name
-        reaches you in muted rooms too.
+        reaches you in muted rooms too. `language` is a tag such as `de`, for the web client, pushes and notices.
+        Without one, pushes and notices are in `browser_language`, which the web client reports.
         """
         body = only_given(
             {"TimeZone": time_zone, "QuietFrom": quiet_from, "QuietTo": quiet_to, "QuietDays": quiet_days}
             | {"Keywords": keywords, "Notify": notify, "NameInMuted": name_in_muted, "Sound": sound}
+            | {"Language": language, "BrowserLanguage": browser_language}
         )
         if body.keys() - {"TimeZone", "QuietFrom", "QuietTo", "QuietDays"}:
             await self._refuse_old_node("these settings")

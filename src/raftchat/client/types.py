@@ -519,13 +519,16 @@ class Settings:
     notify: str = "mentions"
     name_in_muted: bool = False
     sound: str = "system"
+    language: str = ""
+    browser_language: str = ""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Settings:
         hours = value["QuietFrom"], value["QuietTo"]
         lists = tuple(value.get("QuietDays", ())), tuple(value.get("Keywords", ()))
         choices = value.get("Notify", "mentions"), value.get("NameInMuted", False), value.get("Sound", "system")
-        return cls(value["TimeZone"], *hours, time_or_none(value["PausedUntil"]), *lists, *choices)
+        languages = value.get("Language", ""), value.get("BrowserLanguage", "")
+        return cls(value["TimeZone"], *hours, time_or_none(value["PausedUntil"]), *lists, *choices, *languages)
 
 
 @dataclass(frozen=True, slots=True)

@@ -185,7 +185,7 @@ class Roster:
         try:
             chosen = msgspec.convert(person.preferences | {"By": account.id}, SetPreferences)
         except msgspec.ValidationError:
-            self._lose("keywords and other choices of notifications: not valid", account.name)
+            self._lose("language, keywords and other choices of notifications: not valid", account.name)
         else:
             self._log.commit(chosen.command())
 

@@ -1,4 +1,4 @@
-"""An account's choices of notifications (kind 71): keywords, the default for rooms, muted rooms, and the sound.
+"""An account's language and choices of notifications (kind 71): keywords, the default for rooms, muted rooms, sound.
 
 Does not know how keywords are found in a text (`search/keywords.py`). That depends on Python's version of Unicode, so
 no state may follow from it.
@@ -33,11 +33,14 @@ KIND_PREFERENCES = 71
 LEVEL = 5
 KEYWORDS_MAX = 50
 KEYWORD_MAX_CHARACTERS = 50
-MEMBERS = ("Keywords", "Notify", "NameInMuted", "Sound")
+MEMBERS = ("Keywords", "Notify", "NameInMuted", "Sound", "Language", "BrowserLanguage")
 """The JSON names of these choices, in `/me/settings` and in an export."""
+LANGUAGE_TAG = "([a-z]{2,3}(-[A-Za-z0-9]{1,8}){0,4})?"
+"""A BCP 47 tag, or nothing. Only its form is checked, because nodes may have different catalogs."""
 
 Notify = Literal["all", "mentions", "nothing"]
 Sound = Literal["system", "chime", "none"]
+_Language = Annotated[str, msgspec.Meta(pattern=rf"\A{LANGUAGE_TAG}\Z")]
 _Text = Annotated[str, msgspec.Meta(min_length=1, max_length=KEYWORD_MAX_CHARACTERS)]
 
 
@@ -50,6 +53,9 @@ class Choices(NamedTuple):
     """Which messages notify in a room that has no choice of its own. It does not apply to direct rooms."""
     name_in_muted: bool = False
     sound: Sound = "system"
+    language: str = ""
+    browser_language: str = ""
+    """The language that the web client has reported. It applies while none is chosen."""
 
     def to_json(self) -> dict[str, Any]:
         """Return those of `MEMBERS` that differ from the defaults."""
@@ -69,6 +75,8 @@ class SetPreferences(Requested):
     notify: Omittable[Notify] = None
     name_in_muted: Omittable[bool] = None
     sound: Omittable[Sound] = None
+    language: Omittable[_Language] = None
+    browser_language: Omittable[_Language] = None
 
 
 def _looks_like_preferences(key_size: int, body: bytes) -> bool:

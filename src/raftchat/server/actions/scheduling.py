@@ -16,6 +16,7 @@ from raftchat.chat.schedule.repeat import LEVEL as REPEAT_LEVEL
 from raftchat.chat.schedule.repeat import Repeat
 from raftchat.chat.schedule.rows import Item
 from raftchat.chat.schedule.schedule import FOR_ROOM_MAX, OWN_MAX, ROOM_GONE
+from raftchat.languages.catalog import Catalog
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import require_current
 from raftchat.server.access.rights import auth_open, require_all_rooms, require_room
@@ -26,9 +27,9 @@ from raftchat.server.actions.writing import Writer, commit_keyed, logged_in
 from raftchat.server.files.storing import require_file_limits
 from raftchat.server.http.problems import Kind, Problem, declare, refused_body
 from raftchat.server.services.services import Services
+from raftchat.server.services.wording import Markdown, catalog_for, load_catalog_for
 
 NOTE_MAX_CHARACTERS = 4000
-_ROOM_HEADING = "⏰ **Reminder** that I set for this room\n"
 _DAY_MS = 86_400_000
 
 declare("scheduled_not_found", Kind(404, False, "It is not scheduled: it was sent or deleted, or is not yours."))
@@ -96,9 +97,16 @@ async def remind_room(services: Services, writer: Writer, room: bytes, text: str
     """
     session, content = logged_in(writer), Content(_checked_note(services, text), repeat=when.repeat)
     await services.require_level(REPEAT_LEVEL)
-    await posting.prepare(services, writer, room, {"Message": _ROOM_HEADING + content.message})
+    words = await load_catalog_for(services.replica.state, session.account.id)
+    await posting.prepare(services, writer, room, {"Message": _room_reminder(words, content.message)})
     add = Add(session.account.id, when.at_ms, content, for_room=True, counted_ms=when.counted_ms)
     return await commit_keyed(services, session, add.command(room), key)
+
+
+def _room_reminder(words: Catalog, note: str) -> str:
+    """Write a room's reminder. All readers get the same message, so `words` is its writer's catalog."""
+    heading = Markdown(words).t("<b>Reminder</b> that I set for this room")
+    return f"⏰ {heading}\n{note}"
 
 
 def require_reminders(services: Services) -> None:
@@ -165,7 +173,7 @@ def post_value_of(services: Services, item: Item, content: Content) -> bytes:
     if account.disabled:
         raise Problem("account_disabled")
     if item.for_room:
-        content = Content(_ROOM_HEADING + content.message)
+        content = Content(_room_reminder(catalog_for(services.replica.state, account.id), content.message))
     if content.reply_to and not thread_of(services, item.key, content.reply_to):
         # As an ordinary message, it would reach people for whom it was not meant.
         raise Problem("message_not_found", "The message that this replies to is gone.")

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from typing import Annotated, Any
 
+from msgspec import UNSET, UnsetType
+
 from raftchat.chat.accounts.accounts import Session
-from raftchat.chat.attention.preferences import Notify, PreferencesChanged, Sound
+from raftchat.chat.attention.preferences import LEVEL, Notify, PreferencesChanged, Sound
 from raftchat.server.feeds.feed import AccountEventFeed, Subscription
 from raftchat.server.feeds.frame import Frame
 from raftchat.server.http.shape import Rule, Shape
@@ -21,6 +23,8 @@ class NotificationChoices(Shape):
     notify: Notify
     name_in_muted: bool
     sound: Sound
+    language: Annotated[str | UnsetType, Rule("Both languages are left out until all nodes can store them.")] = UNSET
+    browser_language: str | UnsetType = UNSET
 
 
 class NotificationsFrame(Frame):
@@ -45,4 +49,7 @@ class NotificationsFeed(AccountEventFeed):
 
     def _frame_of(self, account: int) -> NotificationsFrame:
         own = self._services.replica.state.preferences.of(account)
-        return NotificationsFrame(NotificationChoices([Keyword(*each) for each in own.keywords], *own[1:]))
+        choices = NotificationChoices([Keyword(*each) for each in own.keywords], *own[1:])
+        if self._services.replica.state.level < LEVEL:
+            choices.language = choices.browser_language = UNSET
+        return NotificationsFrame(choices)

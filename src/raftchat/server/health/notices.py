@@ -9,40 +9,43 @@ from raftchat.chat.conversation.escaping import as_sentence
 from raftchat.chat.health import OpenProblem
 from raftchat.chat.messages.message import encode_post
 from raftchat.server.actions.telling import SENDER, post_once, sender_account
+from raftchat.server.health import frames
 from raftchat.server.health.facts import Finding, format_time
 from raftchat.server.health.report import Assessment
 from raftchat.server.services.services import Services
+from raftchat.server.services.wording import Markdown, load_catalog_for
 
 _TEXT_MAX_BYTES = 16_000
-_MORE = "Team settings › Cluster and `raft-chat status` show the rest."
 
 
 def notice_text(
     assessment: Assessment, new: Sequence[Finding], lasting: Sequence[Finding], ended: Sequence[OpenProblem]
 ) -> str:
     """Write a notice, whose beginning is what a phone shows. Details are escaped: they may quote names and errors."""
-
-    def described(label: str, finding: Finding) -> str:
-        return f"**{label}:** {as_sentence(finding.detail)}\n{finding.remedy}"
-
-    parts = [described("Critical" if each.is_critical else "Warning", each) for each in new]
-    parts += [described(f"Unresolved since {format_time(assessment.onsets[each.id])}", each) for each in lasting]
-    parts += [f"**Resolved.** This no longer holds: “{as_sentence(each.detail)}”" for each in ended]
+    words, parts = frames.STORED, []
+    for each in new:
+        frame = frames.critical if each.is_critical else frames.warning
+        parts.append(f"{frame(words, as_sentence(each.detail))}\n{each.remedy}")
+    for each in lasting:
+        since = format_time(assessment.onsets[each.id])
+        parts.append(f"{frames.unresolved(words, since, as_sentence(each.detail))}\n{each.remedy}")
+    parts += [frames.resolved(words, as_sentence(each.detail)) for each in ended]
     if not assessment.findings and len(ended) == len(assessment.facts.state.health.open):
-        parts.append("The cluster is healthy again.")
+        parts.append(frames.healthy(words))
     elif any(each.code.startswith("member_") for each in (*new, *lasting)) and not assessment.facts.survives:
-        parts.append("If one more node fails, the chat stops.")
+        parts.append(frames.no_spare_node(words))
     kept = list(parts)
     while len("\n\n".join(kept).encode()) > _TEXT_MAX_BYTES:
         kept.pop()
-    return "\n\n".join(kept if kept == parts else [*kept, _MORE])
+    return "\n\n".join(kept if kept == parts else [*kept, frames.shortened(words)])
 
 
 async def deliver(services: Services, text: str, label: str) -> None:
     """Post as the cluster's sender. A second call with the same `label` within a day posts nothing. Raises Problem."""
     sender = await sender_account(services)
     for admin in _administrators(services):
-        await post_once(services, {sender.id, admin.id}, encode_post(sender.name, text), label)
+        translated = frames.translate(Markdown(await load_catalog_for(services.replica.state, admin.id)), text)
+        await post_once(services, {sender.id, admin.id}, encode_post(sender.name, translated), label)
 
 
 async def deliver_without_sender(services: Services, text: str, label: str) -> None:

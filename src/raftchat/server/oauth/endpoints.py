@@ -12,10 +12,12 @@ from starlette.requests import Request
 from starlette.responses import PlainTextResponse, Response
 from starlette.types import Message, Receive, Scope, Send
 
+from raftchat.languages.catalog import load_catalog
 from raftchat.server.access.identity import Credential, caller_of
 from raftchat.server.access.origins import header_of
 from raftchat.server.access.respond import api_headers, json_response, no_content, text_headers
 from raftchat.server.http.body import ClientGone, read_body
+from raftchat.server.http.language import language_of
 from raftchat.server.http.paths import proxy_prefix
 from raftchat.server.http.problems import Problem
 from raftchat.server.oauth import clients, tokens
@@ -91,7 +93,9 @@ async def _authorize(services: Services, request: Request) -> Response:
         given = Parameters(request.scope["query_string"].decode("latin-1"))
         parse_authorization(services, request.scope, given)
     except OAuthError as error:
-        text = f"This assistant cannot connect, and got no access.\n\n{error.description} ({error.code})\n"
+        words = await load_catalog(language_of(request))
+        refusal = words.t("This assistant cannot connect, and got no access.")
+        text = f"{refusal}\n\n{error.description} ({error.code})\n"
         return PlainTextResponse(text, 400, text_headers(api_headers(services)))
     page = f"/#//connect/{urlencode(given)}".encode()
     return no_content(services, [(b"location", page), (b"cache-control", b"no-store")], 303)

@@ -18,8 +18,9 @@ from raftchat.chat.attention.push import Device
 from raftchat.chat.health import LEVEL
 from raftchat.datadir import outage_note
 from raftchat.datadir.outage_note import Outage
+from raftchat.languages.catalog import ENGLISH, Phrase, sentences
 from raftchat.server.files.worker_files import WorkerFiles
-from raftchat.server.health import notices
+from raftchat.server.health import frames, notices
 from raftchat.server.health.facts import format_time
 from raftchat.server.health.obstacles import Obstacle
 from raftchat.server.health.onsets import MISSED_CHECKS_MAX
@@ -30,6 +31,7 @@ from raftchat.server.push import notification
 from raftchat.server.push.devices import GONE
 from raftchat.server.services.services import Services
 from raftchat.server.services.trusted_time import wait_until_stamps_are_safe
+from raftchat.server.services.wording import load_catalog_for
 
 log = logging.getLogger(__name__)
 
@@ -37,6 +39,7 @@ _SIGNAL = "outage"
 _PAUSE_MAX_CHECKS = 20
 """The longest pause before a failed push is repeated, in intervals between checks."""
 _SAVE_WAIT_S = 1
+_CATALOG_WAIT_S = 3
 
 
 class _Peer(NamedTuple):
@@ -96,7 +99,7 @@ class Alarm:
             self._share(outage)
             return
         if not outage.summary:
-            outage.summary = f"{obstacle.title}. {obstacle.cause}"
+            outage.summary = f"{obstacle.title(ENGLISH)}. {obstacle.cause(ENGLISH)}"
             log.error("Raising the alarm: %s", outage.summary)
             if not self._devices():
                 log.warning("The alarm reaches nobody: pushes are off, or no administrator has a logged-in device")
@@ -106,7 +109,7 @@ class Alarm:
         self._share(outage)
 
     async def _ring(self, outage: Outage, devices: list[Device], obstacle: Obstacle) -> None:
-        errors = await self._push(outage, devices, obstacle.title, f"{obstacle.cause} {obstacle.remedy}")
+        errors = await self._push(outage, devices, obstacle.title, obstacle.cause, obstacle.remedy)
         outage.told |= {device.id for device, error in zip(devices, errors, strict=True) if not error}
         if any(errors):
             if not self._failures:
@@ -137,14 +140,19 @@ class Alarm:
     async def _tell_end(self, outage: Outage) -> None:
         """Tell the administrators that posts work again. Raises Problem, TimeoutError."""
         services = self._services
-        text = f"The outage that began at {format_time(outage.since_ms)} is over: “{outage.summary}”"
+        time, detail = format_time(outage.since_ms), outage.summary
         if services.auth == "open" or services.replica.state.level < LEVEL:
             # Such a cluster has no notices. On the device, the pushes of several nodes replace each other.
-            await self._push(outage, [each for each in self._devices() if each.id in outage.told], "Resolved", text)
+            await self._push(
+                outage,
+                [each for each in self._devices() if each.id in outage.told],
+                lambda words: words.t("Resolved"),
+                lambda words: words.t("The outage that began at {time} is over: “{detail}”", time=time, detail=detail),
+            )
             return
         async with asyncio.timeout(services.config.alarm_delay_ms / 1000):
             await wait_until_stamps_are_safe(services, "telling that an outage is over")
-        await notices.deliver(services, f"**Resolved.** {text}", f"outage/{outage.since_ms}")
+        await notices.deliver(services, frames.outage_over(frames.STORED, time, detail), f"outage/{outage.since_ms}")
 
     # Pushing
 
@@ -152,13 +160,17 @@ class Alarm:
         replica = self._services.replica
         return replica.state.push.of_administrators(replica.state, replica.log_time_ms)
 
-    async def _push(self, outage: Outage, devices: list[Device], title: str, body: str) -> list[str]:
+    async def _push(self, outage: Outage, devices: list[Device], title: Phrase, *body: Phrase) -> list[str]:
         """Push to all devices at once. Return an error for each, which is empty if no further attempt is needed."""
         services, state = self._services, self._services.replica.state
 
         async def push(device: Device) -> str:
-            target = target_of(device.url)
-            text = notification.of_outage(state, device, services.time_ms(), outage.since_ms, title, body)
+            target, words = target_of(device.url), ENGLISH
+            with suppress(TimeoutError):  # The catalog may be on the disk that hangs.
+                async with asyncio.timeout(_CATALOG_WAIT_S):
+                    words = await load_catalog_for(state, device.account)
+            shown = title(words), sentences(*(each(words) for each in body))
+            text = notification.of_outage(state, words, device, services.time_ms(), outage.since_ms, *shown)
             request = notification.request_for(services, device, target.origin, text)
             answer = await post(services.config, target, state.push.allowed, *request, reads_reason=True)
             if answer.status in GONE:

@@ -42,8 +42,14 @@ class PostCheck(Feature):
         try:
             report = await services.link.status(config.status_timeout_ms, view=True)
         except (TimeoutError, ConnectionError):
-            remedy = "Run “systemctl restart raft-chat” there, and check its disk."
-            return Obstacle(only_here(services.link.node_id or 0), "Its Raft process does not answer.", remedy)
+            return Obstacle(
+                only_here(services.link.node_id or 0),
+                # Translators: "Its" is a server's. Raft is a name.
+                lambda words: words.t("Its Raft process does not answer."),
+                lambda words: words.t(
+                    "Run “{command}” there, and check its disk.", command="systemctl restart raft-chat"
+                ),
+            )
         self.status = status = msgspec.convert(report, ClusterStatus)
         # A node that is cut off knows nothing of the other disks.
         knows_disks = status.leader or len(status.voters) == 1

@@ -24,6 +24,7 @@ from raftchat.server.push.backlog import DOING, Backlog, Waiting
 from raftchat.server.push.protocol import TTL_S
 from raftchat.server.services.services import Services
 from raftchat.server.services.time_slices import TimeSlices
+from raftchat.server.services.wording import load_catalog_for
 from raftchat.server.views.inbox import unread_count
 
 log = logging.getLogger(__name__)
@@ -94,7 +95,10 @@ class Devices(Kind[Device]):
                 pause_s = max(_SETTLE_S * (considered == backlog.last_considered), len(self._due) * _PER_DUE_S)
                 if clock_s() >= settled_s + pause_s:
                     settled_s, considered, queues = clock_s(), backlog.last_considered, list(backlog.queues.values())
-                    self._due = {queue.device.id: queue.device for queue in queues if backlog.settle(queue)}
+                    due = {queue.device.id: queue.device for queue in queues if backlog.settle(queue)}
+                    for number in due.keys() - self._due.keys():  # `search` cannot wait for a catalog.
+                        await load_catalog_for(self._replica.state, due[number].account)
+                    self._due = due
                     self._chosen = {number: text for number, text in self._chosen.items() if number in self._due}
                     self._badges = {number: count for number, count in self._badges.items() if number in self._due}
                     if self._due:

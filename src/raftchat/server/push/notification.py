@@ -12,9 +12,12 @@ from raftchat.chat.attention.push import Device
 from raftchat.chat.attention.rule import Fields, Reason, is_quiet
 from raftchat.chat.conversation.markdown import one_line
 from raftchat.chat.state import ChatState
+from raftchat.languages.catalog import Catalog, sentences
+from raftchat.languages.choice import SOURCE
 from raftchat.server.outgoing.request import Headers
 from raftchat.server.push import protocol
 from raftchat.server.services.services import Services
+from raftchat.server.services.wording import catalog_for
 from raftchat.server.views.directory import Directory
 
 _BODY_MAX = 300
@@ -32,44 +35,62 @@ def of_message(
 ) -> bytes:
     """`badge`: the number of unread messages in the inbox, if it is known."""
     state = services.replica.state
-    author, room = _author(services, message_id, fields), _room(state, key)
-    title = f"{author} replied in {room}" if reason is Reason.REPLY else f"{author} in {room}"
+    words = catalog_for(state, device.account)
+    author, room = _author(services, words, message_id, fields), _room(state, key)
     if key in state.directs.people:
-        title = author if len(state.directs.people[key]) == 2 else f"{author} in a group"
+        # Translators: the title of a notification. The group is a direct conversation of several people.
+        title = author if len(state.directs.people[key]) == 2 else words.t("{author} in a group", author=author)
+    elif reason is Reason.REPLY:
+        title = words.t("{author} replied in {room}", author=author, room=room)
+    else:
+        title = words.t("{author} in {room}", author=author, room=room)
     message = fields["Message"]
     text = _one_line(message[:_READ_MAX]) or ", ".join(file["Name"] for file in fields.get("Files", ()))
     body = text if len(text) <= _BODY_MAX and len(message) <= _READ_MAX else text[:_BODY_MAX] + "…"
     options = {"silent": True} if state.preferences.of(device.account).sound == "none" else {}
     if "Call" in fields and key in state.directs.people:
-        title, body, options = f"{author} is calling", "Open the chat to join.", {"requireInteraction": True}
+        title, body = words.t("{author} is calling", author=author), words.t("Open the chat to join.")
+        options = {"requireInteraction": True}
     # A repeated push replaces the first by its tag, and so does the page's own notification.
     fragment = f"#/{quote(key, safe='')}/{message_id}"
     # The page withdraws read notifications by `data`, and Safari runs no service worker that would add it.
     tag, data = f"message-{message_id}", {"fragment": fragment}
-    return _declared(title, body, device.page + fragment, tag, badge, data=data, **options)
+    return _declared(words, title, words.isolated(body), device.page + fragment, tag, badge, data=data, **options)
 
 
 def of_test(state: ChatState, device: Device) -> bytes:
-    return _declared(state.team.name or "raft-chat", "Notifications work on this device.", device.page, "test", None)
+    words = catalog_for(state, device.account)
+    body = words.t("Notifications work on this device.")
+    return _declared(words, state.team.name or "raft-chat", body, device.page, "test", None)
 
 
 def of_expiry(state: ChatState, device: Device, time_ms: int, *, is_renewable: bool) -> bytes:
     """In a quiet time it makes no sound. It cannot wait, because the login may end first."""
-    advice = "Open the chat to renew it." if is_renewable else "Log out and in again."
-    body = f"Your login to {state.team.name or 'raft-chat'} is about to expire here. {advice}"
+    words = catalog_for(state, device.account)
+    body = sentences(
+        words.t("Your login to {team} is about to expire here.", team=state.team.name or "raft-chat"),
+        # Translators: "it" is the login that is about to expire.
+        words.t("Open the chat to renew it.") if is_renewable else words.t("Log out and in again."),
+    )
     options = {"silent": True} if is_quiet(state, device.account, time_ms) else {}
-    return _declared("Notifications end soon", body, device.page, "login", None, **options)
+    return _declared(words, words.t("Notifications end soon"), body, device.page, "login", None, **options)
 
 
-def of_outage(state: ChatState, device: Device, time_ms: int, since_ms: int, title: str, body: str) -> bytes:
+def of_outage(
+    state: ChatState, words: Catalog, device: Device, time_ms: int, since_ms: int, title: str, body: str
+) -> bytes:
     """Return the push that tells an administrator of an outage. In a quiet time it makes no sound."""
     options = {"silent": True} if is_quiet(state, device.account, time_ms) else {}
     # A push with the tag of one that is still shown makes no sound, so a later outage needs another tag.
-    title, tag = f"{state.team.name or 'raft-chat'}: {title}", f"outage-{since_ms}"
-    return _declared(title, body, device.page, tag, None, requireInteraction=True, **options)
+    title, tag = f"{words.isolated(state.team.name or 'raft-chat')}: {title}", f"outage-{since_ms}"
+    return _declared(words, title, body, device.page, tag, None, requireInteraction=True, **options)
 
 
-def _declared(title: str, body: str, link: str, tag: str, badge: int | None, **options: object) -> bytes:
+def _declared(
+    words: Catalog, title: str, body: str, link: str, tag: str, badge: int | None, **options: object
+) -> bytes:
+    if words.language != SOURCE:
+        options |= {"lang": words.language, "dir": words.direction}
     while True:
         shown = {"title": title, "body": body, "navigate": link, "tag": tag, **options}
         counted = {} if badge is None else {"app_badge": badge}
@@ -81,17 +102,17 @@ def _declared(title: str, body: str, link: str, tag: str, badge: int | None, **o
         title, body = (title, body[: len(body) // 2]) if body else (title[: len(title) // 2], "")
 
 
-def _author(services: Services, message_id: int, fields: Fields) -> str:
+def _author(services: Services, words: Catalog, message_id: int, fields: Fields) -> str:
     """As the page shows it: nobody can pass for somebody else."""
     user: str = fields["User"]
     if "Hook" in fields:
-        return f"{user} (bot)"
+        return words.t("{name} (bot)", name=user)
     account = services.replica.state.accounts.named(user)
     if "Guest" in fields or account is None or account.id > message_id:
-        return f"{user} (guest)"
+        return words.t("{name} (guest)", name=user)
     (row,) = Directory.of(services).rows([account])
     shown = row.get("DisplayName", user)
-    return f"{shown} (@{user})" if row.get("Ambiguous") else shown
+    return f"{words.isolated(shown)} ({words.isolated('@' + user)})" if row.get("Ambiguous") else shown
 
 
 def _room(state: ChatState, key: bytes) -> str:

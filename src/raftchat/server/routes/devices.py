@@ -35,6 +35,7 @@ from raftchat.server.routes.team.push import ensure_key
 from raftchat.server.services.link.pending import rfc3339
 from raftchat.server.services.services import Services
 from raftchat.server.services.web_sessions import login_of
+from raftchat.server.services.wording import load_catalog_for
 
 problems.declare("device_not_found", problems.Kind(404, False, "The account has no such device."))
 problems.declare(
@@ -225,6 +226,7 @@ class _Tests:
     async def test(self, request: Request) -> Response:
         services, session = self._services, _session(request)
         await services.wait_current()
+        await load_catalog_for(services.replica.state, session.account.id)
         require_current(services, session)
         state, now_s = services.replica.state, services.clock_s()
         if (device := _named(services, session, request)) is None:

@@ -12,7 +12,14 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.accounts.profiles import set_profile
-from raftchat.chat.attention.preferences import KEYWORD_MAX_CHARACTERS, KEYWORDS_MAX, Notify, SetPreferences, Sound
+from raftchat.chat.attention.preferences import (
+    KEYWORD_MAX_CHARACTERS,
+    KEYWORDS_MAX,
+    LANGUAGE_TAG,
+    Notify,
+    SetPreferences,
+    Sound,
+)
 from raftchat.chat.attention.quiet import DAYS, DAYS_LEVEL, TIME_OF_DAY, SetQuiet, day_bits
 from raftchat.chat.commands import Command
 from raftchat.chat.errors import Refused
@@ -25,12 +32,14 @@ from raftchat.server.access.rights import require_all_rooms
 from raftchat.server.actions.writing import admit
 from raftchat.server.http import api
 from raftchat.server.http.body import read_shape
-from raftchat.server.http.problems import refused_body
+from raftchat.server.http.problems import Kind, declare, refused_body
 from raftchat.server.http.shape import Rule, Shape, given
 from raftchat.server.routes.request import own_session, settle_read
 from raftchat.server.services.services import Services
 from raftchat.server.views.accounts import settings_json
 from raftchat.units import TIME_MAX_MS
+
+declare("language_invalid", Kind(422, False, "A language is a BCP 47 tag such as `de` or `pt-BR`, or empty."))
 
 _TIME_OF_DAY = f"^({TIME_OF_DAY})?$"
 
@@ -61,6 +70,12 @@ def _checked_time(text: str, config: Config) -> str:
     )
 
 
+def _checked_language(tag: str, config: Config) -> None:
+    if not re.fullmatch(LANGUAGE_TAG, tag):
+        raise Refused("language_invalid", "Language and BrowserLanguage must be tags such as de or pt-BR, or empty.")
+
+
+_Language = Annotated[str | UnsetType, Rule(check=_checked_language, schema={"pattern": f"^{LANGUAGE_TAG}$"})]
 _TimeOfDay = Annotated[str | UnsetType, Rule(check=_checked_time_of_day, schema={"pattern": _TIME_OF_DAY})]
 
 
@@ -105,6 +120,17 @@ class OwnSettings(Shape):
         Sound | UnsetType,
         Rule("The sound of notifications. Only an open page plays `chime`. Default: `system`.", code="sound_invalid"),
     ] = UNSET
+    language: Annotated[
+        _Language,
+        Rule(
+            "The language of the web client, pushes and notices, such as `de`. `/web/languages.json` lists those with"
+            " a translation. Empty, or any other: the browser's. Bots always get English."
+        ),
+    ] = UNSET
+    browser_language: Annotated[
+        _Language,
+        Rule("The language of pushes and notices without `Language`. The web client sets it if it is empty."),
+    ] = UNSET
 
 
 def _commands(account: int, new: OwnSettings) -> list[Command]:
@@ -121,6 +147,7 @@ def _commands(account: int, new: OwnSettings) -> list[Command]:
     except Refused as refused:
         raise refused_body(refused) from None
     chosen = SetPreferences(account, given(new.keywords), given(new.notify), given(new.name_in_muted), given(new.sound))
+    chosen.language, chosen.browser_language = given(new.language), given(new.browser_language)
     # First, because it needs the highest feature level: a refused request changes nothing.
     return commands if chosen == SetPreferences(account) else [chosen.command(), *commands]
 
@@ -131,7 +158,7 @@ def _commands(account: int, new: OwnSettings) -> list[Command]:
     "The account's settings",
     answers=api.answer(OwnSettings),
     errors=(400, 401, 403, 503),
-    description="`Keywords`, `Notify`, `NameInMuted` and `Sound` are left out while they have their defaults.",
+    description="`Keywords`, `Notify`, `NameInMuted`, `Sound` and the languages are left out at their defaults.",
     parameters=api.CONSISTENCY,
 )
 async def _get_settings(services: Services, request: Request) -> Response:

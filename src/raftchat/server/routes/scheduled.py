@@ -35,6 +35,7 @@ from raftchat.server.routes.new_message import text_shape
 from raftchat.server.routes.reminder_times import REPEAT, NewReminder, RepeatShape, read_reminder, read_when
 from raftchat.server.routes.request import own_session, own_time_ms, query_of, settle_read
 from raftchat.server.services.services import Services
+from raftchat.server.services.wording import catalog_for, load_catalog_for
 from raftchat.server.views.scheduled import LATE_MAX_HOURS, reason_of
 
 _PAGE_MAX = 100
@@ -72,8 +73,9 @@ def id_in(request: Request) -> int:
 
 
 def _shown(services: Services, item: Item) -> dict[str, Any]:
-    shown = described(item, services.replica.state.schedule.rows.content(item.id))
-    return shown | {"ErrorDetail": reason_of(services.replica.state, item)} if item.failure else shown
+    state = services.replica.state
+    shown = described(item, state.schedule.rows.content(item.id))
+    return shown | {"ErrorDetail": reason_of(state, item, catalog_for(state, item.account))} if item.failure else shown
 
 
 @api.Route(
@@ -138,6 +140,7 @@ async def _list(services: Services, request: Request) -> Response:
     session, query = own_session(request), query_of(services, request)
     limit, after = query.limit(_PAGE_MAX, _PAGE_MAX), query.position("after") or 0
     await settle_read(services, request)
+    await load_catalog_for(services.replica.state, session.account.id)
     require_current(services, session)
     own = services.replica.state.schedule.rows.of_account(session.account.id, after)
     if failed := query.flag("failed", strict=True):
@@ -209,6 +212,6 @@ def _schemas(config: Config) -> Json:
             Files=api.array("File"),
             **{name: served_schemas()[name] for name in ("LinkPreview", "Layout", "Fallback", "Source")},
             Error=text | {"description": "The code of why it was not posted."},
-            ErrorDetail=text | {"description": "The same in words."},
+            ErrorDetail=text | {"description": "The same in words, in the account's language."},
         ),
     }

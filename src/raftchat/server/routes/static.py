@@ -22,10 +22,11 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.config import Config
-from raftchat.languages.choice import closest, negotiate, offered
+from raftchat.languages.choice import closest, offered
 from raftchat.languages.po_file import load
 from raftchat.server.access.respond import text_headers
 from raftchat.server.http import api
+from raftchat.server.http.language import language_of
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.security import PAGE_HEADERS, content_security_policy
 from raftchat.server.web_bundle.bundle import ASSETS, PAGE, SERVICE_WORKER, bundle
@@ -44,8 +45,6 @@ _TYPES = {
 """Types for which `mimetypes` depends on the machine's tables. Browsers refuse modules of a wrong type."""
 
 _EMOJI_NAMES = "emoji-names.json"
-LANGUAGE_COOKIE = "raft-chat-language"
-"""The page sets it when a person chooses a language, because the page is served without looking at the login."""
 _IMMUTABLE = "public, max-age=31536000, immutable"
 _GZIP_FORMAT = 16 + zlib.MAX_WBITS
 
@@ -93,13 +92,6 @@ def accepts_gzip(request: Request) -> bool:
             weights[found[1]] = float(found[2] or 1)
     weight = weights.get("gzip", weights.get("*", 0))
     return weight > 0 and weight >= weights.get("identity", 0)
-
-
-def language_of(request: Request) -> str:
-    """Return the language that was chosen in this browser, or else the best for the browser's own."""
-    # Where clusters share a host, the cookie with the longest path comes first.
-    chosen = re.search(rf"(?:^|;) *{LANGUAGE_COOKIE}=([\w-]*)", ";".join(request.headers.getlist("cookie")))
-    return (chosen and closest(chosen[1])) or negotiate(request.headers.get("accept-language", ""))
 
 
 class WebClient:

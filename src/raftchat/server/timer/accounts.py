@@ -4,51 +4,80 @@ from __future__ import annotations
 
 import asyncio
 import logging
+from collections.abc import Callable
+from functools import partial
 
 from raftchat.chat.accounts.alerts import Alert, AlertPosted, Pending
 from raftchat.chat.accounts.externals import EndAccess
 from raftchat.chat.conversation.escaping import as_text
 from raftchat.chat.messages.message import encode_post
+from raftchat.languages.catalog import sentences
 from raftchat.server.access.commits import commit_change
 from raftchat.server.actions.telling import post_once, sender_account
 from raftchat.server.http.problems import Problem
 from raftchat.server.services.faults import Postponed
 from raftchat.server.services.services import Services
 from raftchat.server.services.trusted_time import trusted_time
+from raftchat.server.services.wording import Markdown, load_catalog_for
 
 log = logging.getLogger(__name__)
 
 _LOOK_S = 0.5
-_TEXTS = {
-    Alert.TOTP_ADDED: "An authenticator app was set up for your account.",
-    Alert.TOTP_REMOVED: "The authenticator app was removed from your account.",
-    Alert.PASSKEY_ADDED: "The passkey “{}” was added to your account.",
-    Alert.PASSKEY_REMOVED: "The passkey “{}” was removed from your account.",
-    Alert.RECOVERY_REPLACED: "Your account got new recovery codes. The old ones no longer work.",
-    Alert.RECOVERY_USED: "A recovery code of your account was used. Unused codes: {}.",
-    Alert.ALL_REMOVED: "An administrator removed the second factors of your account. Set up a new one.",
-    Alert.WRONG_CODES: "Somebody who has your password or a reset link entered {} wrong codes.",
-    Alert.SIGN_ON_LINKED: "Single sign-on as {} was connected to your account.",
-}
-_ADVICE = "If you did not expect this, change your password, check Settings › Two-step login and tell an administrator."
-_REPLAYED = (
-    "🔐 Your assistant “{}” was disconnected, because one of its single-use tokens came again, from {}. A lost"
-    " connection can cause that, and so can a stolen token. If you trust the assistant, connect it again."
-)
-_SIGNED_UP = (
-    "🔐 Single sign-on created the member's account {} for the provider's user {}. If that is one of your external"
-    " people, delete it, and ask them to choose Connect in their external account. To stop these notices, set"
-    " `--oidc-allowed-groups`. People in those groups are reported only if they needed an invite."
-)
 
 
-def alert_text(pending: Pending) -> str:
+def alert_text(pending: Pending, words: Markdown) -> str:
+    """Write the message that tells a person of a change to their account's security."""
+    detail, address = as_text(pending.detail), as_text(pending.address)
     if pending.alert is Alert.ASSISTANT_REPLAYED:
-        return _REPLAYED.format(as_text(pending.detail), as_text(pending.address))
-    origin = f" The request came from {as_text(pending.address)}." if pending.address else ""
-    if pending.alert is Alert.TOTP_ADDED and pending.detail:
-        origin = f" Your earlier recovery codes no longer work.{origin}"
-    return f"🔐 {_TEXTS[pending.alert].format(as_text(pending.detail))}{origin} {_ADVICE}"
+        return "🔐 " + words.t(
+            "Your assistant “{name}” was disconnected, because one of its single-use tokens came again, from {address}."
+            " A lost connection can cause that, and so can a stolen token. If you trust the assistant, connect it"
+            " again.",
+            name=detail,
+            address=address,
+        )
+    has_new_codes = pending.alert is Alert.TOTP_ADDED and detail
+    return "🔐 " + sentences(
+        _event_text(pending.alert, detail, words),
+        words.t("Your earlier recovery codes no longer work.") if has_new_codes else "",
+        address and words.t("The request came from {address}.", address=address),
+        words.t(
+            "If you did not expect this, change your password, check Settings › Two-step login and tell an"
+            " administrator."
+        ),
+    )
+
+
+def _event_text(alert: Alert, detail: str, words: Markdown) -> str:
+    if alert is Alert.WRONG_CODES:
+        return words.tn(
+            "Somebody who has your password or a reset link entered {count} wrong code.",
+            "Somebody who has your password or a reset link entered {count} wrong codes.",
+            int(detail),
+        )
+    return {
+        Alert.TOTP_ADDED: words.t("An authenticator app was set up for your account."),
+        Alert.TOTP_REMOVED: words.t("The authenticator app was removed from your account."),
+        Alert.PASSKEY_ADDED: words.t("The passkey “{name}” was added to your account.", name=detail),
+        Alert.PASSKEY_REMOVED: words.t("The passkey “{name}” was removed from your account.", name=detail),
+        Alert.RECOVERY_REPLACED: words.t("Your account got new recovery codes. The old ones no longer work."),
+        Alert.RECOVERY_USED: words.t(
+            "A recovery code of your account was used. Unused codes: {number}.", number=detail
+        ),
+        Alert.ALL_REMOVED: words.t("An administrator removed the second factors of your account. Set up a new one."),
+        Alert.SIGN_ON_LINKED: words.t("Single sign-on as {name} was connected to your account.", name=detail),
+    }[alert]
+
+
+def _sign_up_text(name: str, pending: Pending, words: Markdown) -> str:
+    return "🔐 " + words.t(
+        "Single sign-on created the member's account {name} for the provider's user {user}. If that is one of your"
+        " external people, delete it, and ask them to choose Connect in their external account. To stop these notices,"
+        " set {flag}. People in those groups are reported only if they needed an invite.",
+        name=as_text(name),
+        user=as_text(pending.detail),
+        flag="`--oidc-allowed-groups`",
+    )
 
 
 class AccountDuties:
@@ -90,16 +119,17 @@ class AccountDuties:
                 await self._post_alert(id, alerts.pending[id])
 
     async def _post_alert(self, id: int, pending: Pending) -> None:
-        services, (readers, text) = self._services, self._message(pending)
+        services, (readers, write) = self._services, self._message(pending)
         sender = await sender_account(services)
         for reader in readers:
+            text = write(Markdown(await load_catalog_for(services.replica.state, reader)))
             await post_once(services, {sender.id, reader}, encode_post(sender.name, text), f"alert {id}")
         await commit_change(services, AlertPosted(id).command())
 
-    def _message(self, pending: Pending) -> tuple[list[int], str]:
-        """The accounts to tell of an alert, and its text."""
+    def _message(self, pending: Pending) -> tuple[list[int], Callable[[Markdown], str]]:
+        """The accounts to tell of an alert, and the function that writes its text."""
         accounts = self._services.replica.state.accounts.by_id
         if pending.alert is not Alert.SIGNED_UP:
-            return [pending.account], alert_text(pending)
+            return [pending.account], partial(alert_text, pending)
         admins = [id for id, account in accounts.items() if account.is_admin and not account.disabled]
-        return admins, _SIGNED_UP.format(as_text(accounts[pending.account].name), as_text(pending.detail))
+        return admins, partial(_sign_up_text, accounts[pending.account].name, pending)

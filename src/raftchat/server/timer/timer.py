@@ -27,6 +27,7 @@ from raftchat.server.http.problems import Problem, failed_post
 from raftchat.server.services.faults import Postponed
 from raftchat.server.services.services import Services
 from raftchat.server.services.trusted_time import trusted_time
+from raftchat.server.services.wording import load_catalog_for
 from raftchat.server.timer.notices import notice_of
 from raftchat.server.views.scheduled import LATE_MAX_HOURS
 
@@ -110,6 +111,8 @@ class Timer:
             if time.is_log_ahead:
                 due_ms = min(due_ms, now_ms)
             due = self._due(due_ms)
+            for item in due:  # Beforehand, because a wait among the posts would change their order.
+                await load_catalog_for(state, item.account)
             served = (self._repeat(item, now_ms) if item.repeats else self._serve(item, due_ms) for item in due)
             for failure in filter(None, await asyncio.gather(*served, return_exceptions=True)):
                 raise failure

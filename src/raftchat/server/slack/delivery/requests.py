@@ -9,11 +9,13 @@ import asyncio
 import logging
 from collections.abc import Coroutine
 from contextlib import suppress
+from functools import partial
 from typing import Any, Literal, Protocol
 
 from msgspec import UNSET, convert, to_builtins
 from starlette.types import Scope
 
+from raftchat.languages.catalog import Catalog, Phrase
 from raftchat.server.access.caller import Caller
 from raftchat.server.actions.commanding import Use
 from raftchat.server.actions.writing import admit
@@ -23,6 +25,7 @@ from raftchat.server.services import bot_calls
 from raftchat.server.services.bot_refusals import BotRefusals
 from raftchat.server.services.interaction import Interaction, Reaction
 from raftchat.server.services.services import Services
+from raftchat.server.services.wording import Markdown, load_catalog_for
 from raftchat.server.slack.calls import Call
 from raftchat.server.slack.delivery.payloads import Payloads, command_payload
 from raftchat.server.slack.errors import SlackError, name_of
@@ -37,13 +40,32 @@ log = logging.getLogger(__name__)
 class NotTaken(Exception):
     """A request failed, and the transport knows why."""
 
-    def __init__(self, outcome: Literal["offline", "failed"], why: str, detail: str) -> None:
+    def __init__(self, outcome: Literal["offline", "failed"], why: str, detail: str, status: int = 0) -> None:
         """`offline`: the program did not get it.
 
         `why` is for the person, and follows the bot's name. `detail` is for the bot's status.
+        `status` is that of the program's HTTP answer, if it gave one.
         """
         super().__init__(detail)
-        self.outcome, self.why, self.detail = outcome, why, detail
+        self.outcome, self.why, self.detail, self.status = outcome, why, detail, status
+
+    def notice(self, words: Catalog, command: str) -> str:
+        """Tell a person what became of their command."""
+        if self.status:
+            return words.t(
+                "{command} may or may not have run: the bot answered with the error {status}.",
+                command=command,
+                status=self.status,
+            )
+        if self.outcome == "failed":
+            return words.t("{command} may or may not have run: the bot gave no answer.", command=command)
+        return {
+            "is not connected": words.t("{command} did not run: the bot is not connected.", command=command),
+            "has no request URL for this": words.t(
+                "{command} did not run: the bot has no request URL for this.", command=command
+            ),
+            "is busy": words.t("{command} did not run: the bot is busy.", command=command),
+        }.get(self.why) or words.t("{command} did not run: the bot cannot be reached.", command=command)
 
 
 class Transport(Protocol):
@@ -102,29 +124,36 @@ class Requests:
         if not services.visibility.sees(session, given.room.encode()):
             return
 
-        def tell(notice: str) -> None:
+        command = f"`{use.command}`"
+
+        async def tell(phrase: Phrase) -> None:
+            notice = phrase(Markdown(await load_catalog_for(services.replica.state, given.person)))
             EphemeralFeed.of(services).show(
                 given.person, EphemeralMessage(given.room, bot, notice, given.thread or UNSET)
             )
 
         if not is_in_time:
-            tell(f"`{use.command}` did not run: the bot does not respond.")
+            await tell(lambda words: words.t("{command} did not run: the bot does not respond.", command=command))
             return
         try:
             if answer := await to.ask(f"command-{use.index}", "slash_commands", command_payload(to.shapes, given, use)):
                 await respond(services, to.scope, use.secret, answer)
         except TimeoutError:
             self._note(to, use.command, None)
-            tell(f"`{use.command}` got no answer in time. It may or may not have run.")
+            await tell(
+                lambda words: words.t("{command} got no answer in time. It may or may not have run.", command=command)
+            )
         except NotTaken as error:
             BotRefusals.of(services).note(session, use.command, "request_failed", error.detail)
-            result = "did not run" if error.outcome == "offline" else "may or may not have run"
-            tell(f"`{use.command}` {result}: the bot {error.why}.")
+            await tell(partial(error.notice, command=command))
         except (Problem, SlackError) as error:
             # An acknowledgement gets no answer, so the bot cannot be told.
             if (name := name_of(error)) != "no_text":
                 log.warning("A bot's answer to a command was refused", extra={"bot": bot, "why": name})
-                tell(f"The answer to `{use.command}` was refused: `{name}`.")
+                code = f"`{name}`"
+                await tell(
+                    lambda words: words.t("The answer to {command} was refused: {code}.", command=command, code=code)
+                )
 
     async def _interact(self, to: Transport, given: Interaction) -> None:
         services, calls = self._services, bot_calls.BotCalls.of(self._services)

@@ -78,7 +78,7 @@ class _Transport:
         if not answer.was_sent:
             raise NotTaken("offline", "cannot be reached", answer.error)
         why = f"answered with the error {answer.status}" if answer.status else "gave no answer"
-        raise NotTaken("failed", why, answer.error)
+        raise NotTaken("failed", why, answer.error, answer.status)
 
     async def _post(self, endpoint: Endpoint, url: str, media_type: str, body: bytes) -> Answer:
         services = self._services

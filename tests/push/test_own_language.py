@@ -1,0 +1,128 @@
+"""An account's language: the setting, and what the server writes in it."""
+
+from datetime import UTC, datetime, timedelta
+
+import pytest
+
+from raftchat.chat import takeovers
+from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By
+from raftchat.chat.accounts.alerts import Alert, Pending
+from raftchat.chat.attention.preferences import SetPreferences
+from raftchat.chat.bots.bots import Tokens, create_bot
+from raftchat.chat.feature_level import raise_level
+from raftchat.chat.team.calls import set_calls
+from raftchat.client import SyncClient
+from raftchat.languages.catalog import ENGLISH
+from raftchat.server.health import frames
+from raftchat.server.services.wording import Markdown, catalog_for
+from raftchat.server.timer.accounts import alert_text
+from tests.support.nodes.people import account, asked
+from tests.support.server.people import member
+from tests.support.server.pushes import away
+from tests.support.stand_ins.push_service import Phone, PushService
+from tests.support.translations import translated
+from tests.support.waiting import wait_for
+
+__all__ = ["away"]
+
+
+class Bracketed(Markdown):
+    """Encloses each text that goes through the catalog in brackets."""
+
+    def _fill(self, text, values):
+        return f"⟦{super()._fill(text, values)}⟧"
+
+
+def choose(away, **settings):
+    return away.ask("PUT", "/me/settings", away.yan, settings).json()
+
+
+def test_language_needs_level_5_and_a_well_formed_tag_and_ends_with_its_account(away):
+    assert choose(away, Language="de")["code"] == "upgrade_pending"
+    away.commit(raise_level(5))
+    for name in ("Language", "BrowserLanguage"):
+        for tag in ("German", "de\n", "../de", "de;x", "de" + "-a" * 50):
+            assert choose(away, **{name: tag})["code"] == "language_invalid"
+        assert choose(away, **{name: "tlh"})[name] == "tlh"
+    assert "Language" not in choose(away, Language="")
+    away.ask("DELETE", "/users/yan", member(away.worker, "ada", Role="admin")).raise_for_status()
+    assert not away.state.preferences
+
+
+def test_choice_comes_before_the_browsers_language_and_bots_stay_english(away):
+    away.commit(raise_level(5), create_bot("robot", [], Tokens("b" * 64, "a" * 64), By(LOCAL_ADMIN, "")))
+    for chosen, expected in {"": "ja", "de-CH": "de", "en": "en", "tlh": "ja"}.items():
+        choose(away, Language=chosen, BrowserLanguage="ja")
+        assert catalog_for(away.state, away.account("yan")).language == expected
+    away.commit(SetPreferences(away.account("robot"), language="de").command())
+    assert catalog_for(away.state, away.account("robot")) is ENGLISH
+
+
+def test_retried_call_is_posted_once_although_the_language_has_changed(away):
+    away.commit(raise_level(5), set_calls("https://meet.example.org/{id}").command())
+    away.worker.call(away.worker.raft.know_keys)
+    calls = []
+    for language in ("de", "ja", ""):
+        choose(away, Language=language)
+        calls.append(away.ask("POST", "/rooms/a/calls", away.yan, **{"Idempotency-Key": "k"}).json())
+    assert calls == [calls[0]] * 3
+    (message,) = away.ask("GET", "/rooms/a", away.yan).json()
+    assert message["Message"].startswith(f"📞 {translated('de', 'Call:')} ")
+
+
+def test_every_frame_of_a_stored_notice_is_recognised():
+    words, detail = frames.STORED, "Node 2 says: “`*`”."
+    lines = [
+        *takeovers._NOTICE.format(node=2, time="2030-01-01 10:00:00").split("\n"),
+        *(frame(words) for frame in (frames.healthy, frames.no_spare_node, frames.shortened)),
+        *(frame(words, detail) for frame in (frames.critical, frames.warning, frames.resolved)),
+        *(frame(words, "2030-01-01 10:00 UTC", detail) for frame in (frames.unresolved, frames.outage_over)),
+    ]
+    assert frames.translate(Bracketed(ENGLISH), "\n".join(lines)).split("\n") == [f"⟦{line}⟧" for line in lines]
+
+
+def test_every_security_alert_goes_through_the_catalog():
+    for alert in set(Alert) - {Alert.SIGNED_UP}:
+        text = alert_text(Pending(1, alert, "192.0.2.1", "5"), Bracketed(ENGLISH))
+        assert [piece.partition("⟦")[0].strip() for piece in text.split("⟧")] == ["🔐"] + [""] * text.count("⟧")
+
+
+@pytest.mark.process
+def test_each_gets_the_push_and_the_reminder_in_their_language_also_after_a_failover(three_nodes):
+    node = three_nodes.followers()[0]
+    writer, people = account(node, "ada"), {"de": account(node, "dirk"), "ja": account(node, "jun")}
+
+    def ask(method, path, token, body=None):
+        return asked(node, method, path, token, body).raise_for_status()
+
+    def pushed(language, wanted):
+        found = wait_for("a push", lambda: [each for each in phones[language].pushes if wanted in str(each)], 60)
+        return found[0]["notification"]
+
+    def reply_and_remind(room):
+        root = ask("POST", f"/rooms/{room}", people["de"], {"Message": "who?"}).json()["ID"]
+        for token, text in ((people["ja"], "not I"), (writer, f"reply {room}")):
+            id = ask("POST", f"/rooms/{room}", token, {"Message": text, "ReplyTo": root}).json()["ID"]
+        for token in people.values():
+            at = (datetime.now(UTC) + timedelta(seconds=3)).isoformat()
+            ask("PUT", f"/me/saved/{room}/{id}", token, {"RemindAt": at, "Note": f"note {room}"})
+        for language, token in people.items():
+            push, values = pushed(language, f"reply {room}"), {"author": "ada", "room": f"#{room}"}
+            assert push["title"] == translated(language, "{author} replied in {room}", **values)
+            assert (push["lang"], push["dir"]) == (language, "ltr")
+            _, direct, reminder = pushed(language, f"note {room}")["data"]["fragment"].split("/")
+            text = translated(language, "<b>Reminder</b> of a message by {author} in {room}", markdown=True, **values)
+            assert (
+                ask("GET", f"/rooms/{direct}/messages/{reminder}", token).json()["Message"] == f"⏰ {text}\nnote {room}"
+            )
+
+    with PushService() as service, SyncClient(node.url) as operator:
+        operator.set_push_settings(allowed=[service.url])
+        phones = {language: Phone(service) for language in people}
+        for language, setting in (("de", "Language"), ("ja", "BrowserLanguage")):
+            ask("POST", "/me/devices", people[language], phones[language].subscription)
+            ask("PUT", "/me/settings", people[language], {setting: language})
+        reply_and_remind("before")
+        three_nodes.leader().kill()
+        three_nodes.leader()
+        reply_and_remind("after")

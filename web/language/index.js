@@ -1,0 +1,31 @@
+// The feature "language": the page on which one chooses it, and following the account's choice in other browsers.
+
+import { slots } from "../slots.js";
+import { language, t } from "../text/i18n.js";
+import { html } from "../ui/render.js";
+import { cookieLanguage, renewCookie, setCookie } from "./cookie.js";
+
+/** @param {import("../app.js").App} app */
+export function mountLanguage(app) {
+  const { store, chat } = app;
+  const loaded = cookieLanguage();
+  let account = 0; // whose choices came last
+  renewCookie();
+  store.on("logout", () => setCookie(""));
+  chat.onFrame("notifications", "Notifications", ({ Notifications: { Language, BrowserLanguage } }) => {
+    if (Language === undefined) return; // The cluster cannot store one yet.
+    const isFirst = account !== store.account?.ID;
+    const isUnknown = !Language && !BrowserLanguage;
+    account = store.account?.ID;
+    setCookie(Language);
+    // This compares cookies, not languages. So a reload that did not bring the language is not repeated.
+    if (cookieLanguage() !== loaded || (isUnknown && language !== "en")) {
+      import("./following.js").then(({ follow }) => follow(app, isFirst, isUnknown)).catch(() => {}); // The next load catches up.
+    }
+  });
+  slots.loginLinks.add(html`<a href="#//language">${t("Language")}</a>`);
+  slots.pages.add({
+    name: "language", title: t("Language"), icon: "globe", place: "own", isLink: true,
+    load: async (draw) => new (await import("./page.js")).LanguagePage(app, draw),
+  }, 30);
+}
