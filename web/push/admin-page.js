@@ -31,7 +31,7 @@ const serviceView = ({ Origin, Devices, Failing, Error: reason, FailedAt }) => h
     <span class="label">${Origin}</span>
     <small>${tn("{count} device", "{count} devices", Devices)}
       ${FailedAt && ` · ${t("last failure {time}", { time: momentText(new Date(FailedAt)) })}`}</small>
-    ${reason && html`<small><span class="form-error">${reason}</span></small>`}
+    ${reason && html`<small><span class="form-error">${t("Push failed: {reason}", { reason })}</span></small>`}
   </div>
   <span class="tag ${Failing > 0 && "bad"}">${Failing ? /* Translators: Counts devices. */ tn("{count} failing", "{count} failing", Failing) : t("No failures")}</span>
 </li>`;

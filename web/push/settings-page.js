@@ -176,7 +176,7 @@ export class NotificationsPage {
       <div>
         <bdi class="label">${name}</bdi> ${device.Current && html`<span class="tag">${t("This browser")}</span>`}
         <small>${new URL(device.Service).host} · ${last}</small>
-        ${device.Error && html`<small><span class="form-error">${device.Error}</span></small>`}
+        ${device.Error && html`<small><span class="form-error">${t("Push failed: {reason}", { reason: device.Error })}</span></small>`}
       </div>
       <button type="button" aria-label=${t("Test {device}", { device: name })} aria-disabled=${this.#list.busy}
         @click=${() => this.#test(device)}>${tc("verb", "Test")}</button>

@@ -19,6 +19,5 @@ export function sizeText(bytes) {
 
 export const byteLength = (text) => new TextEncoder().encode(text).length;
 export const numberText = (count) => number.format(count);
-export const countText = (count, noun) => `${numberText(count)} ${noun}${count === 1 ? "" : "s"}`;
 export const messagesText = (count) => tn("{count} message", "{count} messages", count);
 export const durationText = (count, unit) => count.toLocaleString(locale, { style: "unit", unit, unitDisplay: "long" });

@@ -1,6 +1,7 @@
 // The server's error codes, roles and labels in words for people.
 
 import { sentences, t } from "./i18n.js";
+import { otherErrorText } from "./other-errors.js";
 
 export const FIRST_ADMIN = t(
   "To create the first administrator, open the setup link in the server's log. " +
@@ -76,7 +77,7 @@ const ERRORS = {
   change_in_progress: t("Another change to the servers is still in progress."),
 };
 
-export const errorText = (problem) => ERRORS[problem.code] ?? problem.detail ?? problem.message;
+export const errorText = (problem) => ERRORS[problem.code] ?? otherErrorText(problem);
 
 // Why a login is over. `node` is the current node's host, if the page came from another.
 export function endedText(problem, node) {

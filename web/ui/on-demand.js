@@ -1,6 +1,7 @@
 // Loads code when it is first needed, or ahead of that: only the page's own node has it, and that node may fail.
 
 import { t } from "../text/i18n.js";
+import { errorsLoaded } from "../text/other-errors.js";
 import { holdSending } from "./hold-sending.js";
 
 /** @typedef {import("../app.js").App} App */
@@ -16,7 +17,8 @@ export function loader(load) {
     console.error(error);
     return (loading = null);
   };
-  return () => (loading ??= load().catch(failed));
+  // A view may open with an error, such as that of an expired invite.
+  return () => (loading ??= load().finally(() => errorsLoaded).catch(failed));
 }
 
 /**

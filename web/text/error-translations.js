@@ -1,0 +1,176 @@
+// Translates the errors that an English page shows as the server, the client or the browser words them. Only pages in
+// other languages load this. tests/web/test_error_texts.py checks that no code is missing.
+
+import { isolated, sentences, t } from "./i18n.js";
+
+/** Gives several codes one text. @param {string[]} codes @param {string} text */
+const shared = (codes, text) => Object.fromEntries(codes.map((code) => [code, text]));
+
+/** @type {Record<string, string>} Texts that replace the server's detail. */
+const COMPLETE = {
+  ...shared(["request_timeout", "incomplete_request"],
+    t("The request did not reach the server in full. Check your connection, and try again.")),
+  ...shared(["lists_busy", "search_busy", "uploads_busy", "passwords_busy", "too_many_sockets"],
+    t("The server is busy. Try again in a moment.")),
+  too_many_connections: t("There are too many connections from your network. Try again later."),
+  raft_process_silent: t("The server did not answer in time."),
+  ...shared(["internal_error", "unreadable"],
+    t("Something went wrong on the server. An administrator can find the reason in its log.")),
+  head_too_large: t("The request is too large. Clearing this site’s cookies may help."),
+  key_reused: t("An earlier attempt already got through with different content. Nothing new was posted."),
+
+  code_used: t("This code was already used. Wait for the next one."),
+  too_many_codes: t("Too many wrong codes. Wait, or use a recovery code or a passkey."),
+  password_changed: t("The password has changed in the meantime. Log in with the new one."),
+  proof_required: t("To add a way to log in, enter your password or log in again."),
+  own_factors: t("Change your own two-step login under Account."),
+  no_password: t("This account has no password. Its login provider handles two-step login."),
+  no_factor: t("This account does not use two-step login."),
+  last_factor: t("Your team requires two-step login. Add another method before you remove this one."),
+  totp_not_begun: t("The setup of this authenticator app has expired. Start again."),
+  passkeys_unavailable: t("Passkeys need HTTPS and a host name. An IP address does not work."),
+  passkey_exists: t("This passkey is already registered."),
+  passkey_not_found: t("This passkey no longer exists."),
+  session_not_found: t("This login or token has already ended."),
+  sign_on_off: t("Single sign-on is not set up on this server."),
+  sign_on_expired: t("This login took too long, is already finished, or was started in another browser."),
+  ...shared(["sign_on_refused", "sign_on_invalid"],
+    t("Single sign-on failed. An administrator can find the reason in the server’s log.")),
+  sign_on_not_admitted: t("Your group or email domain has no access to this chat."),
+  sign_on_other_person: t("You are logged in to your login provider as someone else."),
+  sign_on_external: t("External people cannot get a member’s account through single sign-on."),
+
+  setup_invalid: t("This is not this chat’s setup link. Each server writes the link to its log when it starts."),
+  setup_done: t("This setup link is no longer valid, because the chat has an administrator."),
+  invite_invalid: t("This invite link is incomplete, or was revoked. Ask for a new one."),
+  invite_expired: t("This invite link has expired. Ask for a new one."),
+  invite_used_up: t("This invite link is used up. Ask for a new one."),
+  invite_not_found: t("This invite no longer exists."),
+  too_many_invites: t("The team has reached its limit of invites. Revoke one first."),
+  reset_link_invalid: t("This link is incomplete, was already used, or was revoked. Ask for a new one."),
+  reset_link_expired: t("This link has expired. Ask an administrator for a new one."),
+  grant_not_found: t("This access has already ended."),
+  not_for_externals: t("External people cannot create rooms or hooks, or add people to public rooms."),
+  not_external: t("Only external people can be removed from a public room. Others leave by themselves."),
+  externals_exist: t("Before you open the team, deactivate its external people and revoke their invites."),
+  email_invalid: t("This email address is not valid."),
+  time_zone_unknown: t("The server does not know this time zone."),
+  language_invalid: t("The server does not know this language."),
+  device_not_found: t("This device no longer gets push notifications."),
+  too_many_tests: t("Wait a few seconds before the next test."),
+
+  room_direct: t("Nobody can join or leave a direct conversation, and it stays private."),
+  not_a_member: t("This person is not in the room."),
+  ...shared(["room_slash", "user_slash"],
+    t("A name cannot contain a slash.")),
+  ...shared(["room_dot", "user_dot"],
+    t("A name cannot be “.” or “..”.")),
+  message_empty: t("The message is empty."),
+  poll_not_editable: t("A poll cannot be edited. Delete it, and post a new one."),
+  section_not_found: t("This section no longer exists. It may have been removed on another device."),
+  section_exists: t("You already have a section with this name."),
+  scheduled_not_found: t("This is no longer scheduled. It may have been sent or deleted."),
+  scheduled_due: t("This is already being sent."),
+  time_in_past: t("This time has passed. Choose a later one."),
+  emoji_not_yours: t("Someone else added this emoji. Only administrators can change it."),
+  file_unavailable: t("No server that has this file can be reached. Try again later."),
+  picture_invalid: t("The picture must be a PNG, JPEG, GIF or WebP file."),
+  link_previews_off: t("Link previews are off. An administrator can turn them on."),
+  too_many_link_previews: t("Too many link previews were requested. Try again in a moment."),
+  calls_off: t("Calls are off until an administrator chooses a meeting service."),
+
+  hook_not_found: t("This hook no longer exists."),
+  bot_not_found: t("There is no bot with this name."),
+  not_for_bots: t("A bot cannot have a password, a role, additional tokens or devices."),
+  command_not_found: t("No bot in this room has this command."),
+  command_taken: t("Another bot already has one of these slash commands."),
+  bot_silent: t("The bot did not answer. It may or may not have done what you asked."),
+  offer_ended: t("This has expired. Ask the bot again."),
+  not_offered: t("The bot no longer offers this. Its message or form may have changed."),
+  oauth_off: t("An administrator has to allow assistants to log in first."),
+
+  member_not_found: t("This server is not in the cluster."),
+  member_exists: t("This server is already in the cluster."),
+  url_in_use: t("Another server in the cluster has this URL."),
+  not_a_voter: t("Only a voting server can be the leader."),
+  already_voter: t("This is already a voting server."),
+  already_learner: t("This is already a non-voting server."),
+};
+
+/** @type {Record<string, string>} Texts that the server's detail follows, because it names the cause, the limit or the field. */
+const SUMMARIES = {
+  ...shared(["bad_request", "invalid_json", "invalid_path", "invalid_query", "invalid_key", "body_unknown_member", "method_not_allowed", "range_not_satisfiable"],
+    t("The server could not understand the request.")),
+  not_found: t("The server could not find this."),
+  ...shared(["body_too_large", "offer_too_large", "layout_too_large"],
+    t("This is too large to send.")),
+  invalid_search: t("This search is not valid."),
+  code_wrong: t("This code was not accepted."),
+  passkey_invalid: t("This passkey was not accepted."),
+  passwords_off: t("You cannot use a password here. Use single sign-on."),
+  password_too_short: t("This password is too short."),
+  sign_on_return_invalid: t("Single sign-on does not work at this address."),
+  name_taken: t("This name, or one that looks like it, is already taken."),
+  user_space: t("This name has a space where none is allowed."),
+  user_mixed_scripts: t("This name mixes letters from different alphabets."),
+  ...shared(["section_invalid", "emoji_name_invalid", "file_name_invalid"],
+    t("This name is not allowed.")),
+  ...shared(["time_invalid", "until_invalid", "paused_until_invalid"],
+    t("This date or time is not valid, or is too far ahead.")),
+  repeat_invalid: t("This cannot repeat in this way."),
+  ...shared(["url_invalid", "call_url_invalid", "address_invalid", "target_invalid"],
+    t("This URL is not valid.")),
+  retention_out_of_range: t("This limit is too high or too low."),
+  file_too_large: t("This file is too large."),
+  no_link_preview: t("The server could not get a preview of this link."),
+  push_not_allowed: t("Push notifications are off, or are not allowed for this browser."),
+  address_not_allowed: t("An administrator has to allow this address first."),
+  hook_off: t("This hook is off, because the chat was restored from a backup."),
+  bot_offline: t("The bot is not available here, and did not get this."),
+  bot_failed: t("The bot failed. It may or may not have done what you asked."),
+  oauth_request_invalid: t("The assistant’s request for access is not valid."),
+
+  too_many_posts: t("You are doing this too often. Try again in a moment."),
+  ...shared(["too_many_accounts", "too_many_bots", "too_many_emoji", "too_many_groups", "too_many_members", "too_many_topics", "too_many_files"],
+    t("The team has reached its limit, so no more can be added.")),
+  ...shared(["too_many_hooks", "too_many_private_rooms", "too_many_records", "too_many_keywords", "rooms_too_many", "files_too_many"],
+    t("The limit has been reached, so no more can be added.")),
+  too_many_tokens: t("This account has too many tokens or logins. Revoke one first."),
+  too_many_uploads: t("Too many uploaded files have not been posted yet."),
+  too_many_own_invites: t("You have reached your limit of invites. Revoke one first."),
+  ...shared(["too_many_sections", "too_many_passkeys", "too_many_own_emoji", "too_many_scheduled"],
+    t("You have reached your limit. Remove one before you add another.")),
+  too_many_reminders: t("This room has reached its limit of reminders. Stop one first."),
+
+  join_by_certificate: t("These servers use their own certificates, so a join command cannot add one."),
+  member_not_replaceable: t("This server cannot be replaced."),
+  files_not_copied: t("The other voting servers do not have all files yet."),
+  not_caught_up: t("This server cannot vote yet."),
+  change_refused: t("The cluster refused this change."),
+  transfer_failed: t("The other server did not take over as the leader."),
+};
+
+/** @type {[RegExp, string][]} The summaries for other refused fields, whose codes are a field's name and its fault. */
+const FAULTS = [
+  [/_(missing|empty)$/, t("A required field is empty.")],
+  [/_too_long$/, t("This text is too long.")],
+  [/_(character|nul|invalid_utf8)$/, t("This text contains a character that is not allowed.")],
+  [/_(invalid|wrong_type|unknown_member)$/, t("This value is not valid.")],
+];
+
+/** @type {[RegExp, string][]} The problems of raftchat.js that have no code, by their messages. */
+const CLIENT = [
+  [/^It has waited for too long/, t("This message has waited too long to be sent automatically.")],
+  [/before the mark was confirmed/, t("Your login or the cluster changed before your reading position was saved.")],
+  [/show the oldest results first/, t("This server cannot show the oldest results first until it is upgraded.")],
+];
+
+/** @param {[RegExp, string][]} table @param {string} text */
+const matching = (table, text) => table.find(([pattern]) => pattern.test(text))?.[1];
+
+/** Returns an error's text, or undefined if the error is unknown. @param {string} code @param {string} detail In English. */
+export function translatedError(code, detail) {
+  if (!code) return matching(CLIENT, detail);
+  const summary = SUMMARIES[code] ?? matching(FAULTS, code);
+  return COMPLETE[code] ?? (summary && sentences(summary, isolated(detail)));
+}
