@@ -1,6 +1,6 @@
 // Shows a picture across the screen. Arrow keys and swipes go through the pictures of the messages around it.
 
-import { t } from "../text/i18n.js";
+import { isRightToLeft, t } from "../text/i18n.js";
 import { sizeText } from "../text/units.js";
 import { element } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
@@ -10,7 +10,8 @@ import { isCommonPicture, shownName } from "./kinds.js";
 import { filePath, Source } from "./source.js";
 
 const SWIPE_PX = 60;
-const STEPS = { ArrowLeft: -1, ArrowRight: 1 };
+const RIGHT = isRightToLeft ? -1 : 1;
+const STEPS = { ArrowLeft: -RIGHT, ArrowRight: RIGHT };
 
 export class Viewer {
   #dialog = element("dialog", { className: "viewer", id: "viewer", "aria-label": t("Picture") });
@@ -70,7 +71,7 @@ export class Viewer {
 
   #onTouchEnd({ changedTouches: [{ clientX }] }) {
     const moved = clientX - (this.#touchX ?? clientX);
-    if (!this.#zoomed && visualViewport.scale <= 1 && Math.abs(moved) > SWIPE_PX) this.#step(-Math.sign(moved));
+    if (!this.#zoomed && visualViewport.scale <= 1 && Math.abs(moved) > SWIPE_PX) this.#step(-RIGHT * Math.sign(moved));
   }
 
   #draw() {

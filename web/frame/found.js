@@ -1,5 +1,6 @@
 // The options of the search dialog: rooms, people and messages. Each is { key, view, run }, perhaps with a label.
 
+import { directionOf } from "../text/direction.js";
 import { isByProgram } from "../ui/bot-tag.js";
 import { fileLabel, fileSign } from "../files/cards.js";
 import { smallPicture } from "../files/picture-queue.js";
@@ -74,7 +75,7 @@ export function messageOption({ store, chat }, result) {
       <small>${guestTag(Post)}<strong>${authorView(Post)}</strong>${isByProgram(Post) && ` ${t("(bot)")}`} ·
         ${isToMe ? /* Translators: A direct message that was sent to you. */ t("to you") : place} ·
         <time datetime=${Post.PostedAt} title=${fullText(posted)}>${briefText(posted)}</time></small>
-      <p dir="auto">${snippetView(result.parts)}</p>
+      <p dir=${directionOf(Post.Message)}>${snippetView(result.parts)}</p>
       ${Post.Files?.length > 0 && html`<div class="found-files">${Post.Files.map((file) => fileView(chat, file))}</div>`}
     </div>`,
     run: () => goTo(store, RoomName, Post.ID),

@@ -2,7 +2,7 @@
 // and End move among them, and Right opens a room's menu. Alt+Up and Alt+Down change rooms, with Shift to unread ones.
 
 import { pageNamed, slots } from "../slots.js";
-import { t, tc, tn } from "../text/i18n.js";
+import { isRightToLeft, t, tc, tn } from "../text/i18n.js";
 import { isExternal } from "../ui/external.js";
 import { roomsWithDraft } from "../state/draft-marks.js";
 import { people } from "../state/people.js";
@@ -54,7 +54,7 @@ export function mountSidebar(app) {
   const onKey = (event) => {
     const at = names.indexOf(nameAt(event.target));
     if (at < 0 || event.altKey || event.ctrlKey || event.metaKey) return;
-    if (event.key === "ArrowRight") return openMenu(event);
+    if (event.key === (isRightToLeft ? "ArrowLeft" : "ArrowRight")) return openMenu(event);
     const to = { ArrowDown: at + 1, ArrowUp: at - 1, Home: 0, End: names.length - 1 }[event.key];
     if (to === undefined) return;
     event.preventDefault();

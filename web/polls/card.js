@@ -1,6 +1,7 @@
 // A poll in a message: its options as buttons, their counts, and who voted.
 
 import { shownName } from "../state/people.js";
+import { directionOf } from "../text/direction.js";
 import { isolated, t, tn } from "../text/i18n.js";
 import { html } from "../ui/render.js";
 
@@ -17,7 +18,7 @@ export function pollView(message, tabIndex, actions) {
   const rule = Poll.Multiple ? t("Choose one or more") : t("Choose one");
   return html`
     <div class="poll ${Poll.Multiple && "multiple"}" role="group" aria-label=${t("Poll: {question}", { question: Poll.Question })}>
-      <strong dir="auto">${Poll.Question}</strong>
+      <strong dir=${directionOf(Poll.Question)}>${Poll.Question}</strong>
       <small>${t("Poll")} · ${actions.mayReact ? rule : actions.hasAccount ? t("Voting has ended") : t("Log in to vote")}</small>
       ${options.map(({ Emoji, Text, users }) => html`
         <button type="button" tabindex=${tabIndex} aria-label=${tn("{option}, {count} vote", "{option}, {count} votes", users.length, { option: Text })} ?disabled=${!actions.mayReact}

@@ -9,6 +9,7 @@ import { authorName } from "../state/people.js";
 import { messageRights } from "../state/rights.js";
 import { postRefusal } from "../state/room-settings.js";
 import { StoredDraft } from "../state/stored-draft.js";
+import { directionOf } from "../text/direction.js";
 import { sentences, t, tn, tx } from "../text/i18n.js";
 import { cleanName, NAME_MAX_BYTES } from "../text/names.js";
 import { byteLength } from "../text/units.js";
@@ -341,6 +342,8 @@ export class Composer {
     const completion = this.#completion;
     const writing = this.#writing;
     const state = { isEdit: Boolean(this.#edit), isTouch: this.#touch.matches, isCompleting: Boolean(completion.activeID) };
+    // With "auto", each line has its own direction, which a block of code needs.
+    const direction = !this.#text || this.#text.includes("```") ? "auto" : directionOf(this.#text);
     const closeList = () => completion.close();
     // A press on Send leaves a phone's keyboard as it is, open or closed.
     const keepFocus = (event) => event.preventDefault();
@@ -364,7 +367,7 @@ export class Composer {
           aria-label=${t("Your name")} placeholder=${t("Your name")} .value=${store.user} ?hidden=${!isGuest}
           @change=${({ target }) => store.setUser(cleanName(target.value))} />
         ${!this.#edit && this.tray.button()}
-        <textarea id="${prefix}message" name="message" rows="1" dir="auto"
+        <textarea id="${prefix}message" name="message" rows="1" dir=${direction}
           placeholder=${purpose ?? /* Translators: write to a room or person */ t("Message {room}", { room: sign + title })}
           aria-label=${purpose ?? t("Message to {room}", { room: title })}
           aria-describedby="${prefix}reply-to ${prefix}size" aria-invalid=${tooLong} aria-autocomplete="list"

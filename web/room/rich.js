@@ -6,10 +6,11 @@ import { addresses } from "../state/mentions.js";
 import { teamLists } from "../state/team-lists.js";
 import { addressesIn } from "../text/addresses.js";
 import { withCards } from "../text/cards.js";
+import { balanced, directionOf } from "../text/direction.js";
 import { t, tc } from "../text/i18n.js";
 import { inline as parseInline } from "../text/markdown-inline.js";
 import { people, shownName } from "../state/people.js";
-import { blocks, isLong, parsed } from "../text/markdown.js";
+import { blocks, childrenOf, isLong, parsed } from "../text/markdown.js";
 import { GROUPS, markMentions } from "../text/mentions.js";
 import { roomTags } from "../text/room-names.js";
 import { element, permalink } from "../ui/element.js";
@@ -52,7 +53,7 @@ function mention({ text, name }, context) {
 function inlineElement(tag, attributes, parts, context) {
   const made = element(tag, attributes);
   for (const part of parts) {
-    if (typeof part === "string") appendWithLinks(made, part, context);
+    if (typeof part === "string") appendWithLinks(made, balanced(part), context);
     else made.appendChild(INLINE[part.kind](part, context));
   }
   return made;
@@ -62,7 +63,7 @@ function inlineElement(tag, attributes, parts, context) {
 function heading({ level, inline }, context) {
   context.outline = [...context.outline.filter((outer) => outer < level), level];
   const tag = `h${Math.min(6, 1 + context.outline.length)}`;
-  return inlineElement(tag, { className: `heading size-${level}`, dir: "auto" }, inline, context);
+  return inlineElement(tag, { className: `heading size-${level}` }, inline, context);
 }
 
 function item({ number = null, checked, blocks }, context) {
@@ -73,16 +74,9 @@ function item({ number = null, checked, blocks }, context) {
   return element("li", { className: "task", value: number }, box, ...content);
 }
 
-// dir="auto" skips children that have a direction of their own, so they take the container's.
-function container(tag, children) {
-  const made = element(tag, { dir: "auto" }, ...children);
-  for (const child of made.querySelectorAll('[dir="auto"]')) child.removeAttribute("dir");
-  return made;
-}
-
 function list({ items }, context) {
   const isNumbered = "number" in items[0];
-  const made = container(isNumbered ? "ol" : "ul", items.map((each) => item(each, context)));
+  const made = element(isNumbered ? "ol" : "ul", {}, ...items.map((each) => item(each, context)));
   if (!isNumbered) return made;
   made.style.setProperty("--digits", Math.max(...items.map(({ label }) => label.length - 1)));
   items.forEach(({ number, label }, n) => label !== `${number}.` && made.children[n].style.setProperty("list-style-type", `"${label} "`));
@@ -121,16 +115,16 @@ const INLINE = {
   strong: ({ inline }, context) => inlineElement("strong", {}, inline, context),
   emphasis: ({ inline }, context) => inlineElement("em", {}, inline, context),
   struck: ({ inline }, context) => inlineElement("s", {}, inline, context),
-  code: ({ text }) => element("code", { text }),
+  code: ({ text }) => element("code", { text: balanced(text) }),
   silent: ({ text }) => element("span", { text }),
   link,
   mention,
 };
 
 const BLOCKS = {
-  text: ({ inline }, context) => inlineElement("p", { dir: "auto" }, inline, context),
-  title: ({ inline }, context) => inlineElement("p", { className: "alert-title", dir: "auto" }, inline, context),
-  quote: ({ blocks }, context) => container("blockquote", drawBlocks(blocks, context)),
+  text: ({ inline }, context) => inlineElement("p", {}, inline, context),
+  title: ({ inline }, context) => inlineElement("p", { className: "alert-title" }, inline, context),
+  quote: ({ blocks }, context) => element("blockquote", {}, ...drawBlocks(blocks, context)),
   rule: () => element("hr"),
   card,
   code,
@@ -141,6 +135,9 @@ const BLOCKS = {
 };
 
 const drawBlocks = (tree, context) => tree.map((block) => BLOCKS[block.kind](block, context));
+
+// Code and mentions have no children, so they are left out.
+const wordsOf = (node) => (typeof node === "string" ? node : childrenOf(node).map(wordsOf).join(" "));
 
 function foldButton(body) {
   const button = element("button", { className: "fold", type: "button" });
@@ -184,9 +181,11 @@ export function richText(text, { me = "", mentioned = [me], rooms = null, byProg
   const isMe = (name) => addresses(name, me) || Boolean(mentioned.includes(me) && teamLists.groups.get(name)?.includes(me));
   const shown = blocks(text, tree);
   if (quoted.length) dropQuotedLinks(shown, quoted);
-  const content = drawBlocks(byProgram ? withCards(shown) : shown, { isMe, outline: [], rooms, codeBlocks: 0 });
+  const outer = byProgram ? withCards(shown) : shown;
+  const content = drawBlocks(outer, { isMe, outline: [], rooms, codeBlocks: 0 });
+  content.forEach((block, n) => (block.dir = directionOf(wordsOf(outer[n]))));
   const className = ONLY_EMOJI.test(teamEmojiIn(text).slice(0, 16).reduce((rest, code) => rest.replace(code.text, "🙂"), text)) ? "text only-emoji" : "text";
-  const body = element("div", { className, dir: "auto" }, ...content);
+  const body = element("div", { className }, ...content);
   if (names.some(isMe)) body.classList.add("mentions-me");
   const nodes = isLong(text) && !whole ? [body, foldButton(body)] : [body];
   if (!edited) return nodes;

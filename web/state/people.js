@@ -3,6 +3,7 @@
 // There is one directory for the page, so any template can ask it. The store's topic "people" tells of each change.
 // A `memo` that shows a name lists `people.revision` among its inputs. Guests have an empty directory, and see `User`.
 
+import { RIGHT_TO_LEFT } from "../text/direction.js";
 import { t } from "../text/i18n.js";
 import { byName, initials, lookalikeKey } from "../text/names.js";
 
@@ -183,7 +184,7 @@ export const people = new People();
 
 // The isolate keeps a right-to-left name from swapping places with its note.
 const joined = (/** @type {{ name: string, note: string }} */ { name, note }) =>
-  note ? `${/[\u0590-\u08ff]/.test(name) ? `\u2068${name}\u2069` : name} (${note})` : name;
+  note ? `${RIGHT_TO_LEFT.test(name) ? `\u2068${name}\u2069` : name} (${note})` : name;
 
 /** "Ben Okafor", or "Ben Okafor (@ben)" if that could be somebody else. @param {string} user */
 export const shownName = (user) => joined(people.parts(user));

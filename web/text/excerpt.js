@@ -1,10 +1,14 @@
 // A message in one line, for quotes and questions.
 
+import { balanced, directionOf, RIGHT_TO_LEFT } from "./direction.js";
 import { plainText } from "./markdown.js";
 
 // At most `length` characters and an ellipsis. A message without text is told by its files.
 export function excerpt({ Message, Files = [] }, length) {
-  const text = plainText(Message).trim() || Files.map(({ Name }) => Name).join(", ");
+  const mayReorder = RIGHT_TO_LEFT.test(Message);
+  // An invisible first letter gives its direction to <bdi>, to a placeholder and to a notification.
+  const mark = mayReorder ? (directionOf(Message) === "rtl" ? "\u200f" : "\u200e") : "";
+  const text = plainText(Message, (code) => (mayReorder ? `\u2066${balanced(code)}\u2069` : code)).trim() || Files.map(({ Name }) => Name).join(", ");
   const characters = [...text.replace(/\s+/g, " ")];
-  return characters.slice(0, length).join("") + (characters.length > length ? "…" : "");
+  return mark + balanced(characters.slice(0, length).join("")) + (characters.length > length ? "…" : "");
 }

@@ -1,6 +1,8 @@
 // Translates the page's texts. The server picks the language, and its catalog runs before any module. So these functions
 // work at the top of a module too, and another language takes a reload. A translation is only ever text, never markup.
 
+import { balanced, RIGHT_TO_LEFT } from "./direction.js";
+
 /**
  * @typedef {{ language: string, direction: string, samples: (number | null)[], texts: Record<string, string[]> }} Catalog
  *   `texts` has the plural forms of each translation, and `samples` one count for each form.
@@ -29,10 +31,10 @@ const plurals = new Intl.PluralRules(language);
 const categories = catalog.samples.map((count) => (count === null ? "other" : plurals.select(count)));
 const numbers = new Intl.NumberFormat(locale);
 const PLACEHOLDER = /\{(\w+)\}/g;
-const MAY_REORDER = /[\u0590-\u08ff\u200f\u202a-\u202e\u2066-\u2069\ufb1d-\ufdff\ufe70-\ufefc]/;
 
 /** Keeps a name from reordering the text around it, where either runs from right to left. @param {string} text */
-export const isolated = (text) => (text && (isRightToLeft || MAY_REORDER.test(text)) ? `\u2068${text}\u2069` : text);
+export const isolated = (text) =>
+  text && (isRightToLeft || RIGHT_TO_LEFT.test(text) || text.includes("\u200f") ? `\u2068${balanced(text)}\u2069` : balanced(text));
 
 /** @param {string} key */
 const formsOf = (key) => (Object.hasOwn(catalog.texts, key) ? catalog.texts[key] : []);

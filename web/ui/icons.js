@@ -1,5 +1,6 @@
 // Line icons on a 24 × 24 grid, in the colour of the text. They are decoration: the control carries the label.
 
+import { isRightToLeft } from "../text/i18n.js";
 import { html } from "./render.js";
 
 const circle = (x, y, r) => `M${x - r} ${y}a${r} ${r} 0 1 0 ${2 * r} 0a${r} ${r} 0 1 0 ${-2 * r} 0`;
@@ -75,5 +76,7 @@ const PATHS = {
   video: "M3 6.5h12.5v11H3zM15.5 10.5L21 7.5v9l-5.5-3",
 };
 
+const DIRECTIONAL = /forward|leave|list|next|previous|reply|send|sort/;
+
 export const icon = (name) =>
-  html`<svg class="icon" viewBox="0 0 24 24" aria-hidden="true"><path d=${PATHS[name]}></path></svg>`;
+  html`<svg class=${isRightToLeft && DIRECTIONAL.test(name) ? "icon mirrored" : "icon"} viewBox="0 0 24 24" aria-hidden="true"><path d=${PATHS[name]}></path></svg>`;

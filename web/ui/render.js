@@ -7,6 +7,8 @@
 // show nothing. An attribute whose whole value is null or undefined is removed. White space that stands alone and includes a
 // line break is dropped. A <textarea> takes `.value`, not children.
 
+import { balanced } from "../text/direction.js";
+
 class Template {
   constructor(strings, values) {
     this.strings = strings;
@@ -151,7 +153,7 @@ class Slot {
     if (value instanceof Template) this.#setTemplate(value);
     else if (value instanceof List) this.#setList(value);
     else if (Array.isArray(value)) this.#setList(new List(value, (_, n) => n, (item) => item));
-    else if (!(value instanceof Node)) this.#setText(textOf(value));
+    else if (!(value instanceof Node)) this.#setText(balanced(textOf(value)));
     else if (this.#becomes(value)) this.end.before(value);
   }
 
