@@ -3,6 +3,7 @@
 import { sentences, t } from "../text/i18n.js";
 import { fieldValue, quickTimes } from "../text/times.js";
 import { whenText } from "../text/when-text.js";
+import { errorText } from "../text/words.js";
 import { Form } from "../ui/form.js";
 import { html } from "../ui/render.js";
 import { Dialog } from "./dialog.js";
@@ -53,7 +54,7 @@ async function save(at, { text = "", room = "" }) {
     return form.reject({ at: at.getTime() ? t("This time has passed. Choose a later one.") : t("Choose a time.") });
   }
   const attempt = () => question.save(at, text, room).catch((problem) => {
-    if (asked !== question || !dialog.open) question.failed(problem.detail ?? problem.message);
+    if (asked !== question || !dialog.open) question.failed(errorText(problem));
     throw problem;
   });
   if (await form.run(attempt)) dialog.close();

@@ -14,7 +14,11 @@ const RETRY_MS = 5000;
 /** @param {import("../app.js").App} app */
 export function mountLater(app) {
   const { store, chat } = app;
-  const use = onDemand(app, () => import("./scheduling.js"), { preloads: true });
+  const use = onDemand(app, async () => {
+    const dialogs = await import("./scheduling.js");
+    await dialogs.loadTimeWords();
+    return dialogs;
+  }, { preloads: true });
   chat.onFrame("scheduled", "Schedule", () => store.changed("scheduled"));
   // A resumed stream does not repeat these frames.
   for (const event of /** @type {const} */ (["hello", "reset"])) chat.on(event, () => store.changed("scheduled"));

@@ -5,10 +5,11 @@ import { roomOf, titleOf } from "../frame/rooms.js";
 import { randomKey } from "../raftchat-request.js";
 import { postRefusal } from "../state/room-settings.js";
 import { excerpt } from "../text/excerpt.js";
-import { sentences, t, tc } from "../text/i18n.js";
+import { isolated, language, sentences, t, tc } from "../text/i18n.js";
 import { byName } from "../text/names.js";
-import { parseReminder, splitRoom } from "../text/reminder.js";
+import { ENGLISH_EXAMPLES, parseReminder, splitRoom } from "../text/reminder.js";
 import { whenText } from "../text/when-text.js";
+import { loadGrammar } from "../time-tables/index.js";
 import { hideSnackbar, snackbar } from "../ui/snackbar.js";
 import { chosenDialect, dialectNamed, forEditing } from "../writing/dialect.js";
 import { RepeatFields, repeatText } from "./repeat.js";
@@ -18,6 +19,13 @@ import { RepeatFields, repeatText } from "./repeat.js";
 
 /** @type {unknown} */
 let unsubscribe;
+/** @type {import("../text/time-grammar.js").TimeGrammar | undefined} */
+let grammar;
+
+/** Loads the words for times in the page's language. Without them, /remind could take a part of a time for the whole. */
+export async function loadTimeWords() {
+  grammar = await loadGrammar(language);
+}
 
 /**
  * Runs an attempt with an idempotency key. The key stays while an outcome is unknown, so nothing is scheduled twice.
@@ -76,13 +84,13 @@ export function remindOfNote(app, typed, done) {
     done?.();
     return app.store.changed("show-scheduled");
   }
-  const { room, rest } = splitRoom(typed, roomChoices(app, app.store.room), app.store.room);
+  const { room, rest } = splitRoom(typed, roomChoices(app, app.store.room), app.store.room, grammar);
   remindRoom(app, room, rest, done);
 }
 
 /** Asks for a new reminder. @param {App} app @param {string} chosen A room, or "" for oneself. @param {() => void} [done] */
 export function remindRoom(app, chosen, typed = "", done = undefined) {
-  const [state, { note, at, repeat: understood, isUnclear }] = [{ key: randomKey() }, parseReminder(typed)];
+  const [state, { note, at, repeat: understood, isUnclear }] = [{ key: randomKey() }, parseReminder(typed, new Date(), grammar)];
   const repeat = new RepeatFields(understood, at);
   const save = async (/** @type {Date} */ time, /** @type {string} */ text, /** @type {string} */ room) => {
     const { rule } = repeat;
@@ -91,14 +99,15 @@ export function remindRoom(app, chosen, typed = "", done = undefined) {
     const when = rule ? repeatText(rule) : whenText(time);
     confirm(app, room ? t("Reminder set for {room}: {when}", { room: titleOf(app.store, room), when }) : t("Reminder set: {when}", { when }));
   };
-  const namesOther = !chosen && /^\s*[#@]/.test(typed);
+  const namesOther = !chosen && /^\s*[#@＠]/.test(typed);
+  const example = (grammar?.table.examples ?? ENGLISH_EXAMPLES)[chosen ? 1 : 0];
   const about = sentences(
-    namesOther && (typed.trim()[0] === "@"
+    namesOther && (typed.trim()[0] !== "#"
       ? t("To remind somebody else, choose a room or a direct message that you share.")
       : t("That is not one of your rooms. Please choose who gets the reminder.")),
     isUnclear && t("The time is unclear or has passed. Please choose it below."),
     // Translators: {example} is a whole command, in your language if the command understands it.
-    !at && !understood && t("You can also type it like this: {example}", { example: /* untranslated */ "/remind me to call Bob tomorrow at 9am" }),
+    !at && !understood && t("You can also type it like this: {example}", { example: /* untranslated */ `/remind ${isolated(example)}` }),
   );
   // After words that were not understood, a second Enter must not choose something else.
   const focus = note && (namesOther ? "select" : at || understood ? "button.yes" : isUnclear ? "input" : /* untranslated */ ".choices button");

@@ -1,11 +1,22 @@
 // Reads what follows /remind as Slack's users type it: "me to water the plants tomorrow at 9am".
 // It understands the whole time or offers none. The dialog shows the result before anything is saved.
 
-import { namesDay, phrasesIn, repeatOf, timeOf } from "./time-phrases.js";
+import { namesDay, namesHour, phrasesIn, repeatOf, timeOf } from "./time-phrases.js";
 import { beginsWithZone, mayLimit, mayNameDay, mayQualify, speaksOfTime } from "./time-words.js";
 
+/** @typedef {import("./time-grammar.js").TimeGrammar} Grammar */
+/** @typedef {{ note: string, at?: Date, repeat?: import("../protocol.js").Repeat, isUnclear: boolean }} Reading */
+
+export const ENGLISH_EXAMPLES = /* untranslated */ ["me to call Bob tomorrow at 9am", "here to plan the sprint every Monday at 10am"];
 const LINK = /^(?:,?\s+(?:to|that|about)|:|\s+[-–—])\s+/i; // between a time and the note after it
 const QUOTED = /"[^"]*"|“[^“”]*”|`[^`]*`/g;
+const LITERAL = new RegExp(`${QUOTED.source}|„[^„“]*“|«[^«»]*»|「[^「」]*」|https?://[!-~]+`, "g");
+// A zone, or a place that may stand for one: "EST", "in Tokio", "по Киеву".
+const ZONE_AFTER = /^,?\s*(?:[A-Z]{1,3}T\b|(?:in|en|em|à|по)\s+\p{Lu})/u;
+const ENGLISH_HALF = /^\s*(?:[pP][mM]\b|AM\b|[ap]\.m|am\b(?!\s+\p{Lu}))/u;
+const ENGLISH_ME = /^me(\s+|$)/i;
+
+const bare = (/** @type {string} */ words) => words.replace(/^to\s+/i, "").trim();
 
 /**
  * The note around a phrase, or null if some of its words may belong to the time.
@@ -27,34 +38,76 @@ function noteAround(text, phrase) {
   return before && rest ? before + link + rest : before.replace(/(?<![,\s])[,\s]*[,–—-]$/, "") || rest;
 }
 
-/**
- * Splits the text into a note and its time.
- * `at` or `repeat` is given only if all that the text says about a time was understood. Otherwise those words stay in the note, and
- * `isUnclear` is true.
- * @param {string} typed
- * @returns {{ note: string, at?: Date, repeat?: import("../protocol.js").Repeat, isUnclear: boolean }}
- */
-export function parseReminder(typed, now = new Date()) {
-  const text = typed.trim().replace(/^me(\s+|$)/i, "");
+/** @param {string} text @param {Date} now @returns {Reading} */
+function inEnglish(text, now) {
   const found = phrasesIn(text.replace(QUOTED, (quote) => "…".repeat(quote.length)), now);
   // Alone, these are ordinary words: "watch the sun", "book a night".
   const phrases = found.filter(({ start, end }) => !/^(?:sun|sat|wed|morning|afternoon|evening|night)\.?$/i.test(text.slice(start, end)));
   const at = phrases.length === 1 ? timeOf(phrases[0], now) : undefined;
   const repeat = phrases.length === 1 && !mayLimit(text.replace(QUOTED, "")) ? repeatOf(phrases[0]) : undefined;
   const note = at || repeat ? noteAround(text, phrases[0]) : null;
-  const bare = (/** @type {string} */ words) => words.replace(/^to\s+/i, "").trim();
   return note === null ? { note: bare(text), isUnclear: phrases.length > 0 || speaksOfTime(text) } : { note: bare(note), ...(at ? { at } : { repeat }), isUnclear: false };
+}
+
+/** Reads a text whose time is in the grammar's language or in English. @param {string} text @param {Date} now @param {Grammar} grammar @returns {Reading} */
+function inEitherLanguage(text, now, grammar) {
+  const open = grammar.masked(text.replace(LITERAL, (quote) => "_".repeat(quote.length)));
+  const own = grammar.phrasesIn(open, now);
+  // "14:00" is a phrase in both. The words around it are then judged in both.
+  const english = phrasesIn(open, now).filter(({ start, end }) => !own.some((each) => each.start <= start && end <= each.end));
+  const tidy = (/** @type {string} */ words) => bare(grammar.without("trail", grammar.without("lead", words)));
+  const hasTime = (/** @type {string} */ words) => grammar.speaksOfTime(words, now) || speaksOfTime(words);
+  const unclear = { note: bare(text), isUnclear: true };
+  // In "um 9 am Empfang", "9 am" is not English.
+  const [phrase, last] = [own[0], english.findLast(({ start }) => !own.some((each) => each.start < start && start < each.end))];
+  if (last) {
+    // These are a day in German and a year in French.
+    const others = `${open.slice(0, last.start)} _ ${open.slice(last.end)}`.replace(/\b(?:tag|an)\b/g, "_");
+    const isDoubtful = /^to\s/i.test(text) // Then the note is English too.
+      ? grammar.phrasesIn(others, now).length > 0
+      : grammar.speaksOfTime(others, now) || grammar.has("before", open.slice(0, last.start)) || (!namesDay(last) && grammar.mayNameDay(others));
+    return isDoubtful ? unclear : inEnglish(text, now);
+  }
+  if (!phrase) return hasTime(open) ? unclear : { note: tidy(text), isUnclear: false };
+
+  const [before, after] = [open.slice(0, phrase.start), open.slice(phrase.end)];
+  const [rest, at, repeat] = [`${before} _ ${after}`, timeOf(phrase, now), repeatOf(phrase)];
+  if (!(at || repeat) || own.length > 1 || phrase.isWeak || grammar.isAmbiguous(phrase.parts, now)) return unclear;
+  if (hasTime(rest) || grammar.has("before", before) || grammar.has("after", after) || ZONE_AFTER.test(after) || ENGLISH_HALF.test(after)) return unclear;
+  if (!namesDay(phrase) && (grammar.mayNameDay(rest) || mayNameDay(rest))) return unclear;
+  if (!namesHour(phrase) && grammar.has("otherHour", rest)) return unclear;
+  if (phrase.isOpen && !grammar.has("closes", after)) return unclear;
+  const isEnglishToo = english.length === 0 && phrasesIn(open, now).some(({ start, end }) => start === phrase.start && end === phrase.end);
+  if (isEnglishToo && [before.trim().split(/\s/).at(-1) ?? "", after.trim().split(/\s/)[0]].some(mayQualify)) return unclear;
+  const [head, tail] = [tidy(text.slice(0, phrase.start)), text.slice(phrase.end).replace(/^[.!。！]*\s*$/, "")];
+  return { note: head ? grammar.without("trail", head + tail) : tidy(tail), ...(at ? { at } : { repeat }), isUnclear: false };
+}
+
+/**
+ * Splits the text into a note and its time.
+ * `at` or `repeat` is given only if all that the text says about a time was understood. Otherwise those words stay in the note, and
+ * `isUnclear` is true.
+ * @param {string} typed @param {Date} now @param {Grammar} [grammar] That of the page's language. English is always understood.
+ */
+export function parseReminder(typed, now = new Date(), grammar = undefined) {
+  const text = (grammar?.without("me", typed) ?? typed).trim().replace(ENGLISH_ME, "");
+  return grammar ? inEitherLanguage(text, now, grammar) : inEnglish(text, now);
 }
 
 /**
  * Splits off the room that the text begins with: "#design", or "here". `room` is empty if it names none of `rooms`.
- * @param {string} typed @param {[string, string][]} rooms Names with their titles. @param {string} here
+ * @param {string} typed @param {[string, string][]} rooms Names with their titles. @param {string} here @param {Grammar} [grammar]
  */
-export function splitRoom(typed, rooms, here) {
-  const text = typed.trim();
+export function splitRoom(typed, rooms, here, grammar) {
+  const text = typed.trim().replace(/^＃/, "#");
+  const ownHere = text.slice(0, text.length - (grammar?.without("here", text) ?? text).length);
+  const afterParticle = (/** @type {string} */ rest) => grammar?.without("particle", rest) ?? rest;
+  // Without spaces, a name ends at a particle or a time: #開発部 is not the room 開発.
+  const endsName = (/** @type {string} */ rest) =>
+    !rest[0]?.trim() || (grammar?.isSpaced === false && (afterParticle(rest) !== rest || grammar.phrasesIn(rest, new Date())[0]?.start === 0));
   const [[words, room] = ["", ""]] = [...rooms.map(([name]) => [`#${name}`, name]), ...rooms.map(([name, title]) => [`#${title}`, name])]
-    .concat(rooms.some(([name]) => name === here) ? [["here", here]] : [])
-    .filter(([start]) => text.startsWith(start) && !text[start.length]?.trim())
+    .concat(rooms.some(([name]) => name === here) ? [[ownHere || "here", here]] : [])
+    .filter(([start]) => text.startsWith(start) && (start === ownHere || endsName(text.slice(start.length))))
     .sort(([one], [other]) => other.length - one.length);
-  return { room, rest: text.slice(words.length) };
+  return { room, rest: room ? afterParticle(text.slice(words.length)) : text };
 }

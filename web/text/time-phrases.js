@@ -11,7 +11,7 @@ import { DAYS, inMinutes, MORNING_HOUR, WORKDAYS } from "./times.js";
  * @property {number} [weekday] From 0 for Sunday.
  * @property {string} [which] The word before the weekday: "this", "next", "coming" or "".
  * @property {number} [week] 0 for this week, 1 for the next.
- * @property {{ hour: number, minute: number, isExact: boolean }} [clock] Unless it is exact, it may be 12 hours later.
+ * @property {{ hour: number, minute: number, isExact: boolean, isDigital?: boolean }} [clock] Unless it is exact, it may be 12 hours later.
  * @property {string} [period] A key of PERIODS.
  * @property {Omit<import("../protocol.js").Repeat, "Time">} [repeat]
  */
@@ -19,17 +19,21 @@ import { DAYS, inMinutes, MORNING_HOUR, WORKDAYS } from "./times.js";
 
 export const WEEKDAY = "(?:(?:sun|mon|tues|wednes|thurs|fri|satur)day|sun|mon|tues?|wed|thu(?:rs?)?|fri|sat)";
 export const MONTH = "(?:january|february|march|april|may|june|july|august|september|october|november|december|jan|feb|mar|apr|jun|jul|aug|sept?|oct|nov|dec)";
-export const COUNTS = "one two three four five six seven eight nine ten eleven twelve".split(" ");
-const WEEKDAYS = "sun mon tue wed thu fri sat".split(" ");
-const MONTHS = "jan feb mar apr may jun jul aug sep oct nov dec".split(" ");
+export const COUNTS = /* untranslated */ "one two three four five six seven eight nine ten eleven twelve".split(" ");
+const WEEKDAYS = /* untranslated */ "sun mon tue wed thu fri sat".split(" ");
+const MONTHS = /* untranslated */ "jan feb mar apr may jun jul aug sep oct nov dec".split(" ");
 const NUMBERS = new Map([...COUNTS.map((word, n) => /** @type {const} */ ([word, n + 1])), ...Object.entries({ a: 1, an: 1, fifteen: 15, twenty: 20, thirty: 30 })]);
-/** @type {Record<string, [number, number, number]>} The usual, the first and the last hour. */
-const PERIODS = { morning: [MORNING_HOUR, 1, 11], afternoon: [15, 12, 18], evening: [18, 16, 23], night: [20, 18, 24] };
+/** @type {Record<string, [number, number, number]>} The usual, the first and the last hour. Without a usual one, it needs a clock time. */
+const PERIODS = {
+  morning: [MORNING_HOUR, 1, 11], afternoon: [15, 12, 18], evening: [18, 16, 23], night: [20, 18, 24],
+  // Other languages divide the day differently.
+  dawn: [NaN, 0, 6], noon: [12, 11, 15], day: [14, 11, 17], pm: [15, 12, 23], afterMidday: [18, 13, 23], late: [NaN, 21, 24],
+};
 /** A day without a year that passed so recently is more likely a mistake than meant for next year. */
 const JUST_PASSED_DAYS = 31;
 
 const AMOUNT = String.raw`(?:\d{1,4}(?:\.\d\d?)? ?|(?:${[...NUMBERS.keys()].join("|")}) )`;
-const SHORT_SPAN = `(?:half an hour|${AMOUNT}(?:hours?|hrs?|h)(?: and a half|(?:,? and |,? ?)${AMOUNT}(?:minutes?|mins?|m))?|${AMOUNT}(?:minutes?|mins?|m))`;
+const SHORT_SPAN = /* untranslated */ `(?:half an hour|${AMOUNT}(?:hours?|hrs?|h)(?: and a half|(?:,? and |,? ?)${AMOUNT}(?:minutes?|mins?|m))?|${AMOUNT}(?:minutes?|mins?|m))`;
 const LONG_SPAN = `${AMOUNT}(?:days?|d|weeks?|wks?|w|months?|years?)`;
 const ORDINAL = String.raw`(\d\d?)(?:st|nd|rd|th)?`;
 const YEAR = String.raw`(?:,? (\d{4}))?`;
@@ -40,13 +44,13 @@ const AND = "(?:,? and |, | & )";
 const PLURAL_DAY = "(?:sun|mon|tues|wednes|thurs|fri|satur)days";
 const MONTH_DAY = String.raw`the (?:(3[01]|[12]\d|[1-9])(?:st|nd|rd|th)|last day)`;
 const NO_ADJECTIVE = String.raw`(?<!(?:\b(?:the|an?|my|our|your)|['’]s)\s+)`; // as in "the daily report"
-const NOWHEN = new Date(NaN);
+export const NOWHEN = new Date(NaN);
 
 /** @param {string} text */
 const numberOf = (text) => NUMBERS.get(text.trim()) ?? Number(text);
 
 /** @param {Date} from @param {number} days */
-const daysAfter = (from, days) => new Date(from.getFullYear(), from.getMonth(), from.getDate() + days, 12);
+export const daysAfter = (from, days) => new Date(from.getFullYear(), from.getMonth(), from.getDate() + days, 12);
 
 /** Noon of that day, or an invalid date if there is no such day. @param {number} year @param {number} month From 0. @param {number} day */
 function dayOf(year, month, day) {
@@ -54,8 +58,11 @@ function dayOf(year, month, day) {
   return date.getDate() === day && year >= 1000 ? date : NOWHEN;
 }
 
+/** @param {number} day @param {Date} now */
+export const nextDayOfMonth = (day, now) => dayOf(now.getFullYear(), now.getMonth() + Number(day < now.getDate()), day);
+
 /** Without a year, the next such day. @param {string | undefined} year @param {number} month From 0. @param {string} day @param {Date} now */
-function dateOf(year, month, day, now) {
+export function dateOf(year, month, day, now) {
   if (month < 0 || month > 11) return NOWHEN;
   if (year) return dayOf(Number(year), month, Number(day));
   const dates = [-1, 0, 1].map((years) => dayOf(now.getFullYear() + years, month, Number(day)));
@@ -70,7 +77,7 @@ function minutesOf(span) {
 }
 
 /** @param {string} span @param {Date} now @returns {Said} */
-function daysOf(span, now) {
+export function daysOf(span, now) {
   const [, amount, unit] = new RegExp(`(${AMOUNT})([dwmy])`).exec(span) ?? [];
   const count = numberOf(amount);
   if (!Number.isInteger(count)) return { day: NOWHEN };
@@ -78,8 +85,8 @@ function daysOf(span, now) {
   return { day: dayOf(now.getFullYear(), now.getMonth() + count * (unit === "y" ? 12 : 1), now.getDate()) };
 }
 
-/** @param {string} hours @param {string} [minutes] @param {string} [half] "a" or "p". @returns {Said} */
-function clockOf(hours, minutes = "0", half = "") {
+/** @param {string} hours @param {string} [minutes] @param {string} [half] "a" or "p". */
+export function clockOf(hours, minutes = "0", half = "") {
   const [typed, minute] = [numberOf(hours), Number(minutes)];
   const isPossible = minute < 60 && (half ? typed >= 1 && typed <= 12 : typed < 24);
   const hour = !isPossible ? NaN : half ? (typed % 12) + (half === "p" ? 12 : 0) : typed;
@@ -99,7 +106,7 @@ function slashedDate([, one, two, year], now) {
 }
 
 /** @type {[string, (found: string[], now: Date) => Said][]} Where several match, the first counts. */
-const FORMS = [
+const FORMS = /* untranslated */ [
   [`${EVERY} day|${NO_ADJECTIVE}(?:everyday|daily)`, () => ({ repeat: { Every: "day" } })],
   [`${EVERY} (morning|afternoon|evening|night)`, ([, period]) => ({ repeat: { Every: "day" }, period })],
   [`${EVERY} weekday|(?:on )?weekdays`, () => ({ repeat: { Every: "week", Days: WORKDAYS } })],
@@ -124,10 +131,7 @@ const FORMS = [
   [String.raw`(?:on )?(\d\d?)\.(\d\d?)\.(\d{4})`, ([, day, month, year], now) => ({ day: dateOf(year, Number(month) - 1, day, now) })],
   [String.raw`(?:on )?(\d\d?)/(\d\d?)/(\d{4})`, slashedDate],
   [String.raw`on (\d\d?)/(\d\d?)`, slashedDate],
-  [
-    String.raw`(?:on |(?<=day ))the (\d\d?)(?:st|nd|rd|th)`,
-    ([, day], now) => ({ day: dayOf(now.getFullYear(), now.getMonth() + Number(Number(day) < now.getDate()), Number(day)) }),
-  ],
+  [String.raw`(?:on |(?<=day ))the (\d\d?)(?:st|nd|rd|th)`, ([, day], now) => ({ day: nextDayOfMonth(Number(day), now) })],
   [String.raw`(?:on )?(?:(?:this )?(this|next|coming) )?(${WEEKDAY})\.?`, ([, which = "", name]) => ({ which, weekday: WEEKDAYS.indexOf(name.slice(0, 3)) })],
   [`${AT}?(?:12 )?(?:noon|midday|(midnight))`, ([, midnight]) => ({ clock: { hour: midnight ? 24 : 12, minute: 0, isExact: true } })],
   [String.raw`${AT}?${HOUR}(?:[:.](\d\d))? ?([ap])(?:m|\.m\.?)`, ([, hours, minutes, half]) => clockOf(hours, minutes, half)],
@@ -210,3 +214,6 @@ export function repeatOf(phrase) {
 
 /** @param {Phrase} phrase */
 export const namesDay = ({ parts }) => parts.some((said) => "day" in said || "weekday" in said || "week" in said || "minutes" in said);
+
+/** @param {Phrase} phrase */
+export const namesHour = ({ parts }) => parts.some((said) => "clock" in said || "minutes" in said);

@@ -3,7 +3,7 @@
 
 import { COUNTS, MONTH, WEEKDAY } from "./time-phrases.js";
 
-const LANGUAGES = "cs da de el es fi fr hi it ja ko nb nl pl pt ru sv tr uk zh".split(" ");
+const LANGUAGES = /* untranslated */ "cs da de el es fi fr hi it ja ko nb nl pl pt ru sv tr uk zh".split(" ");
 const UNIT = "(?:sec(?:ond)?|min(?:ute)?|hour|hr|day|week(?:day|end)?|fortnight|month|quarter|year)s?";
 const REPEATED = "everyday|(?:bi)?(?:hour|dai|night|week|fortnight|month|quarter|year)ly|annually";
 const ZONE = "utc|gmt|[ecmp][sd]?t|[cew]es?t|[bijk]st|a[ecw][sd]t|nz[sd]t|msk|sgt|hkt|pacific|eastern|central|mountain|local|time|zone|timezone";
@@ -31,9 +31,9 @@ const BESIDE = anyWord(
 // A day that is named in another way: "on payday at 9" is not the next 9 o'clock.
 const OTHER_DAY = anyWord(String.raw`(?:on|in) \d+|\p{L}*days?|christmas|xmas|easter|eve|thanksgiving|halloween|weekend|week|month|when|once|after|before|tom+or+ow|tmr|tmw|2morrow`);
 const LIMITING = anyWord(String.raw`until|till?|through|during|while|except|excluding|unless|but|only|starting|beginning|ending|twice|times|\d+x|alternat\w+|odd|even|most|weekends`);
-const MISSPELT = "monday tuesday wednesday thursday friday saturday sunday tomorrow tonight".split(" ");
+const MISSPELT = /* untranslated */ "monday tuesday wednesday thursday friday saturday sunday tomorrow tonight".split(" ");
 // These are English words or names too.
-const ENGLISH = /^(august|april|september|november|may|mars|domingo|julio|ayer|dun|ma|hier)$/;
+const ENGLISH = /^(august|april|september|november|may|mars|domingo|julio|marco|ayer|dun|ma|hier)$/;
 
 /** @type {Set<string> | undefined} */
 let foreign;
@@ -65,7 +65,7 @@ function hasForeignDate(text) {
 }
 
 /** Whether one letter was added, left out, changed or moved. @param {string} typed @param {string} word */
-function isNearly(typed, word) {
+export function isNearly(typed, word) {
   if (Math.abs(typed.length - word.length) > 1 || typed[0] !== word[0]) return false;
   const shortened = (/** @type {string} */ text) => [text, ...[...text].map((_, n) => text.slice(0, n) + text.slice(n + 1))];
   return shortened(typed).some((each) => shortened(word).includes(each));
