@@ -90,6 +90,7 @@ SIZES = {
     "accounts.profile_texts.EMAIL_MAX": "characters of an e-mail address",
     "accounts.profile_texts.TIME_ZONE_MAX": "characters of a time zone",
     "accounts.sign_on.SUBJECT_MAX_CHARACTERS": "characters of a person's ID at the provider of single sign-on",
+    "team.emoji.NAME_MAX_BYTES": "bytes of the name of one of the team's emoji",
     "conversation.commands.EMOJI_SIZE_MAX_BYTES": "bytes of an emoji",
     "files.attachments.NAME_MAX_BYTES": "bytes of a file's name",
     "files.attachments.ALT_MAX_BYTES": "bytes of a picture's description",

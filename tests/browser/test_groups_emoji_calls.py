@@ -53,7 +53,7 @@ def test_the_teams_emoji_are_pictures_until_they_are_removed(page, node):
         page.click("#add-emoji")
     chooser.value.set_files([{"name": name, "mimeType": "image/gif", "buffer": data} for name, data in files.items()])
     expect(page.locator("#emoji-list-status")).to_have_text("2 of 4 added.")
-    expect(page.locator("#emoji-page [role=alert]")).to_contain_text(["is the standard emoji", "not a PNG"])
+    expect(page.locator("#emoji-page [role=alert]")).to_contain_text(["is a standard emoji", "not a PNG"])
     expect(page.locator(".emoji-list img")).to_have_count(2)
     assert_accessible(page)
     open_room(page, "general")
@@ -70,6 +70,37 @@ def test_the_teams_emoji_are_pictures_until_they_are_removed(page, node):
     root("DELETE", "/team/emoji/ship-it")
     expect(message.locator(".reaction")).to_have_text(":ship-it: 1")
     expect(message.locator(".text")).to_contain_text(":ship-it:")
+
+
+def test_japanese_page_takes_emoji_groups_and_reminders_in_japanese(new_context, node):
+    page = new_context().pages[0]
+    # Without translations, so that the labels stay English.
+    page.add_init_script("self.raftchatCatalog = { language: 'ja', direction: 'ltr', samples: [1], texts: {} }")
+    as_root(page, node)("PUT", "/team/groups/開発", Users=["root"])
+    open_page(page, "emoji")
+    with page.expect_file_chooser() as chooser:
+        page.click("#add-emoji")
+    chooser.value.set_files([{"name": "承知て\u3099す.gif", "mimeType": "image/gif", "buffer": DOT}])
+    expect(page.locator(".emoji-list li")).to_have_text(":承知です:")
+    open_room(page, "general")
+    field, message = page.locator("#message"), page.locator("#log [data-id]")
+    for typed, offered in (("＠開発", "@開発"), ("：承", "承知です"), (":ろけ", "ロケット"), (":rocke", "ロケット")):
+        field.press_sequentially(typed)
+        expect(page.get_by_role("option").first).to_contain_text(offered)
+        field.press("Enter")
+    expect(field).to_have_value("@開発 :承知です: 🚀 🚀 ")
+    field.press_sequentially("状態:完了:承知です:ね\n")
+    expect(message.locator(".text img")).to_have_count(2)
+    expect(message.locator(".mention.me")).to_have_text("@開発")
+    for name in ("承知です", "ロケット"):
+        choose(message, "Add reaction")
+        page.keyboard.type(f"{name}\n")
+        expect(message.locator(f".reaction[title*={name}]")).to_be_visible()
+    field.fill("/remind 毎週金曜日の午後３時半に週報")
+    field.press("Enter")
+    expect(page.locator("#when-text")).to_have_value("週報")
+    expect(page.locator("#when-time")).to_have_value("15:30")
+    expect(page.get_by_role("checkbox", name="金曜日")).to_be_checked()
 
 
 def test_a_call_posts_a_card_and_rings_in_a_direct_room_unless_it_is_quiet(new_context, page, node):

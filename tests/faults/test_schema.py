@@ -56,6 +56,7 @@ CANNOT_BE_SAID = {
     "password_too_long",
     "label_too_long",
     "label_invisible_character",
+    "emoji_name_invalid",
     "file_name_invalid",
     "picture_invalid",
     "expires_in_invalid",

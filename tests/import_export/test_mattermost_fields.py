@@ -80,20 +80,21 @@ def test_flags_become_saved_messages_and_pins_and_edits_stay(tmp_path):
     assert (out.column("EditedAt"), out.report) == ([None, "2020-09-13T12:26:41.000Z"], "")
 
 
-def test_custom_emoji_and_avatars_come_with_their_pictures(tmp_path):
+@pytest.mark.parametrize(("given", "name"), [("Our-Logo", "our-logo"), ("承知て\u3099す", "承知です")])
+def test_custom_emoji_and_avatars_come_with_their_pictures(tmp_path, given, name):
     for path in ("x/data/emoji/e1/image", "x/data/users/u1/profile.png"):
         (tmp_path / path).parent.mkdir(parents=True)
         (tmp_path / path).write_bytes(PNG)
     export = [
         *ORCHARD,
         user("kim", profile_image="users/u1/profile.png"),
-        posted(1, "hi", reactions=[{"user": "kim", "emoji_name": "Our-Logo"}]),
-        line("emoji", name="Our-Logo", image="emoji/e1/image"),
+        posted(1, "hi", reactions=[{"user": "kim", "emoji_name": given}]),
+        line("emoji", name=given, image="emoji/e1/image"),
     ]
     out = Outcome(tmp_path, bulk(tmp_path / "x", *export))
-    assert (out.messages[0]["Reactions"][0]["Emoji"], out.report) == (":our-logo:", "")
+    assert (out.messages[0]["Reactions"][0]["Emoji"], out.report) == (f":{name}:", "")
     assert out.bytes_of(out.accounts["kim"]["Avatar"]) == PNG
-    assert '"Emoji":{"our-logo":' in out.path.read_text()
+    assert f'"Emoji":{{"{name}":' in out.path.read_text()
 
 
 @pytest.mark.parametrize(

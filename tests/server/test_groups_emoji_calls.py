@@ -7,11 +7,13 @@ from hashlib import sha256
 
 import pytest
 from click.testing import CliRunner
+from emoji import EMOJI_DATA
 
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.attention.rule import is_quiet
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
+from raftchat.chat.team.emoji import SetEmoji
 from raftchat.chat.team.groups import set_group
 from raftchat.cli.emoji import emoji
 from raftchat.server.slack.ids import channel_id
@@ -115,8 +117,59 @@ def test_an_emoji_is_a_picture_under_a_free_name_and_its_reactions_outlive_it(te
     assert "Reactions" not in team.ask("GET", f"/rooms/{NAME}", team.yan).json()[0]
 
 
-def test_slacks_api_names_an_emoji_without_colons(team):
-    put_emoji(team, "ship-it")
+def test_emoji_names_take_any_script_and_are_normalised(team):
+    team.commit(raise_level(5))
+    names = {name: name for name in ("承知", "okです", "شكرًا", "да_ok", "नमस्ते", "좋아요", "承" * 20)}
+    for typed, name in (names | {"gru\u0308ße": "grüße", "ｻﾝｷｭｰ": "サンキュー"}).items():
+        assert put_emoji(team, typed).json()["Name"] == name
+        reactions = f"/rooms/{NAME}/messages/{team.message}/reactions"
+        assert team.ask("PUT", f"{reactions}/:{typed}:", team.yan).status_code == 204
+        assert team.ask("GET", f"/rooms/{NAME}", team.yan).json()[0]["Reactions"][0]["Emoji"] == f":{name}:"
+        assert team.ask("DELETE", f"{reactions}/:{name}:", team.yan).status_code == 204
+    for name in ("Да", "t\u0430da", "承" * 21, "a\u202eb", "\u3164", "a\u200db", "\u0301a", "承　知", "承：知", "🎉"):
+        refused(put_emoji(team, name), 422, "emoji_name_invalid")
+    refused(put_emoji(team, "ｔａｄａ"), 409, "name_taken")
+
+
+def test_emoji_with_a_letter_of_a_later_unicode_version_can_be_used_and_removed(team):
+    name = "\U0003fff0"
+    team.commit(raise_level(5), SetEmoji(name, (sha256(PNG).hexdigest(), len(PNG))).command())
+    assert team.ask("PUT", f"/rooms/{NAME}/messages/{team.message}/reactions/:{name}:", team.yan).status_code == 204
+    assert team.ask("DELETE", f"/team/emoji/{name}", team.bob).status_code == 204
+    assert not team.state.emoji
+
+
+def test_emoji_name_in_another_script_waits_for_the_last_upgrade(tmp_path):
+    with running_archive(tmp_path, leader_wait_max_ms=200) as team:
+        team.commit(raise_level(4), accounts.set_role(team.account("bob"), accounts.Role.ADMIN, ADMIN))
+        assert put_emoji(team, "承知").json()["code"] == "upgrade_pending"
+        assert not team.state.emoji
+
+
+def test_group_names_take_any_script_but_cannot_imitate_a_person(team):
+    texts = {"開発": "明日は@開発の番", "فريق": "يا @فريق، هيا", "Отдел": "@отдел!", "Büro": "@bu\u0308ro"}
+    for name, text in texts.items():
+        assert put_group(team, name, "yan").json()["Name"] == name
+        assert mentions(team, text) == ["yan"]
+    team.commit(accounts.register("coco", "hash"))
+    for name in ("ｚｏｅ", "\u0441\u043e\u0441\u043e"):
+        refused(put_group(team, name), 409, "name_taken")
+    refused(put_group(team, "z\u043ee"), 422, "user_mixed_scripts")
+
+
+def test_emoji_labels_are_served_without_loading_them_into_the_library(team):
+    for code in ("ar", "es", "fr", "ja", "pt", "ru", "zh", "de"):
+        labels = team.ask("GET", f"/web/emoji-labels/{code}.json").json()
+        assert 1500 < len(labels) < 2500
+        assert code not in EMOJI_DATA["👍"]
+    assert labels["❤"] == "rotes herz"
+    assert team.ask("GET", "/web/emoji-labels/xx.json").status_code == 404
+
+
+@pytest.mark.parametrize("name", ["ship-it", "承知"])
+def test_slacks_api_names_an_emoji_without_colons(team, name):
+    team.commit(raise_level(5))
+    put_emoji(team, name)
     team.post(team.zoe, "done", "hall")
 
     def slack(method, **given):
@@ -124,13 +177,13 @@ def test_slacks_api_names_an_emoji_without_colons(team):
             "POST", f"/slack/api/{method}", team.yan, {"channel": channel_id(team.state, b"hall"), **given}
         ).json()
 
-    assert slack("reactions.add", name="ship-it", timestamp=slack("conversations.history")["messages"][0]["ts"])["ok"]
-    assert slack("conversations.history")["messages"][0]["reactions"][0]["name"] == "ship-it"
+    assert slack("reactions.add", name=name, timestamp=slack("conversations.history")["messages"][0]["ts"])["ok"]
+    assert slack("conversations.history")["messages"][0]["reactions"][0]["name"] == name
 
 
 def test_a_command_adds_a_folder_and_names_each_file_that_it_leaves_out(team, tmp_path):
     (folder := tmp_path / "emoji").mkdir()
-    files = {"Ship It.png": PNG, "ship-it.png": PNG, "tada.png": PNG, "notes.txt": b"x", "ü.png": PNG, ".DS_Store": b""}
+    files = {"Ship It.png": PNG, "ship-it.png": PNG, "tada.png": PNG, "notes.txt": b"x", "€.png": PNG, ".DS_Store": b""}
     (folder / "more").mkdir()
     for name, content in (files | {"huge.png": PNG + bytes(600_000)}).items():
         (folder / name).write_bytes(content)
@@ -148,13 +201,16 @@ def test_a_command_adds_a_folder_and_names_each_file_that_it_leaves_out(team, tm
             "notes.txt",
             "ship-it.png",
             "tada.png",
-            "ü.png",
+            "€.png",
         ]
     assert "notes.txt: it is not a PNG" in added.stderr
     (folder / "ship-it.png").write_bytes(PNG + b"2")
     assert "--replace" in run("add", folder / "ship-it.png").stderr
     assert run("add", "--replace", folder / "ship-it.png").exit_code == 0
     assert [run("list").stdout, *(run("remove", ":ship-it:").exit_code for _ in range(2))] == [":ship-it:\n", 0, 1]
+    team.commit(raise_level(5))
+    (split := folder / "Gru\u0308ße.png").write_bytes(PNG)
+    assert (run("add", split).stdout, run("remove", "gru\u0308ße").exit_code) == (":grüße:\n", 0)
 
 
 @pytest.mark.parametrize(

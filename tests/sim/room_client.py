@@ -179,7 +179,11 @@ class RoomClient(Client):
                 team.invite(newcomer, 20_000, 2, [self._room()], By(account, "::1")),
                 team.accept(newcomer, newcomer, "hash", "::1"),
             ],
-            [member_rights.SetOwnEmoji(account, "::1", name, random.choice((None, _PICTURE, _PICTURE))).command()],
+            [
+                member_rights.SetOwnEmoji(
+                    account, "::1", f"{name}印", random.choice((None, _PICTURE, _PICTURE))
+                ).command()
+            ],
             [
                 NoteOffsite([], [1]).command(),
                 dismissals.Dismiss(LOCAL_ADMIN, random.choice(dismissals.DISMISSIBLE)).command(),

@@ -7,6 +7,7 @@ import { t, tn } from "../text/i18n.js";
 import { avatar } from "../ui/avatar.js";
 import { icon } from "../ui/icons.js";
 import { html } from "../ui/render.js";
+import { emojiLabels } from "./emoji-labels.js";
 import { suggestPageCommands } from "./page-commands.js";
 import { suggestEmoji, suggestPeople, suggestRooms, unfinished } from "./suggestions.js";
 import { emojiView } from "./team-emoji.js";
@@ -53,10 +54,11 @@ export class Completion {
     const typed = command ? { start: 0, sign: "/", query: command[1] } : unfinished(before);
     if (before.length <= this.#dismissedAt + 1) this.#dismissedAt = -1;
     if (!typed || typed.start === this.#dismissedAt) return this.close();
-    this.#typed = typed;
+    this.#typed = Object.assign(typed, { isWide: /[＠：]/.test(before.slice(typed.start)) });
     this.#chosen = null;
     if (command) return this.#offerCommands();
     this.#offer();
+    if (typed.sign === ":" && !emojiLabels.known) emojiLabels.load().then(() => typed === this.#typed && this.#offer());
     if (typed.sign === "@" && this.#app.store.account) this.#lookUp();
   }
 
@@ -84,8 +86,8 @@ export class Completion {
     const options = this.#options;
     const option = options[this.#active];
     if (!option) return false;
-    // Nothing is left to complete, so Enter sends.
-    if (key === "Enter" && !this.#chosen && option.text === this.#typed.sign + this.#typed.query) return false;
+    // Nothing is left to complete, so Enter sends. A full-width sign must still be replaced.
+    if (key === "Enter" && !this.#chosen && !this.#typed.isWide && option.text === this.#typed.sign + this.#typed.query) return false;
     if (key === "Enter" || key === "Tab") this.#pick(option);
     else if (key === "Escape") this.#dismiss();
     else if (key === "ArrowDown") this.#choose(options[(this.#active + 1) % options.length]);

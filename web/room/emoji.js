@@ -1,9 +1,10 @@
-// The emoji picker: a search field over a grid. It needs no network, and does not know what the emoji is for.
+// The emoji picker: a search field over a grid. It works without a network, and does not know what the emoji is for.
 
 import { read, write } from "../state/storage.js";
 import { isRightToLeft, t, tc } from "../text/i18n.js";
 import { isComposed } from "../ui/keys.js";
 import { html, memo, render } from "../ui/render.js";
+import { emojiLabels, searchKey } from "./emoji-labels.js";
 import { EMOJI_GROUPS, REGIONS } from "./emoji-list.js";
 import { emojiView, isTeamEmoji, teamEmojiItems } from "./team-emoji.js";
 
@@ -35,35 +36,40 @@ function flags() {
 let parsed = null;
 
 // { groups, all, byEmoji }. Made at first use, so that it does not delay the page's start.
+// An item's `name` is English. Its `label`, if any, is in the page's language.
 function catalogue() {
-  if (parsed) return parsed;
+  const labels = emojiLabels.known;
+  if (parsed?.labels === labels) return parsed;
   const groups = EMOJI_GROUPS.map(([title, list]) => ({
     title,
     items: [...list.matchAll(/([^\s;]+) ([^;]+)/g)].map(([, emoji, name]) => ({ emoji, name })),
   }));
   groups.push({ title: tc("emoji category", "Flags"), sign: "🚩", items: flags() });
   const all = groups.flatMap(({ items }) => items);
-  return (parsed = { groups, all, byEmoji: new Map(all.map((item) => [bare(item.emoji), item])) });
+  for (const item of all) item.label = labels?.[bare(item.emoji)];
+  return (parsed = { labels, groups, all, byEmoji: new Map(all.map((item) => [bare(item.emoji), item])) });
 }
 
 export const allEmoji = () => catalogue().all;
 
-const itemOf = (emoji) => ({ emoji, name: catalogue().byEmoji.get(bare(emoji))?.name ?? emoji });
+const itemOf = (emoji) => ({ emoji, name: catalogue().byEmoji.get(bare(emoji))?.name ?? emoji, label: emojiLabels.known?.[bare(emoji)] });
 
-export const emojiName = (emoji) => itemOf(emoji).name.split(", ")[0];
+export const emojiName = (emoji) => itemOf(emoji).label ?? itemOf(emoji).name.split(", ")[0];
 
 // Emoji whose names contain every word. Exact names come first, then whole words, then their beginnings.
 // An emoji finds itself, listed or not.
 export function findEmoji(query) {
   const { all, byEmoji } = catalogue();
-  const words = query.toLowerCase().match(/[^\s:_]+/g) ?? [];
+  const words = searchKey(query).match(/[^\s:_]+/g) ?? [];
   const phrase = words.join(" ");
-  if (PASTED.test(phrase) || byEmoji.has(bare(phrase))) return [itemOf(phrase)];
-  const rank = ({ name }) => {
-    const spaced = `, ${name.replaceAll(",", " ,")} ,`;
+  const pasted = query.replace(/[\s:]/g, "");
+  if (PASTED.test(pasted) || byEmoji.has(bare(pasted))) return [itemOf(pasted)];
+  const keyOf = (item) => (item.key ??= searchKey(item.label ? `${item.label}, ${item.name}` : item.name));
+  const rank = (item) => {
+    const spaced = `, ${keyOf(item).replaceAll(",", " ,")} ,`;
     return [`, ${phrase} ,`, ` ${phrase} `, ` ${phrase}`].filter((part) => spaced.includes(part)).length;
   };
-  return [...teamEmojiItems(), ...all].filter(({ name }) => words.every((word) => name.includes(word))).sort((a, b) => rank(b) - rank(a));
+  return [...teamEmojiItems(), ...all].filter((item) => words.every((word) => keyOf(item).includes(word))).sort((a, b) => rank(b) - rank(a));
 }
 
 function groupsFor(query) {
@@ -101,6 +107,7 @@ class EmojiPicker {
     this.#search("");
     document.body.append(dialog);
     dialog.showModal();
+    if (!emojiLabels.known) emojiLabels.load().then(() => emojiLabels.known && this.#search(dialog.querySelector("input").value));
     const { top, bottom, left, right } = opener.getBoundingClientRect();
     const above = top - dialog.offsetHeight - GAP_PX;
     dialog.style.setProperty("--top", `${above > 0 ? above : bottom + GAP_PX}px`);
@@ -161,7 +168,7 @@ class EmojiPicker {
     const tone = this.#tone;
     const option = (item) => html`
       <span role="option" id=${item === selected ? id : null} aria-selected=${item === selected}
-        aria-label=${item.name} title=${item.name} @click=${() => this.#pick(item)}>${emojiView(toned(item.emoji, tone))}</span>`;
+        aria-label=${item.label ?? item.name} title=${item.label ?? item.name} @click=${() => this.#pick(item)}>${emojiView(toned(item.emoji, tone))}</span>`;
     const stateOf = (items) => (items.includes(selected) ? selected : this.#drawn.has(items));
     const group = ({ title, items }) => memo([items, tone, stateOf(items)], () => html`
       <div role="group" aria-label=${title} .style=${`--lines: ${Math.ceil(items.length / COLUMNS)}`}>

@@ -13,9 +13,9 @@ import { isTeamEmoji } from "./team-emoji.js";
 
 const SHOWN_MAX = 8;
 const GROUPS_MAX = 3;
-// A name may have spaces. An emoji needs two letters, so that ":D" stays as it is.
+// A name may have spaces. An emoji needs two letters or a Chinese character, so that ":D" stays as it is.
 const MENTION = /@(?:[^\s@]+(?: [^\s@]+){0,2})?$/u;
-const EMOJI = /(?<!\S):(?:[a-z]{2}[\w-]*|[+-]1):?$/;
+const EMOJI = /(?<!\S):(?:(?:\p{Lu}?[\p{Ll}\p{Lo}][\p{Ll}\p{Lo}\p{Lm}\p{M}]|\p{sc=Han})[\p{L}\p{M}\p{N}_-]*|[+-]1):?$/u;
 // A room needs a letter, so that "#12" and a heading stay as they are.
 const ROOM = /(?<![^\s(])#\p{L}[\p{L}\p{M}\p{N}_.-]*$/u;
 const TYPED_MAX = 64;
@@ -27,7 +27,7 @@ const mayMention = (before) => markMentions(parsed(`${before.replace(OPEN_UNDERS
 
 // The unfinished mention, room or emoji at the end of `text`: { start, sign, query }, or null. Code has none.
 export function unfinished(text) {
-  const end = text.slice(-TYPED_MAX).replaceAll("＠", "@");
+  const end = text.slice(-TYPED_MAX).replaceAll("＠", "@").replaceAll("：", ":");
   const typed = (EMOJI.exec(end) ?? ROOM.exec(end) ?? MENTION.exec(end))?.[0];
   if (!typed || text.match(/`+/g)?.length % 2) return null;
   const start = text.length - typed.length;
@@ -89,4 +89,4 @@ export function namedEmoji(query) {
 
 // Returns [{ text, name, emoji }].
 export const suggestEmoji = (query) =>
-  findEmoji(query).slice(0, SHOWN_MAX).map(({ emoji, name }) => ({ text: toned(emoji), name, emoji: toned(emoji) }));
+  findEmoji(query).slice(0, SHOWN_MAX).map(({ emoji, name, label }) => ({ text: toned(emoji), name: label ?? name, emoji: toned(emoji) }));

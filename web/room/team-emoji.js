@@ -5,22 +5,27 @@ import { element } from "../ui/element.js";
 import { memo } from "../ui/render.js";
 
 // As the codes of standard emoji: not inside a time or an address.
-const RUN = /(?<![A-Za-z0-9:])(?::[a-z0-9][a-z0-9_+-]{0,59}:)+(?![A-Za-z0-9])/g;
+// It only looks ahead, because runs overlap in a script without spaces: 状態:完了:承知:.
+const RUN = /(?<![A-Za-z0-9:])(?=((?::(?![_+-])[a-z0-9_+\x80-\uffff-]{1,60}:)+)(?![A-Za-z0-9]))/g;
+
+/** The server keeps names in this normal form. @param {string} code */
+const nameIn = (code) => code.slice(1, -1).normalize("NFKC");
 
 /** @param {string} code Such as ":ship-it:". */
-export const isTeamEmoji = (code) => code.startsWith(":") && teamLists.emoji.has(code.slice(1, -1));
+export const isTeamEmoji = (code) => code.startsWith(":") && teamLists.emoji.has(nameIn(code));
 
 /** The codes in a text that are the team's emoji. @param {string} text */
 export function teamEmojiIn(text) {
   const runs = teamLists.emoji.size && text.includes(":") ? [...text.matchAll(RUN)] : [];
+  let end = 0;
   return runs
-    .flatMap((run) => [...run[0].matchAll(/:[^:]+:/g)].map((code) => ({ at: run.index + code.index, text: code[0] })))
-    .filter((code) => isTeamEmoji(code.text));
+    .flatMap((run) => [...run[1].matchAll(/:[^:]+:/g)].map((code) => ({ at: run.index + code.index, text: code[0] })))
+    .filter((code) => code.at >= end && isTeamEmoji(code.text) && (end = code.at + code.text.length));
 }
 
 /** @param {string} code One for which `isTeamEmoji` holds. */
 export function emojiPicture(code) {
-  const src = `${teamLists.pictureBase}files/${teamLists.emoji.get(code.slice(1, -1))}/emoji`;
+  const src = `${teamLists.pictureBase}files/${teamLists.emoji.get(nameIn(code))}/emoji`;
   return element("img", { className: "team-emoji", loading: "lazy", src, alt: code, title: code });
 }
 

@@ -2,6 +2,7 @@
 
 import { chooseFiles } from "../files/choose.js";
 import { mayAdminister } from "../frame/settings-navigation.js";
+import { searchKey } from "../room/emoji-labels.js";
 import { emojiView } from "../room/team-emoji.js";
 import { coalesced } from "../state/coalesce.js";
 import { memberMay } from "../state/member-rights.js";
@@ -15,7 +16,13 @@ import { html, keyed } from "../ui/render.js";
 const SHOWN_MAX = 300;
 
 /** As `raft-chat emoji add` does. @param {File} file */
-const nameOf = ({ name }) => name.replace(/\.[^.]*$/, "").trim().toLowerCase().replace(/[\s.]+/g, "-");
+const nameOf = ({ name }) => name.replace(/\.[^.]*$/, "").normalize("NFKC").trim().toLowerCase().replace(/[\s.]+/g, "-");
+
+/** @param {string} code @param {string} name */
+const nameRefusal = (code, name) => ({
+  name_taken: t("{emoji} is a standard emoji. Choose another name.", { emoji: `:${name}:` }),
+  emoji_name_invalid: t("Rename the file. An emoji's name can have letters of one script, digits, _, + and -. It can be 60 Latin letters long, or about 20 others."),
+})[code];
 
 export class EmojiPage {
   #app;
@@ -78,9 +85,9 @@ export class EmojiPage {
           taken.add(name);
           added += 1;
         } catch (problem) {
-          const { passing, status, detail } = /** @type {any} */ (problem);
+          const { passing, status, code } = /** @type {any} */ (problem);
           if (passing || status === 401 || status === 403) throw problem;
-          this.#refused.push(`${isolated(file.name)}: ${detail ?? errorText(problem)}`);
+          this.#refused.push(`${isolated(file.name)}: ${nameRefusal(code, name) ?? errorText(problem)}`);
         }
       }
     });
@@ -98,7 +105,7 @@ export class EmojiPage {
     const { store } = this.#app;
     if (store.shown !== this.#name) return null;
     if (!mayAdminister(store) && !memberMay(store, /* untranslated */ "Emoji")) return refusalView(this.#name, { code: store.account ? "admin_only" : "login_required" });
-    const found = [...teamLists.emoji.keys()].filter((name) => name.includes(this.#query.trim().toLowerCase()));
+    const found = [...teamLists.emoji.keys()].filter((name) => searchKey(name).includes(searchKey(this.#query.trim())));
     const search = (/** @type {string} */ text) => {
       this.#query = text;
       this.#draw();

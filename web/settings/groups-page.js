@@ -5,7 +5,7 @@ import { mayAdminister } from "../frame/settings-navigation.js";
 import { people, shownName } from "../state/people.js";
 import { teamLists } from "../state/team-lists.js";
 import { isolated, t, tn } from "../text/i18n.js";
-import { cleanName } from "../text/names.js";
+import { cleanName, lookalikeKey } from "../text/names.js";
 import { avatar } from "../ui/avatar.js";
 import { refusalView, rowMenu, searchField } from "../ui/controls.js";
 import { Form } from "../ui/form.js";
@@ -56,7 +56,7 @@ export class GroupsPage {
 
   /** @param {string} name */
   async #save(name) {
-    const isKnown = [...teamLists.groups.keys()].some((each) => each.toLowerCase() === name.toLowerCase());
+    const isKnown = [...teamLists.groups.keys()].some((each) => lookalikeKey(each) === lookalikeKey(name));
     if (!this.#edited.name && isKnown) return this.#form.reject({ group: t("A group with this name already exists.") });
     if (!(await this.#form.run(() => this.#app.chat.setGroup(name, [...this.#edited.chosen])))) return;
     this.#dialog.close();
@@ -88,7 +88,7 @@ export class GroupsPage {
     };
     return html`
       ${this.#dialog.heading(name ? isolated(`@${name}`) : t("New group"))}
-      ${form.view((/** @type {{ group?: string }} */ { group = name }) => this.#save(cleanName(group).replace(/^@/, "")), html`
+      ${form.view((/** @type {{ group?: string }} */ { group = name }) => this.#save(cleanName(group).replace(/^[@＠]/, "")), html`
         ${!name && form.field(NAME)}
         ${searchField("find-grouped", t("Find a person"), query, search)}
         <ul class="entries grouped" aria-label=${t("People")}>${keyed([...new Set([...(query ? [] : listed), ...found])], (/** @type {string} */ user) => user, row)}</ul>

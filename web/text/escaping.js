@@ -3,7 +3,7 @@
 
 const BREAKS = /[\s\p{Cc}\u202a-\u202e\u2066-\u2069]+/gu;
 const MARK = /[*~]|(?<![\p{L}\p{N}])_|_(?![\p{L}\p{N}])/gu;
-const OTHER_MARKUP = /[\\`|@]|\]\(|:\/\/|www\.|(?<![\p{L}\p{N}])#|(?<![A-Za-z\d:]):[a-z\d_+'-]+(?::|$)|^(?:>|[-+•] |\d+[.)] |---)/u;
+const OTHER_MARKUP = /[\\`|@]|\]\(|:\/\/|www\.|(?<![\p{L}\p{N}])#|(?<![A-Za-z\d:]):[a-z\d_+'\P{ASCII}-]+(?::|$)|^(?:>|[-+•] |\d+[.)] |---)/u;
 
 /** @param {string} text */
 const oneLine = (text) => text.replace(BREAKS, " ").trim();

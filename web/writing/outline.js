@@ -252,7 +252,7 @@ class Outline {
   /** Other pictures are left out. Slack's emoji become their codes. @param {Tag} image @param {Context} context */
   #addEmoji({ attributes }, context) {
     const name = attributes.get("data-stringify-emoji") ?? attributes.get("alt") ?? "";
-    if (/^:[\w:+-]{1,99}:$|^[\p{Extended_Pictographic}\p{RI}]\S{0,15}$/u.test(name)) this.#addText(name, context);
+    if (/^:[\p{L}\p{M}\p{N}_:+-]{1,99}:$|^[\p{Extended_Pictographic}\p{RI}]\S{0,15}$/u.test(name)) this.#addText(name, context);
   }
 
   /** @param {boolean} isChecked */

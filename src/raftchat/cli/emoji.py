@@ -10,6 +10,7 @@ from urllib.parse import quote
 import click
 
 from raftchat.chat.files.attachments import picture_type
+from raftchat.chat.team.emoji import normal_name
 from raftchat.cli import api, output
 from raftchat.cli.api import example
 from raftchat.cli.param_types import GivenPath
@@ -48,7 +49,7 @@ def add(url: str, paths: tuple[Path, ...], replace: bool) -> None:
     with api.exit_on_error():
         known = _hashes(url)
         for file in files:
-            name = re.sub(r"[\s.]+", "-", file.stem.strip().lower())
+            name = re.sub(r"[\s.]+", "-", normal_name(file.stem).strip().lower())
             why = "another file has this name" if name in taken else _add(url, name, file, known.get(name), replace)
             if why:
                 failed += 1
@@ -113,7 +114,7 @@ def list_emoji(url: str) -> None:
 @click.argument("name")
 def remove(url: str, name: str) -> None:
     """Remove the emoji NAME. Messages and reactions then show its name."""
-    name = name.strip(":")
+    name = normal_name(name).strip(":")
     with api.exit_on_error():
         if name not in _hashes(url):
             raise api.RequestFailed(f"the team has no emoji :{name}:")

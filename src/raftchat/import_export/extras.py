@@ -77,11 +77,12 @@ class Extras:
     def _add_emoji(self, one: Emoji) -> str | None:
         if one.picture is None:
             return None  # The missing file is reported already.
-        if not emoji.is_name(one.name) or emoji_of(one.name) or one.name in self._log.state.emoji.by_name:
+        name = emoji.normal_name(one.name)
+        if not emoji.is_new_name(name) or emoji_of(name) or name in self._log.state.emoji.by_name:
             return "its name is invalid or taken"
         if not self._staging.is_picture(one.picture):
             return "it is no picture"
-        return self._log.commit(emoji.SetEmoji(one.name, (one.picture["Hash"], one.picture["Size"])).command())
+        return self._log.commit(emoji.SetEmoji(name, (one.picture["Hash"], one.picture["Size"])).command())
 
     def _add_scheduled(self, source: int, item: Scheduled) -> str | None:
         if (account := self._roster.accounts.get((source, item.user))) is None:

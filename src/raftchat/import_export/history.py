@@ -19,7 +19,7 @@ from raftchat.chat.events import MessageImported
 from raftchat.chat.files.attachments import ATTACHMENTS_MAX
 from raftchat.chat.links.preview import if_linked
 from raftchat.chat.messages.message import encode_post
-from raftchat.chat.team.emoji import name_in
+from raftchat.chat.team.emoji import is_new_name, name_in
 from raftchat.import_export.bot_members import checked_members
 from raftchat.import_export.model import MALFORMED, MISSING_FILE, UNREADABLE, GoneMessage, Lose, Message
 from raftchat.import_export.new_log import NewLog
@@ -240,13 +240,14 @@ class History:
 
     def _react(self, source: int, key: bytes, id: int, emoji: str, name: str, poll: Poll | None) -> str | None:
         """Returns why the reaction is lost, or None."""
-        if not (is_emoji(emoji) or name_in(emoji)):
+        own = name_in(emoji)
+        if not (is_new_name(own) if own else is_emoji(emoji)):
             return "custom emoji with an invalid name"
         if (account := self._roster.accounts.get((source, name))) is None:
             return "by somebody without an account"
         self._roster.admit(key, account.id)
-        self.own_emoji.update(filter(None, [name_in(emoji)]))
-        emoji = usual_form(emoji)
+        self.own_emoji.update(filter(None, [own]))
+        emoji = f":{own}:" if own else usual_form(emoji)
         return self._log.commit(react(key, id, account.id, emoji, replaces=replaced_by(poll, emoji)))
 
 

@@ -61,8 +61,8 @@ class Archive(Team):
 
 
 @contextmanager
-def running_archive(directory: Path) -> Iterator[Archive]:
-    config = replace(FAST, upload_max_bytes=UPLOAD_MAX_BYTES, unposted_max_bytes=2 * UPLOAD_MAX_BYTES)
+def running_archive(directory: Path, **settings) -> Iterator[Archive]:
+    config = replace(FAST, upload_max_bytes=UPLOAD_MAX_BYTES, unposted_max_bytes=2 * UPLOAD_MAX_BYTES, **settings)
     with running(directory, config=config) as worker, pytest.MonkeyPatch.context() as monkeypatch:
         archive = Archive(worker)
         monkeypatch.setattr(RaftLink, "files", archive.answer)

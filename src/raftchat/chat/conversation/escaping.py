@@ -13,7 +13,7 @@ _BREAKS = re.compile(r"[\s\x00-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069\ufeff]+")
 """White space, control characters, and the bidirectional controls that would reverse what follows."""
 _MARK = re.compile(r"[*~]|(?<![^\W_])_|_(?![^\W_])")
 _MARKUP = re.compile(
-    rf"{_MARK.pattern}|[\\`|@]|\]\(|://|www\.|(?<![^\W_])#|(?<![A-Za-z0-9:]):[a-z0-9_+'-]+(?::|$)"
+    rf"{_MARK.pattern}|[\\`|@]|\]\(|://|www\.|(?<![^\W_])#|(?<![A-Za-z0-9:]):(?:[a-z0-9_+'-]|[^\x00-\x7f])+(?::|$)"
     r"|^(?:>|[-+•] |[0-9]+[.)] |---)"
 )
 _LINK_TARGET = re.compile(r"\](?=\(<?https?://)")

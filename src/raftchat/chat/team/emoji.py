@@ -6,10 +6,13 @@ The limit below is not a setting: nodes with different values would diverge.
 from __future__ import annotations
 
 import re
+import unicodedata
 from typing import TYPE_CHECKING, Annotated, Any, NamedTuple
 
 import msgspec
 
+from raftchat.chat import invisible
+from raftchat.chat.accounts.names import mixed_scripts
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
@@ -29,20 +32,43 @@ if TYPE_CHECKING:
 
 KIND_EMOJI = 64
 LEVEL = 4
+ANY_SCRIPT_LEVEL = 5
+"""Older versions cannot read a name that is not ASCII."""
 EMOJI_MAX = 10_000
-NAME_PATTERN = "[a-z0-9][a-z0-9_+-]{0,59}"
+NAME_MAX_BYTES = 60
+"""With its colons, a name must fit into a reaction."""
+NAME_PATTERN = r"(?:[a-z0-9]|[^\x00-\x7f])(?:[a-z0-9_+-]|[^\x00-\x7f]){0,59}"
+"""What the log takes. It uses no table of Unicode, because those differ between the nodes' versions of Python."""
 
 EmojiName = Annotated[str, msgspec.Meta(pattern=rf"\A{NAME_PATTERN}\Z")]
 EmojiPicture = tuple[Digest, Natural]
 
 
 def is_name(text: str) -> bool:
-    return re.fullmatch(NAME_PATTERN, text) is not None
+    """Return whether an emoji can have this name. A new one must also pass `is_new_name`."""
+    return re.fullmatch(NAME_PATTERN, text) is not None and len(text.encode(errors="replace")) <= NAME_MAX_BYTES
+
+
+def normal_name(typed: str) -> str:
+    """Return a name as it is stored. File names of macOS have split accents, and Japanese has two widths."""
+    return unicodedata.normalize("NFKC", typed)
+
+
+def is_new_name(name: str) -> bool:
+    """Return whether a normalised name has only visible letters and digits, no capitals, and one script in each word.
+
+    The answer depends on this Python's version of Unicode, so applying the log must never ask.
+    """
+    if not is_name(name) or not name[0].isalnum() or name != name.lower() or invisible.find(name):
+        return False
+    signs = {char for char in name if unicodedata.category(char)[0] not in "LMN"}
+    return signs <= {*"_+-・", invisible.ZWNJ, invisible.ZWJ} and not any(map(mixed_scripts, re.split("[_+-]", name)))
 
 
 def name_in(code: str) -> str | None:
-    """The name in `:name:`. None for any other text."""
-    return code[1:-1] if code[:1] == code[-1:] == ":" and is_name(code[1:-1]) else None
+    """Return the normalised name in `:name:`, or None for any other text."""
+    name = normal_name(code[1:-1]) if code[:1] == code[-1:] == ":" and len(code) <= 2 * NAME_MAX_BYTES else ""
+    return name if is_name(name) else None
 
 
 class SetEmoji(Requested):

@@ -21,6 +21,7 @@ async def react(services: Services, writer: Writer, room: bytes, message_id: int
     """Add the writer's reaction to a message, or take it back. False: it was so already. Raises Problem."""
     session = logged_in(writer)
     require_room(session, room)
+    emoji = f":{name}:" if (name := name_in(emoji)) else emoji
     if not (commands.is_emoji(emoji) or await _is_teams(services, emoji, may_be_removed=not on)):
         raise Problem("emoji_invalid", "A reaction is one emoji: the character, or :name: for one of the team's.")
     found = await find_message(services, writer, room, message_id, level=commands.LEVEL)

@@ -12,7 +12,7 @@ import mimetypes
 import os
 import re
 import zlib
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from hashlib import sha256
 from importlib.resources.abc import Traversable
 from pathlib import Path
@@ -30,6 +30,7 @@ from raftchat.server.http.language import language_of
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.security import PAGE_HEADERS, content_security_policy
 from raftchat.server.web_bundle.bundle import ASSETS, PAGE, SERVICE_WORKER, bundle
+from raftchat.server.web_bundle.emoji_labels import labels_path, read_labels
 from raftchat.server.web_bundle.linker import LinkError
 from raftchat.server.web_bundle.translated import CATALOG, translated
 from raftchat.slack_text.emoji_names import all_names
@@ -45,6 +46,8 @@ _TYPES = {
 """Types for which `mimetypes` depends on the machine's tables. Browsers refuse modules of a wrong type."""
 
 _EMOJI_NAMES = "emoji-names.json"
+"""The codes that hooks convert, so that the composer converts the same."""
+_EMOJI_LABELS = r"emoji-labels/(\w+)\.json"
 _IMMUTABLE = "public, max-age=31536000, immutable"
 _GZIP_FORMAT = 16 + zlib.MAX_WBITS
 
@@ -79,11 +82,6 @@ def _read(directory: str, prefix: str = "") -> Iterator[tuple[str, bytes]]:
                 yield prefix + entry.name, file.readall()
 
 
-def _emoji_names() -> _File:
-    """The codes that hooks convert, so that the composer converts the same."""
-    return _File(_EMOJI_NAMES, orjson.dumps(all_names()), compress=True)
-
-
 def accepts_gzip(request: Request) -> bool:
     """Whether `Accept-Encoding` allows gzip and does not prefer `identity` (RFC 9110, 12.5.3)."""
     weights = {}
@@ -105,7 +103,7 @@ class WebClient:
         self._sources["languages.json"] = orjson.dumps(offered())
         self._bundling: asyncio.Future[dict[str, _File]] | None = None
         self._translating: dict[str, asyncio.Future[dict[str, _File]]] = {}
-        self._emoji_names: asyncio.Future[_File] | None = None
+        self._tables: dict[str, asyncio.Future[_File]] = {}
         self._headers = text_headers(PAGE_HEADERS)
         self._headers["Content-Security-Policy"] = content_security_policy(config.public_urls, config.domain)
 
@@ -126,7 +124,7 @@ class WebClient:
     @api.Route("GET /web/{path:path}", access=api.Access.STATELESS, extra_slashes=True)
     async def file(self, request: Request) -> Response:
         """Serve a file of the web client."""
-        # Looked up among known names: no path from outside ever reaches the file system.
+        # Looked up among known names: nothing from outside but a language code reaches the file system.
         name = request.path_params["path"]
         if name == SERVICE_WORKER:
             response = await self._serve_translated(request, name)
@@ -139,12 +137,21 @@ class WebClient:
         if language and (catalog := (await self._translated(language)).get(name)):
             return self._serve(request, catalog)
         if name == _EMOJI_NAMES:
-            self._emoji_names = self._emoji_names or asyncio.get_running_loop().run_in_executor(None, _emoji_names)
-            return self._serve(request, await asyncio.shield(self._emoji_names))
+            return self._serve(request, await self._table(name, all_names))
+        if (labels := re.fullmatch(_EMOJI_LABELS, name)) and (path := labels_path(labels[1])):
+            return self._serve(request, await self._table(name, lambda: read_labels(path)))
         if name.startswith(ASSETS) and (asset := (await self._bundled()).get(name)):
             return self._serve(request, asset)
         # Behind a load balancer, a node of another version may have it. Problems are never cached.
         raise Problem("not_found", "There is no such file.")
+
+    async def _table(self, name: str, read: Callable[[], dict[str, str]]) -> _File:
+        """Return a JSON file that is made at first use. Only its bytes are kept."""
+        if name not in self._tables:
+            self._tables[name] = asyncio.get_running_loop().run_in_executor(
+                None, lambda: _File(name, orjson.dumps(read()), compress=True)
+            )
+        return await asyncio.shield(self._tables[name])
 
     async def _bundled(self) -> dict[str, _File]:
         if self._bundling is None:

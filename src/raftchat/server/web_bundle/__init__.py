@@ -1,1 +1,1 @@
-"""Turns the web client's source files into the few files that a browser loads. Does not know HTTP or the disk."""
+"""Turns the web client's source files into the few files that a browser loads. Does not know HTTP."""

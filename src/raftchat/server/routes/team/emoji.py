@@ -7,7 +7,16 @@ from typing import Annotated
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.team.emoji import EMOJI_MAX, LEVEL, NAME_PATTERN, SetEmoji, is_name
+from raftchat.chat.team.emoji import (
+    ANY_SCRIPT_LEVEL,
+    EMOJI_MAX,
+    LEVEL,
+    NAME_MAX_BYTES,
+    NAME_PATTERN,
+    SetEmoji,
+    is_new_name,
+    normal_name,
+)
 from raftchat.chat.team.member_rights import OWN_EMOJI_MAX, SetOwnEmoji
 from raftchat.server.access.administration import administrator_or_member, cluster_manager
 from raftchat.server.access.caller import Caller
@@ -29,13 +38,20 @@ from raftchat.slack_text.emoji_names import emoji_of
 declare("too_many_emoji", Kind(409, False, f"The team has {EMOJI_MAX:,} emoji of its own."))
 declare(
     "emoji_name_invalid",
-    Kind(422, False, "An emoji's name has 1 to 60 of a-z, 0-9, _, + and -, and begins with a letter or digit."),
+    Kind(
+        422,
+        False,
+        f"An emoji's name has up to {NAME_MAX_BYTES} bytes of lowercase letters, digits, _, + and -, and begins with a"
+        " letter or digit. It may be in any script, but a word cannot mix scripts.",
+    ),
 )
 declare("emoji_not_yours", Kind(403, False, "Somebody else added this emoji. Only administrators can change it."))
 declare("too_many_own_emoji", Kind(409, False, f"You have added {OWN_EMOJI_MAX} emoji: remove one first."))
 
 _WHO = f"{api.ADMINISTRATORS} With `Emoji` of `/team/member-rights`, also for members and their own emoji."
-_NAME = api.path("name", {"type": "string", "pattern": f"^{NAME_PATTERN}$"}, "Without colons.")
+_NAME = api.path(
+    "name", {"type": "string", "pattern": f"^{NAME_PATTERN}$"}, "Without colons. It is normalised to NFKC."
+)
 
 
 class Emoji(Shape):
@@ -70,10 +86,10 @@ async def _get_emoji(services: Services, request: Request) -> Response:
 async def _put_emoji(services: Services, request: Request) -> Response:
     await settle_read(services, request)
     by, is_member = administrator_or_member(services, caller := caller_of(request.scope), "emoji")
-    manager, name = None if is_member else cluster_manager(services, caller), _name_of(request)
+    manager, name = None if is_member else cluster_manager(services, caller), _name_of(services, request)
     if (standard := emoji_of(name)) is not None:
         raise Problem("name_taken", f":{name}: is the standard emoji {standard}. Choose another name.")
-    await services.require_level(LEVEL)
+    await services.require_level(LEVEL if name.isascii() else ANY_SCRIPT_LEVEL)
     if is_member:
         _admit_member(services, caller, by.account, name)
     async with stored_picture(services, request, manager, ("set emoji", name)) as picture:
@@ -94,7 +110,7 @@ async def _put_emoji(services: Services, request: Request) -> Response:
 async def _delete_emoji(services: Services, request: Request) -> Response:
     await settle_read(services, request)
     by, is_member = administrator_or_member(services, caller := caller_of(request.scope), "emoji")
-    manager, name = None if is_member else cluster_manager(services, caller), _name_of(request)
+    manager, name = None if is_member else cluster_manager(services, caller), _name_of(services, request)
     if name in services.replica.state.emoji.by_name:
         if manager is None:
             _admit_member(services, caller, by.account, name)
@@ -113,7 +129,9 @@ def _admit_member(services: Services, caller: Caller, account: int, name: str) -
         raise Problem(refusal)
 
 
-def _name_of(request: Request) -> str:
-    if not is_name(name := user_of_segment(request.path_params["name"])):
+def _name_of(services: Services, request: Request) -> str:
+    name = normal_name(user_of_segment(request.path_params["name"]))
+    # A node with a newer Python may have taken letters that this one does not know.
+    if name not in services.replica.state.emoji.by_name and not is_new_name(name):
         raise Problem("emoji_name_invalid")
     return name

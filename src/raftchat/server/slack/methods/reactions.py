@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from raftchat.chat.team.emoji import is_name
+from raftchat.chat.conversation.commands import is_emoji
+from raftchat.chat.team.emoji import name_in
 from raftchat.server.actions.reacting import pin, react
 from raftchat.server.services.time_slices import TimeSlices
 from raftchat.server.slack.calls import Call, method
@@ -67,7 +68,7 @@ def _shown_item(call: Call, room: bytes, message_id: int) -> Json | None:
 
 async def _react(call: Call, *, on: bool) -> bool:
     name = call.text("name", required=True)
-    emoji = emoji_of(name) or (f":{name}:" if is_name(name) else name)
+    emoji = emoji_of(name) or (f":{name}:" if not is_emoji(name) and name_in(f":{name}:") else name)
     return await react(call.services, call.writer, *await _item(call), emoji, on=on)
 
 
