@@ -5,7 +5,7 @@ from playwright.sync_api import expect
 
 from tests.browser.looks import assert_accessible
 from tests.browser.messages import as_ada, choose
-from tests.support.browser.page import create_room, log_in, open_page, open_room
+from tests.support.browser.page import create_room, log_in, open_page, open_room, visit_as
 from tests.support.nodes.people import device, register
 from tests.support.waiting import wait_for
 
@@ -76,7 +76,11 @@ def test_japanese_page_takes_emoji_groups_and_reminders_in_japanese(new_context,
     page = new_context().pages[0]
     # Without translations, so that the labels stay English.
     page.add_init_script("self.raftchatCatalog = { language: 'ja', direction: 'ltr', samples: [1], texts: {} }")
-    as_root(page, node)("PUT", "/team/groups/開発", Users=["root"])
+    register(node, "root", Role="admin")
+    root = device(node, "root")
+    root("PUT", "/me/settings", BrowserLanguage="ja")  # Or the page would reload, to get the served language.
+    root("PUT", "/team/groups/開発", Users=["root"])
+    visit_as(page, node, "root")
     open_page(page, "emoji")
     with page.expect_file_chooser() as chooser:
         page.click("#add-emoji")
