@@ -655,9 +655,9 @@ export class Calls {
     return this.#call("DELETE", `${userPath(user)}/messages`);
   }
 
-  /** What an account made that gives access: one's own without `user`. @param {{ user?: string }} [account] */
-  grants({ user } = {}) {
-    return this.#call("GET", `${accountPath(user)}/grants`);
+  /** What an account made that gives access: one's own without `user`. @param {{ user?: string, language?: string }} [options] */
+  grants({ user, language } = {}) {
+    return this.#call("GET", `${accountPath(user)}/grants`, undefined, { language });
   }
 
   /** @param {string} id Of one of `grants`. */

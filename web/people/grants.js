@@ -1,7 +1,7 @@
 // What an account made that gives access. A change of the account names what it stops, and then shows what is left.
 
 import { Dialog } from "../dialogs/dialog.js";
-import { sentences, t, tn, tx } from "../text/i18n.js";
+import { language, sentences, t, tn, tx } from "../text/i18n.js";
 import { momentText } from "../ui/element.js";
 import { Form } from "../ui/form.js";
 import { html, keyed } from "../ui/render.js";
@@ -28,7 +28,7 @@ export const lossView = (title, lines) => lines.length > 0 && html`<div class="l
  */
 export async function foresee(app, user, change, title = /* Translators: A list of tokens and links that will stop working follows. */ t("This also stops:")) {
   /** @type {Grant[] | null} An older node cannot list them, and the change must work all the same. */
-  const before = await app.chat.grants({ user }).catch(() => null);
+  const before = await app.chat.grants({ user, language }).catch(() => null);
   // leaver.js lists the hooks.
   const stopped = before?.filter(({ Kind, StoppedBy }) => Kind !== "hook" && StoppedBy.includes(change));
   return {
@@ -46,7 +46,7 @@ let dialog;
  */
 export async function showGrants(app, user, change = "", before = []) {
   // A deleted account has no list any more.
-  const listing = change === "delete" ? Promise.resolve([]) : app.chat.grants({ user });
+  const listing = change === "delete" ? Promise.resolve([]) : app.chat.grants({ user, language });
   /** @type {Grant[]} */
   const now = await (change ? listing.catch(() => []) : listing);
   const all = new Map(now.map((grant) => [grant.ID, grant]));

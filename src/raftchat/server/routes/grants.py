@@ -15,6 +15,7 @@ from raftchat.chat.bots.request_urls import Http, RequestUrls
 from raftchat.chat.commands import Command
 from raftchat.chat.hooks.commands import remove_hook
 from raftchat.chat.team import commands as team
+from raftchat.languages.catalog import load_catalog
 from raftchat.server.access.administration import administrator, cluster_manager
 from raftchat.server.access.caller import Caller
 from raftchat.server.access.commits import commit_account_change
@@ -33,6 +34,7 @@ from raftchat.server.views.grants import Grant, GrantKind, grants_of
 declare("grant_not_found", Kind(404, False, "There is no grant with this ID. It may have ended already."))
 
 _GRANTS = api.answer(api.array(Grant), "Newest first, and accounts last")
+_LANGUAGE = api.query("language", {"type": "string"}, "The language of `Description`, such as `de`. Else English.")
 
 
 @api.Route(
@@ -40,15 +42,17 @@ _GRANTS = api.answer(api.array(Grant), "Newest first, and accounts last")
     "getMyGrants",
     "The grants that your account has created",
     answers=_GRANTS,
+    parameters=[_LANGUAGE],
     errors=(400, 401, 403, 503),
     description="Only what you may revoke. Not for a token that is limited to rooms.",
 )
 async def _get_own(services: Services, request: Request) -> Response:
     session, replica = own_session(request), services.replica
     require_all_rooms(session)
+    catalog = await load_catalog(request.query_params.get("language", ""))
     await settle_read(services, request)
     only_own = not session.account.is_admin
-    grants = grants_of(replica.state, session.account, replica.log_time_ms, only_own=only_own)
+    grants = grants_of(replica.state, session.account, replica.log_time_ms, only_own=only_own, catalog=catalog)
     # Removing one's own passkey takes the password.
     return json_response(services, [grant for grant in grants if grant.kind is not GrantKind.PASSKEY])
 
@@ -58,6 +62,7 @@ async def _get_own(services: Services, request: Request) -> Response:
     "getUserGrants",
     "The grants that an account has created",
     answers=_GRANTS,
+    parameters=[_LANGUAGE],
     errors=(400, 401, 403, 404, 503),
     description=(
         f"{api.ADMINISTRATORS} Tokens, invites, reset links, hooks, bots' tokens, its sign-on and passkeys, and"
@@ -65,8 +70,10 @@ async def _get_own(services: Services, request: Request) -> Response:
     ),
 )
 async def _get_grants(services: Services, request: Request) -> Response:
+    catalog = await load_catalog(request.query_params.get("language", ""))
     _, account = await admin_and_account(services, request)
-    return json_response(services, grants_of(services.replica.state, account, services.replica.log_time_ms))
+    replica = services.replica
+    return json_response(services, grants_of(replica.state, account, replica.log_time_ms, catalog=catalog))
 
 
 @api.Route(
