@@ -45,7 +45,7 @@ test("a stored value is shown in its largest exact unit, and sent back unchanged
 
 test("a number that could be misread is refused", () => {
   const hours = (text) => fromField(AGE, { text, unit: "hours" });
-  for (const text of [" 1.5 ", "1,5", "１.５"]) assert.equal(hours(text).value, "5400000ms");
+  for (const text of [" 1.5 ", "1,5", "１.５", "١٫٥"]) assert.equal(hours(text).value, "5400000ms");
   for (const text of ["1,000", "1.000", "30d", "-1", "0", "1e3", "9".repeat(400)]) assert.ok(hours(text).error, text);
   assert.match(fromField(COUNT, { text: "1.5", unit: "" }).error, /whole number/);
 });

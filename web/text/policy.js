@@ -50,7 +50,7 @@ export function toField({ kind }, value = null) {
 
 // { value } for the server, or { error } for the person. Empty is null: a missing member would get a default.
 export function fromField({ kind, allowsZero }, { text, unit }) {
-  const digits = text.normalize("NFKC").trim();
+  const digits = text.normalize("NFKC").trim().replace(/[٠-٩۰-۹]/g, (digit) => digit.charCodeAt(0) % 16).replace("٫", ".");
   if (!digits) return { value: null };
   if (kind === COUNT && !/^\d+$/.test(digits)) return { error: /* Translators: Keep the digits, without a separator. */ t("Enter a whole number, such as 1000.") };
   // Three decimals are refused: "1,000" and "1.000" are a thousand to some people, and a wrong guess deletes messages.
