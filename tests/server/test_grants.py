@@ -176,6 +176,13 @@ def test_demotion_by_the_provider_ends_tokens_and_says_so(tmp_path: Path) -> Non
         assert f"token {id} of root" in act["Detail"]
 
 
+def test_descriptions_are_translated_only_for_a_request_that_names_a_language(team: Team) -> None:
+    team.make_everything()
+    for client, path in ((team.root, "/users/ann/grants"), (team.ann, "/me/grants")):
+        assert {grant["Description"][0] for grant in ok(client.get(f"{path}?language=en-XA"))} == {"⟦"}
+        assert "⟦" not in client.get(path, headers={"Accept-Language": "en-XA"}).text
+
+
 def test_members_revoke_only_their_own(team: Team) -> None:
     working = team.make_everything()
     ok(team.root.put("/users/ann/role", json={"Role": "member"}))

@@ -97,7 +97,7 @@ class PeopleCalls(Connection):
     async def grants(self, *, user: str | None = None, language: str | None = None) -> tuple[Grant, ...]:
         """What you made that gives access. Administrators may name another `user`. Descriptions are in `language`."""
         path = f"{'/me' if user is None else user_path(user)}/grants"
-        return tuple(map(Grant.from_json, await self._get(path, language=language)))
+        return tuple(map(Grant.from_json, await self._get(path, **only_given({"language": language}))))
 
     async def revoke_grant(self, grant_id: str) -> None:
         """End one of `grants`. A bot loses its tokens, and an account is disabled. It needs `login`."""
