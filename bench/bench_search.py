@@ -217,6 +217,10 @@ def queries(grown: IndexedNode, kind: str) -> list[str]:
         "an absent word": lambda: random.choice(words["en"]) + "qzx",
         "two common words": lambda: " ".join(random.sample(words["en"][:200], 2)),
         "a phrase": lambda: f'"{" ".join(random.choice(sentences)[: random.randint(2, 3)])}"',
+        "a German word": lambda: random.choice(words["de"][1000:]),
+        "a Russian word": lambda: random.choice(words["ru"][1000:]),
+        "an Arabic word": lambda: random.choice(words["ar"][1000:]),
+        "a typo": lambda: (word := random.choice(words[random.choice(("en", "de", "ru"))]))[:2] + word[1:],
         "a name": lambda: f"from:user{random.randrange(USERS)}",
         "a CJK word": lambda: f'"{random.choice(words[random.choice((*UNSPACED, "ko"))])}"',
     }[kind]
@@ -241,6 +245,29 @@ def test_query(benchmark: Any, grown: IndexedNode, fts5: Fts5, kind: str) -> Non
     name = f"{kind}, median (99 %: {statistics.quantiles(ours, n=100)[98]:.0f})"
     beside = f"FTS5 ({same} of {QUERIES} pages equal)"
     tell(benchmark, name, statistics.median(ours), "ms", beside, statistics.median(theirs), "< 50 (< 250)")
+
+
+@pytest.mark.parametrize(
+    "kind", ["an absent word", "two common words", "a German word", "a Russian word", "an Arabic word", "a typo"]
+)
+def test_inexact_query(benchmark: Any, grown: IndexedNode, kind: str) -> None:
+    """The workers' CPU time for a search as the page sends it, beside the same search for exact words."""
+    match, workers = "fuzzy" if kind == "a typo" else "similar", grown.node.wait_processes().workers
+    took: dict[str, list[float]] = {match: [], "exact": []}
+
+    def cpu_ms() -> float:
+        return sum(int(Path(f"/proc/{each.pid}/schedstat").read_text().split()[0]) for each in workers) / 1e6
+
+    with httpx2.Client(base_url=grown.node.url, timeout=30) as client:
+        for query in queries(grown, kind):
+            for each, times in took.items():
+                began_ms = cpu_ms()
+                client.get("/search", params={"q": f"{query}*", "limit": PAGE, "match": each}).raise_for_status()
+                time.sleep(0.005)  # The kernel counts a thread's time when it stops running.
+                times.append(cpu_ms() - began_ms)
+    name = f"{kind}, {match}, median (99 %: {statistics.quantiles(took[match], n=100)[98]:.0f})"
+    ours, exact = map(statistics.median, took.values())
+    tell(benchmark, name, ours, "CPU-ms", "exact", exact, "< 50 (< 250)")
 
 
 def test_odd_queries(benchmark: Any, grown: IndexedNode) -> None:

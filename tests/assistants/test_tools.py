@@ -35,6 +35,7 @@ def test_a_reply_and_a_reaction_appear_in_room_thread_search_and_inbox(office: O
     assert office.ask("GET", f"/rooms/hall/messages/{reply}").json()["ThreadOnly"]
     assert office.found(office.bob, "read_room", RoomName="hall") == ["welcome", "Lunch, @yan?", "Gladly"]
     assert office.found(office.yan, "search", Query="glad* from:me") == ["Gladly"]
+    assert office.found(office.yan, "search", Query="glad from:me", Match="similar") == ["Gladly"]
     assert office.found(office.zoe, "inbox", "Reason", Unread=True) == ["reply"]
     office.call(office.yan, "react", RoomName="hall", ID=root, Emoji="👍", On=False)
     assert "Reactions" not in office.ask("GET", f"/rooms/hall/messages/{root}").json()

@@ -197,7 +197,6 @@ def test_a_thread_is_named_by_its_question_and_results_keep_code(new_context, no
     page.click("#switch")
     page.fill("#switcher-name", "invoices")
     expect(page.locator("#switcher mark")).to_have_text(["invoice", "invoice"])
-    expect(page.locator("#switcher .command")).to_contain_text("found by invoice*")
     assert page.locator("#switcher .result code").all_inner_texts() == ["find", "if lost:\n    invoice()"]
     assert_accessible(page)
     page.fill("#switcher-name", "from: bob here")

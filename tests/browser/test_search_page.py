@@ -91,3 +91,16 @@ def test_results_have_context_and_filters_and_lose_what_is_deleted_or_no_longer_
     open_page(page, "search")
     expect(page.locator("#search-text")).to_have_value("")
     assert "board" not in page.inner_html("#search-page") + page.evaluate("JSON.stringify(sessionStorage)")
+
+
+def test_compounds_are_found_beside_exact_matches_and_a_typo_gets_a_suggestion(page, node):
+    for text in ("Die Kaffeemaschine ist kaputt", "Welche Maschine?", "Die Überweisung ist raus"):
+        node.must_post("ops", text)
+    press(page, "Control+k", *"mashcine")
+    page.locator("#switcher .command").get_by_role("button", name="Maschine", exact=True).click()
+    expect(page.locator("#switcher mark")).to_have_text(["Maschine", "Kaffeemaschine"])
+    press(page, "Enter")
+    page.fill("#search-text", "Ueberweisung ruas")
+    page.get_by_role("button", name="Ueberweisung raus").click()
+    expect(page.locator("#search-results mark")).to_have_text(["Überweisung", "raus"])
+    expect(page.locator("#search-text")).to_be_focused()

@@ -11,6 +11,7 @@ ann's second factor, a room in the trash, and cy's pause that ends after the yea
 
 from __future__ import annotations
 
+import contextlib
 import json
 import subprocess
 from collections.abc import Callable
@@ -20,7 +21,10 @@ from typing import Any
 import httpx2
 import pytest
 
+from raftchat.chat.state import ChatState
 from raftchat.datadir import snapshot
+from raftchat.search import index_file
+from raftchat.search.query import parse
 from tests.support.nodes.cluster import Cluster, Node, command, with_limits
 from tests.support.rest import bearer
 from tests.support.waiting import wait_for
@@ -87,6 +91,30 @@ def test_a_directory_of_an_earlier_version_opens_whole(new_cluster: Callable[...
     node.start()
     node.wait_ready()
     assert told(node) == {**expected, "new": [1, [[new, "tester", "hello", False]] * 2]}
+
+
+def test_a_released_search_index_is_searched_until_it_is_rebuilt(new_cluster: Callable[..., Cluster]) -> None:
+    cluster = new_cluster(1, "--segment-size", "1MiB")
+    subprocess.run(["tar", "-xJf", FORMATS[3] / "directory.tar.xz", "-C", cluster.directory], check=True)
+    paths = list(cluster[1].data_dir.glob("log/*.terms.idx"))
+    assert {path.read_bytes()[0] for path in paths} == {3}
+    candidates = []
+    for index in (index_file.IndexFile.of_bytes(path.read_bytes()) for path in paths):
+        index.verify()
+        for run in index._whole_runs():
+            exact, ending = (index.candidates(run, parse(text, ChatState()).clauses) for text in ("secret", "*cret"))
+            assert exact & ending == exact
+            candidates.append(exact)
+    assert any(candidates)
+
+    def is_rebuilt() -> bool:
+        assert node.get("/search?q=*unch").json() == node.get("/search?q=lunch").json() != []
+        with contextlib.suppress(FileNotFoundError):
+            return {path.read_bytes()[:1] for path in node.data_dir.glob("log/*.terms.idx")} == {b"\4"}
+        return False
+
+    node = cluster.start()[1]
+    wait_for("the indexes are rebuilt", is_rebuilt)
 
 
 @pytest.mark.deep

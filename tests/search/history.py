@@ -83,8 +83,15 @@ class History:
     def files(self) -> list[Path]:
         return sorted(self.directory.glob(f"*{_log.TERMS_SUFFIX}"))
 
-    def begin(self, text: str, before: int = 2**62, limit: int = 10**6, sees: Callable[[bytes], bool] = bool) -> Search:
-        return Search(self.reader, self.state, parse(text, self.state), sees, before=before, limit=limit)
+    def begin(
+        self,
+        text: str,
+        before: int = 2**62,
+        limit: int = 10**6,
+        sees: Callable[[bytes], bool] = bool,
+        match: str = "exact",
+    ) -> Search:
+        return Search(self.reader, self.state, parse(text, self.state, match=match), sees, before=before, limit=limit)
 
     def find(self, text: str, **how: Any) -> list[int]:
         search = self.begin(text, **how)

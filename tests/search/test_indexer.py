@@ -52,7 +52,7 @@ def test_no_damaged_or_missing_byte_changes_a_result(history: History, caplog: p
         for damaged in (flipped, whole[:at]) if at % 5 == 0 else ():
             path.unlink()
             path.write_bytes(damaged)
-            assert history.find("needle") == ids
+            assert history.find("*eedle") == history.find("needle") == ids
             history.index()
             assert path.read_bytes() == whole
 
@@ -87,7 +87,7 @@ def test_an_index_of_version_2_is_not_used_and_is_rebuilt(history: History, monk
         assert index.runs(segment) == []
     history.indexer = Indexer(history.config)
     assert history.index() == 2
-    assert {file.read_bytes()[0] for file in history.files()} == {3}
+    assert {file.read_bytes()[0] for file in history.files()} == {4}
 
 
 def test_uncommitted_entries_are_neither_indexed_nor_found(history: History) -> None:
@@ -193,7 +193,7 @@ def test_a_run_ends_early_if_every_word_is_new(tmp_path: Path) -> None:
     assert history.find("29*") == [*ids[:71:-1], ids[7], ids[0]]
 
 
-def test_the_tables_of_version_3_never_change(tmp_path: Path) -> None:
+def test_the_tables_of_version_4_never_change(tmp_path: Path) -> None:
     """Stored indexes stay in use after an upgrade. Other bytes need a new `index_file.VERSION`."""
     random, history = Random(1), History(tmp_path, 1 << 22, 1 << 22)
     words = [f"{stem}{number}," for number in range(1000) for stem in ("A", "Слово", "averyveryverylongword")]
@@ -203,4 +203,4 @@ def test_the_tables_of_version_3_never_change(tmp_path: Path) -> None:
     (segment,) = history.reader.mapped(1000)
     tables = build_tables(segment, segment.start, history.log.active_used_bytes)
     digest = xxh3_64_hexdigest(tables.directory + tables.steps + tables.blocks)
-    assert (index_file.VERSION, digest) == (3, "9aa9c4b6f1c892b2")
+    assert (index_file.VERSION, digest) == (4, "21d4aa05b4e259ca")

@@ -29,6 +29,7 @@ LOADED_ON_DEMAND = {
     "jwt",
     "prometheus_client",
     "segno",
+    "Stemmer",
     "webauthn",
 }
 REPEATED_IMPORTS_MAX = 20

@@ -237,10 +237,10 @@ export class Switcher {
       ${this.#filters()}
       ${command && html`<p class="note command">${t("A minus sign excludes a word.")}
         <button type="button" @click=${() => this.#setChips(this.#chips, command)}>${t("Search for {query}", { query: command })}</button></p>`}
-      ${!any && suggestionView(this.#finder.corrected(this.#text), (text) => this.#setChips(this.#chips, text))}
       <div id="switcher-found" role="listbox" aria-label=${t("Results")} ?hidden=${!any}
         @mousedown=${(event) => event.preventDefault()}>${groups.map(group)}</div>
       <p class="note" id="switcher-status" role="status">${this.#status}</p>
+      ${!any && suggestionView(this.#finder.corrected(this.#text), (text) => this.#setChips(this.#chips, text))}
       <p class="note keys">
         ${this.#text || this.#chips.length ? SEARCH_HELP : t("Press Alt+↑ or Alt+↓ anywhere to switch rooms. Add Shift for unread rooms.")}
       </p>

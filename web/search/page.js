@@ -94,7 +94,7 @@ export class SearchPage {
         ${problem && html`<button type="button" @click=${() => this.#retry()}>${t("Try again")}</button>`}
         ${orderButton(query, change)}
       </div>
-      ${suggestionView(this.#finder.corrected(query.text), (text) => change({ text }))}
+      ${suggestionView(this.#finder.corrected(query.text), (text) => this.#accept(text))}
       <ol id="search-results" aria-label=${t("Results")} aria-busy=${busy}>
         ${keyed(results, (/** @type {Found} */ { Post }) => Post.ID, (/** @type {Found} */ result) => this.#resultView(result))}
       </ol>
@@ -164,6 +164,12 @@ export class SearchPage {
     this.#finder.ask(textOf(this.#query));
     if (!isTyping) this.#finder.finish();
     this.#draw();
+  }
+
+  /** Searches for a suggestion. Its button goes away, so the focus moves on. @param {string} text */
+  #accept(text) {
+    this.#change({ text });
+    this.#app.find(hasMouse() ? "search-text" : "search-page").focus();
   }
 
   #retry() {

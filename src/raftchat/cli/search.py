@@ -36,11 +36,18 @@ EPILOG = api.example(
     show_default=True,
     help="Show at most this many results.",
 )
+@click.option(
+    "--match",
+    type=click.Choice(["exact", "similar", "fuzzy"]),
+    default="exact",
+    show_default=True,
+    help="similar also finds other forms of a word, and compounds with it. fuzzy also allows a typo.",
+)
 @api.json_array_option
-def search(url: str, query: tuple[str, ...], limit: int, as_json: bool) -> None:
+def search(url: str, query: tuple[str, ...], limit: int, match: str, as_json: bool) -> None:
     """Find messages, newest first.
 
-    QUERY has words, "a phrase", begin*, -without, from:NAME, in:ROOM, in:@NAME, mentions:me, has:file, has:link,
+    QUERY has words, "a phrase", begin*, *end, -without, from:NAME, in:ROOM, in:@NAME, mentions:me, has:file, has:link,
     thread:ID, and before:, after: or on: with a date. Private rooms need a member's token in RAFTCHAT_TOKEN or
     RAFTCHAT_TOKEN_FILE. Long texts are cut; --json has them whole.
     """
@@ -50,7 +57,7 @@ def search(url: str, query: tuple[str, ...], limit: int, as_json: bool) -> None:
     if unknown := [word for word in query if word.startswith("--")]:
         raise click.NoSuchOption(unknown[0])
     with api.exit_on_error():
-        found = list(islice(_results(url, " ".join(query), limit), limit))
+        found = list(islice(_results(url, " ".join(query), limit, match), limit))
     if as_json:
         click.echo(terminal.as_json(found))
     elif found:
@@ -59,10 +66,22 @@ def search(url: str, query: tuple[str, ...], limit: int, as_json: bool) -> None:
         output.echo("No message matches.", err=True)
 
 
-def _results(url: str, query: str, limit: int) -> Iterator[dict[str, Any]]:
+def _results(url: str, query: str, limit: int, match: str) -> Iterator[dict[str, Any]]:
     given = {"q": query, "limit": limit, "utc_offset": time.localtime().tm_gmtoff // 60, "time_zone": _time_zone()}
+    if match != "exact":
+        _refuse_old_node(url)
+        given["match"] = match
     for page in api.ask_pages(api.over_http(url), f"/search?{urlencode(given, errors='replace')}"):
         yield from api.require_objects(url, page, "RoomName", "Post", "Marks")
+
+
+def _refuse_old_node(url: str) -> None:
+    """A node before 0.5.0 would ignore `match`. It is known by a route that it lacks."""
+    try:
+        api.ask(api.over_http(url), "/me/sections?consistency=local")
+    except api.RequestFailed as error:
+        if error.code == "not_found":
+            raise api.RequestFailed(f"the node at {url} is too old for --match") from None
 
 
 def _time_zone() -> str:

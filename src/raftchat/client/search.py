@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import AsyncIterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import datetime
-from typing import Any
+from typing import Any, Literal
 
 from raftchat.client.connection import Connection, only_given
 from raftchat.client.errors import Problem, Refused
@@ -19,10 +19,13 @@ class Found:
     message: Message
     marks: tuple[slice, ...]
     """The parts of the text that matched: `message.text[mark]`."""
+    corrections: Mapping[str, str] = field(default_factory=dict, hash=False)
+    """In a fuzzy search: each word of the query that matched as a typo, and the message's word."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Found:
-        return cls(value["RoomName"], Message.from_json(value["Post"]), tuple(slice(*mark) for mark in value["Marks"]))
+        marks = tuple(slice(*mark) for mark in value["Marks"])
+        return cls(value["RoomName"], Message.from_json(value["Post"]), marks, value.get("Corrections", {}))
 
 
 class SearchCalls(Connection):
@@ -34,14 +37,24 @@ class SearchCalls(Connection):
         utc_offset_minutes: int = 0,
         time_zone: str | None = None,
         oldest_first: bool = False,
+        match: Literal["exact", "similar", "fuzzy"] = "exact",
     ) -> AsyncIterator[Found]:
         """The messages that match, newest first, such as `'deploy* -staging from:zoe'`. `before`: only lower IDs.
 
         Dates are days in `time_zone`, such as "Europe/Berlin". A node that does not know it uses the offset.
-        `oldest_first` turns the order around.
+        `oldest_first` turns the order around. `match="similar"` also finds other forms of the words and compounds with
+        them, and `"fuzzy"` also allows a typo in each word.
         """
         params = {"q": query, "utc_offset": utc_offset_minutes, "time_zone": time_zone}
-        return self._oldest_first(params, before) if oldest_first else self._found("/search", params, before)
+        if match != "exact":
+            params["match"] = match
+        found = self._oldest_first(params, before) if oldest_first else self._found("/search", params, before)
+        return found if match == "exact" else self._inexact(found)
+
+    async def _inexact(self, results: AsyncIterator[Found]) -> AsyncIterator[Found]:
+        await self._refuse_old_node("searching for similar words")
+        async for found in results:
+            yield found
 
     async def _oldest_first(self, params: Mapping[str, Any], before: int | None) -> AsyncIterator[Found]:
         await self._refuse_old_node("searching from the oldest message on")

@@ -4,6 +4,7 @@
 |---|---|
 | `folding.py`, `_terms.pyx` | turn a record into its terms |
 | `spelling.py` | knows words as programmers write them |
+| `variants.py`, `stems.py` | know the other forms of a word, compounds with it, and typos |
 | `query.py` | turns what a person typed into conditions on terms |
 | `_runs.pyx`, `index_file.py` | write and read a segment's term index (docs/log-format.md) |
 | `indexer.py` | keeps the indexes of a log up to date |

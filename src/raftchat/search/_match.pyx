@@ -99,7 +99,7 @@ cdef class Matcher:
     cdef uint64_t first_id, last_id
 
     def __init__(self, clauses, uint64_t first_id, uint64_t last_id):
-        self.clauses = [(tuple(clause.patterns), clause.negated, clause.unless) for clause in clauses]
+        self.clauses = [(tuple(each.patterns), each.negated, each.unless, each.variants) for each in clauses]
         self.with_words = any([clause.is_text for clause in clauses])
         self.first_id, self.last_id = first_id, last_id
 
@@ -109,18 +109,29 @@ cdef class Matcher:
     cdef inline bint has(self, bytes pattern) noexcept:
         return memmem(self.terms.data, self.terms.size, PyBytes_AS_STRING(pattern), PyBytes_GET_SIZE(pattern)) != NULL
 
+    cdef bint has_variant(self, tuple variants) except -1:
+        for each in variants:
+            for needle in each.needles:
+                if self.has(needle):
+                    if any(each.among(self.terms.data[:self.terms.size])):
+                        return True
+                    break
+        return False
+
     cdef bint accepts(self, const Record *record) except -1:
-        cdef tuple patterns
+        cdef tuple patterns, variants
         cdef bytes pattern, unless
         cdef bint negated, found
         if not read_terms(&self.terms, record, self.with_words):
             raise MemoryError
-        for patterns, negated, unless in self.clauses:
+        for patterns, negated, unless, variants in self.clauses:
             found = False
             for pattern in patterns:
                 if self.has(pattern):
                     found = True
                     break
+            if variants and not found:
+                found = self.has_variant(variants)
             if found == negated and not (unless and self.has(unless)):
                 return False
         return True

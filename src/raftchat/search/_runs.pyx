@@ -14,7 +14,7 @@ from raftchat.log.record cimport (
     FINE, KIND_EDIT_, KIND_POST_, TOO_LARGE, Fault, HashFunction, Record, Salt, hash_function, reason_of, record_fault,
     record_size, salt_start
 )
-from raftchat.search._terms cimport EACH_BYTE, TOP_BITS, Terms, read_terms, trailing_zeros
+from raftchat.search._terms cimport EACH_BYTE, TOP_BITS, Terms, memmem, read_terms, trailing_zeros
 
 import os
 from collections import namedtuple
@@ -48,6 +48,12 @@ cdef enum:
     BLOCKS_MAX = TERMS_MAX // BLOCK_TERMS
     STEPS_MAX = RECORDS_MAX // STEP
     BLOCKS_MAX_BYTES = 24 * TERMS_MAX + 3 * POSTINGS_MAX
+    GRAM_BYTES = 4
+    FILTER_BITS = 11                    # of a bit's number in a block's filter
+    FILTER_BYTES = 1 << (FILTER_BITS - 3)
+    LONG_WORDS_BYTES = 1 << 22
+    NOT_KEPT = LONG_WORDS_BYTES + 1
+    JUDGED_MAX = 1000                   # words of a run that one look-up shows to Python; further ones are candidates
     # Not the lowest priority: a killed process keeps its ports until each of its threads has run once more.
     NICE = 10
 
@@ -94,7 +100,10 @@ cdef struct Build:
     uint32_t posting_ends[RECORDS_MAX]
     uint32_t steps[STEPS_MAX]
     Block directory[BLOCKS_MAX]
-    uint8_t blocks[BLOCKS_MAX_BYTES]
+    uint8_t blocks[BLOCKS_MAX_BYTES + BLOCKS_MAX * FILTER_BYTES + 8]
+    uint32_t long_words_bytes
+    uint32_t long_word_at[TERMS_MAX]    # where a term's whole word is in `long_words`, + 1; or NOT_KEPT
+    char long_words[LONG_WORDS_BYTES + 8]
 
 
 class Damaged(Exception):
@@ -133,6 +142,29 @@ cdef inline void set_bits(uint8_t *bits, size_t at, uint32_t value) noexcept nog
     memcpy(bits + at // 8, &word, 4)
 
 
+# Each block has a Bloom filter of all four consecutive bytes in its words, for searches inside words.
+
+cdef void add_grams(uint8_t *bits, const char *word, size_t size) noexcept nogil:
+    cdef uint32_t gram
+    cdef uint64_t hashed
+    cdef size_t end, bit
+    for end in range(GRAM_BYTES, size + 1):
+        memcpy(&gram, word + end - GRAM_BYTES, GRAM_BYTES)
+        hashed = gram * 0x9E3779B97F4A7C15ULL
+        for _ in range(2):
+            bit = hashed >> 64 - FILTER_BITS
+            bits[bit // 8] |= 1 << (bit % 8)
+            hashed <<= FILTER_BITS
+
+
+cdef inline bint has_grams(const uint8_t *bits, const uint8_t *wanted) noexcept nogil:
+    cdef uint8_t missing = 0
+    cdef int at
+    for at in range(FILTER_BYTES):
+        missing |= wanted[at] & ~bits[at]
+    return not missing
+
+
 # Building
 
 cdef inline size_t slot_of(Key key) noexcept nogil:
@@ -166,12 +198,24 @@ cdef inline size_t term_size(const char *term) noexcept nogil:
         size += 8
 
 
+cdef void keep_long_word(Build *build, uint32_t number, const char *word) noexcept nogil:
+    """Keep a word for the filter, because its key has only its start."""
+    cdef size_t size = term_size(word) + 1, at = build.long_word_at[number]
+    if not at and build.long_words_bytes + size <= LONG_WORDS_BYTES:
+        memcpy(build.long_words + build.long_words_bytes, word, size)
+        build.long_word_at[number] = build.long_words_bytes + 1
+        build.long_words_bytes += size
+    elif not at or at - 1 + size > LONG_WORDS_BYTES or memcmp(build.long_words + at - 1, word, size):
+        build.long_word_at[number] = NOT_KEPT   # There is no space, or two words share the key.
+
+
 cdef bint add_terms(Build *build) noexcept nogil:
     """The current record has the terms in `text`. False: there is no space for them."""
     cdef const char *at = build.text.data + 1
     cdef const char *end = build.text.data + build.text.size
     cdef Key keys[AHEAD]
     cdef uint32_t slots[AHEAD]
+    cdef const char *long_words[AHEAD]
     cdef size_t count, position, size, postings = build.posting_count
     cdef uint32_t number, mark = build.records + 1
     cdef Term *term
@@ -183,6 +227,7 @@ cdef bint add_terms(Build *build) noexcept nogil:
             size = term_size(at)
             if size > 1 or at[0] != c':':
                 keys[count] = key_of(at, size)
+                long_words[count] = at if size > KEY_MAX and at[0] != c':' else NULL
                 slots[count] = slot_of(keys[count])
                 prefetch(&build.slots[slots[count]])
                 count += 1
@@ -192,6 +237,8 @@ cdef bint add_terms(Build *build) noexcept nogil:
                 prefetch(&build.terms[max(1u, build.slots[slots[position]]) - 1])
         for position in range(count):
             number = number_of(build, keys[position], slots[position])
+            if long_words[position] != NULL:
+                keep_long_word(build, number, long_words[position])
             term = &build.terms[number]
             if term.last_record != mark:
                 term.last_record = mark
@@ -306,6 +353,26 @@ cdef void write_postings(Build *build) noexcept nogil:
         at = build.directory[number].end
 
 
+cdef void write_filters(Build *build) noexcept nogil:
+    """Append the blocks' filters and their checksum to the blocks."""
+    cdef uint8_t *filters = build.blocks + build.blocks_bytes
+    cdef uint8_t *bits
+    cdef size_t number, at, size = build.block_count * FILTER_BYTES
+    cdef Term *term
+    for number in range(build.term_count):
+        term, bits = build.ordered[number], filters + number // BLOCK_TERMS * FILTER_BYTES
+        at = build.long_word_at[term - build.terms]
+        if at == NOT_KEPT:
+            memset(bits, 0xFF, FILTER_BYTES)
+        elif at:
+            add_grams(bits, build.long_words + at - 1, term_size(build.long_words + at - 1))
+        elif term.key.text[0] != c':':
+            add_grams(bits, term.key.text, strlen(term.key.text))
+    cdef uint64_t checksum = hash_of(filters, size)
+    memcpy(filters + size, &checksum, 8)
+    build.blocks_bytes += size + 8
+
+
 cdef void *build_at_low_priority(void *argument) noexcept nogil:
     cdef Build *build = <Build *>argument
     setpriority(PRIO_PROCESS, 0, getpriority(PRIO_PROCESS, 0) + NICE)   # On Linux, of this thread only.
@@ -317,6 +384,7 @@ cdef void *build_at_low_priority(void *argument) noexcept nogil:
             return NULL
     write_terms(build)
     write_postings(build)
+    write_filters(build)
     return NULL
 
 
@@ -388,55 +456,146 @@ cdef int mark_postings(const uint8_t *bits, uint32_t count, uint32_t records, ui
     return 0
 
 
-cdef bint mark_block(bytes block, Key wanted, size_t compared, uint32_t records, uint8_t *found) except -1:
-    """Set the bits of the records with a term whose first `compared` bytes are those wanted. False: no such term."""
-    cdef bytes padded = block + bytes(32)   # So one check of the bounds is enough for a term.
-    cdef const uint8_t *data = padded
-    cdef size_t at = 0, end = len(block), shared, size
-    cdef char key[48]
-    cdef uint32_t count
-    cdef int shift, order
-    cdef bint any_found = False
-    memset(key, 0, sizeof(key))
-    while at < end:
-        shared, size = data[at] >> 4, data[at] & 15
-        memcpy(key + shared, data + at + 1, 16)
-        memset(key + shared + size, 0, 16)
-        at += 1 + size
-        count = 0
-        for shift in range(0, 21, 7):
-            count |= (data[at] & 127) << shift
-            at += 1
-            if data[at - 1] < 128:
-                break
-        if not 0 < count <= records or at + postings_bytes(count, records) > end:
-            raise Damaged("postings lie outside their block")
-        order = memcmp(key, wanted.text, compared)
-        if order > 0:
+# Walks through the terms of a block.
+cdef struct Walk:
+    const uint8_t *data
+    size_t at, end
+    char key[48]
+    uint32_t count
+    const uint8_t *postings
+
+
+cdef bytes open_block(bytes directory, read, size_t number, Walk *walk):
+    """Read and check a block, and start a walk. Returns the bytes, which the caller holds while it walks."""
+    cdef const Block *blocks = <const Block *>PyBytes_AS_STRING(directory)
+    cdef size_t start = blocks[number - 1].end if number else 0
+    if not start < blocks[number].end <= BLOCKS_MAX_BYTES:
+        raise Damaged("a block lies outside its run")
+    cdef bytes block = read(start, blocks[number].end - start)
+    if <uint32_t>hash_of(PyBytes_AS_STRING(block), len(block)) != blocks[number].checksum:
+        raise Damaged("the checksum of a block does not match")
+    memset(walk, 0, sizeof(Walk))
+    walk.end = len(block)
+    block += bytes(32)                  # So one check of the bounds is enough for a term.
+    walk.data = block
+    return block
+
+
+cdef inline bint next_term(Walk *walk, uint32_t records) except -1:
+    if walk.at >= walk.end:
+        return False
+    cdef size_t shared = walk.data[walk.at] >> 4, size = walk.data[walk.at] & 15
+    cdef int shift
+    memcpy(walk.key + shared, walk.data + walk.at + 1, 16)
+    memset(walk.key + shared + size, 0, 16)
+    walk.at += 1 + size
+    walk.count = 0
+    for shift in range(0, 21, 7):
+        walk.count |= (walk.data[walk.at] & 127) << shift
+        walk.at += 1
+        if walk.data[walk.at - 1] < 128:
             break
-        if order == 0:
-            mark_postings(data + at, count, records, found)
-            any_found = True
-        at += postings_bytes(count, records)
-    return any_found
+    if not 0 < walk.count <= records or walk.at + postings_bytes(walk.count, records) > walk.end:
+        raise Damaged("postings lie outside their block")
+    walk.postings = walk.data + walk.at
+    walk.at += postings_bytes(walk.count, records)
+    return True
+
+
+cdef blocks_with(bytes directory, Key key, size_t compared):
+    """The numbers of the blocks that may have a term whose first `compared` bytes are the key's."""
+    return range(max(1, blocks_up_to(directory, key.text, 16)) - 1, blocks_up_to(directory, key.text, compared))
+
+
+cdef bytearray no_records(uint32_t records):
+    if records > RECORDS_MAX:
+        raise Damaged("a run has too many records")
+    return bytearray((records + 7) // 8)
 
 
 def look_up(bytes directory not None, read, uint32_t records, bytes term not None, bint is_prefix):
-    cdef const Block *blocks = <const Block *>PyBytes_AS_STRING(directory)
-    cdef size_t size = min(len(term), <Py_ssize_t>KEY_KEPT) if is_prefix else len(term), number, start
+    cdef size_t size = min(len(term), <Py_ssize_t>KEY_KEPT) if is_prefix else len(term)
     cdef size_t compared = size if is_prefix else 16
-    cdef bytes padded = term + bytes(16), block
+    cdef bytes padded = term + bytes(16)
     cdef Key key = key_of(padded, size)
     cdef bint any_found = False
-    if records > RECORDS_MAX:
-        raise Damaged("a run has too many records")
-    cdef bytearray found = bytearray((records + 7) // 8)
-    for number in range(max(1, blocks_up_to(directory, key.text, 16)) - 1, blocks_up_to(directory, key.text, compared)):
-        start = blocks[number - 1].end if number else 0
-        if not start < blocks[number].end <= BLOCKS_MAX_BYTES:
-            raise Damaged("a block lies outside its run")
-        block = read(start, blocks[number].end - start)
-        if <uint32_t>hash_of(PyBytes_AS_STRING(block), len(block)) != blocks[number].checksum:
-            raise Damaged("the checksum of a block does not match")
-        any_found |= mark_block(block, key, compared, records, found)
+    cdef bytearray found = no_records(records)
+    cdef Walk walk
+    cdef int order
+    for number in blocks_with(directory, key, compared):
+        _held = open_block(directory, read, number, &walk)
+        while next_term(&walk, records):
+            order = memcmp(walk.key, key.text, compared)
+            if order > 0:
+                break
+            if order == 0:
+                mark_postings(walk.postings, walk.count, records, found)
+                any_found = True
     return int.from_bytes(found, "little") if any_found else 0
+
+
+def read_filters(bytes directory not None, read):
+    cdef size_t count = len(directory) // sizeof(Block), size = count * FILTER_BYTES
+    cdef bytes filters = read((<const Block *>PyBytes_AS_STRING(directory))[count - 1].end if count else 0, size + 8)
+    if <size_t>len(filters) != size + 8 or hash_of(<char *>filters, size) != int.from_bytes(filters[size:], "little"):
+        raise Damaged("the checksum of the filters does not match")
+    return filters
+
+
+cdef list blocks_containing(bytes directory, bytes filters, bytes part):
+    """The numbers of the blocks that may have a word with this part."""
+    cdef size_t number, count = len(directory) // sizeof(Block)
+    cdef uint8_t wanted[FILTER_BYTES]
+    cdef const uint8_t *bits = filters
+    if <size_t>len(filters) < count * FILTER_BYTES:
+        return list(range(count))
+    memset(wanted, 0, FILTER_BYTES)
+    add_grams(wanted, part, len(part))
+    return [number for number in range(count) if has_grams(bits + number * FILTER_BYTES, wanted)]
+
+
+cdef bint may_correct(const char *key, size_t size, bint is_cut, bytes typo, size_t letter_bytes) noexcept:
+    """Whether a key has the rest of a mistyped word, from two letters after their first difference on."""
+    cdef const char *word = PyBytes_AS_STRING(typo)
+    cdef size_t at = 0, end = len(typo)
+    if is_cut:
+        size, end = KEY_KEPT, min(end, KEY_KEPT - letter_bytes)
+    elif size + letter_bytes < end:
+        return False
+    while at < end and at < size and key[at] == word[at]:
+        at += 1
+    at += 2 * letter_bytes
+    return at >= end or memmem(key, size, word + at, end - at) != NULL
+
+
+def look_up_variants(bytes directory not None, read, uint32_t records, bytes filters not None, variants):
+    cdef bytearray found = no_records(records)
+    cdef size_t size, compared, judged = 0, max_bytes = variants.max_bytes
+    cdef bytes part, padded, typo = variants.typo
+    cdef bint is_cut
+    cdef Walk walk
+    accepts = variants.accepts
+    for needle in variants.needles:
+        part = needle.lstrip(b" ")
+        padded, compared = part + bytes(16), min(len(part), <Py_ssize_t>KEY_KEPT) if part != needle else 0
+        if compared:
+            numbers = blocks_with(directory, key_of(padded, compared), compared)
+        else:
+            numbers = blocks_containing(directory, filters, part)
+        for number in numbers:
+            _held = open_block(directory, read, number, &walk)
+            while next_term(&walk, records):
+                if walk.key[0] == c':' or memcmp(walk.key, <char *>part, compared):
+                    continue
+                size, is_cut = strlen(walk.key), walk.key[KEY_MAX - 1] & 0x80
+                if size > max_bytes or (typo and not may_correct(walk.key, size, is_cut, typo, max_bytes - len(typo))):
+                    continue
+                # A key that ends in a hash does not tell its word, so the records must.
+                if not is_cut:
+                    if memmem(walk.key, size, <char *>part, len(part)) == NULL:
+                        continue
+                    judged += 1
+                    if judged <= JUDGED_MAX and not accepts(walk.key[:size]):
+                        continue
+                mark_postings(walk.postings, walk.count, records, found)
+    return int.from_bytes(found, "little")

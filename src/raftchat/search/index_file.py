@@ -17,16 +17,21 @@ from xxhash import xxh3_64_intdigest
 
 from raftchat._log import TERMS_SUFFIX, Mapped
 from raftchat.datadir.bad_sectors import reading
-from raftchat.search._runs import EXACT_TERM_MAX_BYTES, STEP_RECORDS, Damaged, build_tables, look_up
+from raftchat.search import _runs
+from raftchat.search._runs import EXACT_TERM_MAX_BYTES, STEP_RECORDS, Damaged
 from raftchat.search.query import Clause
 
-VERSION = 3
+VERSION = 4
+_WITHOUT_FILTERS = 3
+"""This version is still searched, until the indexer has replaced it."""
 _MAGIC = b"rc-trm\n"
 _UNICODE = bytes(map(int, unicodedata.unidata_version.split("."))).ljust(4, b"\0")
 """Another version of Unicode may fold a character differently."""
 _HEADER = Struct("<B7s4sIQQQQQ8sIIQQ")
 _CHECKSUM = Struct("<Q")
 _HEADER_BYTES = _HEADER.size + _CHECKSUM.size
+_WIDE_CLAUSES_MAX = 4
+"""The clauses with variants that are looked up, which keeps a step short. The matcher checks the others."""
 
 Read = Callable[[int, int], bytes]
 """(offset, size) → bytes of an index file; fewer at its end."""
@@ -52,6 +57,10 @@ class Run(NamedTuple):
     steps_checksum: int
 
     @property
+    def is_outdated(self) -> bool:
+        return self.version != VERSION
+
+    @property
     def steps_bytes(self) -> int:
         return 4 * -(-self.records // STEP_RECORDS)
 
@@ -66,7 +75,7 @@ def path_of(segment_path: str) -> str:
 
 def build_run(segment: Mapped, start: int, end: int) -> bytes:
     """A run for the records between two offsets, or for the first of them. Raises CorruptLog, OSError."""
-    tables = build_tables(segment, start, end)
+    tables = _runs.build_tables(segment, start, end)
     header = _HEADER.pack(
         VERSION, _MAGIC, _UNICODE, tables.records, segment.segment_id, tables.last_index, start, tables.end,
         tables.last_offset, _checksum_at(segment, tables.last_offset), len(tables.directory), len(tables.blocks),
@@ -99,7 +108,7 @@ class IndexFile:
                 raise Damaged("the checksum of a run's header does not match")
             run = Run(position, *_HEADER.unpack_from(header))
             position = run.next_position
-            if (run.version, run.magic) != (VERSION, _MAGIC) or position > self._size_bytes:
+            if run.version not in (VERSION, _WITHOUT_FILTERS) or run.magic != _MAGIC or position > self._size_bytes:
                 return
             yield run
 
@@ -138,14 +147,20 @@ class IndexFile:
         def having(pattern: bytes, among: int) -> int:
             *terms, prefix = pattern[1:].split(b" ")
             for term in sorted(set(terms), key=len, reverse=True):  # Long words are rare, and end the work early.
-                among = among and among & look_up(directory, read, run.records, term, False)
-            return among & look_up(directory, read, run.records, prefix, True) if prefix and among else among
+                among = among and among & _runs.look_up(directory, read, run.records, term, False)
+            return among & _runs.look_up(directory, read, run.records, prefix, True) if prefix and among else among
 
-        left = (1 << run.records) - 1
+        left, filters, wide = (1 << run.records) - 1, b"", 0
         for clause in clauses:
+            if clause.variants and (wide := wide + 1) > _WIDE_CLAUSES_MAX:
+                continue
             found = 0
             for pattern in filter(_is_exact, clause.patterns) if clause.negated else clause.patterns:
                 found |= having(pattern, left)
+            for variants in clause.variants:
+                if variants.looks_inside and not filters and run.version != _WITHOUT_FILTERS:
+                    filters = _runs.read_filters(directory, read)
+                found |= left & _runs.look_up_variants(directory, read, run.records, filters, variants)
             if clause.unless and found:
                 found ^= having(clause.unless, found)
             left = left ^ found if clause.negated else found
@@ -159,7 +174,9 @@ class IndexFile:
             self.steps(run)
             directory = self._table(run.position + _HEADER_BYTES, run.directory_bytes, run.directory_checksum)
             blocks = IndexFile.of_bytes(self._read(run.next_position - run.blocks_bytes, run.blocks_bytes))
-            look_up(directory, blocks._read, run.records, b"", True)
+            _runs.look_up(directory, blocks._read, run.records, b"", True)
+            if run.version != _WITHOUT_FILTERS:
+                _runs.read_filters(directory, blocks._read)
 
 
 def _is_exact(pattern: bytes) -> bool:

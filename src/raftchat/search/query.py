@@ -20,13 +20,18 @@ from raftchat.chat.state import ChatState
 from raftchat.search import spelling
 from raftchat.search._terms import character_ends, field_term, words_of
 from raftchat.search.folding import fold
+from raftchat.search.variants import Variants, corrections_of, kana_spellings, similar_to
 
 QUERY_MAX_CHARACTERS = 1_000
 PARTS_MAX = 32
 """Words, phrases and operators of one query."""
 MARKS_MAX = 50
+MATCHES = ("exact", "similar", "fuzzy")
+"""How a word outside quotation marks may match. Each finds all that the one before it finds."""
 _NAMESAKES_MAX = 100
 _QUOTES = '"“”„'
+_OTHER_QUOTATION = re.compile("«[^«»]*»|»[^«»]*«|「[^「」]*」")
+"""These marks make no phrase, but the words between them stay exact."""
 # Chinese and Japanese keyboards type the signs in full width.
 _MINUS, _COLON, _STARS = "-\uff0d", ":\uff1a", ("*", "\uff0a")
 _VERSION = re.compile(r"[vV][0-9]+\.[0-9]")
@@ -48,6 +53,10 @@ class Clause(NamedTuple):
     negated: bool = False
     unless: bytes = b""
     """A message with this pattern passes a negated clause anyway."""
+    variants: tuple[Variants, ...] = ()
+    """Words that count as much as the patterns. A negated clause has none."""
+    maybe_typo: str = ""
+    """The word as it was typed, if the last of `variants` has its corrections."""
 
     @property
     def is_text(self) -> bool:
@@ -92,15 +101,21 @@ def _author(name: str) -> bytes:
 
 
 def parse(
-    text: str, state: ChatState, me: Account | None = None, zone: tzinfo = UTC, people: Container[int] | None = None
+    text: str,
+    state: ChatState,
+    me: Account | None = None,
+    zone: tzinfo = UTC,
+    people: Container[int] | None = None,
+    match: str = "exact",
 ) -> Query:
-    """Dates are days in `zone`. `people`: the only accounts that `me` sees. Raises BadQuery."""
+    """Dates are days in `zone`. `people`: the only accounts that `me` sees. `match`: see MATCHES. Raises BadQuery."""
     if len(text) > QUERY_MAX_CHARACTERS:
         raise BadQuery(f"A search has at most {QUERY_MAX_CHARACTERS:,} characters.")
     parts = _PART.findall(text)
     if len(parts) > PARTS_MAX:
         raise BadQuery(f"A search has at most {PARTS_MAX} words, phrases and operators.")
     parser = _Parser(state, me, zone, people)
+    exact = set(" ".join(_OTHER_QUOTATION.findall(text)).split())
     for minus, operator, quoted, star, bare in _with_spaced_names(parts, parser.resolve, me):
         if operator:
             parser.operator(operator.lower(), quoted or bare, negated=bool(minus))
@@ -108,8 +123,10 @@ def parse(
             parser.words(f"-{bare}")  # `--force` is a word to find.
         elif minus:
             parser.without(quoted + star or bare, unless=spelling.option_pattern(bare))
-        else:
+        elif not bare or bare in exact:
             parser.words(quoted + star or bare)
+        else:
+            parser.words(bare, "similar" if match == "exact" and bare.startswith(_STARS) else match)
     return parser.finish()
 
 
@@ -146,12 +163,13 @@ class _Parser:
     def _sees(self, account: Account) -> bool:
         return self._people is None or account.id in self._people
 
-    def words(self, text: str) -> None:
+    def words(self, text: str, match: str = "exact") -> None:
         clauses, signed = self._query.clauses, spelling.signed_words(text)
         clauses += [Clause((spelling.signed_pattern(word),)) for word in signed]
         if words_of(text).strip() and signed != [text.lower()]:
             spellings = (text, text[1:]) if _VERSION.match(text) else (text,)
-            clauses.append(Clause(tuple(map(_pattern, spellings))))
+            clause = Clause(tuple(map(_pattern, spellings)))
+            clauses.append(clause if match == "exact" or signed else _widened(clause, text, match))
 
     def without(self, text: str, unless: bytes) -> None:
         """`rm -rf` excludes the word rf, but not a message that has it as an option."""
@@ -246,6 +264,17 @@ def _pattern(text: str) -> bytes:
     return words_of(text)[:-1] if text.endswith(_STARS) else words_of(text)
 
 
+def _widened(clause: Clause, typed: str, match: str) -> Clause:
+    """Return the clause with the variants of its word."""
+    similar = similar_to(typed, open_start=typed.startswith(_STARS), open_end=typed.endswith(_STARS))
+    corrected = corrections_of(typed) if match == "fuzzy" else None
+    return Clause(
+        tuple(dict.fromkeys([*clause.patterns, *map(words_of, kana_spellings(typed))])),
+        variants=tuple(filter(None, (similar, corrected))),
+        maybe_typo=typed.strip("".join(_STARS)) if corrected else "",
+    )
+
+
 def _day_ms(operator: str, value: str, zone: tzinfo) -> tuple[int, int]:
     """The start and the exclusive end of a day. It has 23 or 25 hours when daylight saving begins or ends."""
     with contextlib.suppress(ValueError):
@@ -263,9 +292,10 @@ def marks(text: str, clauses: Sequence[Clause]) -> list[list[int]]:
     signed = {pattern for pattern in asked if pattern.startswith(spelling.SIGNED)}
     places = [place for pattern in signed for place in islice(spelling.signed_places(text, pattern), MARKS_MAX)]
     if patterns := asked - signed:
-        places += _places(text, patterns)
+        variants = [each for clause in clauses for each in clause.variants]
+        places += _places(text, patterns, variants)
         for reading, sources in islice(spelling.other_readings(text), MARKS_MAX):
-            places += [(sources[start], sources[end]) for start, end in _places(reading, patterns)]
+            places += [(sources[start], sources[end]) for start, end in _places(reading, patterns, variants)]
     found: list[list[int]] = []
     for start, end in sorted(places)[:MARKS_MAX]:
         if found and start <= found[-1][1]:
@@ -275,17 +305,28 @@ def marks(text: str, clauses: Sequence[Clause]) -> list[list[int]]:
     return found
 
 
-def _places(text: str, patterns: set[bytes]) -> Iterator[tuple[int, int]]:
+def corrections(text: str, clauses: Sequence[Clause]) -> dict[str, str]:
+    """Map each typed word that a text matches only as a typo to the word as the text writes it."""
+    found = {}
+    for clause in clauses:
+        if clause.maybe_typo and not marks(text, [clause._replace(variants=clause.variants[:-1])]):
+            for start, end in marks(text, [clause])[:1]:
+                found[clause.maybe_typo] = text[start:end]
+    return found
+
+
+def _places(text: str, patterns: set[bytes], variants: Sequence[Variants]) -> Iterator[tuple[int, int]]:
     """Start and end of the first words of a text that match, in code points."""
     words, places = words_of(text), []
-    for pattern in patterns:
+    others = {b" %b " % word for each in variants for word in islice(each.among(words), MARKS_MAX)}
+    for pattern in patterns | others:
         at = -1
         for _ in range(MARKS_MAX):
             if (at := words.find(pattern, at + 1)) < 0:
                 break
             places.append((at + 1, words.index(b" ", at + len(pattern) - 1)))
     ends = character_ends(text) if places else []
-    for first, last in sorted(places)[:MARKS_MAX]:
+    for first, last in sorted(set(places))[:MARKS_MAX]:
         start, end = bisect_right(ends, first), bisect_left(ends, last) + 1
         for following in text[end : end + 4]:  # Its last letter's accents, or an emoji's skin tone.
             if following.isascii() or fold(following):

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from datetime import UTC
-from typing import Annotated
+from typing import Annotated, Literal
 from zoneinfo import ZoneInfo
 
 import orjson
@@ -122,6 +122,10 @@ async def _page(context: Context, key: bytes, how: str, cursor: int, limit: int,
 
 class _Search(Shape):
     query: Annotated[str, Rule("Words and filters, such as: deploy from:zoe in:ops after:2026-01-31")]
+    match: Annotated[
+        Literal["exact", "similar", "fuzzy"],
+        Rule("similar: also other forms of the words, and compounds with them. fuzzy: also one typo in a word."),
+    ] = "exact"
     before: _Before = UNSET
     limit: _Limit = 20
 
@@ -136,7 +140,7 @@ async def _search(context: Context, wish: _Search) -> Json:
     services, session = context.services, context.session
     await services.wait_current()
     zone = fitted_time_zone(services.replica.state.profiles.of(session.account.id).time_zone)
-    wanted = parse_search(services, session, wish.query, ZoneInfo(zone) if zone else UTC)
+    wanted = parse_search(services, session, wish.query, ZoneInfo(zone) if zone else UTC, wish.match)
     limit = min(wish.limit, LIMIT_MAX)
     body, before, _ = await search_page(services, session, context.client, wanted, given(wish.before), limit)
     return _found(body, before)
@@ -210,7 +214,7 @@ TOOLS = (
         description=(
             "Find messages in all rooms that you may read, newest first. It matches whole words, not meanings, and"
             " all parts of Query must hold, so use few words. Case and accents do not matter. Parts: word,"
-            ' "a phrase", prefix*, from:NAME, from:me, in:ROOM, in:@NAME (direct messages), mentions:NAME,'
+            ' "a phrase", prefix*, *suffix, from:NAME, from:me, in:ROOM, in:@NAME (direct messages), mentions:NAME,'
             " mentions:me, has:file, has:link, thread:ID; a minus in front excludes. on:2026-12-01, before:DATE and"
             " after:DATE use your account's time zone, and the last two exclude that day. If the result has Before,"
             " call again with it for more, even if it has no messages. read_room with Around shows a message's"

@@ -43,10 +43,16 @@ _RESULTS = api.answer(
 _WORDS = api.query(
     "q",
     {"type": "string", "minLength": 1, "maxLength": language.QUERY_MAX_CHARACTERS},
-    f'At most {language.PARTS_MAX} of: a word, `"a phrase"`, `begin*`, `from:zoe`, `from:me`, `in:general`,'
+    f'At most {language.PARTS_MAX} of: a word, `"a phrase"`, `begin*`, `*end`, `from:zoe`, `from:me`, `in:general`,'
     " `in:@zoe` (the direct room with her), `mentions:zoe`, `mentions:me`, `has:file`, `has:link`, `thread:ID`;"
     " each of these with `-` in front; `on:2026-12-01`, and `before:` and `after:`, which exclude that day."
     " All must hold, but of several `from:` or `in:` only one. A name that no account has is taken for a display name.",
+)
+_MATCH = api.query(
+    "match",
+    {"type": "string", "enum": list(language.MATCHES), "default": "exact"},
+    "`similar` also finds other forms and spellings of a word, and compounds with it. A leading `*` asks for that for"
+    " one word. `fuzzy` also allows one typo in a word, and gives `Corrections`. Quoted and excluded words stay exact.",
 )
 
 
@@ -75,6 +81,7 @@ def _paging(config: Config) -> list[Json]:
     ),
     parameters=lambda config: [
         _WORDS | {"required": True},
+        _MATCH,
         api.query("time_zone", {"type": "string"}, "For dates: a name such as Europe/Berlin."),
         api.query("utc_offset", _OFFSET, "For dates, if `time_zone` is missing or unknown: minutes east of UTC."),
         *_paging(config),
@@ -87,7 +94,9 @@ async def _search(services: Services, request: Request) -> Response:
     await services.wait_readable(given.local(), given.min_index())
     if text is None and services.visibility.sees(session, b"search"):
         return redirect_to_room(services, request, b"search")
-    wanted = parse_search(services, session, text or "", zone)
+    if (match := given.text("match") or "exact") not in language.MATCHES:
+        raise Problem("invalid_query", "match must be exact, similar or fuzzy.")
+    wanted = parse_search(services, session, text or "", zone, match)
     return await _results(services, request, given, wanted, "/search")
 
 
@@ -116,7 +125,7 @@ async def _results(services: Services, request: Request, given: Query, wanted: l
     body, cursor, index = await search_page(services, session, client_of(request), wanted, before, most, is_oldest)
     headers: Headers = []
     if cursor is not None:
-        names = "q", "time_zone", "utc_offset", "consistency", "order", "before", "after"
+        names = "q", "match", "time_zone", "utc_offset", "consistency", "order", "before", "after"
         kept = {name: value for name in names if (value := given.text(name))}
         following = urlencode({**kept, "after" if is_oldest else "before": cursor, "limit": most}, quote_via=quote)
         headers.append((b"link", f'<{path}?{following}>; rel="next"'.encode()))
@@ -191,6 +200,10 @@ def _schemas(config: Config) -> Json:
         "description": "Start and exclusive end of each matched part of the text, in code points.",
     }
     members = {"RoomName": api.room_shape(config), "Post": api.ref("Message"), "Marks": marks}
-    return {
-        "Found": api.shape(members, RemindAt=api.TIME | {"description": "Only in `/me/saved`, if it has a reminder."})
+    corrections = {
+        "type": "object",
+        "additionalProperties": {"type": "string"},
+        "description": "Only with `match=fuzzy`: each word of `q` that matched as a typo, and the message's word.",
     }
+    remind_at = api.TIME | {"description": "Only in `/me/saved`, if it has a reminder."}
+    return {"Found": api.shape(members, RemindAt=remind_at, Corrections=corrections)}

@@ -23,11 +23,11 @@ from raftchat.server.services.time_slices import TimeSlices
 _SHARES_MAX = 40
 
 
-def parse_search(services: Services, session: Session | None, text: str, zone: tzinfo) -> language.Query:
+def parse_search(services: Services, session: Session | None, text: str, zone: tzinfo, match: str) -> language.Query:
     """`zone`: of its dates. Raises Problem `invalid_search`."""
     try:
         account, people = session.account if session else None, services.visibility.people(session)
-        return language.parse(text, services.replica.state, account, zone, people)
+        return language.parse(text, services.replica.state, account, zone, people, match)
     except language.BadQuery as error:
         raise Problem("invalid_search", str(error)) from None
 
@@ -98,4 +98,8 @@ class _Page:
     def _row(self, found: Found) -> bytes:
         (post,) = orjson.loads(self._services.replica.messages(found.key, [found.id]))
         marks = language.marks(post["Message"], self._wanted.clauses)
-        return orjson.dumps({"RoomName": found.key.decode(), "Post": post, "Marks": marks})
+        row = {"RoomName": found.key.decode(), "Post": post, "Marks": marks}
+        files = (file.get(member, "") for file in post.get("Files", ()) for member in ("Name", "Alt"))
+        if corrections := language.corrections("\n".join([post["Message"], *files]), self._wanted.clauses):
+            row["Corrections"] = corrections
+        return orjson.dumps(row)
