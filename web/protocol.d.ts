@@ -745,6 +745,7 @@ export type Found = {
   Post: Message;
   Marks: number[][];
   RemindAt?: string;
+  Corrections?: Record<string, string>;
 };
 
 export type FrameProblem = {

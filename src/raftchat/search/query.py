@@ -116,7 +116,7 @@ def parse(
         raise BadQuery(f"A search has at most {PARTS_MAX} words, phrases and operators.")
     parser = _Parser(state, me, zone, people)
     exact = set(" ".join(_OTHER_QUOTATION.findall(text)).split())
-    for minus, operator, quoted, star, bare in _with_spaced_names(parts, parser.resolve, me):
+    for minus, operator, quoted, star, bare in dict.fromkeys(_with_spaced_names(parts, parser.resolve, me)):
         if operator:
             parser.operator(operator.lower(), quoted or bare, negated=bool(minus))
         elif minus and bare.startswith("-"):
