@@ -18,8 +18,13 @@ const SIGNATURES = new Map([
   ["txn", ["text", "plural", "count", "values"]],
 ]);
 const HOLE = "\0";
-/** A capitalised word, two words, or a word beside a value. */
-const PROSE = /^[^\w/#.&?[-]*[A-Z][a-z]+(?![\w=/-])|[a-zA-Z]{2}[,.:]? [a-zA-Z]+(?![\w=-])|\0[,.:]? \(?[a-z]{2,}(?![\w=-])|(?<![\w-])[a-z]{2,}:? [“#@]?\0/;
+const PROSE = [
+  /^[^\w/#.&?[-]*[A-Z][a-z]+(?![\w=/-])/, // a capitalised word
+  /[a-zA-Z][,.:]? [a-zA-Z]{2,}(?![\w=-])|^[A-Z][\w-]* [a-z]/, // two words
+  /[\0\d][,.:]? \(?[a-z]{2,}(?![\w=-])/, // a word after a value
+  /(?<![\w-])[a-z]{2,}:? [“#@]?\0/, // a word before a value
+  /[a-z]…|(?:^| )\([a-z]+\)|· [a-z]{2}/, // a word with punctuation
+];
 const SHOWN_ATTRIBUTE = /^\.?(alt|aria-(label|description|valuetext|roledescription)|label|placeholder|title|text|textContent)$/;
 /** Calls, constructors and properties that take only names and syntax. */
 const TAKES_CODE =
@@ -96,7 +101,7 @@ const ruleFor = (take) => ({
 
     function checkLiteral(node, text, use) {
       const words = text.replace(/raft-chat|https?:\/\/\S*/g, HOLE);
-      if (use === "code" || !(use === "shown" ? /[a-z]{2}/i : PROSE).test(words) || isExcused(node)) return;
+      if (use === "code" || !(use === "shown" ? [/[a-z]{2}/i] : PROSE).some((pattern) => pattern.test(words)) || isExcused(node)) return;
       report({ node, message: `unmarked text: ${JSON.stringify(text.replaceAll(HOLE, "…").trim().slice(0, 70))}` });
     }
 

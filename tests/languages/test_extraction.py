@@ -7,6 +7,7 @@ from scripts.catalogs import Extraction, merge
 IMPORT = 'import { t, tc, tn, tx } from "./i18n.js";\n'
 WRONG_SCRIPTS = [
     'notice("Not sent.");',
+    'const hint = "A program’s URL.";',
     'const label = on ? "Mute" : t("Unmute");',
     "html`<b>${name}</b> joined`;",
     'html`<a title="more"></a>`;',

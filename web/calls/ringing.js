@@ -58,7 +58,7 @@ export function mountRinging(app) {
     render(html`<div>
       ${icon("video")}<span>${t("{name} is calling", { name: authorName(message) })}</span>
       <a class="button yes" href=${url} target="_blank" rel="noopener noreferrer" @click=${answer}>${tc("a call", "Join")}</a>
-      <button type="button" @click=${answer}>${t("Dismiss")}</button>
+      <button type="button" @click=${answer}>${tc("a ringing call", "Dismiss")}</button>
     </div>`, banner);
     setTimeout(stop, RING_MS, message.ID);
     if (slots.quietTimes.first()) return;

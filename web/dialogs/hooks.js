@@ -11,8 +11,8 @@ import { Dialog } from "./dialog.js";
 import { FormDialog } from "./form-dialog.js";
 
 const REFRESH_MS = 2000; // no frame announces a delivery
-const LABEL = { name: "label", label: t("Name"), maxlength: 100, codes: /^label/ };
-const TARGET = { name: "target", label: t("Send to"), type: "url", hint: "A program's URL.", codes: /^(target|address)/ };
+const LABEL = { name: "label", label: tc("of a room, group or other thing", "Name"), maxlength: 100, codes: /^label/ };
+const TARGET = { name: "target", label: t("Send to"), type: "url", hint: t("A program's URL."), codes: /^(target|address)/ };
 const WORD = {
   name: "word",
   label: t("First word"),

@@ -1,7 +1,7 @@
 // The dialog that creates a room, public or private.
 
 import { closeButton } from "../dialogs/closing.js";
-import { sentences, t } from "../text/i18n.js";
+import { sentences, t, tc } from "../text/i18n.js";
 import { asciiPunctuated, cleanName } from "../text/names.js";
 import { errorText } from "../text/words.js";
 import { icon } from "../ui/icons.js";
@@ -55,7 +55,7 @@ export function mountCreate({ store, session, chat, find }) {
     const mayOwn = store.account && store.auth !== "open";
     const view = html`<form autocomplete="off" @submit=${submit} @input=${() => draw()}>
       <h2>${t("Create a room")}</h2>
-      <label class="caption" for="create-name">${t("Name")}</label>
+      <label class="caption" for="create-name">${tc("of a room, group or other thing", "Name")}</label>
       <input id="create-name" type="text" dir="auto" maxlength="255" required autocapitalize="none"
         placeholder=${t("For example: design")} aria-describedby="create-status" />
       <fieldset ?hidden=${!mayOwn}>

@@ -1,7 +1,7 @@
 // For administrators: the three switches for what members may do.
 
 import { isRefusal } from "../state/rights.js";
-import { t } from "../text/i18n.js";
+import { t, tc } from "../text/i18n.js";
 import { refusalView } from "../ui/controls.js";
 import { Form } from "../ui/form.js";
 import { html } from "../ui/render.js";
@@ -9,7 +9,7 @@ import { html } from "../ui/render.js";
 /** @type {[import("../slot-items.js").MemberRight, string, string][]} Each switch with its label and its hint. */
 const SWITCHES = [
   [/* untranslated */ "Rooms", t("Retitle and archive public rooms that they created"), t("This excludes rooms that an administrator has archived or limited to announcements, and rooms that were created by posting a message or before version 0.5.0.")],
-  [/* untranslated */ "Invites", t("Invite people"), t("A link lets up to 25 people join as members. You see all links under Team. Turning this off revokes the links that members created.")],
+  [/* untranslated */ "Invites", tc("permission", "Invite people"), t("A link lets up to 25 people join as members. You see all links under Team. Turning this off revokes the links that members created.")],
   [/* untranslated */ "Emoji", t("Add emoji"), t("Members can remove only the emoji that they added.")],
 ];
 

@@ -10,7 +10,7 @@ import { messageRights } from "../state/rights.js";
 import { postRefusal } from "../state/room-settings.js";
 import { StoredDraft } from "../state/stored-draft.js";
 import { directionOf } from "../text/direction.js";
-import { sentences, t, tn, tx } from "../text/i18n.js";
+import { sentences, t, tc, tn, tx } from "../text/i18n.js";
 import { cleanName, NAME_MAX_BYTES } from "../text/names.js";
 import { byteLength } from "../text/units.js";
 import { endedText, errorText } from "../text/words.js";
@@ -206,7 +206,7 @@ export class Composer {
     if (!edit || isUnchanged(edit)) return true;
     const place = this.#place;
     const explain = t("You are editing a message, and your changes to it are not saved.");
-    const agreed = await this.#ask(t("Discard your changes?"), { explain, yes: t("Discard"), danger: true });
+    const agreed = await this.#ask(t("Discard your changes?"), { explain, yes: tc("unsaved changes", "Discard"), danger: true });
     return agreed && place === this.#place;
   }
 

@@ -2,7 +2,7 @@
 
 import { FormDialog } from "../dialogs/form-dialog.js";
 import { roomOf, titleOf } from "../frame/rooms.js";
-import { t } from "../text/i18n.js";
+import { t, tc } from "../text/i18n.js";
 import { errorText } from "../text/words.js";
 import { showMenu } from "../ui/menu.js";
 
@@ -10,7 +10,7 @@ import { showMenu } from "../ui/menu.js";
 
 const NAME = {
   name: "name",
-  label: t("Name"),
+  label: tc("of a room, group or other thing", "Name"),
   hint: t("Only you see your sections, on all your devices. They are sorted by name."),
   maxlength: 60,
   codes: /^section_(invalid|exists)/,

@@ -4,7 +4,7 @@ import { Dialog } from "../dialogs/dialog.js";
 import { mayAdminister } from "../frame/settings-navigation.js";
 import { people, shownName } from "../state/people.js";
 import { teamLists } from "../state/team-lists.js";
-import { isolated, t, tn } from "../text/i18n.js";
+import { isolated, t, tc, tn } from "../text/i18n.js";
 import { cleanName, lookalikeKey } from "../text/names.js";
 import { avatar } from "../ui/avatar.js";
 import { refusalView, rowMenu, searchField } from "../ui/controls.js";
@@ -14,7 +14,7 @@ import { html, keyed } from "../ui/render.js";
 
 const NAMED_MAX = 8;
 const OFFERED_MAX = 30;
-const NAME = { name: "group", label: t("Name"), hint: t("People type it after @ to mention the group."), maxlength: 255, codes: /^(user_|name_)/ };
+const NAME = { name: "group", label: tc("of a room, group or other thing", "Name"), hint: t("People type it after @ to mention the group."), maxlength: 255, codes: /^(user_|name_)/ };
 
 /** @param {string[]} users */
 function summary(users) {

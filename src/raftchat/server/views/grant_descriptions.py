@@ -8,29 +8,32 @@ from raftchat.chat.addresses import target_of
 from raftchat.languages.catalog import Catalog
 
 
-def _quoted(label: str) -> str:
-    return f' "{label}"' if label else ""
-
-
 def passkey(catalog: Catalog, label: str) -> str:
-    # Translators: In this file, {label} is empty, or a space and a name in quotes.
-    return catalog.t("Passkey{label}", label=_quoted(label))
+    return catalog.t('Passkey "{label}"', label=label) if label else catalog.t("Passkey")
 
 
 def token(catalog: Catalog, session: Session) -> str:
-    label, name = _quoted(session.label), session.account.name
+    label, name = session.label, session.account.name
     if session.rooms is None:
-        return catalog.t("API token{label} of {name}", label=label, name=name)
+        if label:
+            return catalog.t('API token "{label}" of {name}', label=label, name=name)
+        return catalog.t("API token of {name}", name=name)
     rooms = b", ".join(sorted(session.rooms)).decode()
-    return catalog.t("API token{label} of {name} for {rooms}", label=label, name=name, rooms=rooms)
+    if label:
+        return catalog.t('API token "{label}" of {name} for {rooms}', label=label, name=name, rooms=rooms)
+    return catalog.t("API token of {name} for {rooms}", name=name, rooms=rooms)
 
 
 def hook(catalog: Catalog, label: str, room: str, url: str | None, *, is_suspended: bool) -> str:
-    if url:
-        host = target_of(url).origin
-        text = catalog.t("Outgoing hook{label} in {room} to {host}", label=_quoted(label), room=room, host=host)
+    host = url and target_of(url).origin
+    if host and label:
+        text = catalog.t('Outgoing hook "{label}" in {room} to {host}', label=label, room=room, host=host)
+    elif host:
+        text = catalog.t("Outgoing hook in {room} to {host}", room=room, host=host)
+    elif label:
+        text = catalog.t('Incoming hook "{label}" in {room}', label=label, room=room)
     else:
-        text = catalog.t("Incoming hook{label} in {room}", label=_quoted(label), room=room)
+        text = catalog.t("Incoming hook in {room}", room=room)
     return catalog.t("{hook} (suspended)", hook=text) if is_suspended else text
 
 
