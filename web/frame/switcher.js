@@ -229,7 +229,7 @@ export class Switcher {
       ${this.#chipsView()}
       <div class="asking">
         <input id="switcher-name" type="text" role="combobox" autocomplete="off" autocapitalize="none" maxlength="999"
-          enterkeyhint="search" dir="auto" aria-label=${LABEL} placeholder=${LABEL} aria-controls="switcher-found"
+          enterkeyhint="search" dir="auto" aria-label=${LABEL} placeholder=${matchMedia("(max-width: 720px)").matches ? tc("noun", "Search") : LABEL} aria-controls="switcher-found"
           aria-autocomplete="list" aria-expanded=${any} aria-activedescendant=${any ? `switcher-${selected}` : null}
           @input=${({ target }) => this.#type(target.value)} @keydown=${(event) => this.#onKey(event)} />
         ${iconButton({ sign: "close", label: t("Close"), run: () => this.#dialog.close() })}

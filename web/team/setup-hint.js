@@ -9,7 +9,7 @@ const needsSetup = ({ account, guestAdmin }) => (account ? people.size > 0 && !p
 
 /** @param {import("../state/store.js").Store} store */
 export const setupHint = (store) => needsSetup(store) && html`
-  <p class="setup-hint"><strong>${t("This chat is not set up yet.")}</strong>
+  <p class="setup-hint"><strong>${t("This chat is not set up yet.")}</strong>${" "}
     ${tx("If it is yours, open the setup link in the server's output, or in {command}. It makes you the administrator.", {
       command: html`<code>journalctl -u raft-chat</code>`,
     })}</p>`;

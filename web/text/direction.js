@@ -1,6 +1,6 @@
 // The direction of what users write, and how to keep it from reordering the text around it.
 
-export const RIGHT_TO_LEFT = /[\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufefc]/;
+export const RIGHT_TO_LEFT = /[\u0590-\u08ff\u200f\ufb1d-\ufdff\ufe70-\ufefc]/;
 // Code, links, mentions, rooms and emoji, or else a word. Each ideograph counts as one.
 const TOKEN = /`[^`]+`|(?:https?:|[@#:])\S+|(\p{Ideo}|\p{L}[\p{L}\p{M}]*)/gu;
 

@@ -33,8 +33,7 @@ const numbers = new Intl.NumberFormat(locale);
 const PLACEHOLDER = /\{(\w+)\}/g;
 
 /** Keeps a name from reordering the text around it, where either runs from right to left. @param {string} text */
-export const isolated = (text) =>
-  text && (isRightToLeft || RIGHT_TO_LEFT.test(text) || text.includes("\u200f") ? `\u2068${balanced(text)}\u2069` : balanced(text));
+export const isolated = (text) => text && (isRightToLeft || RIGHT_TO_LEFT.test(text) ? `\u2068${balanced(text)}\u2069` : balanced(text));
 
 /** @param {string} key */
 const formsOf = (key) => (Object.hasOwn(catalog.texts, key) ? catalog.texts[key] : []);
