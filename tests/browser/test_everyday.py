@@ -35,7 +35,9 @@ def test_settings_are_in_two_places(new_context, node):
     device(node, "root")("PUT", "/team/profile", Name="<b>Acme")
     page.click("#to-account")
     links = page.locator(".settings-nav a")
-    expect(links).to_have_text(["Profile", "Notifications", "Appearance", "Writing", "Account", "Two-step login"])
+    expect(links).to_have_text(
+        ["Profile", "Notifications", "Appearance", "Language", "Writing", "Account", "Two-step login"]
+    )
     open_main_menu(page)
     page.get_by_role("menuitem", name="Team settings").click()
     expect(links).to_have_text(

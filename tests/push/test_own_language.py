@@ -5,7 +5,7 @@ from datetime import UTC, datetime, timedelta
 import pytest
 
 from raftchat.chat import takeovers
-from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By
+from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Delete, requester
 from raftchat.chat.accounts.alerts import Alert, Pending
 from raftchat.chat.attention.preferences import SetPreferences
 from raftchat.chat.bots.bots import Tokens, create_bot
@@ -17,7 +17,6 @@ from raftchat.server.health import frames
 from raftchat.server.services.wording import Markdown, catalog_for
 from raftchat.server.timer.accounts import alert_text
 from tests.support.nodes.people import account, asked
-from tests.support.server.people import member
 from tests.support.server.pushes import away
 from tests.support.stand_ins.push_service import Phone, PushService
 from tests.support.translations import translated
@@ -45,7 +44,7 @@ def test_language_needs_level_5_and_a_well_formed_tag_and_ends_with_its_account(
             assert choose(away, **{name: tag})["code"] == "language_invalid"
         assert choose(away, **{name: "tlh"})[name] == "tlh"
     assert "Language" not in choose(away, Language="")
-    away.ask("DELETE", "/users/yan", member(away.worker, "ada", Role="admin")).raise_for_status()
+    away.commit(Delete(away.account("yan"), **requester(By(LOCAL_ADMIN, ""))).command())
     assert not away.state.preferences
 
 
@@ -96,7 +95,9 @@ def test_each_gets_the_push_and_the_reminder_in_their_language_also_after_a_fail
         return asked(node, method, path, token, body).raise_for_status()
 
     def pushed(language, wanted):
-        found = wait_for("a push", lambda: [each for each in phones[language].pushes if wanted in str(each)], 60)
+        found = wait_for(
+            "a push", lambda: [each for each in phones[language].pushes if wanted in each["notification"]["body"]], 60
+        )
         return found[0]["notification"]
 
     def reply_and_remind(room):
@@ -105,16 +106,14 @@ def test_each_gets_the_push_and_the_reminder_in_their_language_also_after_a_fail
             id = ask("POST", f"/rooms/{room}", token, {"Message": text, "ReplyTo": root}).json()["ID"]
         for token in people.values():
             at = (datetime.now(UTC) + timedelta(seconds=3)).isoformat()
-            ask("PUT", f"/me/saved/{room}/{id}", token, {"RemindAt": at, "Note": f"note {room}"})
+            ask("PUT", f"/me/saved/{room}/{id}", token, {"RemindAt": at})
         for language, token in people.items():
             push, values = pushed(language, f"reply {room}"), {"author": "ada", "room": f"#{room}"}
             assert push["title"] == translated(language, "{author} replied in {room}", **values)
             assert (push["lang"], push["dir"]) == (language, "ltr")
-            _, direct, reminder = pushed(language, f"note {room}")["data"]["fragment"].split("/")
+            _, direct, reminder = pushed(language, f"#{room}")["data"]["fragment"].split("/")
             text = translated(language, "<b>Reminder</b> of a message by {author} in {room}", markdown=True, **values)
-            assert (
-                ask("GET", f"/rooms/{direct}/messages/{reminder}", token).json()["Message"] == f"⏰ {text}\nnote {room}"
-            )
+            assert ask("GET", f"/rooms/{direct}/messages/{reminder}", token).json()["Message"] == f"⏰ {text}"
 
     with PushService() as service, SyncClient(node.url) as operator:
         operator.set_push_settings(allowed=[service.url])

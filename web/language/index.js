@@ -8,7 +8,7 @@ import { cookieLanguage, renewCookie, setCookie } from "./cookie.js";
 /** @param {import("../app.js").App} app */
 export function mountLanguage(app) {
   const { store, chat } = app;
-  const loaded = cookieLanguage();
+  const before = cookieLanguage();
   let account = 0; // whose choices came last
   renewCookie();
   store.on("logout", () => setCookie(""));
@@ -19,13 +19,13 @@ export function mountLanguage(app) {
     account = store.account?.ID;
     setCookie(Language);
     // This compares cookies, not languages. So a reload that did not bring the language is not repeated.
-    if (cookieLanguage() !== loaded || (isUnknown && language !== "en")) {
-      import("./following.js").then(({ follow }) => follow(app, isFirst, isUnknown)).catch(() => {}); // The next load catches up.
+    if (cookieLanguage() !== before || (isUnknown && language !== "en")) {
+      import("./language.js").then((loaded) => loaded.follow(app, isFirst, isUnknown)).catch(() => {}); // The next load catches up.
     }
   });
   slots.loginLinks.add(html`<a href="#//language">${t("Language")}</a>`);
   slots.pages.add({
     name: "language", title: t("Language"), icon: "globe", place: "own", isLink: true,
-    load: async (draw) => new (await import("./page.js")).LanguagePage(app, draw),
-  }, 30);
+    load: async (draw) => new (await import("./language.js")).LanguagePage(app, draw),
+  }, 31);
 }

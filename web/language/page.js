@@ -2,7 +2,6 @@
 
 import { preferencesOf } from "../state/preferences.js";
 import { language, sentences, t } from "../text/i18n.js";
-import { updateEntry } from "../ui/back.js";
 import { Form } from "../ui/form.js";
 import { html } from "../ui/render.js";
 import { cookieLanguage, setCookie } from "./cookie.js";
@@ -77,8 +76,11 @@ export class LanguagePage {
       form.setStatus(t("Saved."));
     } else if (!served || !staysLoggedIn || hasUnsent(app)) {
       form.setStatus(t("Saved. The language changes the next time you load this page."));
+    } else if (app.store.barred && !performance.getEntriesByType("navigation")[0]?.name.endsWith("#//language")) {
+      // Back to the login, whose address may be a link to a message.
+      addEventListener("popstate", () => location.reload());
+      history.back();
     } else {
-      if (app.store.barred) updateEntry({}, "#//account");
       location.reload();
     }
   }
@@ -104,9 +106,10 @@ export class LanguagePage {
       <input type="radio" name="language" value=${tag} .checked=${tag === chosen} @change=${() => (this.#picked = tag)} />
       ${tag ? html`<bdi lang=${tag} translate="no">${nativeName(tag)}</bdi>` : t("Browser default")}</label>`;
     return form.view((/** @type {{ language: string }} */ values) => this.#save(values.language), html`
+      ${store.barred && html`<h2>${t("Language")}</h2>`}
       <p class="help">${this.#hint()}</p>
       <div role="radiogroup" aria-label=${t("Language")}>${["", ...tags].map(option)}</div>
-      ${form.submitButton(t("Save"))}
+      <div>${form.submitButton(t("Save"))}</div>
       ${form.status()}
       ${back}`);
   }
