@@ -84,7 +84,7 @@ export class ConsentPage {
     const advice = Local ? t("Allow access only if you just started this yourself.") : t("Allow access only if you just started this yourself, and trust that site.");
     return html`
       <p id="connect-who">${who}</p>
-      <p class="help">${/* Translators: "It" is an AI assistant. */ tx("It calls itself “{name}”, but anybody can choose a name.", { name })}
+      <p class="help">${/* Translators: "It" is an AI assistant. */ tx("It calls itself “{name}”, but anybody can choose a name.", { name })}${" "}
         ${sentences(advice, t("What the assistant reads may be sent to its AI provider."))}</p>
       ${form.view((/** @type {any} */ values) => this.#allow(values), html`
         <div class="form" @change=${() => form.bad && form.setStatus("")}>${this.#rooms.view()}</div>

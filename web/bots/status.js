@@ -111,7 +111,7 @@ export class BotStatuses {
 
   /** @param {import("../protocol.js").BotHttpStatus} http */
   #httpView({ State, Detail, NotAllowed }) {
-    return html`<p id="bot-http">${t("The bot's program has a request URL.")}
+    return html`<p id="bot-http">${t("The bot's program has a request URL.")}${" "}
         <b>${httpStateText(State)}</b><br /><span lang="en" dir="ltr">${Detail}</span></p>
       ${State === "off" && html`<p class="help">${t("Turn on outgoing webhooks under Webhooks, in any room's settings.")}</p>`}
       ${State === "not_allowed" && html`<div class="section-head">

@@ -59,7 +59,7 @@ export class AddingSection {
         )}</p>`}
         <pre>raft-chat service install --join-token ${made.Token}</pre>
         ${made.Replaces > 0 && html`<p class="help">
-          ${t("The new server takes the place of server {id}, unless that one is back up by then.", { id: made.Replaces })}
+          ${t("The new server takes the place of server {id}, unless that one is back up by then.", { id: made.Replaces })}${" "}
           ${!made.DnsSteps?.length && t("If the new server has a different address, correct your DNS records or your proxy afterwards.")}</p>`}
         ${!made.Replaces && made.Node > 0 && html`<p class="help">${t("The new server becomes server {id}, unless another joins first.", { id: made.Node })}</p>`}
         <p class="help">${t("The command works once, until {time}. Keep it secret: whoever uses it first gets all messages.",

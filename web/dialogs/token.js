@@ -69,7 +69,7 @@ export class NewToken {
 
 const fieldsView = (form, isAdmin) => html`
   <p class="help">
-    ${t("A token lets a program read and post as you. It cannot change your password or create tokens.")}
+    ${t("A token lets a program read and post as you. It cannot change your password or create tokens.")}${" "}
     ${isAdmin && t("The token also has your administrator rights, unless you limit it to some rooms.")}
   </p>
   ${form.field({ name: "label", label: /* Translators: "It" is an API token. */ t("What it is for"), maxlength: 255, optional: true, codes: /^label/ })}

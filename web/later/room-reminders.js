@@ -74,7 +74,7 @@ export class RoomReminders {
     };
     return html`
       ${this.#dialog.heading(tx("Reminders for {room}", { room: html`<bdi>${titleOf(app.store, room)}</bdi>` }))}
-      <p class="help" id="reminders-about">${t("Each reminder is posted here in the name of whoever set it.")}
+      <p class="help" id="reminders-about">${t("Each reminder is posted here in the name of whoever set it.")}${" "}
         ${items ? !items.length && t("This room has no reminders.") : !this.#form.bad && t("Loading…")}</p>
       <ul class="entries sessions">${keyed(items ?? [], (/** @type {Reminder} */ { ID }) => ID, row)}</ul>
       ${this.#form.status()}

@@ -124,7 +124,7 @@ export class ResetPage {
       <p class="help" id="reset-about">
         ${DisplayName
           ? tx("This link is for {displayName}, whose name here is {user}.", { displayName: html`<bdi>${DisplayName}</bdi>`, user: name })
-          : tx("This link is for {user}.", { user: name })}
+          : tx("This link is for {user}.", { user: name })}${" "}
         ${sentences(provider ? t("Choose how you will log in to this account.") : t("Choose a password."), t("The link works once."))}
       </p>
       ${SecondFactor && slots.secondFactors.items[0]?.field(form, true)}

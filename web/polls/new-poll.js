@@ -70,7 +70,7 @@ export class NewPoll {
       <p class="help">
         ${place.threadOnly
           ? t("The poll is posted to this thread in “{room}”, and cannot be edited.", { room })
-          : t("The poll is posted to “{room}”, and cannot be edited.", { room })}
+          : t("The poll is posted to “{room}”, and cannot be edited.", { room })}${" "}
         ${t("Everybody there sees who voted for what.")}
       </p>`;
   }

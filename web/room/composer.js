@@ -434,7 +434,7 @@ export class Composer {
         ${this.#refusal && errorText({ code: this.#refusal })}
       </p>
       <p class="error" id="${prefix}login-note" role="alert" ?hidden=${!ended}>
-        <span id="${prefix}login-note-why" .textContent=${why}></span>
+        <span id="${prefix}login-note-why" .textContent=${why}></span>${" "}
         ${t("Your text is saved.")} <a href="#//account">${t("Log in")}</a>
       </p>
       <p class="error" id="${prefix}error" role="alert" ?hidden=${!this.#error}>${this.#error}</p>`;
