@@ -65,7 +65,7 @@ const commandsIn = (/** @type {string} */ text) =>
 
 /** @param {Form} form @param {string[]} commands */
 const commandsField = (form, commands) => form.labelled(COMMANDS, (/** @type {any} */ { id, invalid, noteID }) => html`
-  <input id=${id} name="commands" autocomplete="off" autocapitalize="none" spellcheck="false" .value=${commands.join(" ")}
+  <input id=${id} name="commands" dir="ltr" autocomplete="off" autocapitalize="none" spellcheck="false" .value=${commands.join(" ")}
     aria-invalid=${invalid} aria-describedby=${noteID} />`);
 
 /** @param {BotWithSecrets} bot */

@@ -73,7 +73,7 @@ export function mountBrowse(app) {
     const count = isPartial ? tn("{count}+ room", "{count}+ rooms", found.length) : tn("{count} room", "{count} rooms", found.length);
     const view = html`
       <h2 tabindex="-1">${t("Browse rooms")}</h2>
-      <input id="browse-name" type="text" aria-label=${t("Find a room")} placeholder=${t("Find a room")} autocomplete="off"
+      <input id="browse-name" type="text" dir="auto" aria-label=${t("Find a room")} placeholder=${t("Find a room")} autocomplete="off"
         maxlength="255" ?autofocus=${hasMouse()} @input=${onInput} />
       <p class="note ${problem && "bad"}" id="browse-status" role="status">${problem || count}</p>
       <div class="found">

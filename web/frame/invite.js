@@ -29,7 +29,7 @@ export function mountInvite(app) {
       <h2>${t("Invite people")}</h2>
       <label class="caption" for="invite-address">${t("Send them this address")}</label>
       <div class="address">
-        <input id="invite-address" type="text" readonly .value=${href} @focus=${({ target }) => target.select()} />
+        <input id="invite-address" type="text" dir="ltr" readonly .value=${href} @focus=${({ target }) => target.select()} />
         <button class="yes" type="button" autofocus @click=${(event) => copy(href, event.currentTarget)}>${t("Copy")}</button>
       </div>
       <p class="note" ?hidden=${!LOOPBACK.test(hostname)}>

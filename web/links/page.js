@@ -64,7 +64,7 @@ export class LinksPage {
       <h2>${t("Link previews")}</h2>
       ${previewsChoice("links-on", settings.On)}
       ${form.labelled(ALLOWED, (/** @type {any} */ { id, invalid, noteID }) => html`
-        <textarea id=${id} name="allowed" rows="4" autocapitalize="none" spellcheck="false"
+        <textarea id=${id} name="allowed" dir="ltr" rows="4" autocapitalize="none" spellcheck="false"
           .value=${settings.Allowed.join("\n")} aria-invalid=${invalid} aria-describedby=${noteID}></textarea>`)}
       <div class="buttons">${form.submitButton(t("Save"))}</div>
       ${form.status()}`);

@@ -100,10 +100,10 @@ export class PushesPage {
         ${form.view(this.#save.bind(this), html`
           <label class="form-check"><input name="on" type="checkbox" .checked=${On} />${t("Send push notifications")}</label>
           ${form.labelled(CONTACT, (/** @type {any} */ { id, invalid, noteID }) => html`
-            <input id=${id} name="contact" autocomplete="off" autocapitalize="none" spellcheck="false" .value=${Contact}
+            <input id=${id} name="contact" dir="ltr" autocomplete="off" autocapitalize="none" spellcheck="false" .value=${Contact}
               aria-invalid=${invalid} aria-describedby=${noteID} />`)}
           ${form.labelled(ALLOWED, (/** @type {any} */ { id, invalid, noteID }) => html`
-            <textarea id=${id} name="allowed" rows="6" autocapitalize="none" spellcheck="false"
+            <textarea id=${id} name="allowed" dir="ltr" rows="6" autocapitalize="none" spellcheck="false"
               .value=${Allowed.join("\n")} aria-invalid=${invalid} aria-describedby=${noteID}></textarea>`)}
           <div class="buttons">${form.submitButton(t("Save"))}</div>
           ${form.status()}

@@ -25,7 +25,7 @@ export const searchField = (id, label, value, search) => html`
 // A secret or a link to be copied. The IDs are NAME-value and NAME-copy.
 export const copyField = (name, label, value) => html`
   <div class="form-pair">
-    <input id="${name}-value" aria-label=${label} data-secret readonly autocomplete="off" spellcheck="false" .value=${value}
+    <input id="${name}-value" aria-label=${label} data-secret readonly dir="ltr" autocomplete="off" spellcheck="false" .value=${value}
       @focus=${(event) => event.target.select()} />
     <button class="yes" id="${name}-copy" type="button"
       @click=${(event) => copy(value, event.currentTarget)}>${t("Copy")}</button>
