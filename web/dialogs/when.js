@@ -87,7 +87,7 @@ function view() {
       ${repeat?.view(form)}
       ${!repeat?.rule && html`
         <div class="choices" role="group" aria-label=${t("Suggested times")}>${choices.map(choice)}</div>
-        ${timeField(form, { label: at ? t("Time") : t("Or choose a time"), value: at ?? null })}`}
+        ${timeField(form, { label: at ? t("Date and time") : t("Or choose a time"), value: at ?? null })}`}
       ${form.status()}
       <div class="buttons trailing">
         ${form.submitButton(yes)}
