@@ -71,19 +71,23 @@ def test_second_browser_follows_the_choice_and_the_next_person_does_not_inherit_
     expect_language(first, "en")
 
 
-def test_only_the_first_browser_reports_its_language(new_context, node):
+def test_a_reported_language_stays_until_a_browser_does_not_list_it(new_context, node):
     register(node, "ada")
     ada = device(node, "ada")
     japanese = new_context(locale="ja-JP").pages[0]
     with japanese.expect_request(lambda request: ON_DEMAND in request.url):
         visit_as(japanese, node, "ada")
     wait_for("the report", lambda: ada("GET", "/me/settings").json().get("BrowserLanguage") == "ja")
-    german = visit_as(new_context(locale="de-DE").pages[0], node, "ada")
+    german = new_context(locale="de-DE").pages[0]
+    german.add_init_script("Object.defineProperty(navigator, 'languages', { value: ['de-DE', 'ja'] })")
+    visit_as(german, node, "ada")
     assert ON_DEMAND not in requests_of_next_load(german, ada)
     assert ada("GET", "/me/settings").json()["BrowserLanguage"] == "ja"
     german.goto(f"{node.url}/#//language")
     choose(german, "")
     wait_for("the correction", lambda: ada("GET", "/me/settings").json()["BrowserLanguage"] == "de")
+    visit_as(new_context().pages[0], node, "ada")
+    wait_for("English", lambda: ada("GET", "/me/settings").json()["BrowserLanguage"] == "en")
 
 
 @pytest.mark.parametrize("obstacle", ["the cookie is lost at each load", "text is typed"])

@@ -1,4 +1,4 @@
-// Brings the page into the account's language, and tells the cluster the browser's language if it knows none.
+// Brings the page into the account's language, and tells the cluster the browser's language.
 
 import { language, t } from "../text/i18n.js";
 import { html } from "../ui/render.js";
@@ -26,15 +26,15 @@ function mayReload({ chat }) {
  * Reloads the page if that changes its language, or offers to. Rejects if the browser's language cannot be reported.
  * @param {App} app
  * @param {boolean} isFirst The page was just loaded, or the person has just logged in.
- * @param {boolean} isUnknown The account has neither a chosen nor a reported language.
+ * @param {boolean} reports This browser's language is to become that of the account's pushes and notices.
  */
-export async function follow(app, isFirst, isUnknown) {
+export async function follow(app, isFirst, reports) {
   const { store, chat } = app;
   const account = store.account?.ID;
   // The language on the screen may be the previous person's.
   const served = await servedLanguage();
   if (!served || account !== store.account?.ID) return;
-  if (isUnknown && served !== "en") await chat.setSettings({ browserLanguage: served });
+  if (reports) await chat.setSettings({ browserLanguage: served });
   if (served === language || store.shown === "language" || !(await keepsLogin(app))) return;
   if (isFirst && mayReload(app) && isIdle(app)) {
     location.reload();

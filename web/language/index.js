@@ -12,15 +12,17 @@ export function mountLanguage(app) {
   let account = 0; // whose choices came last
   renewCookie();
   store.on("logout", () => setCookie(""));
-  chat.onFrame("notifications", "Notifications", ({ Notifications: { Language, BrowserLanguage } }) => {
+  chat.onFrame("notifications", "Notifications", ({ Notifications: { Language, BrowserLanguage = "" } }) => {
     if (Language === undefined) return; // The cluster cannot store one yet.
     const isFirst = account !== store.account?.ID;
-    const isUnknown = !Language && !BrowserLanguage;
+    // A language that this browser does not list may be that of a borrowed computer, which the person cannot read.
+    const isUnread = isFirst && ![language, ...navigator.languages].some((each) => each.startsWith(BrowserLanguage.split("-")[0]));
+    const reports = !Language && (BrowserLanguage ? isUnread : language !== "en");
     account = store.account?.ID;
     setCookie(Language);
     // This compares cookies, not languages. So a reload that did not bring the language is not repeated.
-    if (cookieLanguage() !== before || (isUnknown && language !== "en")) {
-      import("./language.js").then((loaded) => loaded.follow(app, isFirst, isUnknown)).catch(() => {}); // The next load catches up.
+    if (cookieLanguage() !== before || reports) {
+      import("./language.js").then((loaded) => loaded.follow(app, isFirst, reports)).catch(() => {}); // The next load catches up.
     }
   });
   slots.loginLinks.add(html`<a href="#//language">${t("Language")}</a>`);

@@ -129,7 +129,7 @@ class OwnSettings(Shape):
     ] = UNSET
     browser_language: Annotated[
         _Language,
-        Rule("The language of pushes and notices without `Language`. The web client sets it if it is empty."),
+        Rule("The language of pushes and notices without `Language`. The web client sets it to the browser's."),
     ] = UNSET
 
 
