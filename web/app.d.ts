@@ -24,6 +24,7 @@ export type App = {
   notice(text: string | ReturnType<typeof import("./ui/render.js").html>): void;
   browseRooms(): void;
   createRoom(name?: string): void;
+  useCard(run: (card: typeof import("./people/card.js")) => unknown): void;
   editProfile(): void;
   editStatus(): void;
   editTitle(room: string): void;

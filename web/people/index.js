@@ -18,6 +18,7 @@ export function mountPeople(app) {
   const { store } = app;
   const useForm = onDemand(app, async () => (await import("./profile-form.js")).mountProfileForm(app), { preloads: true });
   const useStatus = onDemand(app, () => import("./status.js"));
+  app.useCard = onDemand(app, () => import("./card.js"), { preloads: true });
   app.editProfile = () => useForm((show) => show());
   app.editStatus = () => useStatus(({ showStatus }) => showStatus(app));
   followOwnRole(app);

@@ -1,7 +1,6 @@
 // What the buttons and the menu of a message do.
 
 import { roomOf } from "../frame/rooms.js";
-import { showCard } from "../people/card.js";
 import { slots } from "../slots.js";
 import { authorName } from "../state/people.js";
 import { messageRights } from "../state/rights.js";
@@ -75,7 +74,7 @@ export class MessageActions {
   // The card of a message's author, or of { User }.
   author(message, opener) {
     const mention = () => this.#composer.insert(`${asMention(message.User)} `);
-    this.#closeMenu = showCard(this.#app, opener, message, this.canWrite ? mention : null);
+    this.#app.useCard(({ showCard }) => (this.#closeMenu = showCard(this.#app, opener, message, this.canWrite ? mention : null)));
   }
 
   // Scrolls to a quoted message.

@@ -52,6 +52,12 @@ _IMMUTABLE = "public, max-age=31536000, immutable"
 _GZIP_FORMAT = 16 + zlib.MAX_WBITS
 
 
+def _gzip(body: bytes) -> bytes:
+    # Less memory makes shorter blocks, whose codes fit the page's mix of script, emoji and prose better.
+    compressor = zlib.compressobj(zlib.Z_BEST_COMPRESSION, wbits=_GZIP_FORMAT, memLevel=7)
+    return compressor.compress(body) + compressor.flush()
+
+
 class _File:
     def __init__(self, name: str, body: bytes, *, compress: bool = False) -> None:
         kind = _TYPES.get(Path(name).suffix) or mimetypes.guess_type(name)[0] or "application/octet-stream"
@@ -60,7 +66,7 @@ class _File:
         self.cache_control = _IMMUTABLE if name.startswith(ASSETS) else "no-cache"
         self.digest = sha256(body).hexdigest()[:32]
         self.body = body
-        self.gzipped = zlib.compress(body, zlib.Z_BEST_COMPRESSION, wbits=_GZIP_FORMAT) if compress else None
+        self.gzipped = _gzip(body) if compress else None
 
 
 def web_directory() -> Traversable:

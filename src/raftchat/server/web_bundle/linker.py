@@ -17,6 +17,7 @@ from __future__ import annotations
 import json
 import posixpath
 import re
+from collections import defaultdict
 from collections.abc import Callable, Iterable, Mapping
 
 from raftchat.server.web_bundle.minify import LITERAL, minify_module
@@ -71,8 +72,9 @@ def link(files: Mapping[str, bytes], entries: Iterable[str], publish: Callable[[
         if (name := wanted.pop()) not in chunks and name not in main.linked:
             linker = _Linker(files, dict(main.linked), wanted)
             linker.add(name, ())
-            chunks[name] = publish(name, f"export default ($modules, $load) => {{\n{''.join(linker.output)}}};\n")
-    return f"const $modules = {{}};\nconst $chunks = {json.dumps(chunks)};\n{_LOADER}{''.join(main.output)}"
+            chunks[name] = publish(name, f"export default ($modules, $load) => {{\n{linker.script()}}};\n")
+    loader = _Module("", f"const $modules = {{}};\nconst $chunks = {json.dumps(chunks)};\n{_LOADER}")
+    return loader.minified() + main.script()
 
 
 def resolve(file: str, reference: str) -> str:
@@ -155,7 +157,19 @@ class _Linker:
         self._shared: dict[str, tuple[str, str]] = {}
         """The imports that are declared once for the whole script: local name → module and exported name."""
         self.linked = linked
-        self.output: list[str] = []
+        self._definitions: dict[str, str] = {}
+        """For each module of this script, the expression that runs it once and gives its exports."""
+
+    def script(self) -> str:
+        """Return the modules in order. Each declares its shared imports itself, which spares repeating its name."""
+        shared: defaultdict[str, list[tuple[str, str]]] = defaultdict(list)
+        for local, (module, public) in self._shared.items():
+            shared[module].append((public, local))
+        for module, names in shared.items():  # In the order of the exports, they compress best.
+            order = list(self.linked[module].exports)
+            shared[module] = [pair for public in order for pair in names if pair[0] == public]
+        earlier = [_declaration(names, module) for module, names in shared.items() if module not in self._definitions]
+        return "".join(earlier + [f"{_binding(shared[name])}{code};\n" for name, code in self._definitions.items()])
 
     def add(self, name: str, importers: tuple[str, ...]) -> _Module:
         if name in self.linked:
@@ -178,8 +192,8 @@ class _Linker:
             edits.append((start, statement.end(), call))
         exports = ",".join(_property(public, local) for public, local in module.exports.items())
         # Line n of the file is n lines below this first one. Two chunks may have the same module.
-        self.output += f'$modules["{name}"]??=(()=>{{', *imports, "\n", module.minified(edits)
-        self.output.append(f"\nreturn{{{exports}}};}})();\n")
+        body = f"{''.join(imports)}\n{module.minified(edits)}\nreturn{{{exports}}}"
+        self._definitions[name] = f'$modules["{name}"]??=(()=>{{{body}}})()'
         self.linked[name] = module
         return module
 
@@ -200,14 +214,16 @@ class _Linker:
             if public not in exports:
                 raise module.error(statement.start(), f"{target} does not export {public}")
         # Only a name that another module has imported from elsewhere is declared inside this one.
-        new = [(public, local) for public, local in names if local not in self._shared]
-        self._shared |= {local: (target, public) for public, local in new}
-        self.output.append(_declaration(new, target))
+        self._shared |= {local: (target, public) for public, local in names if local not in self._shared}
         return _declaration([pair for pair in names if self._shared[pair[1]] != (target, pair[0])], target)
 
 
 def _declaration(names: list[tuple[str, str]], module: str) -> str:
-    return f'const{{{",".join(_property(*pair) for pair in names)}}}=$modules["{module}"];' if names else ""
+    return f'{_binding(names)}$modules["{module}"];' if names else ""
+
+
+def _binding(names: list[tuple[str, str]]) -> str:
+    return f"const{{{','.join(_property(*pair) for pair in names)}}}=" if names else ""
 
 
 def _export(module: _Module, start: int) -> re.Match[str]:
