@@ -31,7 +31,8 @@ SWIPE_RIGHT = """(target) => {
 
 def assert_from_left(line: Locator, *words: str) -> None:
     expect(line).to_contain_text(words[0])
-    assert tuple(sorted(words[::-1], key=lambda word: line.evaluate(LEFT_EDGE, word))) == words
+    edges = [line.evaluate(LEFT_EDGE, word) for word in words]
+    assert edges == sorted(set(edges)), words
 
 
 @pytest.mark.parametrize(("language", "direction"), [("en", "ltr"), ("ar", "rtl")])
