@@ -199,5 +199,7 @@ def test_a_thread_is_named_by_its_question_and_results_keep_code(new_context, no
     expect(page.locator("#switcher mark")).to_have_text(["invoice", "invoice"])
     assert page.locator("#switcher .result code").all_inner_texts() == ["find", "if lost:\n    invoice()"]
     assert_accessible(page)
+    page.fill("#switcher-name", "fins")  # No form of it occurs, so its beginning is tried.
+    expect(page.locator("#switcher mark")).to_have_text(["find"])
     page.fill("#switcher-name", "from: bob here")
     expect(page.locator("#switcher mark")).to_have_text(["Here"])

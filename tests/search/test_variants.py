@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from itertools import count, product
+from itertools import count, pairwise, product
 from pathlib import Path
 from random import Random
 
 import pytest
 from xxhash import xxh3_64_intdigest
 
-from raftchat.search import index_file
+from raftchat.search import index_file, variants
 from raftchat.search.indexer import Indexer
 from raftchat.search.query import MATCHES, corrections, marks, parse
 from tests.search.history import History
@@ -25,6 +25,9 @@ CASES = [
     ("Manuellpruefung", "Manuellprüfung", "manuell"),
     ("groesse", "Größe", "Gruß"),
     ("invoices", "invoice invoiced invoicing", "invoke"),
+    ("PDFs", "PDF", "PDT"),
+    ("pdf", "PDFs", "pdfx"),
+    ("*.log", "log", "catalog"),
     ("policies", "policy", "polite"),
     ("make", "making makes", "makeup"),
     ("stopped", "stop stopping", "stopwatch"),
@@ -127,6 +130,20 @@ def test_thousands_of_different_compounds_are_all_found(tmp_path: Path) -> None:
         history.post(f"{letters}maschinx")
     history.seal()
     assert history.find("maschine", match="similar") == wanted
+
+
+@pytest.mark.parametrize("words_in_message", [40, 2400])
+def test_no_step_judges_many_words_although_all_look_like_forms(tmp_path, monkeypatch, words_in_message):
+    history, judged = History(tmp_path, 1 << 20, 1 << 20), []
+    monkeypatch.setattr(variants._Rule, "accepts", lambda rule, word: judged.append(word) or word == "invoices")
+    words = ["invoic" + "".join(letters) for letters in product("bdfghjk", repeat=4)]
+    texts = [" ".join(words[at : at + words_in_message]) + " invoices" for at in range(0, 2400, words_in_message)]
+    for text in texts:
+        history.post(text)
+    query = " ".join("*invoice" + "!" * number for number in range(16))
+    steps = [len(judged) for _ in history.begin(query).steps()]
+    marks(texts[0], parse(query, history.state).clauses)
+    assert 0 < max(after - before for before, after in pairwise([0, *steps, len(judged)])) <= 16 * variants.JUDGED_MAX
 
 
 def test_long_words_that_share_a_key_are_both_found_by_their_ends(history: History) -> None:

@@ -6,7 +6,8 @@ import { test } from "node:test";
 import { conversationsOf, messagesOf } from "../../web/inbox/conversations.js";
 import { Listing } from "../../web/inbox/listing.js";
 import { snippet } from "../../web/text/snippet.js";
-import { corrector } from "../../web/search/suggestion.js";
+import { corrector } from "../../web/text/suggestion.js";
+import { withOtherForms } from "../../web/text/word-forms.js";
 
 const item = (ID, RoomName, more = {}) => ({ RoomName, Post: { ID, ...more }, Read: false });
 const ids = (items) => items.map((each) => (each.Post ?? each).ID);
@@ -49,6 +50,12 @@ test("an answer under way brings back no deleted message, and none of a lost roo
   await reading;
   listing.keepRooms(new Map([["a"]]));
   assert.deepEqual([...listing.items.keys()], [3]);
+});
+
+test("other forms of a word share its beginning", () => {
+  assert.equal(withOtherForms("Invoices policies boxes stopped deploying "), "invoice* polic* box* stop* deploy*");
+  assert.equal(withOtherForms('from:james "two words" -cats logs'), 'from:james "two words" -cats log*');
+  for (const text of ["status", "class", "is", "string", "red", "day", "größes", "invoices*", "from: james", "-mentions: emily"]) assert.equal(withOtherForms(text), "");
 });
 
 test("the suggestion has the fewest and most frequent corrections, and leaves quotes and filters alone", () => {

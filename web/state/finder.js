@@ -1,6 +1,7 @@
 // Asks the server for the people and messages that fit a text, once the typing pauses. Does not know the document.
 
 import { cleanName } from "../text/names.js";
+import { withOtherForms } from "../text/word-forms.js";
 import { errorText } from "../text/words.js";
 import { findPeople } from "./lookups.js";
 
@@ -32,6 +33,7 @@ export class Finder {
   #turn = 0; // rises with each text, which makes answers under way stale
   #work = null;
   #correct = null;
+  widened = ""; // the search for other forms of the words, if the results are its
 
   constructor(app, changed) {
     this.#app = app;
@@ -43,7 +45,7 @@ export class Finder {
     clearTimeout(this.#timer);
     this.#turn += 1;
     [this.#text, this.#work, this.#correct] = [text, null, null];
-    Object.assign(this, { busy: text.trim() !== "", next: null, problem: "" });
+    Object.assign(this, { busy: text.trim() !== "", next: null, problem: "", widened: "" });
     if (this.busy) this.#timer = setTimeout(() => this.finish(), PAUSE_MS);
     else Object.assign(this, { people: [], results: [] });
   }
@@ -81,36 +83,44 @@ export class Finder {
   async #load(asked, earlier, { before = null, count = 0 } = {}) {
     const turn = this.#turn;
     this.#correct = null;
-    const page = this.#pages("similar", before, count);
+    const page = this.#widening(before, count);
     const failed = (problem) => {
       // Older nodes take /search for the name of a room.
       const text = errorText(problem.status === 404 ? { code: "upgrade_pending" } : problem);
       return { results: count ? this.results : [], next: this.next, problem: text };
     };
-    const [people, { results, next, problem = "" }] = await Promise.all([asked, page.catch(failed)]);
+    const [people, { results, next, problem = "", widened = this.widened }] = await Promise.all([asked, page.catch(failed)]);
     if (turn !== this.#turn) return;
-    Object.assign(this, { people, results: [...earlier, ...results], next, problem, busy: false });
+    Object.assign(this, { people, results: [...earlier, ...results], next, problem, widened, busy: false });
     for (const { RoomName } of results) this.#app.store.changed("shown", RoomName);
     this.#changed();
     // "Nothing found" stays true if no suggestion can be had.
     if (!this.results.length && !next && !problem && /(^|[\s*])[\p{L}\p{M}]{4,}([\s*]|$)/u.test(this.#text)) this.#suggest().catch(() => {});
   }
 
+  async #widening(before, count) {
+    const [turn, widened] = [this.#turn, withOtherForms(this.#text)];
+    const found = await this.#pages(this.widened || this.#text, before, count);
+    if (found.results.length || found.next || before || !widened || turn !== this.#turn) return found;
+    const others = await this.#pages(widened, before, count);
+    return others.results.length ? { ...others, widened } : found;
+  }
+
   async #suggest() {
     const turn = this.#turn;
-    const { results } = await this.#pages("fuzzy", null, PAGE);
+    const { results } = await this.#pages(this.#text, null, PAGE, "fuzzy");
     if (!results.length) return;
-    const { corrector } = await import("../search/suggestion.js");
+    const { corrector } = await import("../text/suggestion.js");
     if (turn !== this.#turn) return;
     this.#correct = corrector(results.slice(0, PAGE));
     this.#changed();
   }
 
   // One page, and further ones until there are `count` results.
-  async #pages(match, before, count) {
+  async #pages(text, before, count, match = "similar") {
     const { store, chat } = this.#app;
     const turn = this.#turn;
-    const query = asQuery(this.#text).split(" ").map((term) => (term === HERE ? `in:${store.room}` : term)).join(" ");
+    const query = asQuery(text).split(" ").map((term) => (term === HERE ? `in:${store.room}` : term)).join(" ");
     const found = { results: [], next: before };
     do {
       const options = { limit: PAGE, ...(this.order === "oldest" ? { order: "oldest", after: found.next } : { before: found.next }) };

@@ -78,6 +78,8 @@ class Search:
         self._reader = reader
         self._state = state
         self._clauses = query.clauses
+        # Variants are judged in Python, for each word of the query.
+        self._step_bytes = STEP_BYTES // (1 + sum(len(each.variants) for each in query.clauses))
         self._not_by = None if query.not_by is None else b'"User":%b,' % orjson.dumps(query.not_by)
         self._sees = sees
         self._limit = limit
@@ -191,13 +193,13 @@ class Search:
         if below := candidates.bit_length():
             steps, bits = index.steps(run), candidates.to_bytes((below + 7) // 8, "little")
             while below:
-                hits, below = self._matcher.among(records, steps, bits, below, STEP_BYTES)
+                hits, below = self._matcher.among(records, steps, bits, below, self._step_bytes)
                 yield hits
 
     def _scan(self, segment: Mapped, offset: int, first_index: int, end: int) -> Iterator[Hits]:
         """Without an index. Records can only be walked forwards, so they are first divided into pieces."""
         pieces = []
-        for piece in pieces_of(segment, offset, first_index, end):
+        for piece in pieces_of(segment, offset, first_index, end, self._step_bytes):
             pieces.append(piece)
             yield ()
         for start, stop, first, last in reversed(pieces):
@@ -215,11 +217,13 @@ class Search:
         return hits
 
 
-def pieces_of(segment: Mapped, offset: int, first_index: int, end: int) -> Iterator[tuple[int, int, int, int]]:
+def pieces_of(
+    segment: Mapped, offset: int, first_index: int, end: int, step_bytes: int
+) -> Iterator[tuple[int, int, int, int]]:
     """Divide records into pieces for one step each. Yield their start and end offsets, and first and last indexes."""
     records = Records(segment)
     while offset < end:
-        size_bytes = min(STEP_BYTES, end - offset)
+        size_bytes = min(step_bytes, end - offset)
         try:
             stop, next_index = records.skip(offset, first_index, size_bytes)
         except CorruptLog:

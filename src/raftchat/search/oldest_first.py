@@ -13,7 +13,7 @@ from collections.abc import Generator, Iterator
 from raftchat._log import CorruptLog, Mapped
 from raftchat.search._match import Records
 from raftchat.search._runs import Damaged
-from raftchat.search.find import STEP_BYTES, Found, Hits, Search, discard_index, pieces_of, runs_of
+from raftchat.search.find import Found, Hits, Search, discard_index, pieces_of, runs_of
 from raftchat.search.index_file import IndexFile, Run, after
 from raftchat.search.query import IS_EDIT
 
@@ -119,12 +119,12 @@ class OldestFirst(Search):
                 continue
             below, hits = min(run.records, 8 * (start + len(window))), []
             while below:
-                more, below = self._matcher.among(records, steps, bytes(start) + window, below, STEP_BYTES)
+                more, below = self._matcher.among(records, steps, bytes(start) + window, below, self._step_bytes)
                 hits += more
                 yield () if below else hits
 
     def _scan(self, segment: Mapped, offset: int, first_index: int, end: int) -> Iterator[Hits]:
-        for start, stop, first, last in pieces_of(segment, offset, first_index, end):
+        for start, stop, first, last in pieces_of(segment, offset, first_index, end, self._step_bytes):
             if not self._may_add(first, segment.last_index):
                 return
             if last >= self._first_id and (not self._only_edits or self._may_have_edits(first, last)):

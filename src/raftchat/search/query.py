@@ -126,7 +126,7 @@ def parse(
         elif not bare or bare in exact:
             parser.words(quoted + star or bare)
         else:
-            parser.words(bare, "similar" if match == "exact" and bare.startswith(_STARS) else match)
+            parser.words(bare, "similar" if match == "exact" and _has_open_start(bare) else match)
     return parser.finish()
 
 
@@ -264,9 +264,14 @@ def _pattern(text: str) -> bytes:
     return words_of(text)[:-1] if text.endswith(_STARS) else words_of(text)
 
 
+def _has_open_start(typed: str) -> bool:
+    """Whether a star stands for a word's beginning. In `*.log` it does not, or that would find "catalog"."""
+    return typed.startswith(_STARS) and typed[1:2].isalnum()
+
+
 def _widened(clause: Clause, typed: str, match: str) -> Clause:
     """Return the clause with the variants of its word."""
-    similar = similar_to(typed, open_start=typed.startswith(_STARS), open_end=typed.endswith(_STARS))
+    similar = similar_to(typed, open_start=_has_open_start(typed), open_end=typed.endswith(_STARS))
     corrected = corrections_of(typed) if match == "fuzzy" else None
     return Clause(
         tuple(dict.fromkeys([*clause.patterns, *map(words_of, kana_spellings(typed))])),

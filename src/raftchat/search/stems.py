@@ -39,6 +39,8 @@ def stems_of(word: str, language: str) -> set[str]:
     if language == "german":
         # The stemmer would shorten "ue" to "u", and a stem must begin as its word does.
         return {stem(SPELLED_UMLAUT.sub("E", word)).lower()}
+    if language == "english" and not set(word) & set("aeiouy"):
+        return {word.removesuffix("s")}  # The stemmer does not know the plurals of abbreviations, such as PDFs.
     endings = _ACCENTED_ENDINGS.get(language, {})
     readings = [word, *(word.removesuffix(plain) + endings[plain] for plain in endings if word.endswith(plain))]
     return {words_of(stem(each)).decode().strip() for each in readings}

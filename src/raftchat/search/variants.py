@@ -9,6 +9,7 @@ from __future__ import annotations
 import unicodedata
 from collections.abc import Callable, Iterable, Iterator
 from functools import lru_cache
+from itertools import islice
 from string import ascii_lowercase
 
 from raftchat.chat.patterns import lazy_pattern
@@ -24,6 +25,8 @@ _ENDING_MAX = 9
 _WORD_MAX_BYTES = 128
 _CACHED_WORDS = 1024
 _UMLAUTS_MAX = 3
+JUDGED_MAX = 200
+"""The words of one text that are judged for one typed word. Each may need five stemmers, and a text has thousands."""
 
 _ELISION = lazy_pattern(r"(?i)\A(?:[cdjlmnst]|(?:jus|lors|puis)?qu)['\u2019\u02bc](?=\w{3})")
 _CHANGING_END = lazy_pattern(r"(?:[ei]|(?<=...)ao?|(?<=..[ae])[lm])\Z")
@@ -46,21 +49,24 @@ class Variants:
     def __init__(self, needles: Iterable[str], accepts: Callable[[str], bool], typo: str = "") -> None:
         """`typo`: a word from which all variants differ by one typo. The index then passes over the others."""
         given = set(needles)
-        self.needles = tuple(sorted(one.encode() for one in given if not any(each in one for each in given - {one})))
+        needed = sorted(one.encode() for one in given if not any(each in one for each in given - {one}))
+        self.needles = tuple(sorted(needed, key=len, reverse=True))  # A long one has the likeliest candidates.
         self.accepts = lru_cache(_CACHED_WORDS)(lambda word: accepts(word.decode(errors="replace")))
         self.looks_inside = not all(needle.startswith(b" ") for needle in self.needles)
         self.typo = typo.encode()
         self.max_bytes = len((typo + max(typo)).encode()) if typo else _WORD_MAX_BYTES
 
     def among(self, terms: bytes) -> Iterator[bytes]:
-        """Yield the matching words of a text's terms (`_terms.pyx`). A word may come several times."""
+        """Return the matching words of a text's terms (`_terms.pyx`). A word may come several times."""
+        words = islice(self._candidates(terms), JUDGED_MAX)
+        return (word for word in words if len(word) <= self.max_bytes and word[:1] != b":" and self.accepts(word))
+
+    def _candidates(self, terms: bytes) -> Iterator[bytes]:
         for needle in self.needles:
             end = 0
             while (at := terms.find(needle, end)) >= 0:
                 end = terms.index(b" ", at + 1)
-                word = terms[terms.rindex(b" ", 0, at + 1) + 1 : end]
-                if len(word) <= self.max_bytes and not word.startswith(b":") and self.accepts(word):
-                    yield word
+                yield terms[terms.rindex(b" ", 0, at + 1) + 1 : end]
 
 
 def kana_spellings(typed: str) -> list[str]:
