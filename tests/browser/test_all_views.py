@@ -77,6 +77,7 @@ PLANTED = [
     ("cut off", "input", {"placeholder": LONG, "style": "width: 60px"}),
     ("cut off", "p", {"textContent": LONG, "style": "width: 30px"}),
     ("too wide", "p", {"textContent": "λ" * 99, "style": "width: 60px; overflow: auto; overflow-wrap: normal"}),
+    ("translated name", "p", {"className": "⟦bööt⟧"}),
     ("glued", "p", {"textContent": "⟦Öñéé.⟧"}),
 ]
 PLANT = """(planted) => {

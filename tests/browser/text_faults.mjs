@@ -55,6 +55,11 @@
       textsOf(element).filter((text) => ENGLISH.test(text) && ENGLISH.test(rest(text))).map((text) => `unmarked in ${placeOf(element)}: ${text.trim()}`));
   };
 
+  /** Finds translations in attributes that are meant for styles and scripts. */
+  globalThis.misplacedTexts = () =>
+    [...document.querySelectorAll(["class", "id", "for", "name", "role", "type", "href"].map((name) => `[${name}*="⟦"]`).join())]
+      .map((element) => `translated name in ${placeOf(element)}`);
+
   /** Whether a text reaches out of a box around it. A line with users' content may end in an ellipsis. */
   function sticksOut(node) {
     const range = new Range();

@@ -16,13 +16,14 @@ NAMES = [
     "general|Ctrl|Alt|Shift|Esc|Enter|UTC|Markdown|OAuth|URL",
     r"Chrome|Linux|Mozilla/.*|python-httpx\S*",  # the names of logins
     "thumbs up|(?<=/)remind [ -~]+",  # Emoji and /remind have word lists of their own.
-    "Call: https|^order$",  # written by a caller and by a bot
+    "^order$",  # written by a bot
 ]
 """Patterns of the English words that no catalog of the page translates."""
 _LOOK = f"""async (excused) => {{
   await ({SETTLED})();
   const views = [...document.querySelectorAll("dialog[open], .page:not([hidden])")];
-  return [views.map((view) => view.id), [cutTexts(), gluedTexts(), excused ? unmarkedTexts(excused) : []].flat()];
+  const faults = [cutTexts(), gluedTexts(), misplacedTexts(), excused ? unmarkedTexts(excused) : []];
+  return [views.map((view) => view.id), faults.flat()];
 }}"""
 _MARK_OPEN = "for (const dialog of document.querySelectorAll('dialog')) dialog.wasOpen = dialog.open"
 _NEWLY_OPEN = "() => [...document.querySelectorAll('dialog[open]')].some((dialog) => !dialog.wasOpen)"

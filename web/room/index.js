@@ -57,7 +57,7 @@ function welcome(app) {
   const mayAdd = !isFirst && rooms.has(room) && app.store.account && people.size > 1;
   return html`
     <span class="emblem">${icon(role ? "lock" : "hash")}</span>
-    <h2>${isFirst ? t("Welcome to {team}", { team: teamName(app.store) }) : t("Welcome to #{room}", { room: titleOf(app.store, room) })}</h2>
+    <h2>${isFirst ? t("Welcome to {team}", { team: teamName(app.store) }) : t("Welcome to {room}", { room: `#${titleOf(app.store, room)}` })}</h2>
     <p>${postRefusal(app.store, room, false) ? t("No messages yet.") : t("No messages yet. Write the first one below.")}</p>
     ${setupHint(app.store)}
     <div class="offers" ?hidden=${isExternal(app.store.account) || rooms.get(room)?.archived}>

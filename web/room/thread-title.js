@@ -14,7 +14,7 @@ export function threadTitle(store, timeline) {
   // Translators: only screen readers get <hidden>
   const title = () => (first ? tx("<hidden>Thread: </hidden>{text}", { hidden: spokenOnly, text: html`<bdi>${excerpt(first, TITLE_MAX)}</bdi>` }) : t("Thread"));
   const room = titleOf(store, store.room);
-  const where = roomOf(store, store.room).direct ? t("Thread with {names}", { names: room }) : t("Thread in #{room}", { room });
+  const where = roomOf(store, store.room).direct ? t("Thread with {names}", { names: room }) : t("Thread in {room}", { room: `#${room}` });
   return html`<div class="thread-title">
     <h2 id="beside-title">${memo([first], title)}</h2>
     <small>${where}

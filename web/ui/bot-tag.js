@@ -8,5 +8,5 @@ import { html } from "./render.js";
 export const isByProgram = (message) => Boolean(message.Hook || people.authorOf(message)?.Bot);
 
 /** @param {import("../state/people.js").Signed} message */
-export const botTag = (message, className = /* Translators: A tag beside a name. */ t("bot")) =>
+export const botTag = (message, className = "bot") =>
   isByProgram(message) && html`<span class=${className} title=${t("A program")}>${/* Translators: A tag beside a name. */ t("bot")}</span>`;

@@ -61,7 +61,7 @@ function tidy(items) {
 
 function row(item, close) {
   if (item === "-") return html`<hr />`;
-  if (item.heading) return html`<div class="heading" role="presentation">${item.heading}</div>`;
+  if (item.heading) return html`<div class="heading" role="presentation"><bdi>${item.heading}</bdi></div>`;
   if (item.signs) return html`<div class="signs" role="group">${item.signs.map((each) => row(each, close))}</div>`;
   const { label, sign, run, href, id, danger, checked, radio, disabled } = item;
   const content = sign ?? html`${icon(item.icon)}<span>${label}</span>${checked && icon("check")}`;
