@@ -120,11 +120,11 @@ export class Calls {
   }
 
   /** Lists the account's scheduled messages and reminders. With `failed`, only those that could not be posted. */
-  async scheduled({ failed = false } = {}) {
+  async scheduled({ failed = false, language = "" } = {}) {
     /** @type {import("./protocol.js").Scheduled[]} */
     const found = [];
     for (let hasMore = true; hasMore; ) {
-      const response = await this.#response("GET", "me/scheduled", undefined, { after: found.at(-1)?.ID, failed: failed || undefined });
+      const response = await this.#response("GET", "me/scheduled", undefined, { after: found.at(-1)?.ID, failed: failed || undefined, language: language || undefined });
       found.push(...(await response.json()));
       hasMore = response.headers.has("Link");
     }

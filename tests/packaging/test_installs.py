@@ -107,7 +107,9 @@ def test_the_wheel_holds_the_program_and_its_web_client(packages: Packages) -> N
     served = {f"raftchat/{path.relative_to(ROOT)}" for path in listed("web")}
     assert "raftchat/web/index.html" in served
     assert served <= names, served - names
-    sources = {str(path.relative_to(ROOT / "src")) for path in listed("src/*.py", "src/*.service", "src/*.timer")}
+    sources = {
+        str(path.relative_to(ROOT / "src")) for path in listed("src/*.py", "src/*.po", "src/*.service", "src/*.timer")
+    }
     assert sources <= names, sources - names
     assert [name for name in names if re.match(r"raftchat/_log\..*\.so$", name)]
     assert {"raftchat/_log.pyi", "raftchat/py.typed"} <= names

@@ -1,19 +1,24 @@
 """An account's language: the setting, and what the server writes in it."""
 
 from datetime import UTC, datetime, timedelta
+from types import SimpleNamespace
 
+import orjson
 import pytest
 
 from raftchat.chat import takeovers
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Delete, requester
 from raftchat.chat.accounts.alerts import Alert, Pending
 from raftchat.chat.attention.preferences import SetPreferences
+from raftchat.chat.attention.rule import Reason
 from raftchat.chat.bots.bots import Tokens, create_bot
 from raftchat.chat.feature_level import raise_level
+from raftchat.chat.schedule.commands import Fail
 from raftchat.chat.team.calls import set_calls
 from raftchat.client import SyncClient
 from raftchat.languages.catalog import ENGLISH
 from raftchat.server.health import frames
+from raftchat.server.push.notification import of_message
 from raftchat.server.services.wording import Markdown, catalog_for
 from raftchat.server.timer.accounts import alert_text
 from tests.support.nodes.people import account, asked
@@ -57,16 +62,32 @@ def test_choice_comes_before_the_browsers_language_and_bots_stay_english(away):
     assert catalog_for(away.state, away.account("robot")) is ENGLISH
 
 
-def test_retried_call_is_posted_once_although_the_language_has_changed(away):
+def test_what_programs_read_stays_english_unless_they_ask(away):
     away.commit(raise_level(5), set_calls("https://meet.example.org/{id}").command())
-    away.worker.call(away.worker.raft.know_keys)
-    calls = []
-    for language in ("de", "ja", ""):
-        choose(away, Language=language)
-        calls.append(away.ask("POST", "/rooms/a/calls", away.yan, **{"Idempotency-Key": "k"}).json())
-    assert calls == [calls[0]] * 3
-    (message,) = away.ask("GET", "/rooms/a", away.yan).json()
-    assert message["Message"].startswith(f"📞 {translated('de', 'Call:')} ")
+    choose(away, Language="de")
+    away.ask("POST", "/rooms/a/calls", away.yan)
+    assert away.ask("GET", "/rooms/a", away.yan).json()[0]["Message"].startswith("📞 Call: ")
+
+    later = {"RoomName": "a", "Message": "later", "At": (datetime.now(UTC) + timedelta(days=1)).isoformat()}
+    item = away.state.schedule.rows.get(away.ask("POST", "/me/scheduled", away.yan, later).json()["ID"])
+    away.commit(Fail(item.id, item.changed_at, "room_not_found").command())
+    shown = [away.ask("GET", f"/me/scheduled{query}", away.yan).json()[0] for query in ("", "?language=ja")]
+    reason = "That room was deleted."
+    assert [each["ErrorDetail"] for each in shown] == [reason, translated("ja", reason)]
+
+
+def test_pushes_translate_the_first_word_of_polls_and_calls(away):
+    away.commit(raise_level(5))
+    choose(away, Language="de")
+    device = SimpleNamespace(account=away.account("yan"), page="https://chat.example/")
+
+    def body_of(**fields):
+        push = of_message(away.worker.server._services, device, b"a", 1, {"User": "x", **fields}, Reason.REPLY, None)
+        return orjson.loads(push)["notification"]["body"]
+
+    assert body_of(Message="Poll: Tea?", Poll={}) == translated("de", "Poll: {question}", question="Tea?")
+    assert body_of(Message="📞 Call: x", Call="x") == f"📞 {translated('de', 'Call:')} x"
+    assert body_of(Message="Poll: typed") == "Poll: typed"
 
 
 def test_every_frame_of_a_stored_notice_is_recognised():

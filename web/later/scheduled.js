@@ -6,7 +6,7 @@ import { roomOf, titleOf } from "../frame/rooms.js";
 import { linkedView } from "../room/linked.js";
 import { coalesced } from "../state/coalesce.js";
 import { excerpt } from "../text/excerpt.js";
-import { isolated, locale, sentences, t, tc, tx } from "../text/i18n.js";
+import { isolated, language, locale, sentences, t, tc, tx } from "../text/i18n.js";
 import { whenText } from "../text/when-text.js";
 import { errorText } from "../text/words.js";
 import { rowMenu } from "../ui/controls.js";
@@ -56,7 +56,7 @@ export class ScheduledList {
     const visit = this.#visit;
     if (!visit) return;
     try {
-      const found = await this.#app.chat.scheduled();
+      const found = await this.#app.chat.scheduled({ language });
       found.sort((a, b) => Number(!a.Error) - Number(!b.Error) || Date.parse(a.At) - Date.parse(b.At));
       if (visit === this.#visit) [this.items, this.#error] = [found, ""];
     } catch (problem) {

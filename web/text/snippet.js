@@ -1,6 +1,6 @@
 // The part of a found message that a list shows: the text around its first marked word. Only code keeps its looks.
 
-import { translatedPoll } from "./excerpt.js";
+import { translatedStart } from "./excerpt.js";
 import { plainText } from "./markdown.js";
 
 const BEFORE = 40;
@@ -22,13 +22,13 @@ function lettersOf(text) {
 }
 
 // Returns [{ text, marked, code, block }]. Marks: [start, end] in code points of the Markdown source.
-export function snippet({ Post: { Message, Poll }, Marks = [] }) {
+export function snippet({ Post: { Message, Poll, Call }, Marks = [] }) {
   const source = [...Message.replace(/[\ufdd0-\ufdd2]/g, " ")];
   for (const [start, end] of Marks) {
     source[start] = EDGE + source[start];
     source[end - 1] += EDGE;
   }
-  const plain = plainText(Poll ? translatedPoll(source.join("")) : source.join(""), (code, isBlock) => (isBlock ? BLOCK + code + BLOCK : CODE + code + CODE));
+  const plain = plainText(Poll || Call ? translatedStart(source.join("")) : source.join(""), (code, isBlock) => (isBlock ? BLOCK + code + BLOCK : CODE + code + CODE));
   // A match in a link's address is only in the source.
   const letters = lettersOf(plain.split(EDGE).length === 2 * Marks.length + 1 ? plain : source.join(""));
   const first = Math.max(0, letters.findIndex(({ marked }) => marked));

@@ -123,9 +123,9 @@ class ScheduleCalls(Connection):
         response = await self._request("POST", path, key=self._new_key(), json=body | await self._when(at))
         return int(response.json()["ID"])
 
-    async def scheduled(self) -> AsyncIterator[Scheduled]:
-        """Your messages and reminders that wait, and the messages that could not be posted."""
-        async for value in self._items("/me/scheduled", {}):
+    async def scheduled(self, *, language: str = "") -> AsyncIterator[Scheduled]:
+        """Your messages and reminders that wait, and those that could not be posted, with why in `language`."""
+        async for value in self._items("/me/scheduled", {"language": language} if language else {}):
             yield Scheduled.from_json(value)
 
     async def change_scheduled(

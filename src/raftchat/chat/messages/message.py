@@ -7,7 +7,6 @@ these, so its first bytes tell it apart. An edit holds all members again, becaus
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping
 from typing import Any
 
@@ -135,8 +134,5 @@ def repeatable(value: bytes) -> bytes:
         return value
     is_post = not value.startswith(b"{")
     decoded = orjson.loads(b"{%b}" % value if is_post else value)
-    if is_post and "Call" in decoded:
-        # The words before its link are translated. Older nodes write them in English.
-        decoded["Message"] = re.sub(r"^📞 .*? (?=[<\[]?https://)", "📞 Call: ", decoded["Message"])
     rest = orjson.dumps({name: member for name, member in decoded.items() if name not in _FROM_STATE})
     return rest[1:-1] if is_post else rest

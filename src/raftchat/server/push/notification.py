@@ -46,6 +46,12 @@ def of_message(
         title = words.t("{author} in {room}", author=author, room=room)
     message = fields["Message"]
     text = _one_line(message[:_READ_MAX]) or ", ".join(file["Name"] for file in fields.get("Files", ()))
+    # The stored texts of polls and calls are English, because programs read them.
+    if "Poll" in fields:
+        text = words.t("Poll: {question}", question=text.removeprefix("Poll: "))
+    elif "Call" in fields:
+        # Translators: a noun. The link to a video meeting follows.
+        text = text.replace("Call:", words.t("Call:"), 1)
     body = text if len(text) <= _BODY_MAX and len(message) <= _READ_MAX else text[:_BODY_MAX] + "…"
     options = {"silent": True} if state.preferences.of(device.account).sound == "none" else {}
     if "Call" in fields and key in state.directs.people:

@@ -24,7 +24,6 @@ from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.routes.request import own_session, query_of, room_of
 from raftchat.server.services.services import Services
 from raftchat.server.services.web_sessions import login_of
-from raftchat.server.services.wording import Markdown, load_catalog_for
 from raftchat.slack_text.markdown import finished, link
 
 declare("calls_off", Kind(409, False, "No administrator has chosen a meeting service."))
@@ -100,7 +99,6 @@ async def _start_call(services: Services, request: Request) -> Response:
         room_of(services, request),
     )
     await services.wait_current()
-    words = Markdown(await load_catalog_for(services.replica.state, session.account.id))
     require_current(services, session)
     if not (template := services.replica.state.calls.template):
         raise Problem("calls_off")
@@ -108,8 +106,6 @@ async def _start_call(services: Services, request: Request) -> Response:
     secret = (login_of(session) or session).digest
     name = services.random_bytes(_NAME_BYTES) if key is None else sha256(secret + key).digest()
     url = template.replace(PLACEHOLDER, name[:_NAME_BYTES].hex())
-    # Translators: a noun. The link to a video meeting follows.
-    label = words.t("Call:")
-    value = posting.check(services, writer, room, {"Message": f"📞 {label} {finished(link(url, ''))}"}, {"Call": url})
+    value = posting.check(services, writer, room, {"Message": f"📞 Call: {finished(link(url, ''))}"}, {"Call": url})
     posted = await posting.commit(services, session, room, value, key)
     return json_response(services, StartedCall(posted.id, url), status=201)

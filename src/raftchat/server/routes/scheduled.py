@@ -17,6 +17,7 @@ from raftchat.chat.schedule.rows import Item
 from raftchat.chat.schedule.schedule import described
 from raftchat.chat.text import room_key
 from raftchat.config import Config
+from raftchat.languages.catalog import Catalog, load_catalog
 from raftchat.server.access.identity import caller_of, require_current
 from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.actions import scheduling
@@ -35,7 +36,6 @@ from raftchat.server.routes.new_message import text_shape
 from raftchat.server.routes.reminder_times import REPEAT, NewReminder, RepeatShape, read_reminder, read_when
 from raftchat.server.routes.request import own_session, own_time_ms, query_of, settle_read
 from raftchat.server.services.services import Services
-from raftchat.server.services.wording import catalog_for, load_catalog_for
 from raftchat.server.views.scheduled import LATE_MAX_HOURS, reason_of
 
 _PAGE_MAX = 100
@@ -72,10 +72,10 @@ def id_in(request: Request) -> int:
     return id
 
 
-def _shown(services: Services, item: Item) -> dict[str, Any]:
+def _shown(services: Services, item: Item, words: Catalog) -> dict[str, Any]:
     state = services.replica.state
     shown = described(item, state.schedule.rows.content(item.id))
-    return shown | {"ErrorDetail": reason_of(state, item, catalog_for(state, item.account))} if item.failure else shown
+    return shown | {"ErrorDetail": reason_of(state, item, words)} if item.failure else shown
 
 
 @api.Route(
@@ -133,6 +133,7 @@ async def _remind(services: Services, request: Request) -> Response:
         api.limit(_PAGE_MAX, _PAGE_MAX),
         api.query("after", api.INDEX, "Only those with a higher ID."),
         api.flag("failed", "`true`: only those with an `Error`."),
+        api.query("language", {"type": "string"}, "The language of `ErrorDetail`, such as `de`. Else English."),
         *api.CONSISTENCY,
     ],
 )
@@ -140,7 +141,7 @@ async def _list(services: Services, request: Request) -> Response:
     session, query = own_session(request), query_of(services, request)
     limit, after = query.limit(_PAGE_MAX, _PAGE_MAX), query.position("after") or 0
     await settle_read(services, request)
-    await load_catalog_for(services.replica.state, session.account.id)
+    words = await load_catalog(language := query.text("language") or "")
     require_current(services, session)
     own = services.replica.state.schedule.rows.of_account(session.account.id, after)
     if failed := query.flag("failed", strict=True):
@@ -150,8 +151,11 @@ async def _list(services: Services, request: Request) -> Response:
     if len(found) > limit:
         following = {"after": found[limit - 1].id, "limit": limit} | ({"consistency": "local"} if query.local() else {})
         following |= {"failed": "true"} if failed else {}
+        following |= {"language": language} if language else {}
         headers.append((b"link", f'</me/scheduled?{urlencode(following)}>; rel="next"'.encode()))
-    return json_response(services, orjson.dumps([_shown(services, item) for item in found[:limit]]), headers=headers)
+    return json_response(
+        services, orjson.dumps([_shown(services, item, words) for item in found[:limit]]), headers=headers
+    )
 
 
 @api.Route(
@@ -212,6 +216,6 @@ def _schemas(config: Config) -> Json:
             Files=api.array("File"),
             **{name: served_schemas()[name] for name in ("LinkPreview", "Layout", "Fallback", "Source")},
             Error=text | {"description": "The code of why it was not posted."},
-            ErrorDetail=text | {"description": "The same in words, in the account's language."},
+            ErrorDetail=text | {"description": "The same in words."},
         ),
     }
