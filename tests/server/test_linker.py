@@ -107,8 +107,8 @@ def test_no_module_uses_a_global_with_the_name_of_an_import() -> None:
 
 
 def test_styles_lose_comments_and_spare_spaces_but_keep_their_strings() -> None:
-    styles = '/* a */\na :is(b, c) {\n  content: "x; /* y */";\n  top: calc(1px + 2px);\n}\n'
-    assert minify_styles(styles) == 'a :is(b,c){content:"x; /* y */";top:calc(1px + 2px)}'
+    styles = '/* a */\na :is(b > i, c) {\n  content: "x; /* y */";\n  top: calc(0.5px + 10.5px);\n  opacity: 0.5;\n}\n'
+    assert minify_styles(styles) == 'a :is(b>i,c){content:"x; /* y */";top:calc(0.5px + 10.5px);opacity:.5}'
 
 
 def test_what_is_imported_later_is_a_chunk_that_shares_the_modules(tmp_path: Path) -> None:

@@ -12,7 +12,8 @@ LITERAL = "\0"
 # One space stays between two words, and where `+ +`, `- -`, `/x/ / 2`, `/x/ in`, `1 .x` or `< !--` would merge.
 _SPARE_SPACES = r" (?:(?<![\w$\0+/<-] ) *|(?<=[\w$\0] )(?![\w$./ ])|(?<=[+/<-] )(?![\0+!/ -]))"
 _CSS_STRING_OR_SPARE = (
-    r"""(?s)("(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*')|/\*.*?\*/\s*|(?<=[{};:,])\s+| (?=\{)|;\s*(?=\})"""
+    r"""(?s)("(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*')|/\*.*?\*/\s*|(?<=[{};:,>])\s+| (?=[{>])"""
+    r"|;\s*(?=\})|(?<= )0(?=\.\d)"
 )
 
 
@@ -24,7 +25,7 @@ def minify_module(code: str, literals: list[str]) -> str:
 
 
 def minify_styles(styles: str) -> str:
-    """Drop comments, the white space after punctuation, and each block's last semicolon."""
+    """Drop comments, the white space after punctuation, leading zeros, and each block's last semicolon."""
     return re.sub(_CSS_STRING_OR_SPARE, r"\1", styles)
 
 
