@@ -220,8 +220,6 @@ def composer(walker: Walker, team: Team) -> None:
     walker.open("#emoji")
     walker.type(".emoji-picker input", WORD, ".emoji-panel p")
     walker.close()
-    walker.open("#record")
-    walker.click("Discard")
     for sign in "@/":
         walker.type("#message", sign, ".completion [role=option]")
     walker.type("#message", WORD)
@@ -230,6 +228,10 @@ def composer(walker: Walker, team: Team) -> None:
     walker.click(".toolbar [aria-pressed]", ".preview")
     walker.peek(".toolbar > :last-child")
     walker.click("#format")
+    walker.open(walker.page.locator("#record"))
+    walker.look(".recording")
+    walker.click("Discard")
+    expect(walker.page.locator("#voice-dialog")).to_be_hidden()
 
 
 def files(walker: Walker, team: Team) -> None:

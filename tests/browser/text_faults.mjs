@@ -110,14 +110,16 @@
   };
 
   const pen = new OffscreenCanvas(1, 1).getContext("2d");
+  const ARROW_PX = 16;
 
-  /** Returns a field's placeholder, if that is wider than the field. One with a room's name may be. */
+  /** Returns a field's placeholder or chosen option, if that is wider than the field. One with a room's name may be. */
   function cutInField(field) {
-    const text = field.matches(":placeholder-shown") ? field.placeholder : "";
+    const text = field.selectedOptions?.[0]?.text ?? (field.matches(":placeholder-shown") ? field.placeholder : "");
     if (!text || USERS_CONTENT.test(text) || text.includes("general") || field.rows > 1) return "";
     const { fontFamily, paddingLeft, paddingRight } = getComputedStyle(field);
-    pen.font = `${getComputedStyle(field, "::placeholder").fontSize} ${fontFamily}`;
-    return pen.measureText(text).width > field.clientWidth - parseFloat(paddingLeft) - parseFloat(paddingRight) + 1 ? text : "";
+    pen.font = `${getComputedStyle(field, field.options ? null : "::placeholder").fontSize} ${fontFamily}`;
+    const width = pen.measureText(text).width + (field.options ? ARROW_PX : 0);
+    return width > field.clientWidth - parseFloat(paddingLeft) - parseFloat(paddingRight) + 1 ? text : "";
   }
 
   globalThis.cutTexts = () =>
