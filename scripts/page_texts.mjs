@@ -92,6 +92,13 @@ function shownIn(source) {
   return [...attributes, ...source.replace(/<(code|pre|kbd)\b.*?<\/\1>|&\w+;/gs, HOLE).split(/<[^>]*>/)];
 }
 
+/** Whether an expression may give a translated text. */
+function isText(node) {
+  if (node?.type === "ConditionalExpression") return isText(node.consequent) || isText(node.alternate);
+  if (node?.type === "LogicalExpression") return isText(node.right);
+  return SIGNATURES.has(node?.callee?.name) || ["sentences", "errorText"].includes(node?.callee?.name);
+}
+
 /** Makes the ESLint rule. It gives each marked text to `take`. */
 const ruleFor = (take) => ({
   create({ sourceCode, report }) {
@@ -125,8 +132,13 @@ const ruleFor = (take) => ({
       Literal: (node) => typeof node.value === "string" && checkLiteral(node, node.value, useOf(node)),
       TemplateLiteral(node) {
         const source = node.quasis.map(({ value }) => value.cooked ?? value.raw).join(HOLE);
-        if (node.parent.tag?.name === "html") for (const text of shownIn(source)) checkLiteral(node, text, "shown");
-        else checkLiteral(node, source, useOf(node));
+        if (node.parent.tag?.name !== "html") return checkLiteral(node, source, useOf(node));
+        for (const text of shownIn(source)) checkLiteral(node, text, "shown");
+        node.expressions.forEach((value, n) => {
+          if (/^ *\n\s*$/.test(node.quasis[n].value.raw) && isText(node.expressions[n - 1]) && isText(value)) {
+            report({ node: node.quasis[n], message: "the renderer drops this line break between two texts: join them with sentences()" });
+          }
+        });
       },
       "CallExpression, NewExpression"(node) {
         if (SIGNATURES.has(node.callee.name)) checkMarked(node, SIGNATURES.get(node.callee.name));

@@ -62,6 +62,7 @@ app.notice = mountNotice(app);
 app.notifier = mountNotify(app);
 keepLoginAlive(app, base);
 mountBrand(app);
+mountEmojiLabels(app);
 mountFiles(app);
 mountPeople(app);
 
@@ -70,7 +71,6 @@ mountAssistants(app);
 mountBots(app);
 mountCalls(app);
 mountCluster(app);
-mountEmojiLabels(app);
 mountFactors(app);
 mountInbox(app);
 mountLanguage(app);

@@ -18,6 +18,7 @@ WRONG_SCRIPTS = [
     "t(`Hello ${name}`);",
     't("See <b>this</b>", { b });',
     "date.toLocaleString();",
+    'html`${t("One.")}\n${t("Two.")}`;',
 ]
 WRONG_PYTHON = ['c.t("Hi {name}", user=1)', "c.t(text)", """f"{c.t('Hi')}" """]
 

@@ -20,7 +20,7 @@ export function mountCreate({ store, session, chat, find }) {
   };
   // Returns what to show if the room is not created.
   const create = async (name, isPrivate, despiteSimilar) => {
-    if (!name) return { problem: t("Enter a name.") };
+    if (!name) return { problem: t("Fill in this field.") };
     if (/\/|^\.\.?$/.test(name)) return { problem: t("A name cannot contain a slash, or be just one or two dots.") };
     const similar = await session.named(name);
     const room = store.rooms.get(similar);

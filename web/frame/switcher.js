@@ -235,7 +235,7 @@ export class Switcher {
         ${iconButton({ sign: "close", label: t("Close"), run: () => this.#dialog.close() })}
       </div>
       ${this.#filters()}
-      ${command && html`<p class="note command">${t("A minus sign excludes a word.")}
+      ${command && html`<p class="note command">${t("A minus sign excludes a word.")}${" "}
         <button type="button" @click=${() => this.#setChips(this.#chips, command)}>${t("Search for {query}", { query: command })}</button></p>`}
       <div id="switcher-found" role="listbox" aria-label=${t("Results")} ?hidden=${!any}
         @mousedown=${(event) => event.preventDefault()}>${groups.map(group)}</div>

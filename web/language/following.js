@@ -40,7 +40,7 @@ export async function follow(app, isFirst, reports) {
     location.reload();
   } else if (offered !== `${account} ${served}`) {
     offered = `${account} ${served}`;
-    app.notice(html`${t("Reload the page to see it in your language.")}
+    app.notice(html`${t("Reload the page to see it in your language.")}${" "}
       <button id="language-reload" type="button" @click=${() => location.reload()}>${t("Reload")}</button>`);
   }
 }

@@ -34,7 +34,7 @@ const LABELS = {
   MaxMessages: tc("label in the audit log", "Maximum number of messages"),
   MaxRooms: tc("label in the audit log", "Maximum number of rooms"),
   Messages: t("Messages"),
-  Name: t("Name"),
+  Name: tc("of a room, group or other thing", "Name"),
   On: tc("label in the audit log", "Enabled"),
   Origins: tc("label in the audit log", "Request addresses"),
   Outgoing: tc("label in the audit log", "Outgoing"),

@@ -127,7 +127,7 @@ export class EmojiPage {
       ${this.#refused.map((text) => html`<p class="status-line bad" role="alert">${text}</p>`)}
       ${teamLists.emoji.size > 12 && searchField("find-emoji", t("Find an emoji"), this.#query, search)}
       <ul class="entries emoji-list">${keyed(found.slice(0, SHOWN_MAX), (/** @type {string} */ name) => name, row)}</ul>
-      <p class="help">${!found.length && (teamLists.emoji.size ? t("No emoji found.") : t("No custom emoji yet."))}
+      <p class="help">${!found.length && (teamLists.emoji.size ? t("No emoji found.") : t("No custom emoji yet."))}${" "}
         ${found.length > SHOWN_MAX && t("Showing {shown} of {total}. Search to find the others.", { shown: SHOWN_MAX, total: found.length.toLocaleString(locale) })}</p>`;
   }
 }
