@@ -106,7 +106,7 @@ def test_a_browser_that_was_offline_comes_back_by_itself(new_context: NewContext
     context.set_offline(True)
     expect(page.locator("#state-text")).to_contain_text("Offline")
     enter(page, "written offline")
-    expect(page.locator(".pending .why")).to_contain_text("tried again")
+    expect(page.locator(".pending .why")).to_contain_text("Trying again")
     node.must_post("general", "meanwhile")
     context.set_offline(False)
     expect(page.locator(".pending")).to_have_count(0, timeout=20_000)

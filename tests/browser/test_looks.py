@@ -113,7 +113,7 @@ def test_every_screen(new_context: NewContext, node: Node) -> None:
 
     page.route("**/rooms/general", lambda route: route.abort() if route.request.method == "POST" else route.continue_())
     page.press("#message", "Enter")
-    expect(page.locator(".pending .why")).to_contain_text("tried again")
+    expect(page.locator(".pending .why")).to_contain_text("Trying again")
     look("sending")
     page.unroute("**/rooms/general")
     expect(page.locator(".pending")).to_have_count(0, timeout=15_000)

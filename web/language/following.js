@@ -1,5 +1,6 @@
 // Brings the page into the account's language, and tells the cluster the browser's language.
 
+import { preferencesOf } from "../state/preferences.js";
 import { language, t } from "../text/i18n.js";
 import { html } from "../ui/render.js";
 import { hasUnsent, keepsLogin, servedLanguage } from "./reloading.js";
@@ -34,7 +35,7 @@ export async function follow(app, isFirst, reports) {
   // The language on the screen may be the previous person's.
   const served = await servedLanguage();
   if (!served || account !== store.account?.ID) return;
-  if (reports) await chat.setSettings({ browserLanguage: served });
+  if (reports && served !== (preferencesOf(store)?.BrowserLanguage || "en")) await chat.setSettings({ browserLanguage: served });
   if (served === language || store.shown === "language" || !(await keepsLogin(app))) return;
   if (isFirst && mayReload(app) && isIdle(app)) {
     location.reload();

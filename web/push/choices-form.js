@@ -4,7 +4,7 @@ import { t } from "../text/i18n.js";
 import { chime } from "../ui/chime.js";
 import { html } from "../ui/render.js";
 
-const LEVELS = { all: t("All messages"), mentions: t("Mentions, keywords and replies"), nothing: t("Nothing (mute)") };
+const LEVELS = { all: t("All messages"), mentions: t("Mentions, keywords, replies"), nothing: t("Nothing (mute)") };
 const SOUNDS = { system: /* Translators: The sound of notifications. */ t("Device default"), chime: t("A chime while the chat is open"), none: t("No sound") };
 const COMMA = /[,\n\u060c\u3001\uff0c]/; // also as Arabic, Japanese and Chinese keyboards type it
 const KEYWORDS = {
