@@ -57,8 +57,9 @@ def check_history(node: Node) -> None:
     assert [message["Message"] for message in messages] == TEXTS
     assert (edited["Reactions"][0]["Emoji"], reply["Thread"]) == ("👍", edited["ID"])
     assert node.get(f"/files/{reply['Files'][0]['Hash']}/a.txt").content == FILE
-    assert [found["Post"]["Message"] for found in node.get("/search", q="relic").json()] == TEXTS[::-1]
-    assert node.get("/search", q="draft").json() == []
+    for q, match in (("relic", "exact"), ("relics", "similar"), ("relci", "fuzzy")):
+        assert [found["Post"]["Message"] for found in node.get("/search", q=q, match=match).json()] == TEXTS[::-1]
+        assert node.get("/search", q="draft", match=match).json() == []
 
 
 def check_backlogs(cluster: Cluster) -> None:
@@ -117,11 +118,13 @@ def take_up_habits(cluster: Cluster) -> dict[str, Any]:
     with SyncClient(cluster[1].url) as chat:
         chat.set_group("team", [AUTHOR])
         chat.set_emoji("ship-it", PNG)
+        chat.set_emoji("承知", PNG)
         chat.set_assistant_settings(oauth=True)
         chat.set_call_service("https://meet.example.org/{id}")
         chat.login(AUTHOR, PASSWORD)
         first = chat.post("plans", "first").id
         chat.react("plans", first, ":ship-it:")
+        chat.react("plans", first, ":承知:")
         chat.schedule("plans", "@team look", at, reply_to=first, files=[chat.upload(b"the plan", name="plan.txt")])
         chat.save("plans", first, remind_at=datetime.now(UTC) + timedelta(hours=1))
         chat.change_scheduled(list(chat.scheduled())[-1].id, at="now")
@@ -130,7 +133,7 @@ def take_up_habits(cluster: Cluster) -> dict[str, Any]:
         chat.start_call("calls")
         chat.remind("a note", at)
         chat.set_profile(status="away", status_until=at)
-        chat.set_settings(quiet_days=["sunday"])
+        chat.set_settings(quiet_days=["sunday"], language="ja")
     habits = habits_of(cluster[1])
     assert (habits["reminded"], all(habits["calls"])) == ([True], True)
     with httpx2.Client(base_url=cluster[1].url, timeout=30) as http:
@@ -153,7 +156,7 @@ def habits_of(node: Node) -> dict[str, Any]:
             "team": (chat.groups(), chat.emoji(), service, first.reactions),
             "calls": [each.call for each in chat.history("calls")],
             "reminded": [each.message.reminder["ID"] == first.id for each in chat.inbox() if each.message.reminder],
-            "own": (chat.profile().status_until, chat.settings().quiet_days),
+            "own": (chat.profile().status_until, chat.settings().quiet_days, chat.settings().language),
             "scheduled": [
                 (replace(item, id=0, reply_to=0, saved_id=0), item.reply_to == first.id, item.saved_id == first.id)
                 for item in chat.scheduled()
