@@ -140,10 +140,10 @@ def test_a_team_signs_on_through_a_real_provider(
     company.cluster.start()  # The provider is not there yet.
     with company.nginx():
         ann = sign_on(company.visit(f"{company.url}#/general"))
-        expect(ann.locator("#sign-on-status")).to_contain_text("Your login provider does not answer")
+        expect(ann.locator("#sign-on-status")).to_contain_text("Your login provider is not responding")
         looks_right(ann)
         phone = company.visit(f"{company.url}login/oidc", **PHONE)
-        expect(phone.locator("#sign-on-page")).to_contain_text("Your login provider does not answer")
+        expect(phone.locator("#sign-on-page")).to_contain_text("Your login provider is not responding")
         looks_right(phone)
         with company.provider():
             first_and_later_logins(company, ann)
