@@ -82,5 +82,12 @@ def test_english_details_follow_only_where_they_add_a_fact():
     assert shown(expected) == expected
 
 
+def test_the_advice_for_a_taken_name_is_translated():
+    advice = re.findall(r'way_in = "(.*)"', (ROOT / "src/raftchat/server/actions/login.py").read_text())
+    texts = shown([json.dumps({"code": "name_taken", "detail": each}) for each in advice])
+    assert advice
+    assert [text.partition("» ")[2] for text in texts.values()] == [f"«{each}»" for each in advice]
+
+
 def test_an_english_page_shows_the_detail_alone():
     assert set(shown(["refusal('file_too_large')", "new TypeError('DETAIL')"], "en").values()) == {"DETAIL"}

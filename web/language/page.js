@@ -91,7 +91,7 @@ export class LanguagePage {
     const differs = !Language && BrowserLanguage && BrowserLanguage !== language;
     return sentences(
       t("This applies to all your devices, and to your notifications and reminders."),
-      differs && t("Notifications use another browser's language until you save: {language}.", { language: nativeName(BrowserLanguage) }),
+      differs && t("Until you save, notifications are in this language: {language}.", { language: nativeName(BrowserLanguage) }),
     );
   }
 
