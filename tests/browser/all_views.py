@@ -220,8 +220,8 @@ def composer(walker: Walker, team: Team) -> None:
     walker.open("#emoji")
     walker.type(".emoji-picker input", WORD, ".emoji-panel p")
     walker.close()
-    for sign in "@/":
-        walker.type("#message", sign, ".completion [role=option]")
+    for typed in ("@", "/r", "/m", "/s"):
+        walker.type("#message", typed, f".completion [role=option]:has-text('{typed}')")
     walker.type("#message", WORD)
     walker.peek("#later")
     walker.click("#format", ".toolbar")
