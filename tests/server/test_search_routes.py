@@ -148,6 +148,15 @@ def test_a_search_that_runs_out_of_time_links_to_the_rest(tmp_path: Path) -> Non
         assert list(itertools.chain(*found)) == ids[::-1]
 
 
+def test_marking_similar_words_ends_at_the_time_limit_and_links_to_the_rest(tmp_path: Path) -> None:
+    ticks = itertools.count(step=0.002)
+    with running(tmp_path, config=replace(FAST, search_time_max_ms=1), clock_s=ticks.__next__) as worker:
+        team = Team(worker)
+        each_alone = [[team.say("hall", "needles")] for _ in range(3)]
+        for order, expected in (("oldest", each_alone), ("newest", each_alone[::-1])):
+            assert list(filter(None, pages(team, q="needle", match="similar", order=order))) == expected
+
+
 def test_client_and_command_follow_pages(team: Team) -> None:
     last = team.say("hall", *[f"Café & {number}\x1b" for number in range(130)])
     mention = team.post(team.zoe, "@bob", "hall").json()["ID"]

@@ -81,7 +81,12 @@ class _Page:
                 await slices.pause_if_due()
         found = search.found()
         self.cursor = found[self._most - 1].id if len(found) > self._most else search.cursor
+        # Marking similar words costs as much as finding them, so it has the same limit.
+        is_costly, began_s = any(clause.variants for clause in self._wanted.clauses), services.clock_s()
         for one in found[: self._most]:
+            if is_costly and self._rows and services.clock_s() - began_s >= most_s:
+                self.cursor = self._rows[-1][0].id
+                break
             if search.is_current(one):
                 self._rows.append((one, services.replica.state.changes.of(one.id), self._row(one)))
                 await slices.pause_if_due()
