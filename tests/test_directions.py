@@ -27,7 +27,8 @@ def scripts():
 
 
 def test_menu_paths_name_a_page_of_the_web_client(texts):
-    titles = tuple(title for path in scripts() for title in re.findall(r'\btitle: "([A-Z][^"]+)"', path.read_text()))
+    marked = r'\btitle: (?:/\*.*?\*/ )?(?:t\(|tc\("[^"]+", )"([A-Z][^"]+)"'
+    titles = tuple(title for path in scripts() for title in re.findall(marked, path.read_text()))
     paths = [(path, rest) for path, text in texts for rest in re.findall(r"[Ss]ettings › (?=(.{1,30}))", text)]
     assert paths
     assert [f"{path}: {rest}" for path, rest in paths if not rest.startswith(titles)] == []

@@ -104,6 +104,11 @@ def on_the_page(messages: Iterable[tuple[str, bool]]) -> list[tuple[list[str], l
     return json.loads(subprocess.check_output([NODEJS, ROOT / "tests/web/read-mentions.mjs"], input=given))
 
 
+def visible_words(line: str) -> list[str]:
+    """Split a line without its marks of direction, which only the page adds and balances."""
+    return line.translate(dict.fromkeys((0x200E, 0x200F, *range(0x2066, 0x206A)))).split()
+
+
 def generated(chance: random.Random) -> str:
     """Each text draws on a few pieces only, so that marks and fences often meet their partners."""
     starts = ["", *chance.sample(LINE_STARTS, 4)]
@@ -136,7 +141,8 @@ def test_server_and_page_agree_on_generated_texts(accounts: Accounts, count: int
         expected = [each.translate({0x1C: 1, 0x85: 1, 0xFEFF: 0xA0}).strip() for each in texts]
         assert [each.strip() for each in texts_with_at(text, quotes_too=by_hook)] == expected, ascii(text)
         assert on_the_server(accounts, text, by_hook) == names, ascii(text)
-        assert one_line(text) == " ".join(excerpt.translate({0x1C: 1, 0x85: 1}).split()), ascii(text)
+        assert visible_words(one_line(text)) == visible_words(excerpt.translate({0x1C: 1, 0x85: 1})), ascii(text)
+        assert one_line(text) == " ".join(one_line(text).split())
         mentioning += bool(names)
     assert count / 4 < mentioning < count * 3 / 4
 

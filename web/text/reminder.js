@@ -10,7 +10,7 @@ import { beginsWithZone, mayLimit, mayNameDay, mayQualify, speaksOfTime } from "
 export const ENGLISH_EXAMPLES = /* untranslated */ ["me to call Bob tomorrow at 9am", "here to plan the sprint every Monday at 10am"];
 const LINK = /^(?:,?\s+(?:to|that|about)|:|\s+[-–—])\s+/i; // between a time and the note after it
 const QUOTED = /"[^"]*"|“[^“”]*”|`[^`]*`/g;
-const LITERAL = new RegExp(`${QUOTED.source}|„[^„“]*“|«[^«»]*»|「[^「」]*」|https?://[!-~]+`, "g");
+const LITERAL = new RegExp(`${QUOTED.source}|„[^„“]*“|«[^«»]*»|「[^「」]*」|https?:/{2}[!-~]+`, "g");
 // A zone, or a place that may stand for one: "EST", "in Tokio", "по Киеву".
 const ZONE_AFTER = /^,?\s*(?:[A-Z]{1,3}T\b|(?:in|en|em|à|по)\s+\p{Lu})/u;
 const ENGLISH_HALF = /^\s*(?:[pP][mM]\b|AM\b|[ap]\.m|am\b(?!\s+\p{Lu}))/u;
