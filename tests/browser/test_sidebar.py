@@ -107,7 +107,7 @@ def test_an_empty_room_stays_and_can_be_left_and_joined(page: Page, node: Node) 
     node.must_post("general", "hello")
     register(node, "Ada")
     log_in(page, node, "Ada")
-    for name, reason in (("a/b", "slash"), ("..", "dots"), ("  ", "Enter a name"), ("ü" * 200, "255")):
+    for name, reason in (("a/b", "slash"), ("..", "dots"), ("  ", "Fill in this field"), ("ü" * 200, "255")):
         create_room(page, name, wait=False)
         expect(page.locator("#create-status")).to_contain_text(reason)
         press(page, "Escape")
