@@ -31,7 +31,7 @@ MATCHES = ("exact", "similar", "fuzzy")
 _NAMESAKES_MAX = 100
 _QUOTES = '"“”„'
 _OTHER_QUOTATION = re.compile("«[^«»]*»|»[^«»]*«|「[^「」]*」")
-"""These marks make no phrase, but the words between them stay exact."""
+"""Text in guillemets or corner brackets. It is no phrase, but its words get no variants."""
 # Chinese and Japanese keyboards type the signs in full width.
 _MINUS, _COLON, _STARS = "-\uff0d", ":\uff1a", ("*", "\uff0a")
 _VERSION = re.compile(r"[vV][0-9]+\.[0-9]")

@@ -79,7 +79,7 @@ def kana_spellings(typed: str) -> list[str]:
 
 
 def similar_to(typed: str, *, open_start: bool, open_end: bool) -> Variants | None:
-    """Return a word's forms, spellings and compounds, or None if it has none. An open side had a `*`."""
+    """Return a word's forms, spellings and compounds, or None if it has none. `open_*`: a star stood on that side."""
     typed = _ELISION.sub("", unicodedata.normalize("NFKC", typed).strip("*")).lower()
     if not (word := _one_word(typed)) or not (word.isalpha() or open_start):
         return None
