@@ -61,7 +61,7 @@ help:
 	@echo "make bench           benchmarks and bounds on speed, as one table"
 	@echo "make bench-team      a team's day, for 200 and 2,000 people, beside the release"
 	@echo "make bench-sizing    what sockets and learners cost, checked with 10,000 people"
-	@echo "make bench-peers     this version beside etcd and NATS JetStream"
+	@echo "make bench-peers     beside PostgreSQL, etcd and NATS (PEERS_ARGS=--help)"
 	@echo "make bench-released  this version beside the last release"
 	@echo "make trace           a batch of posts, a lone post and removals, step by step"
 	@echo
@@ -304,7 +304,7 @@ trace: $(VENV)/.installed-test
 
 bench-peers: $(VENV)/.installed-test
 	@sh scripts/prerequisites bench
-	@$(BIN)/python -m bench.peers.run
+	@$(BIN)/python -m bench.peers.run $(PEERS_ARGS)
 
 catalogs: $(TOOLS)
 	$(BIN)/python scripts/catalogs.py update

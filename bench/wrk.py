@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 SCRIPT = Path(__file__).with_name("wrk.lua")
-KEY = "<key>"
+KEY, EMOJI = "<key>", "<emoji>"
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,8 +40,8 @@ def run(
 ) -> Rate:
     """Load all `urls` evenly: one thread for each, the connections shared out between them.
 
-    `requests`: whole requests, sent in turn instead of the one described. The `KEY` in each becomes a new idempotency
-    key.
+    `requests`: whole requests, sent in turn instead of the one described. A `KEY` in one becomes a new idempotency
+    key. In one without a key, `EMOJI` becomes another emoji in each pass through the list.
     """
     wrk = shutil.which("wrk")
     if wrk is None:

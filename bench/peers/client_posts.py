@@ -1,4 +1,4 @@
-"""A team for benchmarks, and loads of posts: as our clients send them, plain, and a guest's.
+"""A team for benchmarks, and its loads: posts, replies, and a mix of these with reactions and read marks.
 
 Our clients' posts come from 20 accounts and go to 20 rooms. Each has a new idempotency key, and a text with escapes and
 letters beyond ASCII, in varying lengths. Every tenth mentions somebody. Half have the head and the cookie of the web
@@ -8,19 +8,29 @@ client in Chromium, half those of the Python client.
 from __future__ import annotations
 
 import json
-from collections.abc import Callable
+import re
+from collections.abc import Callable, Iterator
 from functools import partial
+from itertools import cycle, product
 from random import Random
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 import httpx2
 
 from bench import wrk
 
 PEOPLE = ROOMS = 20
-REQUESTS = 2000
+_NAMES = [f"person{number}" for number in range(PEOPLE)]
+_ROOMS = [f"room-{number}" for number in range(ROOMS)]
+THREADS = 200
+REQUESTS = 10_000
+MIX = ("post", "reply", "mark", "post", "reaction")
+"""The mixed load repeats these."""
+_NEWEST = 2**53 - 1
+"""A node lowers a read mark to the room's newest message, whose ID wrk does not know."""
+_ADMIN = "boss"
 _PASSWORD = "a benchmark's password"
-_WEB = """POST /rooms/{room} HTTP/1.1
+_WEB = """{target} HTTP/1.1
 Host: chat.example
 Connection: keep-alive
 Content-Length: {size}
@@ -40,7 +50,7 @@ Accept-Language: en-US,en;q=0.9
 Cookie: raftchat={token}
 
 """
-_PYTHON = """POST /rooms/{room} HTTP/1.1
+_PYTHON = """{target} HTTP/1.1
 Host: chat.example
 Accept: */*
 Accept-Encoding: gzip, deflate
@@ -73,27 +83,92 @@ def set_up_team(url: str) -> dict[str, str]:
             client.cookies.clear()
             return token
 
-        client.headers["Authorization"] = f"Bearer {create('boss', Role='admin')}"
-        return {name: create(name) for name in (f"person{number}" for number in range(PEOPLE))}
+        admin = create(_ADMIN, Role="admin")
+        client.headers["Authorization"] = f"Bearer {admin}"
+        return {name: create(name) for name in _NAMES} | {_ADMIN: admin}
 
 
-def requests(tokens: dict[str, str], message: str, *, mention_every: int = 10, **members: object) -> list[str]:
-    """Whole requests for `wrk.run`, with texts of about the length of `message`."""
-    random, names, made = Random(1), list(tokens), []
+def raft_status(url: str, tokens: dict[str, str]) -> Any:
+    return httpx2.get(f"{url}/raft", headers={"Authorization": f"Bearer {tokens[_ADMIN]}"}).raise_for_status().json()
+
+
+def post_roots(url: str, tokens: dict[str, str], message: str) -> list[tuple[str, int]]:
+    """Post messages to reply and react to, and return their rooms and IDs. Each round needs new ones."""
+    random, roots = Random(2), []
+    with httpx2.Client(base_url=url, timeout=60) as client:
+        for room in _ROOMS * (THREADS // ROOMS):
+            login = {"Authorization": f"Bearer {tokens[random.choice(_NAMES)]}"}
+            answer = client.post(f"/rooms/{room}", json={"Message": message}, headers=login)
+            roots.append((room, answer.raise_for_status().json()["ID"]))
+    return roots
+
+
+def _texts(message: str) -> Iterator[str]:
+    random = Random(3)
     for number in range(REQUESTS):
         text = f'{message[: random.randrange(len(message) // 2, len(message))]}\n"Grüße" 👋'
-        if number % mention_every == 0:
-            text = f"@{random.choice(names)} {text}"
-        person = random.randrange(len(names))
-        if person % 2:
-            head, body = _WEB, json.dumps({"Message": text, **members}, ensure_ascii=False, separators=(",", ":"))
-        else:
-            head, body = _PYTHON, json.dumps({"Message": text, **members})
-        room, token = f"room-{random.randrange(ROOMS)}", tokens[names[person]]
-        made.append(
-            head.replace("\n", "\r\n").format(room=room, size=len(body.encode()), key=wrk.KEY, token=token) + body
-        )
+        yield text if number % 10 else f"@{random.choice(_NAMES)} {text}"
+
+
+def typical_text(message: str) -> str:
+    """The text of median size among our posts, for the other systems to store."""
+    return sorted(_texts(message), key=len)[REQUESTS // 2]
+
+
+def _request(tokens: dict[str, str], name: str, target: str, **members: object) -> str:
+    """One whole request, as this person's client sends it. `target`: method and path."""
+    if _NAMES.index(name) % 2:
+        if "Message" in members:
+            members = {"Message": members["Message"], "User": name} | members
+        head, body = _WEB, json.dumps(members, ensure_ascii=False, separators=(",", ":"))
+    else:
+        head, body = _PYTHON, json.dumps(members)
+    if "Message" not in members:
+        head = re.sub("Idempotency-Key.*\n", "", head)
+    if not members:
+        head, body = re.sub("Content-Type.*\n", "", head), ""
+    head = head.format(target=target, size=len(body.encode()), key=wrk.KEY, token=tokens[name])
+    return head.replace("\n", "\r\n") + body
+
+
+def requests(tokens: dict[str, str], message: str, **members: object) -> list[str]:
+    """Posts for `wrk.run`, with texts of about the length of `message`."""
+    pick = Random(1).choice
+    return [
+        _request(tokens, pick(_NAMES), f"POST /rooms/{pick(_ROOMS)}", Message=text, **members)
+        for text in _texts(message)
+    ]
+
+
+def replies(tokens: dict[str, str], message: str, roots: list[tuple[str, int]]) -> list[str]:
+    """Replies for `wrk.run`, by anybody in any thread. One in ten is also sent to the room."""
+    random, made = Random(4), []
+    for text in _texts(message):
+        name, (room, root) = random.choice(_NAMES), random.choice(roots)
+        place = {"ThreadOnly": True} if random.randrange(10) else {}
+        made.append(_request(tokens, name, f"POST /rooms/{room}", Message=text, ReplyTo=root, **place))
     return made
+
+
+def mixed(tokens: dict[str, str], message: str, roots: list[tuple[str, int]]) -> list[str]:
+    """Requests for `wrk.run` in the shares of `MIX`.
+
+    No reaction is repeated. Between somebody's two marks of a room, it gets about 40 posts.
+    """
+    reactions = [
+        _request(tokens, name, f"PUT /rooms/{room}/messages/{root}/reactions/{wrk.EMOJI}")
+        for name, (room, root) in product(_NAMES, roots)
+    ]
+    marks = [_request(tokens, name, f"PUT /me/rooms/{room}", ReadID=_NEWEST) for name, room in product(_NAMES, _ROOMS)]
+    Random(5).shuffle(reactions)
+    Random(6).shuffle(marks)
+    kinds = {
+        "post": iter(requests(tokens, message)),
+        "reply": iter(replies(tokens, message, roots)),
+        "reaction": iter(reactions),
+        "mark": cycle(marks),
+    }
+    return [next(kinds[kind]) for kind in MIX * (REQUESTS // len(MIX))]
 
 
 def loads(tokens: dict[str, str], message: str) -> Loads:

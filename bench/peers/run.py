@@ -1,50 +1,66 @@
-"""Compares three-node posts with etcd's puts and NATS JetStream's publishes, in one run, on one machine and one disk.
+"""Compares three nodes with PostgreSQL, etcd and NATS JetStream, in one run.
 
-    make bench-peers
-    python -m bench.peers.run --strict      exit code 1 if a floor is missed
-    python -m bench.peers.run --brief       one short round, to see that it works
+  make bench-peers
+  make bench-peers PEERS_ARGS="--only replies --connections 1,64 --rounds 2"
 
-The team has an administrator. `client_posts.py` says what the posts of our clients look like. A plain post has a token,
-but no key, and the same text and room each time. A guest's post waits for the leader to confirm that the team is open.
+The nodes have a cluster key, and the team has an administrator. The works:
 
-raft-chat and etcd acknowledge after fsync on a majority. JetStream, with its defaults, acknowledges what a majority has
-received and syncs every two minutes. raft-chat is loaded by wrk and etcd by h2load over gRPC, each with one request in
-flight on each connection. JetStream gets 64 publishes in flight on one connection. Rounds alternate, the disk is idle
-before each, and the median is reported. `build/posts.svg` gets the plot for `docs/`.
+  posts    as our clients send them, by 20 accounts in 20 rooms, to the leader
+  replies  the same in 200 threads, which are new in each round
+  mixed    40 % posts, and 20 % each of replies, reactions and read marks
+  spread   posts to all three nodes
+  plain    posts with a token but no key, with the same text and room each time
+  guest    a guest's posts, for which the leader confirms that the team is open
 
-etcd and NATS are Debian's builds, so use Debian's Python or another optimized build. If there is no virtual environment
-yet, run `make PYTHON=/usr/bin/python3 bench-peers`.
+PostgreSQL always gets a bare, prepared INSERT, and etcd a put by gRPC. Like
+raft-chat, they answer once two of three nodes have flushed, and have one
+request in flight on each connection. JetStream flushes every two minutes, and
+gets 64 publishes in flight on one connection. "The floor" is what the disk and
+loopback allow. Rounds alternate, the servers and the disk are idle before
+each, and medians are reported. build/posts.svg gets the plot for docs/.
+
+The others are Debian's builds, so use an optimized Python too. If there is no
+virtual environment yet, run `make PYTHON=/usr/bin/python3 bench-peers`.
 """
 
 from __future__ import annotations
 
-import json
-import os
+import argparse
 import statistics
 import sys
-import tempfile
-from collections.abc import Callable
-from functools import partial
+from collections.abc import Callable, Collection, Iterator, Sequence
+from contextlib import ExitStack
 from pathlib import Path
 from typing import NamedTuple
 
-import uvloop
-
-from bench import wrk
-from bench.bench_rest import POST
-from bench.peers import client_posts, etcd_puts, floor, jetstream, plot, servers
+from bench.peers import debian, plot, postgres
+from bench.peers.rounds import Round
+from bench.peers.systems import ETCD, FLOOR, NATS, OURS, POSTGRES, Load, Systems
 from bench.report import table, tell_missed
-from tests.support.nodes.cluster import HOST, Cluster
 
-AIMS = {1: 1.2, 8: 2, 64: 3.5, 512: 0}
-"""By the number of connections: the multiple of etcd's rate that we aim at; 0: none."""
 BUSY = 64
-SECONDS = 3.0
-ROUNDS = 5
-PLOT = servers.UNPACKED.with_name("posts.svg")
+WORKS = {
+    "posts": (1, 8, BUSY, 512),
+    "replies": (1, 8, BUSY, 512),
+    "mixed": (1, BUSY),
+    "spread": (BUSY,),
+    "plain": (BUSY,),
+    "guest": (BUSY,),
+}
+"""The usual numbers of connections for each."""
+OTHERS = {"postgres": POSTGRES, "etcd": ETCD, "nats": NATS, "floor": FLOOR}
+AIMS: dict[tuple[str, str], dict[int, float]] = {
+    ("posts", POSTGRES): {1: 1, BUSY: 3},
+    ("replies", POSTGRES): {1: 0.8, BUSY: 1.5},
+    ("posts", ETCD): {1: 1.2, 8: 2, BUSY: 3.5},
+}
+"""By the number of connections: the multiple of the other system's rate that we aim at."""
+FLOORS = {("posts", ETCD): 1, ("spread", ETCD): 1, ("plain", ETCD): 1}
+PLOT = debian.UNPACKED.with_name("posts.svg")
 
-Load = Callable[..., wrk.Rate]
-"""It lacks only its duration."""
+Plan = dict[Load, list[Load]]
+"""Each of our loads, and those that it is compared with."""
+Results = dict[Load, list[Round]]
 
 
 class Pair(NamedTuple):
@@ -62,90 +78,142 @@ class Pair(NamedTuple):
         return statistics.median(a / b for a, b in zip(self.ours, self.theirs, strict=True))
 
 
-def main(*, strict: bool = False, brief: bool = False) -> int:
-    message = json.loads(POST)["Message"]
-    rounds, seconds = (1, 1.0) if brief else (ROUNDS, SECONDS)
-    with (
-        Cluster(3) as cluster,
-        tempfile.TemporaryDirectory(prefix="raft-chat-peers-") as name,
-        servers.etcd(Path(name)) as etcd_urls,
-        servers.nats(Path(name)) as nats_ports,
-    ):
-        cluster.start()
-        uvloop.run(jetstream.create_stream(HOST, nats_ports[0]))
-        leader, everyone = [cluster.leader().url], [node.url for node in cluster]
-        posts = client_posts.loads(client_posts.set_up_team(leader[0]), message)
-        put = partial(etcd_puts.run, request=etcd_puts.put_request(b"/rooms/bench", message.encode()))
-        loads: dict[str, Load] = {}
-        for count in AIMS:
-            loads[f"clients {count}"] = partial(posts.of_clients, leader, connections=count)
-            loads[f"etcd {count}"] = partial(put, etcd_urls[:1], connections=count)
-        loads |= {
-            "plain": partial(posts.plain, leader, connections=BUSY),
-            "guest": partial(posts.of_guest, leader, connections=BUSY),
-            "clients, all": partial(posts.of_clients, everyone, connections=BUSY),
-            "etcd, all": partial(put, etcd_urls, connections=BUSY),
-        }
-        measure(loads[f"clients {BUSY}"], 1)  # Everybody joins every room.
-        results: dict[str, list[wrk.Rate]] = {name: [] for name in loads}
-        publishes, floors = [], []
-        for _ in range(rounds):
-            for each, load in loads.items():
-                results[each].append(measure(load, seconds))
-            publishes.append(uvloop.run(jetstream.publish_rate(HOST, nats_ports[0], message.encode(), BUSY, seconds)))
-            floors.append(floor.measure(Path(name)))
-        other = f"etcd {etcd_puts.status(etcd_urls[0])['version']}"
-    print(f"3 nodes, beside {other} by gRPC\n")
-    exit_code = report(pairs_of(results, publishes, floors), strict=strict)
-    medians = {count: (rate_of(results[f"clients {count}"]), rate_of(results[f"etcd {count}"])) for count in AIMS}
+def parse(arguments: Sequence[str]) -> argparse.Namespace:
+    def positive(text: str) -> int:
+        if not text.isdecimal() or int(text) < 1:
+            raise argparse.ArgumentTypeError(f"expected a whole number from 1 up, not {text!r}")
+        return int(text)
+
+    def some_of(known: Collection[str]) -> Callable[[str], list[str]]:
+        def names(text: str) -> list[str]:
+            if not set(text.split(",")) <= set(known):
+                raise argparse.ArgumentTypeError(f"expected some of {','.join(known)}")
+            return text.split(",")
+
+        return names
+
+    parser = argparse.ArgumentParser(
+        "python -m bench.peers.run", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
+    )
+    add = parser.add_argument
+    add("--only", type=some_of(WORKS), metavar="WORK,…", help="default: all")
+    beside = f"{', '.join(OTHERS)} or none (default: all; with --only, postgres)"
+    add("--beside", type=some_of([*OTHERS, "none"]), metavar="NAME,…", help=beside)
+    add(
+        "--connections", type=lambda text: [*map(positive, text.split(","))], metavar="N,…", help="default: by the work"
+    )
+    add("--rounds", type=positive, default=5, metavar="N", help="default: 5")
+    add("--seconds", type=positive, default=3, metavar="N", help="of each load in a round (default: 3)")
+    add("--brief", action="store_true", help="one round of one second, to see that it works")
+    add("--program", type=Path, metavar="PATH", help="measure another build's bin/raft-chat")
+    add("--strict", action="store_true", help="exit code 1 if a ratio is below its floor")
+    options = parser.parse_args(arguments)
+    if options.brief:
+        options.rounds = options.seconds = 1
+    if not plan_of(options):
+        parser.error("spread needs at least 3 connections")
+    return options
+
+
+def plan_of(options: argparse.Namespace) -> Plan:
+    beside = {OTHERS.get(name) for name in options.beside or (["postgres"] if options.only else OTHERS)}
+    return {
+        Load(OURS, work, count): [load for load in _comparable(work, count) if load.system in beside]
+        for work in options.only or WORKS
+        for count in options.connections or WORKS[work]
+        if work != "spread" or count >= 3
+    }
+
+
+def _comparable(work: str, count: int) -> Iterator[Load]:
+    if count <= postgres.CONNECTIONS_MAX:
+        yield Load(POSTGRES, "inserts", count)
+    yield Load(ETCD, "spread" if work == "spread" else "puts", count)
+    if (work, count) == ("posts", BUSY):
+        yield Load(NATS, "publishes", count)
+    if (work, count) == ("posts", 1):
+        yield Load(FLOOR, "flushes", count)
+
+
+def main(arguments: Sequence[str]) -> int:
+    options = parse(arguments)
+    plan = plan_of(options)
+    # The machine's speed drifts, so loads that are compared run close together.
+    loads = sorted((load for ours in plan for load in (ours, *plan[ours])), key=lambda load: load.connections)
+    results: Results = {load: [] for load in loads}
+    with ExitStack() as stack:
+        systems = Systems(stack, options.program and [str(options.program.absolute())])
+        for name in dict.fromkeys(load.system for load in loads):
+            systems.start(name)
+        print("; ".join(["3 nodes with a key", *systems.versions]))
+        print(f"{len(results)} loads, each {options.rounds} × {options.seconds} s\n", flush=True)
+        for _ in range(options.rounds):
+            for load, rounds in results.items():
+                rounds.append(systems.measure(load, options.seconds))
+    pairs = pairs_of(plan, results)
+    exit_code = report(pairs, strict=options.strict) if pairs else 0
+    print(f"\n{details(results)}\n\nCPU µs for a request, with the work it leaves (L: leader, F: follower)")
+    print(cpu_by_process({load: results[load] for load in plan}))
+    share = max(each.others_share for rounds in results.values() for each in rounds)
+    print(f"\nDuring a load, the other systems used at most {share * 100:.0f} % of a core.")
+    if floors := results.get(Load(FLOOR, "flushes", 1)):
+        flushes_ms, trip_ms = _median_ms(floors, "flushes"), _median_ms(floors, "round trip")
+        print(f"The floor: two flushes side by side take {flushes_ms:.3f} ms, a round trip {trip_ms:.3f} ms.")
     PLOT.parent.mkdir(exist_ok=True)
-    PLOT.write_text(plot.svg(medians, other))
-    print(f"\n{latencies(results)}")
-    flushes_ms, trip_ms = (statistics.median(times_s) * 1e3 for times_s in zip(*floors, strict=True))
-    print(f"\nThe floor: two flushes side by side take {flushes_ms:.3f} ms, a round trip {trip_ms:.3f} ms.")
+    PLOT.write_text(plot.svg({load: statistics.median(_rates(rounds)) for load, rounds in results.items()}))
     return exit_code
 
 
-def measure(load: Load, seconds: float) -> wrk.Rate:
-    os.sync()  # What one system has left unflushed is not for the next one to wait for.
-    rate = load(seconds=seconds)
-    if rate.errors:
-        raise RuntimeError(f"{rate.errors} requests failed")
-    return rate
+def _rates(rounds: list[Round]) -> list[float]:
+    return [each.rate.per_s for each in rounds]
 
 
-def rate_of(rounds: list[wrk.Rate]) -> float:
-    return statistics.median(rate.per_s for rate in rounds)
+def _median_ms(rounds: list[Round], name: str) -> float:
+    return statistics.median(each.rate.latency_ms[name] for each in rounds)
 
 
-def pairs_of(results: dict[str, list[wrk.Rate]], publishes: list[float], floors: list[floor.Floor]) -> list[Pair]:
-    rates = {name: [rate.per_s for rate in each] for name, each in results.items()}
-    busy, etcd = rates[f"clients {BUSY}"], rates[f"etcd {BUSY}"]
+def _cpu_us(rounds: list[Round]) -> dict[str, float]:
+    """By role. These are means, because background work falls into some rounds only."""
+    return {role: statistics.fmean(each.cpu_us[role] for each in rounds) for role in rounds[0].cpu_us}
+
+
+def pairs_of(plan: Plan, results: Results) -> list[Pair]:
     return [
-        *(
-            Pair(f"{count} to the leader", "etcd", rates[f"clients {count}"], rates[f"etcd {count}"], 1, aim)
-            for count, aim in AIMS.items()
-        ),
-        Pair("1 to the leader", "the floor", rates["clients 1"], [each.per_s for each in floors]),
-        Pair(f"{BUSY} to the leader", "NATS, no fsync", busy, publishes),
-        Pair(f"{BUSY} to all nodes", "etcd", rates["clients, all"], rates["etcd, all"], 1),
-        Pair(f"{BUSY}, plain posts", "etcd", rates["plain"], etcd, 1),
-        Pair(f"{BUSY}, a guest's posts", "etcd", rates["guest"], etcd),
+        Pair(
+            f"{ours.work}, {ours.connections}",
+            system,
+            _rates(results[ours]),
+            _rates(results[other]),
+            FLOORS.get((ours.work, system), 0),
+            AIMS.get((ours.work, system), {}).get(ours.connections, 0),
+        )
+        for system in OTHERS.values()
+        for ours, others in plan.items()
+        for other in others
+        if other.system == system
     ]
 
 
-def latencies(results: dict[str, list[wrk.Rate]]) -> str:
-    rows = [("connections", "median ms", "etcd", "99 % ms", "etcd")]
-    for count in AIMS:
-        sides = results[f"clients {count}"], results[f"etcd {count}"]
-        times = (statistics.median(rate.latency_ms[share] for rate in side) for share in ("50", "99") for side in sides)
-        rows.append((str(count), *(f"{time_ms:.2f}" for time_ms in times)))
+def details(results: Results) -> str:
+    """A table of each load's lowest and highest rate, its latency, and all servers' CPU time for a request."""
+    rows: list[tuple[str, ...]] = [("load, connections", "lowest/s", "highest/s", "median ms", "99 % ms", "CPU µs")]
+    for (system, work, count), rounds in results.items():
+        if system not in (NATS, FLOOR):
+            rates = (f"{pick(_rates(rounds)):,.0f}" for pick in (min, max))
+            times = (f"{_median_ms(rounds, share):.2f}" for share in ("50", "99"))
+            rows.append((f"{system} {work}, {count}", *rates, *times, f"{sum(_cpu_us(rounds).values()):,.0f}"))
     return table(rows)
+
+
+def cpu_by_process(results: Results) -> str:
+    times = {f"{load.work}, {load.connections}": _cpu_us(rounds) for load, rounds in results.items()}
+    rows = [(name, *(f"{cpu_us:,.1f}" for cpu_us in by_role.values())) for name, by_role in times.items()]
+    return table([("work", *next(iter(times.values()))), *rows])
 
 
 def report(pairs: list[Pair], *, strict: bool = False) -> int:
     """Print the table of rates, and return the exit code."""
-    rows = [("connections", "per second", "beside", "its rate", "ratio", "floor", "aim")]
+    rows: list[tuple[str, ...]] = [("work, connections", "per second", "beside", "its rate", "ratio", "floor", "aim")]
     for pair in pairs:
         ours, theirs = (f"{statistics.median(rates):,.0f}" for rates in (pair.ours, pair.theirs))
         bounds = (f"{bound} ×" if bound else "" for bound in (pair.floor, pair.aim))
@@ -155,4 +223,4 @@ def report(pairs: list[Pair], *, strict: bool = False) -> int:
 
 
 if __name__ == "__main__":
-    sys.exit(main(strict="--strict" in sys.argv, brief="--brief" in sys.argv))
+    sys.exit(main(sys.argv[1:]))

@@ -1,4 +1,4 @@
-"""Runs Debian's etcd and NATS as three-node clusters on loopback. They are unpacked, not installed or run as services.
+"""Runs Debian's etcd and NATS as three-node clusters on loopback.
 
 Knows their flags and readiness checks. Does not know what is measured.
 """
@@ -6,53 +6,31 @@ Knows their flags and readiness checks. Does not know what is measured.
 from __future__ import annotations
 
 import contextlib
-import os
-import shutil
 import subprocess
 from collections.abc import Iterator
 from pathlib import Path
+from typing import Any
 
 import httpx2
 
+from bench.peers.debian import binary
 from tests.support.nodes.cluster import HOST, free_port
 from tests.support.waiting import wait_for
 
-UNPACKED = Path(__file__).resolve().parents[2] / "build" / "peers"
-
-
-def binary(package: str, name: str) -> Path:
-    """From PATH, or out of the Debian package. Raises RuntimeError with what to do if it cannot be had."""
-    if found := shutil.which(name):
-        return Path(found)
-    found_here = [path for path in UNPACKED.glob(f"{package}/usr/*/{name}") if path.is_file()]
-    if not found_here:
-        target = UNPACKED / package
-        target.mkdir(parents=True, exist_ok=True)
-        if os.geteuid() == 0:
-            subprocess.run(["apt-get", "update", "-qq"], check=True)
-        try:
-            subprocess.run(
-                ["apt-get", "download", "-qq", "-o", "APT::Sandbox::User=root", package], cwd=target, check=True
-            )
-            for archive in target.glob("*.deb"):
-                subprocess.run(["dpkg", "-x", archive.name, "."], cwd=target, check=True)
-        except (OSError, subprocess.CalledProcessError) as error:
-            raise RuntimeError(f"cannot get {name}: sudo apt-get install {package}") from error
-        found_here = [path for path in target.glob(f"usr/*/{name}") if path.is_file()]
-    return found_here[0]
-
 
 @contextlib.contextmanager
-def running(commands: list[list[str]], directory: Path) -> Iterator[None]:
-    """Start programs, and end exactly these."""
+def running(commands: list[list[str]], directory: Path, **options: Any) -> Iterator[list[int]]:
+    """Start programs, yield their pids, and end exactly these. `options` are for `Popen`."""
     processes = []
     try:
         for number, command in enumerate(commands):
-            with (directory / f"output-{number}").open("wb") as output:
+            with (directory / f"output-{number}").open("ab") as output:
                 processes.append(
-                    subprocess.Popen(command, cwd=directory, stdin=subprocess.DEVNULL, stdout=output, stderr=output)
+                    subprocess.Popen(
+                        command, cwd=directory, stdin=subprocess.DEVNULL, stdout=output, stderr=output, **options
+                    )
                 )
-        yield
+        yield [process.pid for process in processes]
     finally:
         for process in processes:
             process.terminate()
@@ -65,8 +43,8 @@ def running(commands: list[list[str]], directory: Path) -> Iterator[None]:
 
 
 @contextlib.contextmanager
-def etcd(directory: Path) -> Iterator[list[str]]:
-    """Client URLs, the leader's first."""
+def etcd(directory: Path) -> Iterator[tuple[list[str], list[int]]]:
+    """Client URLs, the leader's first, and the pids."""
     program = binary("etcd-server", "etcd")
     clients = [f"http://{HOST}:{free_port()}" for _ in range(3)]
     peers = [f"http://{HOST}:{free_port()}" for _ in range(3)]
@@ -89,13 +67,13 @@ def etcd(directory: Path) -> Iterator[list[str]]:
                 return sorted(clients, key=lambda url: ids[url] != leader)
         return None
 
-    with running(commands, directory):
-        yield wait_for("etcd has a leader", leader_first, 30)
+    with running(commands, directory) as pids:
+        yield wait_for("etcd has a leader", leader_first, 30), pids
 
 
 @contextlib.contextmanager
-def nats(directory: Path) -> Iterator[list[int]]:
-    """Client ports of a JetStream cluster."""
+def nats(directory: Path) -> Iterator[tuple[list[int], list[int]]]:
+    """Client ports of a JetStream cluster, and the pids."""
     program = binary("nats-server", "nats-server")
     clients = [free_port() for _ in range(3)]
     routes = [free_port() for _ in range(3)]
@@ -106,5 +84,5 @@ def nats(directory: Path) -> Iterator[list[int]]:
             f'jetstream {{ store_dir: "{directory}/nats-{n}" }}\n'
             f'cluster {{ name: bench, listen: "{HOST}:{routes[n]}", routes: [ {urls} ] }}\n'
         )
-    with running([[str(program), "-c", str(directory / f"nats-{n}.conf")] for n in range(3)], directory):
-        yield clients
+    with running([[str(program), "-c", str(directory / f"nats-{n}.conf")] for n in range(3)], directory) as pids:
+        yield clients, pids
