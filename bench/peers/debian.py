@@ -19,10 +19,10 @@ def binary(package: str, name: str) -> Path:
     return next(path for path in unpack(package).glob(f"usr/*/{name}") if path.is_file())
 
 
-def unpack(package: str, dependencies: str = "") -> Path:
+def unpack(package: str, parts: str = "", libraries: str = "") -> Path:
     """Return a directory with the package's files. Raises RuntimeError with what to do if it cannot be had.
 
-    `dependencies`: a regular expression. Those that match it and are not installed are unpacked there too.
+    Two regular expressions pick dependencies to unpack there too: `parts` always, `libraries` unless installed.
     """
     if (target := UNPACKED / package).exists():
         return target
@@ -36,8 +36,9 @@ def unpack(package: str, dependencies: str = "") -> Path:
             if os.geteuid() == 0:
                 run("apt-get", "update", "-qq")
             plan = run("apt-get", "install", "--simulate", "--no-install-recommends", package)
-            missing = re.findall(f"^Inst ({dependencies}) ", plan, re.MULTILINE)
-            run("apt-get", "download", "-qq", "-o", "APT::Sandbox::User=root", package, *missing)
+            needed = run("apt-cache", "depends", "--recurse", "--important", package)
+            more = re.findall(f"(?m)^Inst ({libraries}) ", plan) + re.findall(f"(?m)^({parts})\n", needed)
+            run("apt-get", "download", "-qq", "-o", "APT::Sandbox::User=root", package, *more)
             for archive in Path(work).glob("*.deb"):
                 run("dpkg", "-x", archive.name, "files")
         except (OSError, subprocess.CalledProcessError) as error:

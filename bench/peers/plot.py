@@ -14,7 +14,7 @@ def svg(rates: Mapping[Load, float]) -> str:
     """Draw a group of bars for each number of connections. Each has its own scale, or the first would vanish."""
     parts = ['<text x="12" y="24" font-weight="bold">Writes a second, flushed on two of three nodes</text>']
     y = _TOP
-    for count in sorted({count for _, _, count in rates}):
+    for count in sorted({count for _, work, count in rates if work in _COLOURS}):
         bars = [(*load[:2], rate) for work in _COLOURS for load, rate in rates.items() if load[1:] == (work, count)]
         parts.append(f'<text x="12" y="{y + 13}">{count} connection{"s" * (count > 1)}</text>')
         for system, work, rate in bars:

@@ -26,8 +26,9 @@ from tests.support.waiting import wait_for
 CONNECTIONS_MAX = 100
 """The default of `max_connections`. Beyond it, a team would use a pooler."""
 _PGBENCH = "usr/lib/postgresql/*/bin/pgbench"
+_PARTS = r"postgresql-(?:client-)?\d+"
 # LLVM and Z3 are large, and only loaded to compile long queries.
-_DEPENDENCIES = r"postgresql-(?:client-)?\d+|lib(?!llvm|z3|c6|\S*perl)\S+"
+_LIBRARIES = r"lib(?!llvm|z3|c6|\S*perl)\S+"
 _SCHEMA = """
 CREATE TABLE messages (
     id bigserial, room int, author int, key text UNIQUE, message text, posted_at timestamptz DEFAULT now()
@@ -47,8 +48,9 @@ def cluster() -> Iterator[Postgres]:
     with tempfile.TemporaryDirectory(prefix="raft-chat-postgres-") as name:
         root = Path("/")
         if not any(root.glob(_PGBENCH)):
+            unpacked = debian.unpack("postgresql", _PARTS, _LIBRARIES)
             # A copy, because `nobody` may have no access to root's clone.
-            root = shutil.copytree(debian.unpack("postgresql", _DEPENDENCIES), Path(name, "programs"), symlinks=True)
+            root = shutil.copytree(unpacked, Path(name, "programs"), symlinks=True)
         postgres = Postgres(root, Path(name))
         with postgres.running():
             yield postgres

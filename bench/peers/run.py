@@ -145,6 +145,8 @@ def main(arguments: Sequence[str]) -> int:
         systems = Systems(stack, options.program and [str(options.program.absolute())])
         for name in dict.fromkeys(load.system for load in loads):
             systems.start(name)
+        if any(load.work == "mixed" for load in plan):
+            systems.measure(Load(OURS, "mixed", 8), 1)  # A worker's first reaction loads the table of emoji.
         print("; ".join(["3 nodes with a key", *systems.versions]))
         print(f"{len(results)} loads, each {options.rounds} × {options.seconds} s\n", flush=True)
         for _ in range(options.rounds):
