@@ -9,6 +9,7 @@ import pytest
 
 from raftchat.chat import keyspaces, vacuum
 from raftchat.chat.apply import advance
+from raftchat.chat.rooms._posts import apply_plain_posts
 from raftchat.chat.state import ChatState
 from tests.chat.full_story import OPERATIONS, FullStory, operation
 from tests.chat.state_memory import memory_of
@@ -50,7 +51,9 @@ def check_seed(seed, unseen):
     try:
         for entry in story.entries(ENTRIES):
             before = content(state) if operation(entry) in unseen else None
-            advance(state, log, entry.index, entry.index)
+            # As in a worker. The other two states go without that shortcut.
+            if not apply_plain_posts(state, log.scan(entry.index, entry.index), entry.index):
+                advance(state, log, entry.index, entry.index)
             # Many commands have no effect although they are not refused.
             if before and state.refusal(entry.index) is None and content(state) != before:
                 unseen.remove(operation(entry))

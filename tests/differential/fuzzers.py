@@ -5,13 +5,14 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable
 
-from tests.differential import bodies, phrases, records, requests
+from tests.differential import bodies, link, phrases, records, requests
 
 FUZZERS: dict[str, Callable[[int], Counter[str]]] = {
     "bodies": bodies.fuzz,
     "requests": requests.fuzz_beside_asgi,
     "streams": requests.fuzz_beside_parser,
     "batches": records.fuzz_batches,
+    "link": link.fuzz,
     "keys": records.fuzz_keys,
     "values": records.fuzz_values,
     "phrases": phrases.fuzz,

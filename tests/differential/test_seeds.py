@@ -15,6 +15,7 @@ OUTCOMES = {
     "requests": ("in C", "in Python"),
     "streams": ("in C", "in Python"),
     "batches": ("whole", "broken"),
+    "link": ("whole", "cut"),
     "keys": ("new", "repeated"),
     "values": ("rich", "plain"),
     "phrases": ("found", "ruled out"),

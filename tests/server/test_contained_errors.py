@@ -292,11 +292,12 @@ def test_log_subscriber_error_ends_no_worker_but_closes_all_sockets_if_rights_ar
     def broken(applied: Slice):
         raise Planted
 
-    for place, (stage, real, guard) in enumerate(list(subscribers)):
+    for place, subscription in enumerate(subscribers):
+        real = subscription.subscriber
         with team.listening(team.yan, "") as member_, team.listening("", "") as guest:
-            subscribers[place] = stage, broken, guard
+            subscription.subscriber = broken
             team.commit(set_topic(b"hall", str(place)))
-            subscribers[place] = stage, real, guard
+            subscription.subscriber = real
             if team.worker.call(lambda: any(not each.revoked for each in all_logins(team))):
                 team.assert_served(member_)
                 team.assert_served(guest)

@@ -146,6 +146,43 @@ def test_posts_gather_while_as_many_are_under_way_and_leave_with_those_that_foll
     play(scenario, Config(post_gather_max_ms=100_000))
 
 
+async def lone_posts(link: RaftLink, theirs: socket.socket) -> None:
+    for number in range(1, 17):
+        link.propose(b"r", lambda _: None)
+        await turns()
+        assert batches(theirs) == [(number, 1)]
+        commit(theirs, number, number, number)
+        await until(lambda: not link.pending)
+
+
+def test_after_lone_posts_the_next_leaves_at_once_and_the_rest_of_a_burst_is_batched() -> None:
+    async def scenario(link: RaftLink, theirs: socket.socket) -> None:
+        await lone_posts(link, theirs)
+        for _ in range(5):
+            link.propose(b"r", lambda _: None)
+        assert link.pending.posts == 1
+        await turns()
+        assert batches(theirs) == [(17, 1), (18, 4)]
+
+    play(scenario, Config())
+
+
+def test_after_lone_posts_catching_up_starts_a_round_at_once_which_no_later_post_uses() -> None:
+    async def scenario(link: RaftLink, theirs: socket.socket) -> None:
+        await lone_posts(link, theirs)
+        first: list[int] = []
+        second: list[int] = []
+        link.catch_up(first.append)
+        assert link.rounds == 1
+        link.catch_up(second.append)
+        await turns()
+        theirs.send(frames.encode_read_at(1, 7))
+        await until(lambda: first)
+        assert (first, second, link.rounds) == ([7], [], 2)
+
+    play(scenario, Config())
+
+
 def test_what_is_no_post_leaves_at_once_and_alone() -> None:
     """A full disk refuses posts, and whatever comes with them."""
 

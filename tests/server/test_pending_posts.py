@@ -31,7 +31,7 @@ def proposed(pending: PendingPosts, batch: int, count: int, deadline_ms: float =
 def test_committed_with_its_term_is_posted() -> None:
     pending = PendingPosts()
     outcomes = proposed(pending, 7, 3)
-    pending.accept(Accepted(7, 2, 5, TIME_MS))
+    pending.accept(*Accepted(7, 2, 5, TIME_MS))
     pending.decide(4, Log(1, 5, 5, 5))
     assert outcomes == [Posted(2, TIME), Posted(3, TIME), Posted(4, TIME)]
     assert (len(pending), pending.posts, pending.size_bytes) == (0, 0, 0)
@@ -41,7 +41,7 @@ def test_acceptance_alone_decides_nothing() -> None:
     pending = PendingPosts()
     outcomes = proposed(pending, 1, 1)
     pending.decide(1, Log(1))
-    pending.accept(Accepted(1, 2, 1, TIME_MS))
+    pending.accept(*Accepted(1, 2, 1, TIME_MS))
     pending.decide(1, Log(1))
     assert outcomes == []
     assert (pending.posts, pending.size_bytes) == (1, 100)
@@ -50,7 +50,7 @@ def test_acceptance_alone_decides_nothing() -> None:
 def test_a_batch_is_decided_as_far_as_the_commit_goes() -> None:
     pending = PendingPosts()
     outcomes = proposed(pending, 1, 3)
-    pending.accept(Accepted(1, 2, 1, TIME_MS))
+    pending.accept(*Accepted(1, 2, 1, TIME_MS))
     pending.decide(3, Log(1, 1, 1))
     assert outcomes == [Posted(2, TIME), Posted(3, TIME)]
     assert pending.posts == 1
@@ -62,7 +62,7 @@ def test_a_batch_is_decided_as_far_as_the_commit_goes() -> None:
 def test_another_term_at_its_index_means_overwritten() -> None:
     pending = PendingPosts()
     outcomes = proposed(pending, 1, 2)
-    pending.accept(Accepted(1, 2, 1, TIME_MS))
+    pending.accept(*Accepted(1, 2, 1, TIME_MS))
     pending.decide(3, Log(1, 2, 2))
     assert outcomes == [Failure.NOT_COMMITTED] * 2
 
@@ -70,7 +70,7 @@ def test_another_term_at_its_index_means_overwritten() -> None:
 def test_part_of_a_batch_may_survive_the_change_of_leader() -> None:
     pending = PendingPosts()
     outcomes = proposed(pending, 1, 4)
-    pending.accept(Accepted(1, 2, 1, TIME_MS))
+    pending.accept(*Accepted(1, 2, 1, TIME_MS))
     pending.decide(4, Log(1, 1, 1, 2))
     assert outcomes == [Posted(2, TIME), Posted(3, TIME), Failure.NOT_COMMITTED, Failure.NOT_COMMITTED]
     assert (pending.posts, pending.size_bytes) == (0, 0)
@@ -80,7 +80,7 @@ def test_a_later_term_below_it_rules_it_out() -> None:
     """Terms never fall along a log: it need not be waited for what comes at the index itself."""
     pending = PendingPosts()
     outcomes = proposed(pending, 1, 1)
-    pending.accept(Accepted(1, 9, 1, TIME_MS))
+    pending.accept(*Accepted(1, 9, 1, TIME_MS))
     pending.decide(2, Log(1, 1))
     assert outcomes == []
     pending.decide(3, Log(1, 1, 2))
@@ -118,13 +118,13 @@ def test_no_reason_of_the_raft_process_is_left_out() -> None:
 def test_what_is_not_decided_in_time_is_unknown_accepted_or_not() -> None:
     pending = PendingPosts()
     early, accepted, late = (proposed(pending, n, 1, deadline_ms=d) for n, d in ((1, 100), (2, 100), (3, 200)))
-    pending.accept(Accepted(2, 5, 1, TIME_MS))
+    pending.accept(*Accepted(2, 5, 1, TIME_MS))
     pending.expire(99)
     assert not early
     pending.expire(100)
     assert (early, accepted, late) == ([Failure.UNKNOWN], [Failure.UNKNOWN], [])
     # Answers that come later find nobody.
-    pending.accept(Accepted(1, 6, 1, TIME_MS))
+    pending.accept(*Accepted(1, 6, 1, TIME_MS))
     pending.refuse(2, Refusal.NO_LEADER)
     pending.decide(9, Log(*[1] * 9))
     assert (early, accepted, late) == ([Failure.UNKNOWN], [Failure.UNKNOWN], [])

@@ -43,7 +43,7 @@ def test_replaced_segments_are_unmapped_one_a_turn() -> None:
             raise AssertionError("nothing is loaded or fails")
 
         copy = replica.Replica(
-            Config(), loop, time.monotonic, lambda _: cast("Any", Reader()), no, cast("PendingPosts", None),
+            Config(), loop, time.monotonic, lambda _: cast("Any", Reader()), no, PendingPosts(),
             cast("Hub", None), strict_faults(), no, lambda: None,
         )  # fmt: skip
         copy.open("log", 1, "c", None)

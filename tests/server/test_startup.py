@@ -14,7 +14,7 @@ import pytest
 from websockets.exceptions import InvalidStatus
 from websockets.sync.client import connect
 
-from raftchat.server.services.applying import replica
+from raftchat.server.services.applying import _slices
 from tests.server.earlier_life import remember
 from tests.support.rest import problem
 from tests.support.server.fake_raft import TIME_MS, FakeRaft, record
@@ -119,7 +119,7 @@ def test_the_wait_ends_where_there_is_nothing_to_apply(opening: Worker) -> None:
 
 
 def test_the_wait_ends_with_the_last_slice_not_the_first(opening: Worker, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(replica, "_SLICE_MAX", 1)
+    monkeypatch.setattr(_slices, "_SLICE_MAX", 1)
     rooms = [f"r{number}" for number in range(9)]
     answer = waiting_read(opening)
     opening.call(lambda: [opening.raft.log.append(record(room, "m"), 1, TIME_MS) for room in rooms])

@@ -49,6 +49,16 @@ def test_subscribers_get_a_slice_by_stage_and_before_the_sockets_get_its_message
     assert calls == [(stage, [TopicChanged(b"hall")], [], 0) for stage in Stage]
 
 
+def test_plain_posts_reach_a_subscriber_only_while_its_collection_is_not_empty(team: People) -> None:
+    waiting: list[str] = []
+    slices: list[Slice] = []
+    team.worker.call(lambda: team.worker.server._replica.subscribe(slices.append, posts_too=waiting))
+    team.say("hall", "skipped")
+    team.worker.call(lambda: waiting.append("something"))
+    team.say("hall", "told")
+    assert [each.first_index for each in team.worker.call(slices.copy)] == [team.state.applied_index]
+
+
 @pytest.mark.parametrize("is_on", [False, True])
 def test_a_journal_holds_events_only_if_it_is_on_and_none_for_plain_posts(team: People, is_on: bool) -> None:
     team.commit(set_topic(b"hall", "new"))

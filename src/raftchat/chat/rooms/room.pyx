@@ -4,16 +4,12 @@ In C, because Python's numbers would triple its size, and every process keeps on
 """
 
 cimport cython
-from libc.stdint cimport int64_t
 
 
 @cython.final
 @cython.no_gc
 @cython.auto_pickle(True)
 cdef class Room:
-    cdef public object key
-    cdef public int64_t floor, first_id, last_id, count, bytes, last_time_ms, trimmed_time_ms
-
     def __init__(self, str name not None, floor):
         self.key, self.floor = name.encode(), floor
 

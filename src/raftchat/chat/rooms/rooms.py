@@ -18,6 +18,7 @@ from raftchat.chat.events import OF_EVERY_PART, MessagesRemoved, RoomRemoved
 from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import elements
 from raftchat.chat.part import Part, command
+from raftchat.chat.rooms._posts import count_posts
 from raftchat.chat.rooms.room import Room
 
 if TYPE_CHECKING:
@@ -128,23 +129,11 @@ class Rooms(Part, dict[bytes, Room]):
                     room.key = run.key
                     self[run.key] = room
                     state.tell(RoomAppeared(run.key, run.indexes[0]))
-                self._count_posts(room, run)
+                count_posts(self, room, run)
             except Exception as error:
                 blame_entry(KIND_POST, run.indexes[0], error)
         if names:
             self._add_sorted_keys(names)
-
-    def _count_posts(self, room: Room, run: Run) -> None:
-        assert room.last_id < run.indexes[0]
-        if not room.count:
-            room.first_id = run.indexes[0]
-            self.empty.discard(run.key)
-        room.last_id = run.indexes[-1]
-        room.count += len(run.indexes)
-        room.bytes += run.bytes
-        room.last_time_ms = run.last_time_ms
-        self.message_count += len(run.indexes)
-        self.size_bytes += run.bytes
 
     def _add_sorted_keys(self, keys: Iterable[bytes]) -> None:
         keys = list(keys)

@@ -75,7 +75,7 @@ class AnswersFeed(ShownRoomFeed):
         """With the sender's applied index. Before that, this worker may not know that somebody has lost the room."""
         AnswerTails.of(services).on_change = self._note_growth
         services.replica.subscribe(
-            lambda _: self._send_hints() if self._hints else None, posts_too=True, recover=self.recover
+            lambda _: self._send_hints() if self._hints else None, posts_too=self._hints, recover=self.recover
         )
         services.signals.on("hint", self._on_hint, int, dict)
 

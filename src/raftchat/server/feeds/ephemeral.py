@@ -49,7 +49,7 @@ class EphemeralFeed(AccountFeed):
         self._signals = signals = services.signals
         self._waiting: deque[_Message] = deque(maxlen=_WAITING_MAX)
         replica.subscribe(
-            lambda _: self._send_waiting() if self._waiting else None, posts_too=True, recover=self.recover
+            lambda _: self._send_waiting() if self._waiting else None, posts_too=self._waiting, recover=self.recover
         )
         signals.on("ephemeral", self._on_plain, int, int, str, str, str, int)
         signals.on("ephemeral message", self._on_signal, int, int, dict)

@@ -66,7 +66,7 @@ class TypingFeed(ShownRoomFeed):
         # The second one is for an account that types on several workers.
         self._sent, self._delivered = _Throttle(), _Throttle()
         self._waiting: dict[int, _Typed] = {}
-        replica.subscribe(lambda _: self._send_waiting() if self._waiting else None, posts_too=True, recover=carry_on)
+        replica.subscribe(lambda _: self._send_waiting(), posts_too=self._waiting, recover=carry_on)
         signals.on("typing", self._on_signal, int, str, int)
 
     def received(self, subscription: Subscription, frame: TypingRequest) -> None:

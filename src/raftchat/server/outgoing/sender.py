@@ -88,10 +88,18 @@ class _Lane(Generic[R]):
 
     def start(self, tasks: asyncio.TaskGroup) -> list[Callable[[], Awaitable[None]]]:
         """Follow the log from now on. Returns the jobs to keep running."""
-        wake = self._changed.set
-        self._services.replica.subscribe(
-            lambda _: wake() if self._kind.receivers() else None, posts_too=True, recover=wake
-        )
+
+        def wake() -> None:
+            subscription.posts_too = True
+            self._changed.set()
+
+        def follow(_: object) -> None:
+            if self._kind.receivers():
+                wake()
+            else:
+                subscription.posts_too = False  # A receiver comes by a command, or its kind calls `wake`.
+
+        subscription = self._services.replica.subscribe(follow, posts_too=True, recover=wake)
         return [partial(self._send, tasks), self._report, partial(self._kind.run, wake)]
 
     async def _send(self, tasks: asyncio.TaskGroup) -> None:

@@ -56,7 +56,7 @@ class SocketLogins:
         self._open: set[SocketLogin] = set()
         self._guests: set[SocketLogin] = set()
         self._revision = 0
-        replica.subscribe(self._close_ended, Stage.LOGINS, posts_too=True)
+        replica.subscribe(self._close_ended, Stage.LOGINS, posts_too=self._guests)
 
     def add(self, login: SocketLogin) -> None:
         self._guests.discard(login)

@@ -6,6 +6,8 @@ from collections.abc import Callable, Sequence
 from enum import IntEnum, auto
 from typing import TypeVar
 
+from msgspec import Struct
+
 E = TypeVar("E")
 
 
@@ -24,21 +26,18 @@ class Stage(IntEnum):
     """Everything else. What is sent here reaches only sockets that may still hear it."""
 
 
-class Slice:
+class Slice(Struct):
     """Consecutive entries that were applied together. The state is as the last of them left it."""
 
-    __slots__ = ("_events", "edits", "first_index", "last_index")
-
-    def __init__(self, first_index: int, last_index: int, edits: Sequence[int], events: Sequence[object]) -> None:
-        self.first_index = first_index
-        self.last_index = last_index
-        self.edits = edits
-        """The entries that edited or deleted a message (`Changes.between`)."""
-        self._events = events
+    first_index: int
+    last_index: int
+    edits: Sequence[int]
+    """The entries that edited or deleted a message (`Changes.between`)."""
+    all_events: Sequence[object]
 
     def events(self, kind: type[E]) -> Sequence[E]:
         """The events of one class that these entries noted in the journal (`chat/journal.py`), oldest first."""
-        return [event for event in self._events if isinstance(event, kind)] if self._events else ()
+        return [event for event in self.all_events if isinstance(event, kind)] if self.all_events else ()
 
 
 Subscriber = Callable[[Slice], None]

@@ -11,10 +11,10 @@ import heapq
 import logging
 from array import array
 from bisect import insort
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Sequence, Sized
 from contextlib import AbstractContextManager
 from functools import lru_cache
-from operator import itemgetter
+from operator import attrgetter
 from typing import Any, Protocol
 
 import orjson
@@ -27,10 +27,10 @@ from raftchat.chat.conversation.store import Changed
 from raftchat.chat.messages.message import fields_of
 from raftchat.chat.messages.rendering import name_json, render_messages
 from raftchat.chat.retention import retention
-from raftchat.chat.rooms.access_commands import KIND_ACCESS
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.ipc.frames import Leader
+from raftchat.server.services.applying._slices import SliceLoop, Subscription
 from raftchat.server.services.applying.applied import Slice, Stage, Subscriber
 from raftchat.server.services.fanout.conversation_frames import ConversationFrames, differences
 from raftchat.server.services.fanout.edited_frames import EditedFrames
@@ -40,12 +40,7 @@ from raftchat.server.services.link.pending import PendingPosts
 
 log = logging.getLogger(__name__)
 
-_SLICE_MIN = 256
-_SLICE_MAX = 65_536
-_SLICE_TIME_MAX_S = 0.005
 _UNMAP_INTERVAL_S = 0.01
-_SLICE_BREAKS = frozenset((KIND_ACCESS,))
-"""Commands that change who may read a room. Earlier messages are published first, under the old rights."""
 
 
 class Reader(FrameSource, apply.Source, retention.Source, Protocol):
@@ -84,7 +79,7 @@ class UnusableSnapshot(Exception):
     """The snapshot is damaged, or a newer one has replaced it. The restarted worker is given another one."""
 
 
-class Replica:
+class Replica(SliceLoop):
     """`on_fatal(error)` is called once if the snapshot or a committed entry is unusable. Nothing is applied after that.
     `on_replayed()` is called once, when the entries committed before the worker started are applied."""
 
@@ -101,61 +96,33 @@ class Replica:
         on_fatal: Callable[[Exception], None],
         on_replayed: Callable[[], None],
     ) -> None:
-        self.state = ChatState()
+        super().__init__(ChatState(), loop, clock_s, pending, hub)
         self.epoch = 0
         """Changes with each restore. IDs are valid within one epoch only. Set, like `cluster_id`, before serving."""
         self.cluster_id = ""
         self.snapshot_index = 0
         """Of the snapshot that the state started from."""
-        self.committed_index = 0
-        self.replayed = False
-        """All entries that the node knew to be committed when this worker started are applied."""
         self.caught_up = False
         """A leader's commit index is applied too, and the node has had a leader since. Otherwise names, rights and
         sessions may be long out of date. Set by `Services.wait_readable`."""
         self.level_overdue = False
         """A post has waited in vain for a feature level. An upgrade can take days, so later posts do not wait."""
-        self.failed = False
         self.behind = False
         """Entries after `committed_index` will not arrive for a while."""
         self.faults = faults
         self.expired_threads = ExpiredThreads()
         self._config = config
-        self._loop = loop
-        self._clock_s = clock_s
         self._open_reader = open_reader
         self._load_state = load_state
-        self._pending = pending
-        self._hub = hub
         self._on_fatal = on_fatal
         self._on_replayed = on_replayed
         self._reader: Reader | None = None
-        self._replay_index: int | None = None
         self._has_replayed = asyncio.Event()
-        self._slice = _SLICE_MIN
-        self._scheduled = False
-        self._waiting: list[tuple[int, int, asyncio.Future[None]]] = []
         self._tickets = 0
-        self._time_known_s = clock_s()
-        """The clock's value when the state's log time last changed."""
-        self._time_floor_ms = 0.0
-        """The log time estimated at that moment from earlier entries. It is the larger one if the entry was delayed."""
-        self._started_ms = 0
-        self._next_stamp_ms: Callable[[], float] = lambda: 0
-        self._subscribers: list[tuple[Stage, Subscriber, AbstractContextManager[None]]] = []
-        self._post_subscribers: list[tuple[Stage, Subscriber, AbstractContextManager[None]]] = []
-        self.subscribe(lambda _: self._decide(), Stage.ANSWERS, posts_too=True)
+        self._sending = faults.contained("sending messages to sockets", self._close_all_sockets)
+        self.subscribe(self._decide, Stage.ANSWERS, posts_too=pending)
         # Names never change, and IDs are not used again.
         self._name_of = lru_cache(maxsize=8192)(lambda account: name_json(self.state, account))
-
-    @property
-    def log_time_ms(self) -> float:
-        """The estimated current log time. It never decreases, so an expired token stays expired. The exception is a
-        wall clock that is corrected before it has stamped an entry."""
-        estimate_ms = self.state.applied_time_ms + (self._clock_s() - self._time_known_s) * 1000
-        if self.state.applied_time_ms < self._started_ms:
-            estimate_ms = max(estimate_ms, self._next_stamp_ms())
-        return max(self._time_floor_ms, estimate_ms)
 
     @property
     def due_time_ms(self) -> int:
@@ -173,10 +140,6 @@ class Replica:
         )
 
     @property
-    def applied_index(self) -> int:
-        return self.state.applied_index
-
-    @property
     def reader(self) -> Reader:
         """Available after `open`."""
         assert self._reader is not None
@@ -187,18 +150,24 @@ class Replica:
         subscriber: Subscriber,
         stage: Stage = Stage.FEATURES,
         *,
-        posts_too: bool = False,
+        posts_too: bool | Sized = False,
         recover: Recovery | None = None,
-    ) -> None:
-        """Call `subscriber` with each applied slice that has a command or an event. `posts_too`: also with the others,
-        which slows every batch of posts. The slices of the replay at start come without events.
+    ) -> Subscription:
+        """Call `subscriber` with each applied slice that has a command or an event. The slices of the replay at start
+        come without events.
+
+        `posts_too`: also with the other slices, which slows every post. So pass the collection of what waits for them:
+        while that is empty, the subscriber is skipped.
 
         If it raises, `recover` must make up for the slice that it has missed, as by emptying a cache. Without
         `recover`, all sockets are closed. Only a damaged file ends the worker.
         """
         guard = self.faults.contained("following new entries", recover or self._close_all_sockets)
-        for subscribers in (self._subscribers, self._post_subscribers)[: 1 + posts_too]:
-            insort(subscribers, (stage, subscriber, guard), key=itemgetter(0))
+        subscription = Subscription(stage, subscriber, posts_too, guard)
+        insort(self._subscribers, subscription, key=attrgetter("stage"))
+        if posts_too is not False:
+            insort(self._post_subscribers, subscription, key=attrgetter("stage"))
+        return subscription
 
     def _close_all_sockets(self) -> None:
         self.faults.close_all_sockets()
@@ -243,13 +212,6 @@ class Replica:
         # If it cannot be used, the reader makes its own, in memory.
         self.reader.use_index(sequence)
 
-    def commit(self, index: int) -> None:
-        """Entries up to `index` are committed. They are applied by `advance`."""
-        assert index >= self.committed_index, (index, self.committed_index)
-        self.committed_index = index
-        if self._replay_index is None:
-            self._replay_index = index
-
     def leader_is(self, leader: Leader) -> None:
         """Take the new leader status. If this node is behind, waiting reads fail at once, to be tried elsewhere."""
         self.caught_up &= leader.ready
@@ -259,76 +221,27 @@ class Replica:
                 if index > self.committed_index and not future.done():
                     future.set_exception(NotApplied())
 
-    def advance(self) -> None:
-        """Apply the next slice. The rest follows in later loop turns, so that a long replay does not block the loop."""
-        if self.failed:
-            self._pending.abandon()
-        if self.failed or self._scheduled:
-            return
-        first = self.applied_index + 1
-        last = min(self.committed_index, self.applied_index + self._slice_size())
-        if last >= first:
-            began = self._clock_s()
-            try:
-                self._apply(first, last)
-            except Exception as error:
-                # A retry would fail again, and skipping the entry would corrupt the state.
-                self._fail(error)
-                return
-            self._adapt(last - first + 1, self._clock_s() - began)
-            if self.applied_index < self.committed_index:
-                self._scheduled = True
-                self._loop.call_soon(self._advance_again)
-        elif self._pending.has_decided(self.applied_index):
-            # A former leader's acceptance arrived after its successor's commit index.
-            self._decide()
-        if not self.replayed and self._replay_index is not None and self.applied_index >= self._replay_index:
-            self.replayed = True
-            self.state.journal.turn_on()
-            self._has_replayed.set()
-            self._on_replayed()
+    # From `SliceLoop.advance`
 
-    def _slice_size(self) -> int:
-        """The maximum number of entries to apply in one loop turn."""
-        if not self.replayed:
-            return _SLICE_MAX  # Nothing is served during replay, and large slices are faster overall.
-        # A slice becomes one write per socket, which must fit into the socket's queue.
-        return _SLICE_MIN if self._hub.watched else self._slice
+    def _end_replay(self) -> None:
+        self.replayed = True
+        self.state.journal.turn_on()
+        self._has_replayed.set()
+        self._on_replayed()
 
-    def _advance_again(self) -> None:
-        self._scheduled = False
-        self.advance()
-
-    def _apply(self, first: int, last: int) -> None:
-        while self.applied_index < last:
-            self._apply_and_publish(self.applied_index + 1, last)
-        while self._waiting and self._waiting[0][0] <= last:
+    def _wake_reads(self) -> None:
+        while self._waiting and self._waiting[0][0] <= self.applied_index:
             future = heapq.heappop(self._waiting)[2]
             if not future.done():
                 future.set_result(None)
 
-    def _apply_and_publish(self, first: int, last: int) -> None:
-        """Apply and publish up to `last`, or up to the next command in `_SLICE_BREAKS`."""
-        state = self.state
-        time_ms, clock_s = state.applied_time_ms, self._clock_s()
-        counted_ms = time_ms + (clock_s - self._time_known_s) * 1000
-        breaks = _SLICE_BREAKS if self._hub.watched else ()
-        has_commands = apply.advance(state, self.reader, first, last, stop_before=breaks)
-        last = state.applied_index
-        if state.applied_time_ms != time_ms:
-            self._time_known_s = clock_s
-            self._time_floor_ms = max(self._time_floor_ms, counted_ms)
-        events = state.journal.take()
-        applied = Slice(first, last, state.changes.between(first, last) if has_commands or events else (), events)
-        for _, subscriber, guard in self._subscribers if has_commands or events else self._post_subscribers:
-            with guard:
-                subscriber(applied)
-        with self.faults.contained("sending messages to sockets", self._close_all_sockets):
+    def _publish(self, applied: Slice) -> None:
+        with self._sending:
             source: FrameSource = self.reader
             if applied.edits:
-                source = EditedFrames(state.changes, self.reader, self.messages, self._rendering)
-            conversation = self._conversation_frames(source, applied) if events else None
-            self._hub.publish(source, first, last, state.access.rooms, conversation)
+                source = EditedFrames(self.state.changes, self.reader, self.messages, self._rendering)
+            conversation = self._conversation_frames(source, applied) if applied.all_events else None
+            self._hub.publish(source, applied.first_index, applied.last_index, self.state.access.rooms, conversation)
 
     def _rendering(self, key: bytes) -> AbstractContextManager[None]:
         """Return a context for rendering a room's frame. An error in it closes only the sockets that get that room."""
@@ -352,13 +265,6 @@ class Replica:
             log.error("A changed message cannot be read: %s", error, extra={"error": type(error).__name__})
             return None
 
-    def _decide(self) -> None:
-        try:
-            self._pending.decide(self.applied_index, self.reader.term_at, self.state.room_settings.refused_posts)
-        except IndexError:
-            # The acceptance came so late that the entry has been compacted away.
-            self._pending.abandon()
-
     def _fail(self, error: Exception) -> None:
         """Requests that wait are answered now, or they would hold up the worker's end."""
         self.failed = True
@@ -367,13 +273,6 @@ class Replica:
             if not future.done():
                 future.set_exception(NotApplied())
         self._on_fatal(error)
-
-    def _adapt(self, entries: int, took_s: float) -> None:
-        """Adjust the slice size so that a slice takes at most about `_SLICE_TIME_MAX_S`."""
-        if took_s > _SLICE_TIME_MAX_S:
-            self._slice = max(_SLICE_MIN, self._slice // 2)
-        elif entries == self._slice:
-            self._slice = min(_SLICE_MAX, self._slice * 2)
 
     # From the routes
 

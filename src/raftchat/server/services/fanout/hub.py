@@ -106,6 +106,8 @@ class Hub:
     def __init__(self) -> None:
         self.delivered = 0
         """Messages handed to sockets."""
+        self.watched = False
+        """Whether there is any socket."""
         self._groups: dict[tuple[Rooms, frozenset[bytes], Detail, Sink | None], _Group] = {}
         self._narrow: dict[Sink, _Group] = {}
         """The sockets whose public rooms `readers` chooses. Each is a group of its own."""
@@ -124,11 +126,6 @@ class Hub:
     def __len__(self) -> int:
         return self._sockets
 
-    @property
-    def watched(self) -> bool:
-        """Whether there is any socket."""
-        return bool(self._groups)
-
     def subscribe(
         self,
         sink: Sink,
@@ -146,6 +143,7 @@ class Hub:
         group = self._groups.get(name)
         if group is None:
             group = self._groups[name] = _Group(private, conversation)
+            self.watched = True
             if narrow:
                 self._narrow[sink] = group
             self._details[conversation] += 1
@@ -171,6 +169,7 @@ class Hub:
         if group.sinks:
             return
         del self._groups[name]
+        self.watched = bool(self._groups)
         self._details[conversation] -= 1
         if rooms is None:
             del self._everything[group]

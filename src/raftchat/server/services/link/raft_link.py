@@ -20,10 +20,10 @@ from msgspec import Struct
 from raftchat.config import Config
 from raftchat.ipc import file_requests, frames
 from raftchat.ipc.file_requests import Holding
-from raftchat.ipc.frames import FrameType, Hello, Leader, Refusal, encode_propose_keyed
+from raftchat.ipc.frames import FrameType, Hello, Leader, Refusal
 from raftchat.ipc.membership_requests import Change, ChangeResult
 from raftchat.ipc.outcome import Failure, Outcome, Posted
-from raftchat.server.services.link._queues import Outbox
+from raftchat.server.services.link._post_link import PostLink
 from raftchat.server.services.link.batch_timer import BatchTimer
 from raftchat.server.services.link.pending import PendingPosts
 from raftchat.server.services.link.read_rounds import ReadRounds
@@ -70,40 +70,25 @@ class Listener(NamedTuple):
     """A newcomer asks. Answer with `answer_join`."""
 
 
-class RaftLink(asyncio.Protocol):
+class RaftLink(PostLink, asyncio.Protocol):
     def __init__(
         self, config: Config, loop: asyncio.AbstractEventLoop, pending: PendingPosts, listener: Listener
     ) -> None:
+        super().__init__(config, loop, pending, listener.commit, listener.turn)
         self.leader = Leader(0, 0, False)
-        self.pending = pending
         self._listener = listener
         self.node_id: int | None = None
-        self.connected = False
         self._config = config
         self._loop = loop
-        self._reader = frames.FrameReader(config.ipc_frame_max_bytes)
-        self._transport: asyncio.Transport | None = None
-        self._batch = 0
-        self.outbox = Outbox()
-        """The proposals for the next batch."""
         self._batch_timer = BatchTimer(config, loop, self._send_outbox)
-        self._keyed_batches: dict[int, tuple[list[bytes], list[bytes]]] = {}
-        """The records and `others` of each keyed batch, until it is accepted or refused."""
         self._catching_up: list[Callable[[int], None]] = []
         """Those who catch up by the next batch."""
-        self._carried = 0
-        """How many catch up by the batches in flight."""
-        self._flushing = False
-        self._write_paused = False
-        """The Raft process is not reading. Timed-out proposals are no longer pending, but still fill the buffer."""
         self.read_rounds = ReadRounds(
             lambda context: self._send(frames.encode_read(context)),
             BatchTimer(config, loop, lambda: self.read_rounds.start(), config.read_return_max_ms),
         )
         self.waiting = self.read_rounds.waiting
         """Reads for the next round."""
-        self._answered: tuple[int, int] | None = None
-        """(context, index) of a read round that was answered in the frames being processed."""
         self._context = 0
         """The number of the last request made by `_ask`."""
         self._requests: dict[int, tuple[asyncio.Future[Any], type[Exception]]] = {}
@@ -117,7 +102,7 @@ class RaftLink(asyncio.Protocol):
             FrameType.SIGNAL: lambda body: listener.signal(frames.decode_signal(body)[1]),
             FrameType.JOIN: self._on_join,
             FrameType.LEADER: self._on_leader,
-            FrameType.ACCEPTED: self._on_accepted,
+            FrameType.ACCEPTED: lambda body: self._on_accepted(bytes(body)),
             FrameType.REFUSED: self._on_refused,
             FrameType.READ_AT: self._on_read_at,
             FrameType.STATUS_IS: self._on_status,
@@ -138,22 +123,6 @@ class RaftLink(asyncio.Protocol):
 
     # What the routes ask for
 
-    def propose(self, record: bytes, resolve: Callable[[Outcome], None], other: bytes = b"") -> None:
-        """Propose an unstamped record. `resolve` is called exactly once, at the latest on timeout.
-
-        `other`: if the record has an idempotency key, the digest of its other form (`chat.keys.other_form`).
-        """
-        if self._can_propose(resolve):
-            self.outbox.add(record, resolve, other)
-            self._flush_soon()
-            # For the rest of this loop turn, the fast path may add posts to the outbox directly.
-            self.outbox.open_bytes = self._config.uncommitted_max_bytes - self.pending.size_bytes
-
-    def propose_alone(self, record: bytes, resolve: Callable[[Outcome], None]) -> None:
-        """Propose a command at once, in its own batch: a full disk refuses every batch that contains a post."""
-        if self._can_propose(resolve):
-            self._propose([record], [resolve], [b""], len(record))
-
     def catch_up(self, resolve: Callable[[int], None]) -> None:
         """Like `read`, for a post. It needs no round while others post.
 
@@ -162,21 +131,13 @@ class RaftLink(asyncio.Protocol):
         """
         if not self.connected:
             resolve(0)
-            return
-        self._catching_up.append(resolve)
-        self._flush_soon()
-
-    def _can_propose(self, resolve: Callable[[Outcome], None]) -> bool:
-        """Whether a proposal can be sent. If not, `resolve` has been called with the failure."""
-        if not self.connected:
-            resolve(Failure.NO_LEADER)
-        elif (
-            self._write_paused or self.pending.size_bytes + self.outbox.size_bytes > self._config.uncommitted_max_bytes
-        ):
-            resolve(Failure.OVERLOADED)
+        elif self._is_quiet and not self._flushing and not self.read_rounds:
+            self.read_rounds.join(self._deadline_ms(), resolve)
+            self.read_rounds.start()
         else:
-            return True
-        return False
+            self._is_quiet = False
+            self._catching_up.append(resolve)
+            self._flush_soon()
 
     def read(self, resolve: Callable[[int], None]) -> None:
         """Call `resolve` once with the index to apply before a linearizable read; 0: no leader confirms one in time."""
@@ -324,43 +285,29 @@ class RaftLink(asyncio.Protocol):
                 future.set_exception(error("the Raft process is gone"))
         self._listener.lost(exc)
 
-    def data_received(self, data: bytes) -> None:
-        in_flight = self._in_flight
-        try:
-            for frame_type, body in self._reader.feed(data):
-                handler = self._handlers.get(frame_type)
-                if handler is None:
-                    raise frames.BadFrame(f"unknown type {frame_type}")
-                handler(body)
-        except frames.BadFrame:
-            log.exception("The Raft process sent an invalid frame")
-            self.close()
-            return
-        self._listener.turn()
-        if self._answered is not None:
-            # Answer after the listener's turn, which may have applied the entries that these reads need.
-            answered, self._answered = self._answered, None
-            self.read_rounds.answer(*answered)
-        if self._in_flight < in_flight:
-            self._batch_timer.decided(in_flight - self._in_flight)
-            if self.outbox or self._catching_up:
-                # Deferred, so that posts already waiting in socket buffers join the batch.
-                self._flush_soon()
-
     def close(self) -> None:
         if self._transport is not None:
             self._transport.close()
+
+    def _on_bad_frame(self, error: frames.BadFrame) -> None:
+        log.error("The Raft process sent an invalid frame", exc_info=error)
+        self.close()
+
+    def _on_decided(self, count: int) -> None:
+        self._batch_timer.decided(count)
+        if self.outbox or self._catching_up:
+            # Deferred, so that posts already waiting in socket buffers join the batch.
+            self._flush_soon()
+
+    def _answer_reads(self) -> None:
+        answered, self._answered = self._answered, None
+        if answered is not None:
+            self.read_rounds.answer(*answered)
 
     def _on_hello(self, body: memoryview) -> None:
         hello = frames.decode_hello(body)
         self.node_id = hello.node_id
         self._listener.hello(hello)
-
-    def _on_accepted(self, body: memoryview) -> None:
-        accepted = frames.decode_accepted(body)
-        if self._keyed_batches:
-            self._keyed_batches.pop(accepted.batch, None)
-        self.pending.accept(accepted)
 
     def _on_refused(self, body: memoryview) -> None:
         batch, reason = frames.decode_refused(body)
@@ -377,8 +324,7 @@ class RaftLink(asyncio.Protocol):
             self._propose([record], [resolve], [other], len(record))
 
     def _on_read_at(self, body: memoryview) -> None:
-        if self._answered is not None:
-            self.read_rounds.answer(*self._answered)
+        self._answer_reads()
         self._answered = frames.decode_read_at(body)
 
     def _on_leader(self, body: memoryview) -> None:
@@ -410,13 +356,9 @@ class RaftLink(asyncio.Protocol):
         self.outbox.open_bytes = 0
         self.waiting.deadline_ms = 0
         waiting = len(self.outbox) + len(self._catching_up)
-        if waiting and not self._batch_timer.holds(waiting, self._in_flight):
+        if waiting and not self._batch_timer.holds(waiting, self.pending.posts + self._carried):
             self._send_outbox()
         self.read_rounds.begin()
-
-    @property
-    def _in_flight(self) -> int:
-        return self.pending.posts + self._carried
 
     def _send_outbox(self) -> None:
         if not self.connected:
@@ -457,17 +399,6 @@ class RaftLink(asyncio.Protocol):
             _resolve_all(catching_up, index)
         else:
             self.read(partial(_resolve_all, catching_up))
-
-    def _propose(
-        self, records: list[bytes], waiting: list[Callable[[Outcome], None]], others: list[bytes], size_bytes: int
-    ) -> None:
-        self._batch += 1
-        self.pending.propose(self._batch, waiting, size_bytes, self._deadline_ms())
-        if others[0]:
-            self._keyed_batches[self._batch] = records, others
-            self._send(encode_propose_keyed(self._batch, records, others))
-        else:
-            self._send(frames.encode_propose(self._batch, records))
 
     def _parts(self, records: list[bytes]) -> Iterator[tuple[slice, int]]:
         """Split records into batches within the size limit. Yields each batch's slice and size in bytes."""

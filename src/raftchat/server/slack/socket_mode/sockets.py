@@ -44,7 +44,7 @@ class Sockets:
         self._connections: set[Connection] = set()
         self._open: Counter[int] = Counter()
         """By bot, from the handshake on."""
-        services.replica.subscribe(self._wake, posts_too=True)
+        services.replica.subscribe(self._wake, posts_too=self._connections)
         BotSockets.of(services).counters["socket mode"] = lambda bot: sum(each.bot == bot for each in self._connections)
 
     def _wake(self, applied: Slice) -> None:

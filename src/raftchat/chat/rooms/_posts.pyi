@@ -1,0 +1,17 @@
+"""Counts posts in their rooms. Most commits need nothing else, and are applied here without a Python frame."""
+
+from collections.abc import Sequence
+
+from raftchat.chat.entries import Run
+from raftchat.chat.rooms.room import Room
+from raftchat.chat.rooms.rooms import Rooms
+from raftchat.chat.state import ChatState
+
+def count_posts(rooms: Rooms, room: Room, run: Run) -> None:
+    """Add a run of posts to the numbers of its room, and to the totals."""
+
+def apply_plain_posts(state: ChatState, runs: Sequence[Run], last_index: int) -> bool:
+    """Apply the next entries as `apply.advance` does, if all are posts that only need counting and cause no event.
+
+    Otherwise change nothing, and return False. `runs`: the scan of those entries.
+    """

@@ -1,0 +1,52 @@
+"""The C base class of `RaftLink`: a lone post is proposed, accepted and committed without a Python frame."""
+
+import asyncio
+from collections.abc import Callable
+
+from raftchat.config import Config
+from raftchat.server.services.link._queues import Outbox
+from raftchat.server.services.link.pending import PendingPosts, Resolve
+
+class PostLink:
+    """The subclass has `_handlers`, `_catching_up`, `_flush_soon`, `_answer_reads`, `_on_decided`, `_on_bad_frame`."""
+
+    pending: PendingPosts
+    outbox: Outbox
+    """The proposals for the next batch."""
+    connected: bool
+    _transport: asyncio.Transport | None
+    _write_paused: bool
+    """The Raft process is not reading. Timed-out proposals are no longer pending, but still fill the buffer."""
+    _flushing: bool
+    """What waits is looked at when this loop turn ends."""
+    _is_quiet: bool
+    """Nothing is in flight, and the last proposals each came alone. So the next does not wait for the turn's end."""
+    _answered: tuple[int, int] | None
+    """(context, index) of a read round that was answered in the frames being processed."""
+    _carried: int
+    """How many catch up by the batches in flight."""
+    _batch: int
+    """The number of the last batch."""
+    _keyed_batches: dict[int, tuple[list[bytes], list[bytes]]]
+    """The records and `others` of each keyed batch, until it is accepted or refused."""
+
+    def __init__(
+        self,
+        config: Config,
+        loop: asyncio.AbstractEventLoop,
+        pending: PendingPosts,
+        commit: Callable[[int], None],
+        turn: Callable[[], None],
+    ) -> None: ...
+    def propose(self, record: bytes, resolve: Resolve, other: bytes = b"") -> None:
+        """Propose an unstamped record. `resolve` is called exactly once, at the latest on timeout.
+
+        `other`: if the record has an idempotency key, the digest of its other form (`chat.keys.other_form`).
+        """
+
+    def propose_alone(self, record: bytes, resolve: Resolve) -> None:
+        """Propose a command at once, in its own batch: a full disk refuses every batch that contains a post."""
+
+    def data_received(self, data: bytes) -> None: ...
+    def _propose(self, records: list[bytes], waiting: list[Resolve], others: list[bytes], size_bytes: int) -> None: ...
+    def _on_accepted(self, body: bytes) -> None: ...
