@@ -1,4 +1,4 @@
-"""A team for benchmarks, and its loads: posts, replies, and a mix of these with reactions and read marks.
+"""A team for benchmarks, and its loads: posts, replies, and a mix of these with reactions.
 
 Our clients' posts come from 20 accounts and go to 20 rooms. Each has a new idempotency key, and a text with escapes and
 letters beyond ASCII, in varying lengths. Every tenth mentions somebody. Half have the head and the cookie of the web
@@ -11,7 +11,7 @@ import json
 import re
 from collections.abc import Callable, Iterator
 from functools import partial
-from itertools import cycle, product
+from itertools import product
 from random import Random
 from typing import Any, NamedTuple
 
@@ -20,14 +20,12 @@ import httpx2
 from bench import wrk
 
 PEOPLE = ROOMS = 20
-_NAMES = [f"person{number}" for number in range(PEOPLE)]
-_ROOMS = [f"room-{number}" for number in range(ROOMS)]
+NAMES = [f"person{number}" for number in range(PEOPLE)]
+ROOM_NAMES = [f"room-{number}" for number in range(ROOMS)]
 THREADS = 200
 REQUESTS = 10_000
-MIX = ("post", "reply", "mark", "post", "reaction")
+MIX = ("post", "reply", "post", "reaction")
 """The mixed load repeats these."""
-_NEWEST = 2**53 - 1
-"""A node lowers a read mark to the room's newest message, whose ID wrk does not know."""
 _ADMIN = "boss"
 _PASSWORD = "a benchmark's password"
 _WEB = """{target} HTTP/1.1
@@ -85,7 +83,7 @@ def set_up_team(url: str) -> dict[str, str]:
 
         admin = create(_ADMIN, Role="admin")
         client.headers["Authorization"] = f"Bearer {admin}"
-        return {name: create(name) for name in _NAMES} | {_ADMIN: admin}
+        return {name: create(name) for name in NAMES} | {_ADMIN: admin}
 
 
 def raft_status(url: str, tokens: dict[str, str]) -> Any:
@@ -96,8 +94,8 @@ def post_roots(url: str, tokens: dict[str, str], message: str) -> list[tuple[str
     """Post messages to reply and react to, and return their rooms and IDs. Each round needs new ones."""
     random, roots = Random(2), []
     with httpx2.Client(base_url=url, timeout=60) as client:
-        for room in _ROOMS * (THREADS // ROOMS):
-            login = {"Authorization": f"Bearer {tokens[random.choice(_NAMES)]}"}
+        for room in ROOM_NAMES * (THREADS // ROOMS):
+            login = {"Authorization": f"Bearer {tokens[random.choice(NAMES)]}"}
             answer = client.post(f"/rooms/{room}", json={"Message": message}, headers=login)
             roots.append((room, answer.raise_for_status().json()["ID"]))
     return roots
@@ -107,7 +105,7 @@ def _texts(message: str) -> Iterator[str]:
     random = Random(3)
     for number in range(REQUESTS):
         text = f'{message[: random.randrange(len(message) // 2, len(message))]}\n"Grüße" 👋'
-        yield text if number % 10 else f"@{random.choice(_NAMES)} {text}"
+        yield text if number % 10 else f"@{random.choice(NAMES)} {text}"
 
 
 def typical_text(message: str) -> str:
@@ -117,16 +115,14 @@ def typical_text(message: str) -> str:
 
 def _request(tokens: dict[str, str], name: str, target: str, **members: object) -> str:
     """One whole request, as this person's client sends it. `target`: method and path."""
-    if _NAMES.index(name) % 2:
-        if "Message" in members:
+    if NAMES.index(name) % 2:
+        if members:
             members = {"Message": members["Message"], "User": name} | members
         head, body = _WEB, json.dumps(members, ensure_ascii=False, separators=(",", ":"))
     else:
         head, body = _PYTHON, json.dumps(members)
-    if "Message" not in members:
-        head = re.sub("Idempotency-Key.*\n", "", head)
     if not members:
-        head, body = re.sub("Content-Type.*\n", "", head), ""
+        head, body = re.sub("(Content-Type|Idempotency-Key).*\n", "", head), ""
     head = head.format(target=target, size=len(body.encode()), key=wrk.KEY, token=tokens[name])
     return head.replace("\n", "\r\n") + body
 
@@ -135,7 +131,7 @@ def requests(tokens: dict[str, str], message: str, **members: object) -> list[st
     """Posts for `wrk.run`, with texts of about the length of `message`."""
     pick = Random(1).choice
     return [
-        _request(tokens, pick(_NAMES), f"POST /rooms/{pick(_ROOMS)}", Message=text, **members)
+        _request(tokens, pick(NAMES), f"POST /rooms/{pick(ROOM_NAMES)}", Message=text, **members)
         for text in _texts(message)
     ]
 
@@ -144,29 +140,23 @@ def replies(tokens: dict[str, str], message: str, roots: list[tuple[str, int]]) 
     """Replies for `wrk.run`, by anybody in any thread. One in ten is also sent to the room."""
     random, made = Random(4), []
     for text in _texts(message):
-        name, (room, root) = random.choice(_NAMES), random.choice(roots)
+        name, (room, root) = random.choice(NAMES), random.choice(roots)
         place = {"ThreadOnly": True} if random.randrange(10) else {}
         made.append(_request(tokens, name, f"POST /rooms/{room}", Message=text, ReplyTo=root, **place))
     return made
 
 
 def mixed(tokens: dict[str, str], message: str, roots: list[tuple[str, int]]) -> list[str]:
-    """Requests for `wrk.run` in the shares of `MIX`.
-
-    No reaction is repeated. Between somebody's two marks of a room, it gets about 40 posts.
-    """
+    """Requests for `wrk.run` in the shares of `MIX`. No reaction is repeated."""
     reactions = [
         _request(tokens, name, f"PUT /rooms/{room}/messages/{root}/reactions/{wrk.EMOJI}")
-        for name, (room, root) in product(_NAMES, roots)
+        for name, (room, root) in product(NAMES, roots)
     ]
-    marks = [_request(tokens, name, f"PUT /me/rooms/{room}", ReadID=_NEWEST) for name, room in product(_NAMES, _ROOMS)]
     Random(5).shuffle(reactions)
-    Random(6).shuffle(marks)
     kinds = {
         "post": iter(requests(tokens, message)),
         "reply": iter(replies(tokens, message, roots)),
         "reaction": iter(reactions),
-        "mark": cycle(marks),
     }
     return [next(kinds[kind]) for kind in MIX * (REQUESTS // len(MIX))]
 

@@ -7,7 +7,8 @@ The nodes have a cluster key, and the team has an administrator. The works:
 
   posts    as our clients send them, by 20 accounts in 20 rooms, to the leader
   replies  the same in 200 threads, which are new in each round
-  mixed    40 % posts, and 20 % each of replies, reactions and read marks
+  mixed    half posts, a quarter each replies and reactions; and beside them
+           100 read marks a second on WebSockets, which the rate leaves out
   spread   posts to all three nodes
   plain    posts with a token but no key, with the same text and room each time
   guest    a guest's posts, for which the leader confirms that the team is open

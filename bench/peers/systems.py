@@ -14,7 +14,7 @@ import uvloop
 
 from bench import wrk
 from bench.bench_rest import POST
-from bench.peers import client_posts, etcd_puts, floor, jetstream, postgres, rounds, servers
+from bench.peers import client_posts, etcd_puts, floor, jetstream, postgres, read_marks, rounds, servers
 from tests.support.nodes.cluster import HOST, Cluster, new_key
 
 OURS, POSTGRES, ETCD, NATS, FLOOR = "raft-chat", "PostgreSQL", "etcd", "NATS", "the floor"
@@ -68,7 +68,8 @@ class Systems:
         def prepare(work: str) -> Callable[..., wrk.Rate]:
             if in_threads := {"replies": client_posts.replies, "mixed": client_posts.mixed}.get(work):
                 roots = client_posts.post_roots(leader.url, tokens, _MESSAGE)
-                return partial(wrk.run, [leader.url], requests=in_threads(tokens, _MESSAGE, roots))
+                load = partial(wrk.run, [leader.url], requests=in_threads(tokens, _MESSAGE, roots))
+                return partial(read_marks.beside, load, leader.url, tokens) if work == "mixed" else load
             run = {"plain": posts.plain, "guest": posts.of_guest}.get(work, posts.of_clients)
             return partial(run, [node.url for node in cluster] if work == "spread" else [leader.url])
 

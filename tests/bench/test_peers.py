@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import partial
 from xml.etree import ElementTree as ET
 
+import httpx2
 import pytest
 
 from bench import wrk
-from bench.peers import client_posts, plot, postgres, run
+from bench.peers import client_posts, plot, postgres, read_marks, run
 from bench.peers.systems import ETCD, OURS, POSTGRES, Load
 from tests.support.nodes.cluster import Cluster
+from tests.support.waiting import wait_for
 
 
 def test_only_compares_with_postgres_alone_and_within_its_connection_limit() -> None:
@@ -49,8 +52,8 @@ def test_the_plot_draws_a_loss_to_scale() -> None:
 
 @pytest.mark.deep
 @pytest.mark.process
-def test_each_request_of_the_mixed_load_is_committed(new_cluster: Callable[..., Cluster]) -> None:
-    """A repeated reaction or mark would be answered without an entry."""
+def test_each_request_of_the_mixed_load_is_committed_and_marks_move(new_cluster: Callable[..., Cluster]) -> None:
+    """A repeated reaction would be answered without an entry."""
     url = new_cluster(1).start()[1].url
     tokens = client_posts.set_up_team(url)
     requests, more = (
@@ -58,11 +61,21 @@ def test_each_request_of_the_mixed_load_is_committed(new_cluster: Callable[..., 
     )
     reactions = [request for request in more if wrk.EMOJI in request]
     # The second list is short, so that wrk passes through it several times.
-    for listed in (requests, reactions[:400]):
+    for listed in (requests, reactions[:200]):
         before = client_posts.raft_status(url, tokens)["CommitIndex"]
         rate = wrk.run([url], seconds=3, connections=1, requests=listed)
         assert not rate.errors
         assert client_posts.raft_status(url, tokens)["CommitIndex"] - before >= round(rate.per_s * rate.seconds)
+
+    def is_read() -> bool:
+        rooms = httpx2.get(f"{url}/me/rooms", headers={"Authorization": f"Bearer {tokens['person0']}"}).json()
+        return any(room["Name"] == "room-0" and room["ReadID"] >= newest for room in rooms)
+
+    login = {"Authorization": f"Bearer {tokens['person1']}"}
+    newest = httpx2.post(f"{url}/rooms/room-0", json={"Message": "unread"}, headers=login).json()["ID"]
+    assert not is_read()
+    read_marks.beside(partial(wrk.run, [url], path="/readyz"), url, tokens, seconds=1, connections=1)
+    wait_for("the mark has moved", is_read, 30)
 
 
 @pytest.mark.deep
