@@ -43,5 +43,7 @@ def beside(load: Callable[..., Rate], url: str, tokens: dict[str, str], **option
         time.sleep(_COMMIT_S)
         for socket in sockets:
             with suppress(TimeoutError):
-                raise RuntimeError(f"a read mark was refused: {socket.recv(0)!r}")
+                while "Error" not in (frame := json.loads(socket.recv(0))):
+                    pass
+                raise RuntimeError(f"a read mark was refused: {frame}")
         return running.result()
