@@ -290,11 +290,11 @@ def test_only_two_that_can_encrypt_agree_on_it() -> None:
 
 def test_nobody_in_between_can_turn_encryption_off() -> None:
     one, other = dialled(), accepted()
-    assert isinstance(feed(other, re.sub(rb"raft-chat-tls: 1\r\n", b"", challenged(one, other))), Refused)
+    assert isinstance(feed(other, re.sub(rb"raft-chat-tls: 2\r\n", b"", challenged(one, other))), Refused)
     one, other = dialled(), accepted()
     reply = feed(other, challenged(one, other)).reply
     with pytest.raises(HandshakeFailed, match="did not prove"):
-        feed(one, re.sub(rb"raft-chat-tls: 1\r\n", b"", reply))
+        feed(one, re.sub(rb"raft-chat-tls: 2\r\n", b"", reply))
 
 
 def test_a_cluster_that_encrypts_accepts_no_less() -> None:

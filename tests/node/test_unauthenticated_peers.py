@@ -11,13 +11,14 @@ import socket
 import tracemalloc
 from collections.abc import AsyncIterator
 from dataclasses import replace
+from unittest.mock import patch
 
 import pytest
 
 from raftchat.peers.codec import Forward, WireMessage, encode
 from raftchat.peers.handshake import Accepted, Continue, Dialled, Welcome
 from raftchat.peers.key_proof import ClusterKeys
-from raftchat.peers.sealed_frames import seal
+from raftchat.peers.sealed_frames import opening, seal
 from raftchat.peers.security import PeerSecurity
 from raftchat.raft.messages import AppendReply, RequestVote, TimeoutNow
 from tests.support.raft.transport import CONFIG, Node, listen, run, two, urls
@@ -50,10 +51,9 @@ def as_member(security: PeerSecurity | None, cluster: str = "c1") -> Dialled:
     return Dialled(cluster, 2, 1, "h", keys=keys, nonce=KEYED.nonce() if keys else b"")
 
 
-async def proved(port: int) -> tuple[asyncio.StreamReader, asyncio.StreamWriter, Welcome]:
+async def proved(port: int, dialled: Dialled) -> tuple[asyncio.StreamReader, asyncio.StreamWriter, Welcome]:
     """A connection of somebody who has the key."""
     reader, writer = await asyncio.open_connection("127.0.0.1", port)
-    dialled = as_member(KEYED)
     writer.write(dialled.request)
     while True:
         outcome = dialled.feed(await reader.read(4096))
@@ -205,7 +205,9 @@ def test_frames_of_somebody_in_between_end_the_connection(caplog: pytest.LogCapt
         async with node_alone() as (node, port):
             for number, order in enumerate(([0, 1, 1], [0, 2], [1], ["forged"], [0, "other session"])):
                 node.got.clear()
-                reader, writer, welcome = await proved(port)
+                with patch("raftchat.peers.handshake.ONE_MAC", b"1"):  # As version 0.4, which seals each record.
+                    dialled = as_member(KEYED)
+                reader, writer, welcome = await proved(port, dialled)
                 assert welcome.session is not None
                 records = [b"".join(seal(welcome.session.dialled, [frame])) for frame in frames]
                 other = b"".join(seal(KEYED.keys.first.session(b"x").dialled, [frames[1]]))  # type: ignore[union-attr]
@@ -221,6 +223,30 @@ def test_frames_of_somebody_in_between_end_the_connection(caplog: pytest.LogCapt
     with caplog.at_level(logging.INFO):
         run(scenario())
     assert len(refusals(caplog)) == 1, "they all come from one host"
+
+
+@pytest.mark.parametrize("opened_by", ["this session", "another session", "nobody"])
+def test_plain_frames_count_only_after_the_opening_of_their_own_session(opened_by: str) -> None:
+    reply = AppendReply(2, 1, True, 1)
+
+    async def scenario() -> None:
+        async with node_alone() as (node, port):
+            reader, writer, welcome = await proved(port, as_member(KEYED))
+            session = welcome.session if opened_by == "this session" else KEYED.keys.first.session(b"x")
+            stream = b"".join(([] if opened_by == "nobody" else opening(session.dialled)) + encode(reply))
+            await writer.start_tls(welcome.tls, server_hostname="any")
+            writer.write(stream[:7])
+            await asyncio.sleep(0.01)
+            writer.write(stream[7:])
+            if opened_by == "this session":
+                await until("the frame", lambda: node.got == [(2, reply)])
+            else:
+                with contextlib.suppress(ConnectionError):
+                    assert await reader.read() == b""
+                assert node.got == []
+            writer.close()
+
+    run(scenario())
 
 
 def test_a_session_that_was_recorded_cannot_be_had_again(caplog: pytest.LogCaptureFixture) -> None:

@@ -33,3 +33,15 @@ def test_each_side_refuses_a_key_that_it_does_not_have(dialling, accepting):
 
 def test_all_nodes_with_a_key_have_the_same_fingerprint():
     assert KeyTls([OLD]).fingerprint == KeyTls([OLD, NEW]).fingerprint != KeyTls([NEW, OLD]).fingerprint
+
+
+@pytest.mark.parametrize("step", [7, 16_406, 1 << 20])
+def test_all_complete_records_are_decrypted_however_they_arrive(step):
+    keys, parts = KeyTls([OLD]), [b"a", b"b" * 40_000, b"c", b"d"]
+    one, other = Tls(keys.dials, SERVER_NAME), Tls(keys.accepts)
+    other.receive(one.outgoing())
+    one.receive(other.outgoing())
+    for part in parts:
+        one.send([part])
+    wire = one.outgoing()
+    assert b"".join(other.receive(wire[at : at + step]) for at in range(0, len(wire), step)) == b"".join(parts)

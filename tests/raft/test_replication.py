@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 import pytest
+from msgspec import structs
 
 from raftchat.config import Config
 from raftchat.raft import HardState, NotLeader, Overloaded, Role
@@ -415,8 +416,8 @@ def test_an_answer_that_confirms_what_is_committed_may_wait() -> None:
     assert raft.may_wait(answer(3, 2))
     assert not raft.may_wait(answer(3, 2, success=False)), "something is to be sent again"
     assert not raft.may_wait(answer(3, 2, term=raft.term + 1)), "there is a later leader"
-    assert not raft.may_wait(replace(answer(3, 2), incarnation=9)), "it is another life"
-    assert not raft.may_wait(replace(answer(3, 2), recovering=True))
+    assert not raft.may_wait(structs.replace(answer(3, 2), incarnation=9)), "it is another life"
+    assert not raft.may_wait(structs.replace(answer(3, 2), recovering=True))
     raft.read_index(1)
     cluster.turns()
     assert not raft.may_wait(answer(3, 2)), "a read waits for answers"

@@ -58,6 +58,9 @@ from typing import Any, NamedTuple, cast
 import orjson
 
 from raftchat.ipc import membership_requests
+from raftchat.ipc._splitter import BadFrame as BadFrame
+from raftchat.ipc._splitter import FrameReader as FrameReader
+from raftchat.ipc._splitter import FrameSplitter as FrameSplitter
 from raftchat.ipc.membership_requests import Change, ChangeResult
 from raftchat.units import TIME_MAX_MS
 
@@ -130,10 +133,6 @@ class Refusal(IntEnum):
     """Some idempotency keys in the batch are already known: send each record as its own batch."""
 
 
-class BadFrame(ValueError):
-    """The bytes are not a valid frame. The connection cannot be used any more."""
-
-
 class Hello(NamedTuple):
     log_directory: str
     node_id: int
@@ -174,63 +173,6 @@ _LEADER = Struct("<QQBB")
 _ACCEPTED = Struct("<QQQQ")
 _ATTEMPT = Struct(f"<QB{WHO_SIZE_BYTES}s{WHO_SIZE_BYTES}s")
 _ATTEMPTED = Struct("<QI")
-
-
-class FrameSplitter:
-    """Cuts a stream of `u32 size | size bytes` into views. A frame that came in one chunk is not copied."""
-
-    __slots__ = ("_chunks", "_max_bytes", "_need_bytes", "_waiting_bytes")
-
-    def __init__(self, max_bytes: int) -> None:
-        self._max_bytes = max_bytes
-        self._chunks: list[Buffer] = []
-        self._waiting_bytes = 0
-        self._need_bytes = SIZE.size
-
-    def feed(self, chunk: Buffer) -> list[memoryview]:
-        """Return the frames that are now complete, without sizes. Raises BadFrame for an empty or oversized one.
-
-        The views keep the chunk alive: do not feed a buffer that will be written to again.
-        """
-        if self._waiting_bytes:
-            self._chunks.append(chunk)
-            self._waiting_bytes += len(chunk)
-            if self._waiting_bytes < self._need_bytes:
-                return []
-            chunk = b"".join(self._chunks)
-            self._chunks.clear()
-        view = memoryview(chunk)
-        end = len(view)
-        offset = 0
-        frames: list[memoryview] = []
-        self._need_bytes = SIZE.size
-        while offset + SIZE.size <= end:
-            (size,) = SIZE.unpack_from(view, offset)
-            if not 1 <= size <= self._max_bytes:
-                raise BadFrame(f"frame of {size} bytes; allowed are 1 to {self._max_bytes}")
-            stop = offset + SIZE.size + size
-            if stop > end:
-                self._need_bytes = SIZE.size + size
-                break
-            frames.append(view[offset + SIZE.size : stop])
-            offset = stop
-        self._waiting_bytes = end - offset
-        if self._waiting_bytes:
-            self._chunks.append(view[offset:])
-        return frames
-
-
-class FrameReader:
-    """Splits the bytes from an IPC socket into (type, body). The caller checks whether the type is known."""
-
-    __slots__ = ("_splitter",)
-
-    def __init__(self, max_bytes: int) -> None:
-        self._splitter = FrameSplitter(max_bytes)
-
-    def feed(self, chunk: bytes) -> list[tuple[int, memoryview]]:
-        """Return the frames that are now complete. Raises BadFrame."""
-        return [(frame[0], frame[1:]) for frame in self._splitter.feed(chunk)]
 
 
 def _frame(kind: FrameType, body: bytes = b"") -> bytes:

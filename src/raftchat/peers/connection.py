@@ -10,19 +10,20 @@ import asyncio
 import errno
 import os
 import socket
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Sequence
 from typing import cast
 
 from raftchat.config import FEATURE_LEVEL_FIRST, Config
 from raftchat.ipc.frames import BadFrame, Buffer, FrameSplitter
 from raftchat.peers import handshake
+from raftchat.peers._fast_codec import decode
 from raftchat.peers.address_book import Announcement
-from raftchat.peers.codec import HEADER_SIZE_BYTES, AnyMessage, ParseBatch, decode
+from raftchat.peers.codec import HEADER_SIZE_BYTES, AnyMessage, ParseBatch
 from raftchat.peers.handshake_messages import hung_up
 from raftchat.peers.key_proof import Mac
 from raftchat.peers.key_tls import SERVER_NAME
 from raftchat.peers.listen import address_text
-from raftchat.peers.sealed_frames import Opener, seal
+from raftchat.peers.sealed_frames import Opener, OpeningCheck, opening, seal
 from raftchat.peers.tls import Tls, TlsFailed, begin_tls
 
 KEEPALIVE_IDLE_S, KEEPALIVE_INTERVAL_S, KEEPALIVE_PROBES = 10, 5, 3
@@ -73,7 +74,7 @@ class Outgoing(asyncio.Protocol):
         self.peer_process = 0
         """The random number that identifies the peer's process; 0: unknown."""
         self._mac: Mac | None = None
-        """None without a cluster key."""
+        """None: frames are not sealed."""
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self._transport = cast("asyncio.Transport", transport)
@@ -112,7 +113,10 @@ class Outgoing(asyncio.Protocol):
                 if welcome.tls is not None:
                     self._tls = Tls(welcome.tls, SERVER_NAME)
                     self.write([])
-                self._mac = welcome.session.dialled if welcome.session is not None else None
+                if welcome.session is not None and welcome.has_one_mac:
+                    self.write(opening(welcome.session.dialled))
+                elif welcome.session is not None:
+                    self._mac = welcome.session.dialled
 
     @property
     def is_encrypted(self) -> bool:
@@ -183,7 +187,9 @@ class Incoming(asyncio.Protocol):
         self._accepted = accepted
         self._frame_max_bytes = config.peer_frame_max_bytes + HEADER_SIZE_BYTES
         self._opener: Opener | None = None
-        """None without a cluster key."""
+        """None: frames are not sealed."""
+        self._opening: OpeningCheck | None = None
+        """None: the stream has no opening, or it is verified."""
         self._splitter = FrameSplitter(self._frame_max_bytes)
         self._parse_batch = parse_batch
         self._on_welcome, self._on_message, self._on_lost = on_welcome, on_message, on_lost
@@ -215,8 +221,12 @@ class Incoming(asyncio.Protocol):
                 data = _decrypted(self._tls, self._transport, data)
             if not self.peer and data:
                 data = self._handshake(data)
+            if self._opening is not None:
+                if (frames := self._opening.feed(data)) is None:
+                    return
+                data, self._opening = frames, None
             # Read once: replaced by a newer connection of the same peer, this one must not go on delivering.
-            for chunk in self._opened(data):
+            for chunk in (data,) if self._opener is None else self._opener.feed(data):
                 for frame in self._splitter.feed(chunk):
                     self._on_message(self.peer, decode(frame, self.peer, self._parse_batch))
         except BadFrame as error:
@@ -229,12 +239,6 @@ class Incoming(asyncio.Protocol):
             self._closing = True
         except handshake.HandshakeFailed:
             self.abort()
-
-    def _opened(self, data: bytes) -> Iterable[Buffer]:
-        """Frames, or parts of frames."""
-        if not data:
-            return ()
-        return (data,) if self._opener is None else self._opener.feed(data)
 
     def _handshake(self, data: bytes) -> bytes:
         """Feed the handshake. Return the bytes that followed it, if any."""
@@ -253,7 +257,9 @@ class Incoming(asyncio.Protocol):
                 self.announcement = welcome.announcement
                 self.peer_is_new = welcome.is_new
                 self.peer_level = welcome.level
-                if welcome.session is not None:
+                if welcome.session is not None and welcome.has_one_mac:
+                    self._opening = OpeningCheck(welcome.session.dialled)
+                elif welcome.session is not None:
                     self._opener = Opener(welcome.session.dialled, self._frame_max_bytes)
                 self._write(welcome.reply)
                 self._on_welcome(self)

@@ -24,10 +24,11 @@ With a cluster key (`key_proof.py`) a challenge comes first. A client that fails
     …                                       …
     Raft-Chat-Challenge: <the answer's>     Raft-Chat-Proof: <over request and answer>
     Raft-Chat-Proof: <over the request>
-    Raft-Chat-TLS: 1                        Raft-Chat-TLS: 1
+    Raft-Chat-TLS: 2                        Raft-Chat-TLS: 2
 
 If both have sent `Raft-Chat-TLS`, all that follows is encrypted (`key_tls.py`). Nodes before 0.4.0 do not send it. The
-proofs cover that header, so nobody in between can remove it.
+proofs cover that header, so nobody in between can remove or change it. Version 0.4 sends 1, and then each record of
+frames has a MAC too (`sealed_frames.py`).
 
 A node that is in no configuration that may be in force here is refused. `Raft-Chat-Not-Member-At` gives the index of
 the membership entry. But if it knows a later configuration, this node is behind or new, and accepts it as a *guest*
@@ -61,6 +62,7 @@ from raftchat.peers.handshake_messages import (
     LOOKS_FOR_ITS_CLUSTER,
     NONCE,
     NOT_MEMBER_AT,
+    ONE_MAC,
     OTHER_CLUSTER,
     OTHER_KEY,
     PROOF,
@@ -144,7 +146,7 @@ class Dialled:
                 *([("Raft-Chat-URL", url)] if url else []),
                 *node_headers(epoch, is_new, process),
                 *([(NONCE.decode(), nonce.hex())] if self._key is not None else []),
-                *([(TLS.decode(), "1")] if self._tls is not None else []),
+                *([(TLS.decode(), ONE_MAC.decode())] if self._tls is not None else []),
             ]
         )
         self.request = self._send(self._headers)
@@ -241,7 +243,8 @@ class Dialled:
         if self._tls is not None and self._tls.is_required and TLS not in headers:
             raise HandshakeFailed("it does not encrypt, and this cluster does: upgrade that node")
         tls = self._tls.dials if self._tls is not None and TLS in headers else None
-        return Welcome(self._to, b"", trailing, is_new=is_new, level=level, process=process, session=session, tls=tls)
+        has_one_mac = tls is not None and headers[TLS] == ONE_MAC
+        return Welcome(self._to, b"", trailing, RAFT, None, is_new, level, process, session, tls, has_one_mac)
 
 
 class Accepted:
@@ -468,7 +471,7 @@ class Accepted:
                 ("Raft-Chat-Cluster", self._cluster_id),
                 ("Raft-Chat-Node", str(self._node_id)),
                 *node_headers(self._epoch, self._is_new(), self._process),
-                *([(TLS.decode(), "1")] if tls is not None else []),
+                *([(TLS.decode(), ONE_MAC.decode())] if tls is not None else []),
             ]
         )
         proof, transcript = self._proof(101, ours)
@@ -486,6 +489,7 @@ class Accepted:
             number(headers.get(b"raft-chat-process")) or 0,
             self._key.session(transcript) if self._key is not None else None,
             tls,
+            tls is not None and headers[TLS] == ONE_MAC,
         )
 
     def _welcome_newcomer(self) -> Welcome | Refused:

@@ -38,6 +38,8 @@ AFTER_ALL_ENTRIES = 10**17
 """An index that no log reaches. A former member's log may be longer than that of the cluster which left it behind."""
 LEVEL = b"raft-chat-level"
 TLS = b"raft-chat-tls"
+ONE_MAC = b"2"
+"""The value of `TLS` from a node that needs only one MAC for a stream of frames (`sealed_frames.py`)."""
 
 Headers = list[tuple[bytes, bytes]]
 
@@ -87,6 +89,8 @@ class Welcome(Struct, frozen=True):
     """The MACs for all later data; None without a cluster key."""
     tls: ssl.SSLContext | None = None
     """A TLS handshake with this context follows the reply (`tls.begin_tls`)."""
+    has_one_mac: bool = False
+    """Both sides have sent `ONE_MAC`."""
 
 
 class Refused(Struct, frozen=True):

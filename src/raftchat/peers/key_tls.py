@@ -2,7 +2,7 @@
 
 Python's `ssl` has pre-shared keys only from 3.13 on. So each cluster key yields an Ed25519 key and a self-signed
 certificate, which are the same on all nodes. A node shows that of its first key, and trusts only those of its own keys.
-They tell members from strangers, but not from each other. The session's MACs (`key_proof.py`) bind the stream to its
+They tell members from strangers, but not from each other. A MAC of the session (`key_proof.py`) binds the stream to its
 handshake, and so to the two members that it names.
 """
 

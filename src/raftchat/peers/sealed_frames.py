@@ -2,10 +2,14 @@
 
 All frames for a peer in one turn share a record, and so one MAC (`key_proof.Mac`). The receiver parses frames only
 after their record is complete and verified.
+
+Inside the key's TLS, only the first record is needed: its MAC binds the stream to the handshake, and TLS binds the rest
+to it. So where both nodes know that (`ONE_MAC`), an empty record opens the stream, and plain frames follow.
 """
 
 from __future__ import annotations
 
+import hmac
 from collections.abc import Iterable
 
 from raftchat.ipc.frames import SIZE, BadFrame, Buffer, FrameSplitter
@@ -13,6 +17,8 @@ from raftchat.peers.key_proof import MAC_SIZE_BYTES, Mac
 
 RECORD_FULL_BYTES = 256 * 1024
 """A record is closed at this size, so that the receiver need not wait for a whole backlog."""
+OPENING_SIZE_BYTES = SIZE.size + MAC_SIZE_BYTES
+_FORGED = "a record that was not made with the key of this session"
 
 
 def seal(mac: Mac, buffers: Iterable[Buffer]) -> list[Buffer]:
@@ -31,6 +37,11 @@ def seal(mac: Mac, buffers: Iterable[Buffer]) -> list[Buffer]:
     return records
 
 
+def opening(mac: Mac) -> list[Buffer]:
+    """The empty record that stands before plain frames."""
+    return _record(mac, [], 0)
+
+
 def _record(mac: Mac, parts: list[Buffer], size: int) -> list[Buffer]:
     return [SIZE.pack(MAC_SIZE_BYTES + size) + mac.of(*parts), *parts]
 
@@ -47,5 +58,22 @@ class Opener:
         """Yield the content of each complete record. Raises BadFrame for a forged or out-of-order one."""
         for record in self._splitter.feed(data):
             if not self._mac.verify(record[:MAC_SIZE_BYTES], record[MAC_SIZE_BYTES:]):
-                raise BadFrame("a record that was not made with the key of this session")
+                raise BadFrame(_FORGED)
             yield record[MAC_SIZE_BYTES:]
+
+
+class OpeningCheck:
+    """Verifies the `opening` of a stream."""
+
+    def __init__(self, mac: Mac) -> None:
+        self._expected = b"".join(opening(mac))
+        self._received = b""
+
+    def feed(self, data: bytes) -> bytes | None:
+        """Return what follows the opening, or None while that is incomplete. Raises BadFrame for a wrong one."""
+        self._received += data
+        if len(self._received) < OPENING_SIZE_BYTES:
+            return None
+        if not hmac.compare_digest(self._received[:OPENING_SIZE_BYTES], self._expected):
+            raise BadFrame(_FORGED)
+        return self._received[OPENING_SIZE_BYTES:]

@@ -17,7 +17,7 @@ from raftchat.certificates import BadCertificate, load_chain, pem_file
 from raftchat.ipc.frames import Buffer
 from raftchat.peers.handshake_messages import Welcome
 
-READ_SIZE_BYTES = 256 * 1024
+RECORD_MAX_BYTES = 16 * 1024
 
 
 class TlsFailed(Exception):
@@ -46,7 +46,8 @@ class Tls:
                 self.is_established = True
                 waiting, self._waiting = self._waiting, []
                 self.send(waiting)
-            while part := self._object.read(READ_SIZE_BYTES):
+            # Each read takes one whole record. One more would only raise, which costs as much as decrypting.
+            while self._in.pending and (part := self._object.read(RECORD_MAX_BYTES)):
                 plaintext.append(part)
         except (ssl.SSLWantReadError, ssl.SSLZeroReturnError):
             pass  # More data is needed, or the peer closed TLS and the connection will end.
@@ -59,10 +60,10 @@ class Tls:
         if not self.is_established:
             self._waiting += buffers
             return
-        left = memoryview(b"".join(buffers))
+        left: Buffer = b"".join(buffers)
         try:
-            while left:
-                left = left[self._object.write(left) :]
+            while left and (written := self._object.write(left)) < len(left):
+                left = memoryview(left)[written:]
         except ssl.SSLError as error:
             raise TlsFailed(_reason(error)) from None
 

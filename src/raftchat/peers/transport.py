@@ -22,8 +22,9 @@ from raftchat.dialling import resolve
 from raftchat.ipc.frames import Buffer
 from raftchat.maintenance.io_throttle import FlushTimes, IoThrottle, transfer_throttle
 from raftchat.peers import handshake
+from raftchat.peers._fast_codec import encode
 from raftchat.peers.address_book import AddressBook, Announcement
-from raftchat.peers.codec import AnyMessage, Forward, ParseBatch, Signal, encode
+from raftchat.peers.codec import AnyMessage, Forward, ParseBatch, Signal
 from raftchat.peers.connection import BAD_FRAME, Incoming, Outgoing, connect, tune
 from raftchat.peers.dialler import Dialler
 from raftchat.peers.file_transfer import FileServer

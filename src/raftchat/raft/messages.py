@@ -1,7 +1,7 @@
 """The core's message types: between nodes, from the disk, and the output of `ready()`.
 
 Messages name nodes by id and carry entries as whole batches. `peers/codec.py` has their wire format.
-No message is ever changed. Those that every batch needs are not frozen: that makes a dataclass slow to create.
+No message is ever changed. Those that every batch needs are structs, which are quicker to create.
 """
 
 from __future__ import annotations
@@ -9,6 +9,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import StrEnum
 from typing import NamedTuple, Protocol
+
+from msgspec import Struct
 
 
 class Role(StrEnum):
@@ -91,8 +93,7 @@ class VoteReply:
     pre: bool = False
 
 
-@dataclass(slots=True)
-class AppendEntries:
+class AppendEntries(Struct, gc=False):
     """3.5; without a batch a heartbeat. `round` numbers the leader's heartbeats and comes back in the reply (6.4)."""
 
     sender: int
@@ -104,8 +105,7 @@ class AppendEntries:
     batch: Batch | None = None
 
 
-@dataclass(slots=True)
-class AppendReply:
+class AppendReply(Struct, gc=False):
     sender: int
     term: int
     success: bool
@@ -209,8 +209,7 @@ class Persist:
     generation: int
 
 
-@dataclass(slots=True)
-class Persisted:
+class Persisted(Struct, gc=False):
     """Reports a completed flush. `hard_state` is the last one written so far (None: none since start)."""
 
     hard_state: HardState | None
