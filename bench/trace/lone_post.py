@@ -20,7 +20,7 @@ import psutil
 from bench.bench_rest import POST
 from bench.peers import client_posts
 from bench.report import table
-from tests.support.nodes.cluster import Cluster
+from tests.support.nodes.cluster import Cluster, new_key
 from tests.support.waiting import wait_for
 
 Load = Callable[[], float]
@@ -71,7 +71,10 @@ def per_post(text: str, posts: float) -> Counts:
 
 
 def main(*, details: bool) -> None:
-    with Cluster(3) as cluster, tempfile.TemporaryDirectory() as directory:
+    with (
+        tempfile.TemporaryDirectory() as directory,
+        Cluster(3, "--cluster-key-file", new_key(Path(directory))) as cluster,
+    ):
         for node in cluster:
             node.environment = {"PYTHONPATH": str(Path(__file__).with_name("calls")), "RAFTCHAT_TRACE": directory}
         leader, follower = cluster.start().leader(), cluster.followers()[0]

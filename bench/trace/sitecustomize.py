@@ -101,6 +101,7 @@ def _trace_replica(module: Any) -> None:
 
 def _trace_driver(module: Any) -> None:
     _before(module.Driver, "propose", "raft-receives", lambda self, client, batch, *_: (batch, 0))
+    _before(module.Driver, "propose_at_once", "raft-receives", lambda self, client, batch, *_: (batch, 0))
     original = module.Driver.receive
 
     def receive(self: Any, *arguments: Any) -> Any:
@@ -110,8 +111,8 @@ def _trace_driver(module: Any) -> None:
     module.Driver.receive = receive
 
 
-def _trace_core(module: Any) -> None:
-    _after(module.Raft, "propose", "appended", lambda self, result: result)
+def _trace_appends(module: Any) -> None:
+    _before(module.GroupCommit, "appended", "appended", lambda self, sender, first, last: (first, last))
 
 
 def _trace_transport(module: Any) -> None:
@@ -161,7 +162,7 @@ _MODULES = {
     "raftchat.server.services.link.raft_link": _trace_link,
     "raftchat.server.services.applying.replica": _trace_replica,
     "raftchat.node.driver": _trace_driver,
-    "raftchat.raft.core": _trace_core,
+    "raftchat.node.group_commit": _trace_appends,
     "raftchat.peers.transport": _trace_transport,
     "raftchat.node.disk": _trace_disk,
     "raftchat.node.workers": _trace_workers,

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable
 
-from tests.differential import bodies, link, phrases, records, requests
+from tests.differential import bodies, frames, link, phrases, records, replication, requests
 
 FUZZERS: dict[str, Callable[[int], Counter[str]]] = {
     "bodies": bodies.fuzz,
@@ -13,6 +13,8 @@ FUZZERS: dict[str, Callable[[int], Counter[str]]] = {
     "streams": requests.fuzz_beside_parser,
     "batches": records.fuzz_batches,
     "link": link.fuzz,
+    "frames": frames.fuzz,
+    "replication": replication.fuzz,
     "keys": records.fuzz_keys,
     "values": records.fuzz_values,
     "phrases": phrases.fuzz,

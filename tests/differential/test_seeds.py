@@ -16,6 +16,8 @@ OUTCOMES = {
     "streams": ("in C", "in Python"),
     "batches": ("whole", "broken"),
     "link": ("whole", "cut"),
+    "frames": ("decoded", "refused"),
+    "replication": ("proposal", "AppendEntries", "Persisted", "AppendReply", "declined"),
     "keys": ("new", "repeated"),
     "values": ("rich", "plain"),
     "phrases": ("found", "ruled out"),

@@ -60,7 +60,10 @@ class Node:
     def right(self, who: LoginSource) -> None:
         self.attempts.append(("right", who))
 
-    def propose(self, client: Worker, batch: int, records: Any) -> None:
+    def propose_at_once(self, *_: Any) -> bool:
+        return False
+
+    def propose(self, client: Worker, batch: int, records: Any, others: bytes = b"") -> None:
         self.asked.append((client, "propose", batch, bytes(records)))
 
     def read(self, client: Worker, context: int, now_ms: float | None = None) -> bool:

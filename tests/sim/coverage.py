@@ -82,6 +82,7 @@ EXPECTED = (
     "read asked of a follower",
     "read index failed",
     "read needed no turn",
+    "short turn",
     "durable without a turn",
     "post refused by its room",
     "read refused by one that does not lead",

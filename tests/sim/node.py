@@ -140,6 +140,7 @@ class SimNode:
             keys=self.keys,
             incarnations=storage,
             own_url=self.url if self._simulation.moves else "",
+            on_short_turn=self._after_short_turn if plan.short_turns else None,
         )
         self._disk_was = self.driver.disk_state
 
@@ -192,10 +193,18 @@ class SimNode:
         if type(message) is AppendEntries and message.batch is not None:
             message = _checked(message)
         fast_path_inputs = self.driver.fast_path_inputs
-        if self.driver.receive(source, message, None if self.paused else self.clock.monotonic_ms()):
+        if self._hand_to(self.driver.receive, source, message, None if self.paused else self.clock.monotonic_ms()):
             self.wake()
         elif self.driver.fast_path_inputs > fast_path_inputs:
             self._trace.reached["read needed no turn"] += 1
+
+    def _hand_to(self, take: Callable[..., bool], *arguments: Any) -> bool:
+        """Return whether the input needs a turn. A short turn may append it at once, and lose power over that."""
+        try:
+            return take(*arguments)
+        except PowerLoss:
+            self.machine_stops()
+            return False
 
     def connection_broke(self, peer: int) -> None:
         if self.up:
@@ -215,7 +224,8 @@ class SimNode:
         if not self.up:
             return False
         if isinstance(asked, Request):
-            self.worker.propose(asked)
+            if not self._hand_to(self.worker.propose, asked):
+                return True
         else:
             self.worker.readings[asked.number] = asked
             if not self.driver.read(self.worker, asked.number, None if self.paused else self.clock.monotonic_ms()):
@@ -258,6 +268,13 @@ class SimNode:
         except PowerLoss:
             self.machine_stops()
             return
+        self._after_turn(self.driver.deadline_ms)
+
+    def _after_short_turn(self, now_ms: float, deadline_ms: float) -> None:
+        self._trace.reached["short turn"] += 1
+        self._after_turn(deadline_ms)
+
+    def _after_turn(self, deadline_ms: float) -> None:
         if self.driver.disk_state != self._disk_was:
             self._disk_was = self.driver.disk_state
             self.maintenance.wake()
@@ -274,11 +291,10 @@ class SimNode:
             for see in self._see.turned:
                 see(self)
         self._trace.event(self._scheduler.now_us, t.TURN, self.id, self.term, self.commit_index, digest)
-        self._set_timer()
+        self._set_timer(deadline_ms)
 
-    def _set_timer(self) -> None:
+    def _set_timer(self, deadline_ms: float) -> None:
         """At most one timer counts; one that proves too early sets the next."""
-        deadline_ms = self.driver.deadline_ms
         if deadline_ms < self._timer_deadline_ms:
             self._timer_deadline_ms = deadline_ms
             self._timer += 1
@@ -294,7 +310,7 @@ class SimNode:
         if deadline_ms != float("inf") and self.clock.true_us_until(deadline_ms) == 0:
             self.wake()
         else:
-            self._set_timer()
+            self._set_timer(deadline_ms)
 
     def set_clock_rate(self, rate_ppm: int) -> None:
         self.clock.set_rate(rate_ppm)
@@ -307,7 +323,7 @@ class SimNode:
     def _look_at_clock(self) -> None:
         if self.up:
             self._timer_deadline_ms = float("inf")
-            self._set_timer()
+            self._set_timer(self.driver.deadline_ms)
 
     # Snapshots
 

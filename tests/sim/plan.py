@@ -95,6 +95,11 @@ class Plan:
     """Bits flip on the disks."""
 
     @property
+    def short_turns(self) -> bool:
+        """Whether the nodes take short turns, as in production. Without them, more inputs share a turn."""
+        return self.seed % 3 > 0
+
+    @property
     def has_rows(self) -> bool:
         """Whether the clients write to the state's table."""
         return bool(self.editor_us or self.marks)

@@ -98,10 +98,15 @@ class SimWorker:
         """Acknowledged under a key: it is to be seen whether they are there still. Up to where the state has to be
         applied, the key, and the post."""
 
-    def propose(self, request: Request) -> None:
+    def propose(self, request: Request) -> bool:
+        """Return whether it needs a turn."""
         self._batch += 1
         self.requests[self._batch] = request
-        self._node.driver.propose(self, self._batch, request.records)
+        node, proposal = self._node, (self, self._batch, request.records, b"")
+        if not node.paused and node.driver.propose_at_once(*proposal, *node.clock.read_ms()):
+            return False
+        node.driver.propose(*proposal)
+        return True
 
     # Answers to one client
 

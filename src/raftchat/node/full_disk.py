@@ -55,6 +55,10 @@ class FullDisk:
         # If the disk is still full, the next turn detects it.
         self._no_next_segment = False
 
+    def is_ample(self, size_bytes: int) -> bool:
+        """Whether this much can be appended without a look at the disk, and without anything to log."""
+        return self._full_at is None and self._log.active_used_bytes + size_bytes <= self._usable_bytes
+
     def fits_posts(self, size_bytes: int) -> bool:
         """Whether posts of this size can be appended without touching what commands and Raft itself need."""
         if self._log.active_used_bytes + size_bytes > self._usable_bytes:

@@ -33,14 +33,23 @@ class GroupCommit:
         if last_index - first_index + 1 >= self._posts_min:
             self._in_flight[sender] = last_index
 
-    def holds(self, commit_index: int, now_ms: float) -> bool:
-        """Whether the batches that have arrived should wait. If not, the caller appends them. Ask in every turn."""
+    def committed(self, commit_index: int, now_ms: float) -> None:
         if now_ms >= self._returning_until_ms:
             self._returning.clear()
-        for sender in [sender for sender, last_index in self._in_flight.items() if last_index <= commit_index]:
-            del self._in_flight[sender]
-            self._returning.add(sender)
-            self._returning_until_ms = now_ms + self._wait_ms
+        for sender in tuple(self._in_flight):
+            if self._in_flight[sender] <= commit_index:
+                del self._in_flight[sender]
+                self._returning.add(sender)
+                self._returning_until_ms = now_ms + self._wait_ms
+
+    def expects_others(self, sender: object, now_ms: float) -> bool:
+        """Note that a batch of `sender` has arrived, and return whether it should wait for those of others."""
+        self._returning.discard(sender)
+        return now_ms < self._returning_until_ms and bool(self._returning)
+
+    def holds(self, commit_index: int, now_ms: float) -> bool:
+        """Whether the batches that have arrived should wait. If not, the caller appends them. Ask in every turn."""
+        self.committed(commit_index, now_ms)
         self._returning -= self._queued
         # Later commits do not extend a wait that has begun.
         deadline_ms = min(self.deadline_ms, self._returning_until_ms)

@@ -106,6 +106,11 @@ class KeyTable:
                 extra={"keys": len(self._keys), "forgotten_early": self._forgotten_early},
             )
 
+    def are_new(self, records: Buffer, others: bytes) -> bool:
+        """Whether no key of the batch is known in either form. `others`: as for `in_known_form`."""
+        self.follow()
+        return self._keys.are_new(self._keyed(records, META_SIZE_BYTES)[1], others)
+
     def find_repeat(self, records: Buffer) -> Accepted | Refusal | None:
         """Check a batch for known keys. None: there are none, and the leader may append it.
 

@@ -21,6 +21,7 @@ from raftchat.node.request_queue import Client, Proposal, RequestQueue
 from raftchat.node.step_down import StepDownPolicy, StepDownReason
 from raftchat.peers.codec import Forward, ForwardAccepted, ForwardRefused, WireMessage
 from raftchat.raft import NotLeader, Overloaded, Raft
+from raftchat.raft._steady import SteadyState
 
 log = logging.getLogger(__name__)
 
@@ -64,6 +65,37 @@ class Proposals:
         """Queue a batch for the next turn. See `Driver.propose`."""
         self._new.append((client, batch, records, others))
         self._group.arrived(client)
+
+    def append_at_once(
+        self,
+        steady: SteadyState,
+        client: Client,
+        batch: int,
+        records: Buffer,
+        others: bytes,
+        now_ms: float,
+        wall_ms: int,
+    ) -> bool:
+        """Append a batch in a short turn. False: it may have to wait or be refused, which a turn decides."""
+        try:
+            if not self._check_unstamped(records, self._config.record_size_max_bytes):
+                return False
+        except ValueError:
+            return False
+        if not self._full_disk.is_ample(len(records)) or not (
+            self._keys is None or self._keys.are_new(records, others)
+        ):
+            return False
+        if self._group.expects_others(client, now_ms) or (appended := steady.propose(now_ms, records, wall_ms)) is None:
+            return False
+        self.batches += 1
+        self._group.appended(client, *appended)
+        client.accepted(Accepted(batch, appended[0], self._log.last_term, self._log.last_time_ms))
+        return True
+
+    def committed(self, commit_index: int, now_ms: float) -> None:
+        """Note the commit index of a short turn."""
+        self._group.committed(commit_index, now_ms)
 
     def forwarded(self, sender: int, forward: Forward) -> None:
         """Queue a follower's batch for the next `submit_pending`."""

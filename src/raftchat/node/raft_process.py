@@ -79,6 +79,7 @@ from raftchat.peers.signal_relay import SignalRelay
 from raftchat.peers.snapshot_files import SnapshotFiles
 from raftchat.peers.transport import LocalNode, PeerEvents, Peers
 from raftchat.raft import FollowerStatus, Persisted, Raft
+from raftchat.raft.messages import AppendEntries, AppendReply
 from raftchat.raft.quorum import majority
 from raftchat.watched_threads import WatchedThread
 
@@ -269,6 +270,7 @@ class RaftProcess:
             keys,
             self._recovery,
             opened.identity.own_url,
+            self._after_short_turn,
         )
         self._workers.requests, self._workers.attempts = self._driver, self._attempts
         # A worker that connects before the first turn starts from the stored commit index.
@@ -418,6 +420,12 @@ class RaftProcess:
             self._send_control({"Type": "ready"})
         self._shutdown_transfer.check()
 
+    def _after_short_turn(self, now: float, deadline_ms: float) -> None:
+        self._turns.arm(now, deadline_ms)
+        if (commit_index := self._raft.commit_index) != self._notified_index:
+            self._notified_index = commit_index
+            self._maintenance.committed()
+
     def _followers(self) -> Mapping[int, FollowerStatus]:
         status = self._raft.status()
         self._member_disk_space.check(status, now_ms())
@@ -426,6 +434,10 @@ class RaftProcess:
     # Input
 
     def _received(self, sender: int, message: AnyMessage) -> None:
+        if type(message) is AppendEntries or type(message) is AppendReply:
+            if self._driver.receive(sender, message, now_ms()):
+                self._turns.wake()
+            return
         if isinstance(message, (Attempt, AttemptAnswer)):
             self._attempts.take(sender, message)
             return

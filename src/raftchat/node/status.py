@@ -95,7 +95,7 @@ def status_of(
 
 def _counters(driver: Driver, workers: Workers, peers: Peers, store: Counters) -> dict[str, int | float]:
     return {
-        "turns": driver.turns,
+        "turns": driver.turns + driver.short_turns,
         "batches": driver.batches,
         "syncs": driver.syncs,
         "peer_bytes_sent": peers.sent_bytes,

@@ -35,11 +35,10 @@ class TurnScheduler:
         self._scheduled = False
         now_ms = self._now_ms()
         self._on_turn(now_ms)
-        self._arm(now_ms)
+        self.arm(now_ms, self._deadline_ms())
 
-    def _arm(self, now_ms: float) -> None:
+    def arm(self, now_ms: float, deadline_ms: float) -> None:
         """Make the timer fire no later than the deadline. Firing early is harmless, and cheaper than a new timer."""
-        deadline_ms = self._deadline_ms()
         if deadline_ms >= self._timer_due_ms:
             return
         if self._timer is not None:
@@ -52,7 +51,7 @@ class TurnScheduler:
         self._timer = None
         self._timer_due_ms = math.inf
         now_ms = self._now_ms()
-        if self._deadline_ms() <= now_ms:
+        if (deadline_ms := self._deadline_ms()) <= now_ms:
             self.wake()
         else:
-            self._arm(now_ms)
+            self.arm(now_ms, deadline_ms)

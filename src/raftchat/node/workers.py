@@ -6,6 +6,7 @@ import asyncio
 import logging
 import os
 import socket
+import time
 from collections import Counter
 from collections.abc import Callable, Sequence
 from functools import partial
@@ -234,16 +235,16 @@ class Worker(asyncio.Protocol):
         requests = self._workers.requests
         assert requests is not None
         try:
-            for kind, body in self._reader.feed(data):
-                if kind == FrameType.PROPOSE:
+            arrived = self._reader.feed(data)
+            for kind, body in arrived:
+                if kind == FrameType.PROPOSE_KEYED:
+                    self._asked_s = self._loop.time()
+                    self._propose(*decode_propose_keyed(body), len(arrived) == 1)
+                elif kind == FrameType.PROPOSE:
                     batch, records = frames.decode_propose(body)
                     self._asked_s = self._loop.time()
                     if not self._workers.read_marks.take(self, batch, records):
-                        self._workers.propose(self, batch, records)
-                elif kind == FrameType.PROPOSE_KEYED:
-                    self._asked_s = self._loop.time()
-                    requests.propose(self, *decode_propose_keyed(body))
-                    self._workers.on_input()
+                        self._propose(batch, records, b"", len(arrived) == 1)
                 elif kind == FrameType.READ:
                     self._asked_s = self._loop.time()
                     if requests.read(self, frames.decode_u64(body), self._workers.now_ms()):
@@ -254,6 +255,14 @@ class Worker(asyncio.Protocol):
             log.error("A worker sent a bad frame, disconnecting it: %s", error, extra={"worker": self.number})
             assert self._transport is not None
             self._transport.abort()
+
+    def _propose(self, batch: int, records: Buffer, others: bytes, is_alone: bool) -> None:
+        """Batches that came together wait for a turn, so that they share a flush."""
+        workers, wall_ms = self._workers, time.time_ns() // 1_000_000
+        assert workers.requests is not None
+        if not (is_alone and workers.requests.propose_at_once(self, batch, records, others, workers.now_ms(), wall_ms)):
+            workers.requests.propose(self, batch, records, others)
+            workers.on_input()
 
     def _take_rare(self, kind: int, body: memoryview) -> None:
         """All frames but those of posts and reads. Raises BadFrame."""

@@ -25,6 +25,7 @@ from raftchat.raft import (
     snapshot,
     status,
 )
+from raftchat.raft._steady import SteadyState
 from raftchat.raft.errors import NotLeader, Overloaded
 from raftchat.raft.membership import Membership
 from raftchat.raft.messages import (
@@ -82,7 +83,10 @@ class Raft:
         )
         self._dirty = True
         self._next_turn_ms = now_ms
-        """Until then, rounds of reads need no turn."""
+        """Until then, rounds of reads and the steady state need no turn."""
+        self._steady = SteadyState(self._s)
+        self._is_steady: bool | None = None
+        """None: not examined since the last turn."""
 
     # Inputs
 
@@ -161,6 +165,14 @@ class Raft:
         messages, s.messages = s.messages, []
         reads, s.reads = s.reads, []
         return FastPathOutput(messages, reads)
+
+    def steady(self, now_ms: float) -> SteadyState | None:
+        """Return the steady state's path, for one input at this time. None: it needs a turn."""
+        if self._dirty or not self._s.now_ms <= now_ms < self._next_turn_ms:
+            return None
+        if self._is_steady is None:
+            self._is_steady = self._steady.begin()
+        return self._steady if self._is_steady else None
 
     def may_wait(self, message: AppendReply | Persisted) -> bool:
         """Whether the message has no immediate effect and can wait for the next turn, a heartbeat at the latest. This
@@ -277,7 +289,7 @@ class Raft:
         `waiting`: members to which a leader sends nothing this time, unless a heartbeat is due.
         """
         s = self._s
-        self._dirty = False
+        self._dirty, self._is_steady = False, None
         self._next_turn_ms = min(s.now_ms + s.config.heartbeat_interval_ms, self._beat_ms)
         if s.lead is None:
             if s.following.fits:

@@ -10,9 +10,12 @@ import importlib
 import inspect
 import textwrap
 from collections.abc import Iterator
-from contextlib import ExitStack, contextmanager
+from contextlib import AbstractContextManager, ExitStack, contextmanager
 from dataclasses import dataclass
 from types import FunctionType
+from unittest.mock import patch
+
+from tests.sim.plan import Plan
 
 
 class StaleMutant(Exception):
@@ -38,9 +41,15 @@ class Mutant:
         """Within this block the code has the bug."""
         places = {edit.place: [e for e in self.edits if e.place == edit.place] for edit in self.edits}
         with ExitStack() as stack:
+            stack.enter_context(without_short_turns())
             for place, edits in places.items():
                 stack.enter_context(_edited(place, edits))
             yield
+
+
+def without_short_turns() -> AbstractContextManager[object]:
+    """Bugs are planted in Python, and short turns would mostly go around them."""
+    return patch.object(Plan, "short_turns", False)
 
 
 @contextmanager

@@ -50,17 +50,23 @@ class Node:
     """A driver and everything around it. `told` has what workers were told, in order, whoever they are."""
 
     def __init__(
-        self, directory: Path, voters: int, recovering: IncarnationStore | None = None, node_id: int = 1
+        self,
+        directory: Path,
+        voters: int,
+        recovering: IncarnationStore | None = None,
+        node_id: int = 1,
+        config: Config = CONFIG,
+        on_short_turn: Any = None,
     ) -> None:
         self.log = LogThatMayBeFull(
             _log.Log(
                 str(directory),
                 new_segment_id=iter(range(1, 999)).__next__,
-                segment_size_bytes=CONFIG.segment_size_bytes,
+                segment_size_bytes=config.segment_size_bytes,
             )
         )
         self.raft = Raft(
-            CONFIG,
+            config,
             node_id,
             self.log,  # type: ignore[arg-type]
             HardState(),
@@ -79,7 +85,7 @@ class Node:
         self.written: HardState | None = None
         self.now_ms = 0.0
         self.driver = Driver(
-            CONFIG,
+            config,
             node_id,
             self.raft,
             self.log,  # type: ignore[arg-type]
@@ -88,8 +94,9 @@ class Node:
             self,
             self,
             _log.check_unstamped,
-            keys=KeyTable(CONFIG, Keys(CONFIG), 0, self.log, _log.keyed, lambda: self.raft.commit_index),  # type: ignore[arg-type]
+            keys=KeyTable(config, Keys(config), 0, self.log, _log.keyed, lambda: self.raft.commit_index),  # type: ignore[arg-type]
             incarnations=recovering,
+            on_short_turn=on_short_turn,
         )
 
     # Disk
@@ -102,13 +109,13 @@ class Node:
         assert not self.writing
         self.writing.append((hard_state, self.log.begin_sync()))
 
-    def write(self) -> None:
-        """The write in flight is done."""
+    def write(self, now_ms: float | None = None) -> bool:
+        """The write in flight is done. `now_ms` and the result are those of `Driver.persisted`."""
         hard_state, point = self.writing.pop()
         point.wait()
         self.log.end_sync(point)
         self.written = hard_state or self.written
-        self.driver.persisted(Persisted(self.written, point.last_index, point.generation))
+        return self.driver.persisted(Persisted(self.written, point.last_index, point.generation), now_ms)
 
     # Network
 
@@ -147,6 +154,9 @@ class Node:
 
     def read_at(self, context: int, index: int) -> None:
         self.told.append(("read", context, index))
+
+    def changed(self, context: int, result: Any) -> None:
+        self.told.append(("changed", context, result))
 
     # Time
 

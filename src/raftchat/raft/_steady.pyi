@@ -1,0 +1,25 @@
+from collections.abc import Container
+
+from raftchat.raft.messages import AppendEntries, AppendReply, PeerMessage, Persisted
+from raftchat.raft.state import State
+
+class SteadyState:
+    """Stands in for `Raft` between two turns. `ready` must follow each input that is taken, and sets the attributes."""
+
+    needs_flush: bool
+    commit_index: int
+    deadline_ms: float
+    """The earliest of those deadlines of `Raft.deadline_ms` that an input can bring forward."""
+
+    def __init__(self, s: State) -> None: ...
+    def begin(self) -> bool:
+        """Return whether the last turn left a steady state. Only then may the other methods be called."""
+
+    def propose(self, now_ms: float, records: bytes | bytearray | memoryview, time_ms: int) -> tuple[int, int] | None:
+        """As `Raft.propose`. None: declined."""
+
+    def step(self, now_ms: float, m: AppendEntries | AppendReply | Persisted) -> bool:
+        """As `Raft.step`. False: declined."""
+
+    def ready(self, waiting: Container[int]) -> list[tuple[int, PeerMessage]]:
+        """Return the messages that `Raft.ready` would."""
