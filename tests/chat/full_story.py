@@ -51,9 +51,9 @@ from raftchat.chat.team.groups import set_group
 from raftchat.chat.vacuum import VacuumStep
 from raftchat.config import Config
 from tests.chat.account_story import DAY_MS
-from tests.chat.random_story import ROOMS, TEXT, URL, Story
 from tests.support.chat.assistant_commands import about_assistants
 from tests.support.chat.identity_commands import about_externals, about_factors
+from tests.support.chat.random_story import ROOMS, TEXT, URL, Story
 
 SHAPES = values._shapes()
 OPERATIONS = {(kind, act) for kind in COMMANDS for act in (kind in SHAPES and values._acts(SHAPES[kind])) or [None]}

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections import Counter, deque
 
 from raftchat.chat.accounts.accounts import Session
+from raftchat.chat.attention._thread_writer import ThreadWriter
 from raftchat.chat.conversation._rows import Rows
 from raftchat.chat.journal import Journal
 from raftchat.chat.rooms.room import Room
@@ -44,7 +45,7 @@ def _plain(value):
         return {key: _plain(each) for key, each in value.items()}
     if isinstance(value, (list, tuple, deque)):
         return [_plain(each) for each in value]
-    if callable(value) or isinstance(value, (Journal, Keyspace, Rows)):
+    if callable(value) or isinstance(value, (Journal, Keyspace, ThreadWriter, Rows)):
         return None
     if isinstance(value, Room):
         return value.__reduce__()[1]

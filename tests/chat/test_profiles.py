@@ -13,7 +13,7 @@ from raftchat.chat.apply import advance
 from raftchat.chat.commands import Command
 from raftchat.chat.errors import Refused
 from raftchat.chat.state import ChatState
-from tests.chat.random_story import Story
+from tests.support.chat.random_story import Story
 
 
 def apply(story: Story, command: Command) -> int:

@@ -18,8 +18,8 @@ from raftchat.chat.rooms import my_rooms
 from raftchat.chat.rooms.my_rooms import Mark, set_marks
 from raftchat.chat.state import ChatState
 from raftchat.table.keyspace import Keyspace
-from tests.chat.random_story import ROOMS
-from tests.chat.table_story import TableStory
+from tests.support.chat.random_story import ROOMS
+from tests.support.chat.table_story import TableStory
 
 Threads = dict[tuple[bytes, int], tuple[Thread, dict[int, Place]]]
 

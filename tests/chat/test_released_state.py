@@ -13,9 +13,9 @@ import pytest
 
 from raftchat.chat.apply import advance
 from raftchat.chat.state import COMMANDS, ChatState
-from tests.chat.random_story import stories
 from tests.released import LATEST, ROOT
 from tests.support.chat.memory_log import MemoryLog
+from tests.support.chat.random_story import stories
 
 pytestmark = pytest.mark.process
 

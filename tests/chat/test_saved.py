@@ -6,8 +6,8 @@ from collections import Counter
 
 from raftchat.chat.messages.saved import KIND_SAVE, save
 from raftchat.chat.state import ChatState
-from tests.chat.random_story import ROOMS, Story
-from tests.chat.table_story import TableStory
+from tests.support.chat.random_story import ROOMS, Story
+from tests.support.chat.table_story import TableStory
 
 
 def saved_in(state: ChatState) -> set[tuple[int, bytes, int]]:

@@ -29,8 +29,8 @@ from raftchat.chat.state import ChatState
 from raftchat.chat.vacuum import VacuumStep
 from raftchat.config import Config
 from raftchat.table.keyspace import Keyspace
-from tests.chat.random_story import ROOMS
-from tests.chat.table_story import TableStory
+from tests.support.chat.random_story import ROOMS
+from tests.support.chat.table_story import TableStory
 
 ADMIN = accounts.By(accounts.LOCAL_ADMIN, "::1")
 END = 2**40

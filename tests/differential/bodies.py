@@ -81,6 +81,21 @@ _MEMBERS = (
         b'"User":"\\"u\\""',
     ),
 )
+_PARENTS = (
+    b"7",
+    b" 120 ",
+    b"9" * 18,
+    b"9" * 19,
+    b"%d" % (2**64 + 7),
+    b"0",
+    b"07",
+    b"-7",
+    b"7.0",
+    b"7e1",
+    b'"7"',
+    b"7 7",
+    b"",
+)
 
 
 def _spelt(random: Random, character: str) -> bytes:
@@ -111,7 +126,7 @@ def body(mutator: Mutator, members: list[bytes], faults: float) -> bytes:
     members = [b'"Message"%b"%b"' % (random.choice((b":", b": ", b"\r\n:\t")), text(random, faults)), *members]
     if random.random() < faults:
         members.append(random.choice(_MEMBERS))
-        random.shuffle(members)
+    random.shuffle(members)
     whole = random.choice((b"{%b}", b"{%b}", b" { %b }\n")) % random.choice((b",", b", ")).join(members)
     return mutator.one_of([whole]) if random.random() < faults else whole
 
@@ -139,17 +154,19 @@ def compare(data: bytes) -> str:
         is_usual = is_usual and b'"Message"' in data and type(decoded["Message"]) is str
         assert not (is_usual and _is_valid(decoded["Message"])), f"declined without a reason: {data!r}"
         return "declined"
-    skeleton, written, mentions = split
+    skeleton, written, mentions, parent = split
     if decoded is None:
         assert _decoded(skeleton) is None, data
         return "left to the skeleton"
     assert type(decoded) is dict, data
-    assert _decoded(skeleton) == decoded | {"Message": "x"}, data
+    assert _decoded(skeleton) == decoded | {"Message": "x"} | ({"ReplyTo": 1} if parent else {}), data
+    assert repr(decoded.get("ReplyTo")) == repr(parent or None), data
     assert _is_valid(decoded["Message"]), data
     assert (b'"%b"' % written, mentions) == (orjson.dumps(decoded["Message"]), may_mention(decoded["Message"])), data
-    return "mentions" if mentions else "taken"
+    return "replies" if parent else "mentions" if mentions else "taken"
 
 
 def fuzz(seed: int) -> Counter[str]:
     mutator = Mutator(seed)
-    return Counter(compare(body(mutator, [], 0.25)) for _ in range(3000))
+    parents = (mutator.random.choices(_PARENTS, k=mutator.random.choice((0, 0, 0, 1, 1, 2))) for _ in range(4000))
+    return Counter(compare(body(mutator, [b'"ReplyTo":' + each for each in some], 0.25)) for some in parents)

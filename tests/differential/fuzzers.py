@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable
 
-from tests.differential import bodies, frames, link, phrases, records, replication, requests
+from tests.differential import bodies, frames, link, phrases, records, replication, replies, requests
 
 FUZZERS: dict[str, Callable[[int], Counter[str]]] = {
     "bodies": bodies.fuzz,
@@ -17,5 +17,6 @@ FUZZERS: dict[str, Callable[[int], Counter[str]]] = {
     "replication": replication.fuzz,
     "keys": records.fuzz_keys,
     "values": records.fuzz_values,
+    "replies": replies.fuzz,
     "phrases": phrases.fuzz,
 }

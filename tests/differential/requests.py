@@ -17,10 +17,11 @@ import orjson
 
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role, SessionKind
-from raftchat.chat.commands import Command, delete_message, remove_room
+from raftchat.chat.commands import KIND_POST, Command, RoomTrim, delete_message, remove_room, trim_json, trim_rooms
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.rooms import access_commands as access
 from raftchat.chat.rooms.my_rooms import Mark, set_marks
+from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.team.commands import set_closed
 from raftchat.ipc.frames import Refusal
 from tests.differential import bodies
@@ -64,11 +65,15 @@ class _Story:
         self._clients: list[tuple[list[bytes], bool]] = []
         """Their header fields, and whether they are guests."""
         self._sent: list[bytes] = []
+        self._replies: list[bytes] = []
+        """The requests that were stored as replies."""
+        self._posts: dict[bytes, list[int]] = {}
+        """IDs by room. The first few of each are the usual parents."""
         self.cases: Counter[str] = Counter()
 
     async def run(self) -> None:
         random = self._random
-        if (level := random.choice((1, 2, 3, 3, 3, 3))) > 1:
+        if (level := random.choice((1, 2, 3, 4, 5, 5, 5))) > 1:
             await self._commit(raise_level(level))
         for name in _NAMES if random.random() < 0.9 else ():
             role = Role.ADMIN if name == "ann" and random.random() < 0.7 else Role.MEMBER
@@ -81,6 +86,8 @@ class _Story:
             if random.random() < 0.1:
                 await self._change()
             await self._exchange()
+            if self._replies and random.random() < 0.3:
+                await self._exchange(self._reply_again())
         if not self._breaks_http:
             await self._burst()
 
@@ -103,7 +110,8 @@ class _Story:
             worker.raft.time_ms += 500
         commands = [remove_room(b"a")]
         if state.applied_index:
-            commands.append(delete_message(b"a", random.randrange(1, state.applied_index + 1), 0))
+            commands += self._expiry(self._parent(b"a"))
+            commands.append(delete_message(b"a", self._parent(b"a"), 0))
         if self._accounts:
             account, owner = random.choice(self._accounts), By(self._accounts[0], "")
             commands += [
@@ -118,7 +126,31 @@ class _Story:
                 commands.append(set_marks([Mark(account, session, "a", joined=False)]))
         if state.level >= 3:
             commands.append(set_closed(_ROOT, closed=random.random() < 0.3))
-        await self._commit(random.choice(commands))
+            settings = ChangeSettings(archived=random.random() < 0.2, announcements=random.random() < 0.6)
+            commands.append(settings.command(random.choice((b"a", b"b"))))
+        command = random.choice(commands)
+        if self._replies and random.random() < 0.3:
+            await self._exchange_behind(command)
+        else:
+            await self._commit(command)
+        if random.random() < 0.3:
+            self._posts.pop(b"a", None)
+
+    def _expiry(self, last_id: int) -> list[Command]:
+        """The command with which retention removes the messages of room `a` up to this ID, if there are any."""
+        replica = self.workers[0].services.replica
+        if (room := replica.state.room(b"a")) is None or not 0 < room.first_id <= last_id:
+            return []
+        trim = replica.reader.trim(
+            b"a", room.floor, replica.applied_index, messages=0, bytes=0, before_ms=0, below=last_id + 1
+        )
+        return [trim_rooms([trim_json(RoomTrim(b"a", room.floor, *trim))])]
+
+    async def _exchange_behind(self, command: Command) -> None:
+        """Commit a command elsewhere. The workers get a reply before they hear of it."""
+        for worker in self.workers:
+            worker.append(command)
+        await self._exchange(self._reply_again())
 
     def _client(self) -> tuple[list[bytes], bool]:
         random = self._random
@@ -137,6 +169,12 @@ class _Story:
         random.shuffle(fields)
         return fields, login is None
 
+    def _parent(self, room: bytes) -> int:
+        random = self._random
+        if (posts := self._posts.get(room)) and random.random() < 0.85:
+            return random.choice((*posts[:2], *posts[:2], posts[-1]))
+        return max(1, self.workers[0].raft.log.last_index - random.randrange(4))
+
     def _request(self, *, odd_keys: bool = True) -> bytes:
         random = self._random
 
@@ -149,8 +187,11 @@ class _Story:
             kept = [field for field in fields if b"<" not in field and not field.startswith(b"Origin")]
             return b"\r\n".join((b"GET /rooms/%b?limit=3 HTTP/1.1" % random.choice(_ROOMS), *kept, b"", b""))
         members = [b'"User":"%b"' % mostly(b"guest", b"ann", b"", b"\\u00e9")] if is_guest or mostly(b"", b"x") else []
-        if random.random() < 0.1:
-            members.append(b'"ReplyTo":%d' % (self.workers[0].raft.log.last_index - random.randrange(4)))
+        if random.random() < 0.4:
+            members.append(b'"ReplyTo":%d' % self._parent(room))
+            members += random.sample(
+                (b'"ThreadOnly":true', b'"KeepUnread":true', b'"ThreadOnly":1'), random.randrange(3)
+            )
         body = bodies.body(self._mutator, members, 0.04)
         if random.random() < 0.04:
             fields = [*fields, random.choice(_ODD_FIELDS + _BROKEN_FIELDS * self._breaks_http)]
@@ -166,6 +207,11 @@ class _Story:
         head = head.replace(b"<size>", size).replace(b"<key>", key)
         return (self._mutator.one_of([head]) if self._breaks_http and random.random() < 0.1 else head) + body
 
+    def _reply_again(self) -> bytes:
+        """A recent reply with a new key, so that its permit and parent are likely to be cached."""
+        key = self._random.randbytes(8).hex().encode()
+        return re.sub(rb"(?<=ey: )[0-9a-f]{16}", key, self._random.choice(self._replies[-3:]))
+
     def _reads(self, request: bytes) -> list[bytes]:
         chance, body_at = self._random.random(), request.find(b"\r\n\r\n") + 4
         if chance < 0.2:
@@ -176,9 +222,10 @@ class _Story:
             return list(self._mutator.chunks(request))
         return [request, self._request()] if chance < 0.35 and self._breaks_http else [request]
 
-    async def _exchange(self) -> None:
+    async def _exchange(self, request: bytes | None = None) -> None:
         random = self._random
-        request = random.choice(self._sent[-10:]) if self._sent and random.random() < 0.1 else self._request()
+        if request is None:
+            request = random.choice(self._sent[-10:]) if self._sent and random.random() < 0.1 else self._request()
         self._sent.append(request)
         reads = [each for each in self._reads(request) if each]
         refusal = random.choice((Refusal.LOST, Refusal.DISK_FULL)) if random.random() < 0.03 else None
@@ -190,7 +237,11 @@ class _Story:
                 connection.send(data)
             if not results:
                 self.cases["in C" if connection.is_in_c else "in Python"] += 1
+                self.cases["replies in C"] += connection.is_in_c and b"ReplyTo" in request
             await worker.settle()
+            if worker.services.replica.applied_index < worker.raft.committed:
+                worker.raft.commit()
+                await worker.settle()
             written = connection.take()
             if not written and not connection.transport.closing:
                 connection.protocol.eof_received()
@@ -198,6 +249,11 @@ class _Story:
                 connection.transport.close()
             results.append((_answers(written + connection.take()), connection.transport.closing, worker.new_entries()))
         assert results[0] == results[1], f"{reads}\nC:      {results[0]}\nPython: {results[1]}"
+        for entry in results[0][2]:
+            if entry.kind == KIND_POST:
+                self._posts.setdefault(entry.key, []).append(entry.index)
+            if entry.value.startswith(b'"ReplyTo"'):
+                self._replies.append(request)
         if self._connections[0].transport.closing:
             for connection in self._connections:
                 connection.close()
@@ -206,7 +262,7 @@ class _Story:
     async def _burst(self) -> None:
         """Many at once, in batches. Their IDs may differ, so the story ends here."""
         requests = [self._request(odd_keys=False) for _ in range(30)]
-        requests = [each for each in requests if each.startswith(b"POST") and b"ReplyTo" not in each]
+        requests = [each for each in requests if each.startswith(b"POST")]
         requests = [each for each in requests if b"again" not in each and b"tight" not in each]
         requests += requests[:1] * self._random.randrange(2)
         results = []

@@ -11,8 +11,8 @@ from tests.differential.fuzzers import FUZZERS
 from tests.support.fresh import FRESH
 
 OUTCOMES = {
-    "bodies": ("taken", "mentions", "declined", "left to the skeleton"),
-    "requests": ("in C", "in Python"),
+    "bodies": ("taken", "mentions", "replies", "declined", "left to the skeleton"),
+    "requests": ("in C", "in Python", "replies in C"),
     "streams": ("in C", "in Python"),
     "batches": ("whole", "broken"),
     "link": ("whole", "cut"),
@@ -20,6 +20,7 @@ OUTCOMES = {
     "replication": ("proposal", "AppendEntries", "Persisted", "AppendReply", "declined"),
     "keys": ("new", "repeated"),
     "values": ("rich", "plain"),
+    "replies": ("followed", "not followed", "batches"),
     "phrases": ("found", "ruled out"),
 }
 

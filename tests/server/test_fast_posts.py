@@ -14,13 +14,15 @@ import pytest
 
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role, SessionKind
-from raftchat.chat.commands import KIND_POST, remove_room
+from raftchat.chat.commands import KIND_POST, delete_message, remove_room
+from raftchat.chat.conversation.commands import react
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.rooms.my_rooms import KIND_MARKS, Mark, set_marks
+from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.team.commands import set_closed
 from raftchat.ipc.frames import Refusal
 from raftchat.server.actions import message_fields
-from raftchat.server.fast_path import posts as fast_path
+from raftchat.server.fast_path import permits
 from tests.support.server.socketless_worker import Connection, Worker
 
 ROOT = By(LOCAL_ADMIN, "")
@@ -69,6 +71,13 @@ class Team:
         connections = await self.send(*requests)
         await self.worker.settle()
         return [answer(connection) for connection in connections]
+
+    async def begin_thread(self, room: str = "a") -> tuple[int, int]:
+        """Return the IDs of a new message and of its first reply."""
+        (root,) = await self.answers(request(room=room))
+        (reply,) = await self.answers(request(room=room, ReplyTo=root["ID"]))
+        self.worker.new_entries()
+        return root["ID"], reply["ID"]
 
     def values(self) -> list[bytes]:
         return [entry.value for entry in self.worker.new_entries() if entry.kind == KIND_POST]
@@ -144,13 +153,73 @@ async def test_a_worker_that_stops_still_answers_a_post_whose_head_has_come(team
 
 @with_team
 async def test_rights_are_checked_once_until_a_command_is_applied(team: Team) -> None:
+    await team.worker.commit(raise_level(4))
     with pytest.MonkeyPatch.context() as patch:
-        checks, check = count(), fast_path.check
-        patch.setattr(fast_path, "check", lambda *arguments: (next(checks), check(*arguments))[1])
+        checks, check = count(), permits.check
+        patch.setattr(permits, "check", lambda *arguments: (next(checks), check(*arguments))[1])
         await team.answers(request(), request(), request(text="other"))
         assert next(checks) == 1
     await team.worker.commit(accounts.revoke(team.ann, None))
     assert (await team.answers(request()))[0]["code"] == "token_invalid"
+
+
+@with_team
+async def test_replies_to_several_threads_share_one_check_one_round_and_one_batch(team: Team) -> None:
+    (first, reply), (second, _) = await team.begin_thread(), await team.begin_thread()
+    team.raft.reads = 0
+    with pytest.MonkeyPatch.context() as patch:
+        checks, check = count(), permits.check_caught_up
+        patch.setattr(permits, "check_caught_up", lambda *arguments: (next(checks), check(*arguments))[1])
+        replies = (request(COOKIE, "@ann", ReplyTo=parent, ThreadOnly=True) for parent in (first, reply, second))
+        connections = await team.send(*replies)
+        await team.worker.settle()
+    assert all(connection.is_in_c for connection in connections)
+    assert (next(checks), team.raft.reads, team.raft.proposals[-1]) == (1, 1, 3)
+    assert team.values() == [
+        b'"ReplyTo":%d,"Thread":%d,"ThreadOnly":true,"Mentions":["ann"],"User":"ann","Message":"@ann"' % ids
+        for ids in ((first, first), (reply, first), (second, second))
+    ]
+
+
+@with_team
+async def test_replies_reactions_and_read_marks_leave_permits_valid(team: Team) -> None:
+    root, reply = await team.begin_thread()
+    await team.worker.commit(set_marks([Mark(team.ann, team.session, "a", joined=True)]))
+    await team.answers(request(), request(ReplyTo=root))
+    with pytest.MonkeyPatch.context() as patch:
+        patch.delattr(permits, "admit")
+        await team.worker.commit(react(b"a", root, team.ann, "👍", True))
+        await team.worker.commit(set_marks([Mark(team.ann, team.session, "a", read_id=reply)]))
+        assert all("ID" in each for each in await team.answers(request(), request(ReplyTo=root)))
+
+
+@with_team
+async def test_a_reply_sees_what_its_worker_had_not_applied_when_it_arrived(team: Team) -> None:
+    root, reply = await team.begin_thread()
+    for change, parent, code in (
+        (delete_message(b"a", reply, 0), reply, None),
+        (ChangeSettings(archived=True).command(b"a"), root, "room_archived"),
+        (accounts.revoke(team.ann, None), root, "token_invalid"),
+    ):
+        await team.worker.commit(ChangeSettings(archived=False).command(b"a"))
+        await team.answers(request(COOKIE, ReplyTo=parent))
+        team.worker.new_entries()
+        team.worker.append(change)
+        (connection,) = await team.send(request(COOKIE, ReplyTo=parent))
+        assert connection.is_in_c
+        team.raft.commit()
+        await team.worker.settle()
+        assert answer(connection).get("code") == code
+        assert team.values() == ([] if code else [b'"User":"ann","Message":"m"'])
+
+
+@with_team
+async def test_a_permit_for_replies_does_not_open_an_announcement_room(team: Team) -> None:
+    (root, _), (foreign, _) = await team.begin_thread(), await team.begin_thread("b")
+    await team.worker.commit(ChangeSettings(announcements=True).command(b"a"))
+    replies = request(GUEST, room="b", ReplyTo=foreign), request(GUEST, ReplyTo=root), request(GUEST, ReplyTo=foreign)
+    assert [each.get("code") for each in await team.answers(*replies)] == [None, None, "announcements_only"]
+    assert [b'"ThreadOnly":true' in value for value in team.values()] == [False, True]
 
 
 @with_team

@@ -17,7 +17,7 @@ from raftchat.chat.accounts.renewals import Token, Use
 from raftchat.chat.accounts.reset_links import NewLogin, create_link
 from raftchat.chat.accounts.sign_on import Arrival, Continue, Import
 from raftchat.chat.accounts.writing import SetWriting
-from raftchat.chat.apply import apply_command, apply_runs
+from raftchat.chat.apply import apply_command, apply_members, apply_runs
 from raftchat.chat.attention.done_marks import MarkDone
 from raftchat.chat.attention.preferences import SetPreferences
 from raftchat.chat.attention.push import SetKey
@@ -41,7 +41,6 @@ from raftchat.chat.hooks.commands import create_hook
 from raftchat.chat.join_tokens import CreateToken
 from raftchat.chat.keyspaces import Space
 from raftchat.chat.links.state import SetLinkPreviews
-from raftchat.chat.messages.message import members_in
 from raftchat.chat.messages.saved import save
 from raftchat.chat.offsite import NoteOffsite
 from raftchat.chat.restart_turns import Claim, TakeTurn
@@ -50,7 +49,6 @@ from raftchat.chat.rooms import access_commands as access
 from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.rooms.direct import open_direct
 from raftchat.chat.rooms.my_rooms import Mark, create_room, set_marks
-from raftchat.chat.rooms.rooms import RichPost
 from raftchat.chat.rooms.sections import AddSection
 from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.rooms.topics import set_topic
@@ -166,7 +164,7 @@ def full_state() -> ChatState:
         entry = Entry(index, 1, 1000 + index, command.kind, command.key, b"", command.value)
         if command.kind == KIND_POST:
             apply_runs(state, index, [run_of(entry)])
-            state.tell(RichPost(entry, members_in(entry.value)))
+            apply_members(state, [entry])
         else:
             apply_command(state, entry)
     return state
@@ -175,7 +173,7 @@ def full_state() -> ChatState:
 def test_every_attribute_is_in_the_digest() -> None:
     state = ChatState()
     # How many commands a process applied, and what it keeps for its requests and sockets, is its own affair.
-    own = {"commands", "journal", "_refusals"}
+    own = {"commands", "rare_commands", "journal", "_refusals"}
     assert state.dead is state.vacuum._dead
     assert (
         vars(state).keys()

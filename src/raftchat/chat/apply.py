@@ -2,16 +2,26 @@
 
 from __future__ import annotations
 
-from collections.abc import Container, Sequence
+from collections.abc import Container, Iterable, Sequence
 from typing import Protocol
 
+import orjson
+
+from raftchat.chat.attention.threads import KIND_THREAD
 from raftchat.chat.commands import KIND_POST, KINDS_IN_RUNS
+from raftchat.chat.conversation.commands import KIND_REACTION
 from raftchat.chat.entries import Entry, Run
 from raftchat.chat.errors import BadCommand, UnknownKind, blame_entry
 from raftchat.chat.events import AccountCreated
-from raftchat.chat.messages.message import members_in
-from raftchat.chat.rooms.rooms import RichPost
+from raftchat.chat.messages.message import members_of
+from raftchat.chat.rooms.my_rooms import KIND_MARKS
+from raftchat.chat.rooms.rooms import Replied, RichPost
 from raftchat.chat.state import COMMANDS, OWNERS, ChatState
+
+_FREQUENT_KINDS = frozenset((KIND_REACTION, KIND_MARKS, KIND_THREAD))
+_REPLIES_MAX = 256
+"""In one event, which holds their texts in memory."""
+_OF_PLAIN_REPLY = frozenset(("ReplyTo", "Thread", "ThreadOnly", "KeepUnread", "Mentions", "Guest", "User", "Message"))
 
 
 class Source(Protocol):
@@ -29,6 +39,7 @@ def apply_command(state: ChatState, entry: Entry) -> None:
         raise UnknownKind(entry.kind, entry.index)
     state.table.index = entry.index
     state.commands += row.may_change_rights
+    state.rare_commands += entry.kind not in _FREQUENT_KINDS
     had_backlog = bool(state.dead)
     try:
         refusal = row.apply(getattr(state, OWNERS[entry.kind]), state, entry)
@@ -63,6 +74,29 @@ def apply_runs(state: ChatState, last_index: int, runs: Sequence[Run]) -> None:
     state.table.index = last_index
     state.rooms.post(state, posts)
     state.applied_index, state.applied_time_ms = last_index, time_ms
+
+
+def apply_members(state: ChatState, posts: Iterable[Entry]) -> None:
+    """Apply the threads, files and other members of posts that `apply_runs` has just counted. Raises EntryFailed."""
+    replies = []
+    for post in posts:
+        try:
+            fields = orjson.loads(b"{%b}" % post.value)
+        except ValueError:
+            continue  # No version halts at a malformed post.
+        if type(root := fields.get("Thread")) is int and 0 < root < post.index:
+            replies.append((post.key, root, post.index, fields))
+            if len(replies) == _REPLIES_MAX:
+                state.tell(Replied(replies))
+                replies = []
+            if _OF_PLAIN_REPLY.issuperset(fields):
+                continue
+        try:
+            state.tell(RichPost(post, members_of(fields)))
+        except Exception as error:
+            blame_entry(KIND_POST, post.index, error)
+    if replies:
+        state.tell(Replied(replies))
 
 
 def advance(
@@ -117,12 +151,8 @@ def _apply_posts(state: ChatState, source: Source, last_index: int, runs: Sequen
         judged = [index for run in runs if run.kind == KIND_POST and run.key in restricted for index in run.indexes]
         refused = {at for at in sorted(judged) if not _admits(state, source.entries(at, at)[0])}
         rich = [index for index in rich if index not in refused]
-    for index in sorted(rich):
-        (entry,) = source.entries(index, index)
-        try:
-            state.tell(RichPost(entry, members_in(entry.value)))
-        except Exception as error:
-            blame_entry(KIND_POST, index, error)
+    if rich:
+        apply_members(state, (source.entries(index, index)[0] for index in sorted(rich)))
 
 
 def _admits(state: ChatState, post: Entry) -> bool:

@@ -6,6 +6,10 @@ has them. The journal is no part of the state, so no snapshot or digest holds it
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+from itertools import repeat
+from typing import Any
+
 
 class Journal:
     """Off at first, so that a process that never takes the events does not accumulate them."""
@@ -22,6 +26,11 @@ class Journal:
     def note(self, event: object) -> None:
         if self._is_on:
             self._events.append(event)
+
+    def note_all(self, kind: type[tuple[Any, ...]], fields: Iterable[tuple[Any, ...]]) -> None:
+        """Note a named tuple of this class for each of `fields`, faster than `note`. Its defaults do not apply."""
+        if self._is_on:
+            self._events += map(tuple.__new__, repeat(kind), fields)
 
     def take(self) -> list[object]:
         """The events since the last call, oldest first."""

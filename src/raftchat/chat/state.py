@@ -162,6 +162,8 @@ class ChatState:
         """Its log time."""
         self.commands = 0
         """Counts the applied commands that may change rights. A cached permission is valid while this is unchanged."""
+        self.rare_commands = 0
+        """Counts all applied commands but reactions and the marks of rooms and threads."""
         self.journal = Journal()
         self._refusals: dict[int, str] = {}
         self.table = Table()

@@ -5,6 +5,8 @@ A layer is a sorted list of entries that do not overlap. An entry overrides what
 
 cimport cython
 from cpython.bytes cimport PyBytes_AS_STRING, PyBytes_FromStringAndSize
+from cpython.list cimport PyList_GET_ITEM
+from cpython.object cimport PyObject
 from libc.string cimport memcpy, memset
 
 from raftchat.log.record cimport HashFunction, hash_function
@@ -14,6 +16,7 @@ from raftchat.table.page cimport (
     HIDES,
     RANGE,
     ROW,
+    SIZE_MASK,
     STAMP_BYTES,
     compare,
     count_of,
@@ -26,6 +29,10 @@ from struct import Struct
 
 from raftchat.log.header import CorruptLog
 
+cdef extern from "Python.h":
+    Py_ssize_t Py_REFCNT(PyObject *)
+    char *data_of "PyBytes_AS_STRING"(PyObject *)
+
 cdef enum:
     LEAF_MAX_BYTES = 2048               # A change copies one leaf.
     VERSION = 1
@@ -34,6 +41,29 @@ _HEADER = Struct("<B7sQQ")
 _MAGIC = b"rc-rows"
 
 cdef HashFunction _hash = hash_function()
+
+
+cdef inline uint8_t *_leaf(Memory memory, Py_ssize_t number) noexcept:
+    return <uint8_t *>data_of(PyList_GET_ITEM(memory.leaves, number))
+
+
+cdef inline bint _is_above(const uint8_t *leaf, int slot, const uint8_t *key, int size) noexcept:
+    """Whether a leaf's entry is above the key. Not for a file's page, whose offsets may be damaged."""
+    cdef const uint8_t *entry = leaf + u16(leaf + 2 + 2 * slot)
+    cdef int own_size = u16(entry) & SIZE_MASK, common = min(own_size, size), at = 0
+    entry += 2
+    # Keys are too short to repay a call of memcmp.
+    while at + 8 <= common and _u64(entry + at) == _u64(key + at):
+        at += 8
+    while at < common and entry[at] == key[at]:
+        at += 1
+    return entry[at] > key[at] if at < common else own_size > size
+
+
+cdef inline bint _begins_above(Layer layer, Py_ssize_t page, const uint8_t *key, int size) except -1:
+    if type(layer) is Memory:
+        return _is_above(_leaf(<Memory>layer, page), 0, key, size)
+    return layer.begins_above(page, key, size)
 
 
 cdef class Layer:
@@ -73,16 +103,17 @@ cdef class Layer:
         """
         cdef Py_ssize_t low = 0, high = self.pages, middle, page
         cdef Entry entry
+        cdef bint is_above
         # A command looks up near keys several times, and new keys mostly follow all others of their keyspace.
         cdef Py_ssize_t *recent = &self.recent[key[0] if size else 0]
         page = recent[0]
-        if page < high and not self.begins_above(page, key, size):
-            if page + 1 == high or self.begins_above(page + 1, key, size):
+        if page < high and not _begins_above(self, page, key, size):
+            if page + 1 == high or _begins_above(self, page + 1, key, size):
                 low = high = page + 1
         # Otherwise all pages are searched, because the first steps of that are in the processor's cache.
         while low < high:
             middle = (low + high) // 2
-            if self.begins_above(middle, key, size):
+            if _begins_above(self, middle, key, size):
                 high = middle
             else:
                 low = middle + 1
@@ -92,11 +123,15 @@ cdef class Layer:
             low, high = 1, count_of(at.data)
             while low < high:
                 middle = (low + high) // 2
-                read_entry(at.data, middle, self.stamp_bytes, &entry)
-                if compare(entry.key, entry.key_size, key, size) <= 0:
-                    low = middle + 1
+                if type(self) is Memory:
+                    is_above = _is_above(at.data, middle, key, size)
                 else:
+                    read_entry(at.data, middle, self.stamp_bytes, &entry)
+                    is_above = compare(entry.key, entry.key_size, key, size) > 0
+                if is_above:
                     high = middle
+                else:
+                    low = middle + 1
             self.step(at, low - 1)
         if page + 1 < self.pages and (at.data == NULL or at.slot + 1 == count_of(at.data)):
             self.checked_page(page + 1)
@@ -177,6 +212,13 @@ cdef uint64_t stamp_of(const Entry *entry) noexcept:
     return _u64(entry.value + entry.value_size)
 
 
+cdef inline void _write_entry(uint8_t *at, const Entry *entry, int stamp_bytes) noexcept:
+    put_u16(at, entry.key_size | (0 if entry.kind == ROW else HIDES))
+    memcpy(at + 2, entry.key, entry.key_size)
+    memcpy(at + 2 + entry.key_size, entry.value, entry.value_size)
+    memcpy(at + 2 + entry.key_size + entry.value_size, &entry.stamp, stamp_bytes)
+
+
 @cython.final
 cdef class PageWriter:
     """Packs entries into pages without padding and checksum."""
@@ -191,11 +233,7 @@ cdef class PageWriter:
         if self.count and 6 + 2 * self.count + self.ends[self.count - 1] + size > self.limit:
             self.end_page()
         cdef int used = self.ends[self.count - 1] if self.count else 0
-        cdef uint8_t *at = self.body + used
-        put_u16(at, entry.key_size | (0 if entry.kind == ROW else HIDES))
-        memcpy(at + 2, entry.key, entry.key_size)
-        memcpy(at + 2 + entry.key_size, entry.value, entry.value_size)
-        memcpy(at + size - self.stamp_bytes, &entry.stamp, self.stamp_bytes)
+        _write_entry(self.body + used, entry, self.stamp_bytes)
         self.ends[self.count] = used + size
         self.count += 1
         return 0
@@ -238,9 +276,42 @@ cdef class PageWriter:
         return done
 
 
+cdef inline void _copy_offsets(uint8_t *target, const uint8_t *source, int count, int shift) noexcept:
+    cdef Py_ssize_t slot
+    for slot in range(count):
+        put_u16(target + 2 * slot, u16(source + 2 * slot) + shift)
+
+
+cdef bint _write_in_leaf(Memory memory, const Position *at, const Entry *entry) except -1:
+    """Write an entry over or after the one that `find` gave for it. Neither is a range. False: the leaf is full."""
+    cdef const uint8_t *old = at.data
+    cdef int added = compare(at.entry.key, at.entry.key_size, entry.key, entry.key_size) != 0
+    cdef int count = count_of(old), slot = at.slot + added, size = 2 + entry.key_size + entry.value_size + STAMP_BYTES
+    # The entries lie from `first` to `end`. The new one replaces the bytes from `start` to `stop`.
+    cdef int first = u16(old + 2), end = u16(old + 2 + 2 * count)
+    cdef int start = u16(old + 2 + 2 * slot), stop = u16(old + 4 + 2 * at.slot)
+    cdef int growth = 2 * added + size - (stop - start)
+    if not growth and Py_REFCNT(PyList_GET_ITEM(memory.leaves, at.page)) == 1:
+        _write_entry(_leaf(memory, at.page) + start, entry, STAMP_BYTES)
+        return True
+    if end + growth > LEAF_MAX_BYTES:
+        return False
+    cdef bytes leaf = PyBytes_FromStringAndSize(NULL, end + growth)
+    cdef uint8_t *new = <uint8_t *>PyBytes_AS_STRING(leaf)
+    put_u16(new, count + added)
+    _copy_offsets(new + 2, old + 2, slot + 1, 2 * added)
+    _copy_offsets(new + 4 + 2 * slot, old + 4 + 2 * at.slot, count - at.slot, growth)
+    memcpy(new + first + 2 * added, old + first, start - first)
+    _write_entry(new + start + 2 * added, entry, STAMP_BYTES)
+    memcpy(new + stop + growth, old + stop, end - stop)
+    memory.leaves[at.page] = leaf
+    memory.size_bytes += growth
+    return True
+
+
 @cython.final
 cdef class Memory(Layer):
-    """Its leaves are never changed, only replaced, so copies share them. Each entry has the *stamp* of its writing."""
+    """Copies share its leaves, and a shared leaf is never changed. Each entry has the *stamp* of its writing."""
 
     def __init__(self):
         self.leaves = []
@@ -248,7 +319,7 @@ cdef class Memory(Layer):
         self.writer = PageWriter(True)
 
     cdef const uint8_t *page(self, Py_ssize_t number) except NULL:
-        return <const uint8_t *>PyBytes_AS_STRING(self.leaves[number])
+        return _leaf(self, number)
 
     cdef int replace(self, Py_ssize_t start, Py_ssize_t stop, list leaves) except -1:
         if stop == start + 1 <= self.pages and len(leaves) == 1:
@@ -281,6 +352,8 @@ cdef class Memory(Layer):
             next_key[entry.key_size] = 0
             end, end_size = next_key, entry.key_size + 1
         self.find(&right, entry.key, entry.key_size)
+        if right.data != NULL and RANGE not in (entry.kind, right.entry.kind) and _write_in_leaf(self, &right, entry):
+            return 0
         left = right
         if left.data != NULL and compare(left.entry.key, left.entry.key_size, entry.key, entry.key_size) == 0:
             self.step(&left, -1)

@@ -11,13 +11,11 @@ from __future__ import annotations
 from array import array
 from collections.abc import Mapping, Sequence
 
-from raftchat.chat.apply import apply_command, apply_runs
+from raftchat.chat.apply import apply_command, apply_members, apply_runs
 from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_MEMBERSHIP, KIND_NOOP, KIND_POST, KIND_REMOVE_ROOM
 from raftchat.chat.keyspaces import Space
-from raftchat.chat.messages.message import members_in
 from raftchat.chat.rooms.access_commands import KIND_ACCESS, RoomAct
 from raftchat.chat.rooms.my_rooms import KIND_CREATE_ROOM
-from raftchat.chat.rooms.rooms import RichPost
 from raftchat.chat.state import ChatState
 from raftchat.table.keyspace import Keyspace
 from tests.reference_log.log import Entry, KeyRun, pack
@@ -80,7 +78,7 @@ class ChatStates(Checker):
                 is_admitted = apply_in_run(model, entry)
                 is_rich = is_admitted and entry.kind == KIND_POST and not entry.value.startswith(b'"User"')
                 if is_rich:
-                    model.tell(RichPost(entry, members_in(entry.value)))
+                    apply_members(model, [entry])
                 if not is_admitted:
                     self._reached["post refused by its room"] += 1
                     rest = rest_after(model, KIND_DELETE, rest)

@@ -10,6 +10,7 @@ from collections import deque
 from typing import Any, NamedTuple
 
 from raftchat.chat.accounts.accounts import Account, Session
+from raftchat.chat.attention._thread_writer import ThreadWriter
 from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_POST, KIND_REMOVE_ROOM, KIND_RETENTION, KIND_TRIM
 from raftchat.chat.conversation._rows import Rows
 from raftchat.chat.conversation.commands import KIND_PIN, KIND_REACTION
@@ -17,7 +18,7 @@ from raftchat.chat.events import Joined, MessageDeleted, MessagesRemoved, Reacti
 from raftchat.chat.long_json import dumps
 from raftchat.chat.retention.policies import PolicyChanged
 from raftchat.chat.rooms.my_rooms import KIND_CREATE_ROOM, KIND_MARKS, MarkedBack, RoomCreated
-from raftchat.chat.rooms.rooms import Discarding, RichPost, RoomAppeared
+from raftchat.chat.rooms.rooms import Discarding, Replied, RichPost, RoomAppeared
 from raftchat.chat.state import OWNERS, PARTS, ChatState
 from raftchat.table.keyspace import Keyspace
 from raftchat.table.table import Table
@@ -34,7 +35,7 @@ or says again, with what has gone, what the sessions, or the changes, say."""
 _PLAIN = (int, str, bytes, type(None))
 _LISTS = (deque, array, list)
 _MUTABLE = frozenset({dict, list})
-_IN_TABLE = (Keyspace, Rows, Table)
+_IN_TABLE = (Keyspace, Rows, Table, ThreadWriter)
 """`Digest.rows` covers what these hold."""
 
 
@@ -64,7 +65,7 @@ _CHANGED_BY = {
     KIND_REMOVE_ROOM: {"audit", *_handling(Discarding, MessagesRemoved, RoomRemoved, VacuumMessages)},
     KIND_RETENTION: {"policies", "vacuum", *_handling(PolicyChanged)},
     KIND_DELETE: {"changes", *_handling(MessageDeleted)},
-    KIND_POST: {"vacuum", *_handling(RoomAppeared, RichPost)},
+    KIND_POST: {"vacuum", *_handling(RoomAppeared, RichPost, Replied)},
     KIND_EDIT: {"changes", "files"},
     KIND_PIN: {OWNERS[KIND_PIN]},
     KIND_CREATE_ROOM: {OWNERS[KIND_CREATE_ROOM], *_handling(RoomCreated, Joined)},

@@ -12,6 +12,7 @@ import sys
 from collections.abc import Container, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
+from raftchat.chat.attention._thread_writer import ThreadWriter
 from raftchat.chat.dead_rows import DeadRows
 from raftchat.chat.events import Budget
 from raftchat.chat.keyspaces import Space
@@ -69,6 +70,7 @@ class ThreadRows:
 
     def __init__(self, table: Table, dead: DeadRows) -> None:
         self._dead = dead
+        self._writer = ThreadWriter(table, bound_ahead)
         self._threads = Keyspace(table, Space.THREAD)
         self._places = Keyspace(table, Space.THREAD_PLACE)
         self._listed = Keyspace(table, Space.THREADS_OF_ACCOUNT)
@@ -158,47 +160,13 @@ class ThreadRows:
     # Changing
 
     def _store(self, key: bytes, root: int, thread: Thread, changed: Mapping[int, Place]) -> None:
-        """Write a thread and the `changed` places. A new quiet reply, or one beyond the bound, reads all its places."""
-        old = self.get(key, root)
-        if thread.last_reply > thread.listed_at:
-            thread = thread._replace(listed_at=bound_ahead(root, thread.last_reply))
-        if thread != old:
-            self._threads.put((key, root), tuple(thread))
-        if thread.last_shared > self.last_shared.get(key, 0) and not self._dead.has(key, thread.last_shared):
-            self.last_shared[key] = thread.last_shared
-        if old is None:
-            self._by_end.put((key, max(root, thread.last_reply), root))
-        elif thread.listed_at != old.listed_at:
-            for account, place in self._all_places(key, root).items():
-                self._unlist(account, key, root, old, place)
-                self._list(account, key, root, thread, place)
-        elif thread.last_quiet != old.last_quiet:
-            # Only who had read everything gets a row, so there are no more of these than read marks.
-            for account, following, since, read_id in self._places.scan(key, root):
-                if following and old.last_quiet <= max(since, read_id) < thread.last_quiet:
-                    self._news.put((account, key, thread.listed_at, root))
-        for account, place in changed.items():
-            self._store_place(account, key, root, thread, place)
+        """Write a thread and the `changed` places."""
+        self._writer.store(key, root, thread, changed)
+        self._note_shared(key, thread.last_shared)
 
-    def _store_place(self, account: int, key: bytes, root: int, thread: Thread, place: Place) -> None:
-        old = self.place(account, key, root)
-        if old is NO_PLACE:
-            self._list(account, key, root, thread, place)
-            if self._rooms.get(account, key) is None:
-                self._rooms.put((account, key))
-                self._accounts.put((key, account))
-        elif place == old:
-            return
-        elif not thread.has_quiet_news(place):
-            self._news.remove(account, key, thread.listed_at, root)
-        elif not thread.has_quiet_news(old):
-            self._news.put((account, key, thread.listed_at, root))
-        self._places.put((key, root, account), tuple(place))
-
-    def _list(self, account: int, key: bytes, root: int, thread: Thread, place: Place) -> None:
-        self._listed.put((account, key, thread.listed_at, root))
-        if thread.has_quiet_news(place):
-            self._news.put((account, key, thread.listed_at, root))
+    def _note_shared(self, key: bytes, reply: int) -> None:
+        if reply > self.last_shared.get(key, 0) and not self._dead.has(key, reply):
+            self.last_shared[key] = reply
 
     def _unlist(self, account: int, key: bytes, root: int, thread: Thread, place: Place) -> None:
         self._listed.remove(account, key, thread.listed_at, root)

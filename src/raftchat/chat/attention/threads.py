@@ -10,12 +10,12 @@ from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 import msgspec
-import orjson
 
 from raftchat.chat.attention.thread_rows import NO_PLACE, Place, Thread, ThreadRows, bound_ahead
-from raftchat.chat.commands import Command
+from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.dead_rows import DeadRows
 from raftchat.chat.entries import Entry
+from raftchat.chat.errors import blame_entry
 from raftchat.chat.events import (
     MessageDeleted,
     MessageExported,
@@ -30,10 +30,11 @@ from raftchat.chat.events import (
 from raftchat.chat.journal import Journal
 from raftchat.chat.keyspaces import Space
 from raftchat.chat.long_json import in_order
+from raftchat.chat.messages.message import members_of
 from raftchat.chat.part import TablePart, command, on
 from raftchat.chat.remains import Remains
 from raftchat.chat.rooms.my_rooms import Left, RecordChanged
-from raftchat.chat.rooms.rooms import RichPost
+from raftchat.chat.rooms.rooms import Replied
 from raftchat.chat.values import Natural, Omittable, Positive, Requested
 from raftchat.table.table import Table
 
@@ -99,14 +100,16 @@ class ThreadMarked(NamedTuple):
 
 def accounts_in(state: ChatState, message_id: int, fields: Mapping[str, Any]) -> tuple[int | None, list[int]]:
     """The account that wrote a message, and those that it mentions by name."""
+    author = None if "Hook" in fields or "Guest" in fields else _account_named(state, message_id, fields.get("User"))
+    if "Mentions" not in fields:
+        return author, []
+    return author, [account for name in fields["Mentions"] if (account := _account_named(state, message_id, name))]
 
-    def account_named(name: object) -> int | None:
-        account = state.accounts.named(name) if type(name) is str else None
-        # Before there was the account, its name meant somebody else.
-        return account.id if account is not None and account.name == name and account.id < message_id else None
 
-    author = None if "Hook" in fields or "Guest" in fields else account_named(fields.get("User"))
-    return author, [account for name in fields.get("Mentions", ()) if (account := account_named(name)) is not None]
+def _account_named(state: ChatState, message_id: int, name: object) -> int | None:
+    account = state.accounts.named(name) if type(name) is str else None
+    # Before there was the account, its name meant somebody else.
+    return account.id if account is not None and account.name == name and account.id < message_id else None
 
 
 class Threads(TablePart, ThreadRows):
@@ -127,29 +130,33 @@ class Threads(TablePart, ThreadRows):
         has_lost = remains.has_lost(Space.THREAD, Space.THREAD_PLACE)
         return "perhaps who follows and has read some threads" if has_lost else ""
 
-    @on(RichPost)
-    def _follow_by_reply(self, state: ChatState, post: RichPost) -> None:
-        key, reply, root = post.entry.key, post.entry.index, post.members.get("Thread", 0)
-        if not 0 < root < reply or state.level < LEVEL:
+    @on(Replied)
+    def _follow_by_replies(self, state: ChatState, replied: Replied) -> None:
+        if (level := state.level) < LEVEL:
             return
-        author, mentioned = accounts_in(state, reply, orjson.loads(b"{%b}" % post.entry.value))
-        thread, is_quiet = self.get(key, root) or Thread(), "ThreadOnly" in post.members
-        if is_quiet:
-            thread = thread._replace(last_reply=reply, last_quiet=reply)
-        else:
-            thread = thread._replace(last_reply=reply, last_shared=reply)
-        # Who writes in a thread has seen it. A reply to the room proves nothing of the kind, nor does one that
-        # nobody sent at this moment.
-        is_unattended = "Scheduled" in post.members or "KeepUnread" in post.members
-        reader = author if is_quiet and not (is_unattended and state.level >= KEEP_UNREAD_LEVEL) else None
-        places = {}
-        for account in (author, *mentioned, *state.directs.people.get(key, ())):
-            if account is not None and _may_follow(state, account, key):
-                place = self.place(account, key, root)
-                since = place.since if place.following else reply - 1
-                places[account] = Place(True, since, reply if account == reader else place.read_id)
-        self._store(key, root, thread, places)
-        self._journal.note(PlacesChanged(key, root, None))
+        add_reply, keeps_unread = self._writer.add_reply, level >= KEEP_UNREAD_LEVEL
+        # No command comes between these replies, so accounts and rights are the same for all of them.
+        known: dict[tuple[bytes, str], tuple[int, list[int]]] = {}
+        for key, root, reply, fields in replied.replies:
+            try:
+                user = fields.get("User")
+                if "Mentions" in fields or "Hook" in fields or "Guest" in fields or type(user) is not str:
+                    people = _people_of_reply(state, key, reply, fields)
+                else:
+                    people = known.get((key, user)) or known.setdefault(
+                        (key, user), _people_of_reply(state, key, reply, fields)
+                    )
+                author, followers = people
+                # Who writes in a thread has seen it. A reply to the room proves nothing of the kind, nor does one that
+                # nobody sent at this moment.
+                has_read = is_quiet = fields.get("ThreadOnly") is True
+                if keeps_unread and ("Scheduled" in fields or "KeepUnread" in fields):
+                    has_read = is_quiet and members_of(fields).keys().isdisjoint(("Scheduled", "KeepUnread"))
+                if shared := add_reply(key, root, reply, is_quiet, followers, author if has_read else 0):
+                    self._note_shared(key, shared)
+            except Exception as error:
+                blame_entry(KIND_POST, reply, error)
+        self._journal.note_all(PlacesChanged, ((key, root, None, False) for key, root, _, _ in replied.replies))
 
     @command(
         KIND_THREAD, since_level=LEVEL, may_change_rights=False, needs_space=True, dispensable_if=_looks_like_thread_act
@@ -217,7 +224,7 @@ class Threads(TablePart, ThreadRows):
         key, account = left
         for root, thread in list(self.replied_after(account, key, -1)) if state.level >= UNREAD_LEVEL else ():
             if (place := self.place(account, key, root)).following:
-                self._store_place(account, key, root, thread, Place(False, state.rooms[key].last_id, place.read_id))
+                self._writer.store(key, root, thread, {account: Place(False, state.rooms[key].last_id, place.read_id)})
                 # Of the others, clients hear with the next reply.
                 if place.read_id < thread.last_reply:
                     self._journal.note(PlacesChanged(key, root, account))
@@ -275,6 +282,15 @@ class Threads(TablePart, ThreadRows):
         self.last_shared = {name.encode(): reply for name, reply in msgspec.convert(value, list[tuple[str, int]])}
         if not all(key in state.rooms for key in self.last_shared):
             raise ValueError("not a chat state: threads of an unknown room")
+
+
+def _people_of_reply(state: ChatState, key: bytes, reply: int, fields: Mapping[str, Any]) -> tuple[int, list[int]]:
+    """The author, and all accounts that follow because of a reply. The author is 0 unless it is among them."""
+    author, others = accounts_in(state, reply, fields)
+    others += state.directs.people.get(key, ())
+    if others:
+        others = [account for account in others if _may_follow(state, account, key)]
+    return (author, [author, *others]) if author and state.may_read(author, key) else (0, others)
 
 
 def _with_earlier_replies(state: ChatState, key: bytes, root: int, thread: Thread) -> Thread:

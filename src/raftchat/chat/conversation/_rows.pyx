@@ -18,7 +18,7 @@ from raftchat.chat.keyspaces import Space
 cdef enum:
     ROW_BYTES = 24                      # in a snapshot below feature level 3
     STEP_ROWS = 32768                   # about a millisecond
-    REPLIES_READ_MAX = 64
+    REPLIES_READ_MAX = 4
     READS_PER_CHANGE = 64               # So many rows are read in the time of changing one.
     CHANGES_PER_REACTION = 8
 
@@ -80,6 +80,42 @@ cdef void _pack(Packed *key, Keyspace keyspace, uint64_t first, uint64_t second,
     add_number(key, third)
 
 
+cdef uint64_t _stamp(Rows rows, uint64_t room, uint64_t message) except? 0:
+    cdef Reader reader = rows.reader()
+    cdef uint64_t newest = 0, replies = 0
+    cdef Packed start, stop
+    reader.seek(room, message, 0, message)
+    while reader.has_row and replies < REPLIES_READ_MAX:
+        newest = max(newest, reader.row.stamp)
+        replies += reader.row.tag == REPLY
+        reader.step()
+    if reader.has_row:
+        # The last reply is the newest, so the rest of a long thread is read from its end.
+        _pack(&start, rows.rows, room, message, REPLY)
+        _pack(&stop, rows.rows, room, message, ANY)
+        reader.cursor.seek_back(start.data, start.size, stop.data, stop.size)
+        while reader.cursor.previous():
+            reader.take(True)
+            newest = max(newest, reader.row.stamp)
+            if reader.row.tag == REPLY:
+                break
+    return newest
+
+
+cdef int _put(Rows rows, Row row, bint is_new) except -1:
+    """Write a row and list its message under the new stamp. `is_new`: the row is known not to exist."""
+    cdef uint64_t before = _stamp(rows, row.room, row.message) if row.stamp else 0
+    cdef Packed key, value
+    cdef Entry found
+    _pack(&key, rows.rows, row.room, row.message, row.tag)
+    add_number(&key, row.other)
+    value.size = 0
+    add_number(&value, row.stamp)
+    rows.add(row.tag, is_new or not rows.rows.table.get(key.data, key.size, &found))
+    rows.rows.table.put(key.data, key.size, value.data, value.size)
+    return rows._restamp(row.room, row.message, before, row.stamp) if row.stamp > before else 0
+
+
 cdef void _let_threads_run() noexcept:
     with nogil:
         pass
@@ -106,9 +142,11 @@ cdef class Rows:
 
     cdef int add(self, uint64_t tag, Py_ssize_t count) except -1:
         self.count += count
-        count += self.counts.pop(tag, 0)
+        count += <Py_ssize_t>self.counts.get(tag, 0)
         if count:
             self.counts[tag] = count
+        else:
+            self.counts.pop(tag, None)
         return 0
 
     cdef Reader reader(self):
@@ -144,19 +182,7 @@ cdef class Rows:
         return count, tags
 
     def stamp(self, uint64_t room, uint64_t message):
-        cdef Reader reader = self.reader()
-        cdef uint64_t newest = 0, replies = 0
-        reader.seek(room, message, 0, message)
-        while reader.has_row:
-            newest = max(newest, reader.row.stamp)
-            replies += reader.row.tag == REPLY
-            if replies == REPLIES_READ_MAX and reader.row.tag == REPLY:
-                # The last reply is the newest, so a reply to a long thread need not read it all.
-                newest = max(newest, next(self.rows.scan(room, message, REPLY, reverse=True))[1])
-                reader.seek(room, message, REPLY + 1, message)
-            else:
-                reader.step()
-        return newest
+        return _stamp(self, room, message)
 
     def changed(self, after_stamp, after_message, Py_ssize_t limit, wanted, Py_ssize_t look_max=2 * STEP_ROWS):
         cdef Cursor cursor = self.rows.table.cursor()
@@ -236,17 +262,11 @@ cdef class Rows:
     # Changing
 
     def put(self, uint64_t room, uint64_t message, uint64_t tag, uint64_t other, uint64_t stamp):
-        cdef uint64_t before = self.stamp(room, message) if stamp else 0
-        cdef Packed key, value
-        cdef Entry found
-        _pack(&key, self.rows, room, message, tag)
-        add_number(&key, other)
-        value.size = 0
-        add_number(&value, stamp)
-        self.add(tag, not self.rows.table.get(key.data, key.size, &found))
-        self.rows.table.put(key.data, key.size, value.data, value.size)
-        if stamp > before:
-            self._restamp(room, message, before, stamp)
+        _put(self, Row(room, message, tag, other, stamp), False)
+
+    def add_reply(self, uint64_t room, uint64_t root, uint64_t reply, uint64_t stamp):
+        _put(self, Row(room, root, REPLY, reply, stamp), True)
+        _put(self, Row(room, reply, THREAD, root, 0), True)
 
     def cut(self, room, message, tuple start not None, tuple stop not None):
         removed = list(self.rows.scan(room, message, start=start, stop=stop))

@@ -14,11 +14,13 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 import orjson
 
+from raftchat.chat.commands import KIND_POST
 from raftchat.chat.conversation._render import EMOJI_PER_MESSAGE_MAX, decorated
 from raftchat.chat.conversation._rows import FIRST_EMOJI, PINNED, REMOVAL, REPLY, THREAD, Rows
 from raftchat.chat.conversation.commands import KIND_PIN, KIND_REACTION, LEVEL, React, Toggle, parse_toggle
 from raftchat.chat.dead_rows import DeadRows
 from raftchat.chat.entries import Entry
+from raftchat.chat.errors import blame_entry
 from raftchat.chat.events import (
     AccountDeleted,
     Exported,
@@ -36,7 +38,7 @@ from raftchat.chat.long_json import in_order
 from raftchat.chat.messages.leftovers import Forgetting
 from raftchat.chat.part import TablePart, command, on
 from raftchat.chat.remains import Remains
-from raftchat.chat.rooms.rooms import RichPost
+from raftchat.chat.rooms.rooms import Replied
 from raftchat.table.table import Table
 
 if TYPE_CHECKING:
@@ -290,25 +292,22 @@ class Conversation(TablePart):
     def _forget_leftovers(self, state: ChatState, forgetting: Forgetting) -> None:
         self.forget_unused_emoji()
 
-    @on(RichPost)
-    def _join_thread(self, state: ChatState, post: RichPost) -> None:
-        key, reply, root = post.entry.key, post.entry.index, post.members.get("Thread", -1)
-        floor = state.rooms[key].floor
-        if floor <= root < reply:
-            self.add_reply(key, root, reply)
-        elif 0 < root < floor and state.level >= LATE_REPLIES_LEVEL:
-            self.add_reply_to_expired(key, root, reply)
-
-    def add_reply(self, key: bytes, root: int, reply: int) -> None:
-        """Has no effect without space."""
-        if self._has_space(reply):
-            self._add(Changed(2 * reply - 1, root, key), REPLY, reply)
-            self.rows.put(self.rooms[key], reply, THREAD, root, 0)
-
-    def add_reply_to_expired(self, key: bytes, root: int, reply: int) -> None:
-        """Like `add_reply`. The first message is gone, so it gets no row, and streams tell no change of it."""
-        if self._has_space(reply):
-            self.rows.put(self._number(key), reply, THREAD, root, 0)
+    @on(Replied)
+    def _join_threads(self, state: ChatState, replied: Replied) -> None:
+        changes, rooms, numbers, add_reply = [], state.rooms, self.rooms, self.rows.add_reply
+        for key, root, reply, _ in replied.replies:
+            if self._is_limited and not self._has_space(reply):
+                continue
+            try:
+                if root >= rooms[key].floor:
+                    add_reply(numbers.get(key) or self._number(key), root, reply, stamp := 2 * reply - 1)
+                    changes.append((stamp, root, key))
+                elif state.level >= LATE_REPLIES_LEVEL:
+                    # The first message is gone, so it gets no row, and streams tell no change of it.
+                    self.rows.put(self._number(key), reply, THREAD, root, 0)
+            except Exception as error:
+                blame_entry(KIND_POST, reply, error)
+        self._journal.note_all(Changed, changes)
 
     def _number(self, key: bytes) -> int:
         room = self.rooms.get(key)

@@ -35,11 +35,18 @@ class RoomAppeared(NamedTuple):
 class RichPost(NamedTuple):
     """An event for each post with `MEMBERS` (`message.py`) other than `Mentions` and `Guest`, in order.
 
-    The room's numbers may include later posts.
+    A reply is one only if it has more than the members of a reply. The room's numbers may include later posts.
     """
 
     entry: Entry
     members: Mapping[str, Any]
+
+
+class Replied(NamedTuple):
+    """An event for the replies among consecutive posts. The rooms' numbers may include later posts."""
+
+    replies: Sequence[tuple[bytes, int, int, Mapping[str, Any]]]
+    """In order: the room's key, the thread's ID, the higher ID of the reply, and its decoded, unchecked value."""
 
 
 class Discarding(NamedTuple):

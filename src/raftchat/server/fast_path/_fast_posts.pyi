@@ -32,7 +32,7 @@ class PostHead:
 
 @final
 class Permit:
-    """Python's verdict on all posts that differ only in their texts and keys."""
+    """Python's verdict on all posts that differ only in their texts, keys and parents."""
 
     session: Session | None
     room: bytes
@@ -44,13 +44,15 @@ class Permit:
         value_start: bytes,
         hashed_start: bytes,
         *,
+        reply_flags: bytes,
         until_ms: float,
         must_catch_up: bool,
         takes_mentions: bool,
     ) -> None:
         """`value_start`, `hashed_start`: the record's value and `chat.keys.content_of` it, up to the text. `until_ms`:
         the log time at which it ends. `must_catch_up`: each post waits for `RaftLink.catch_up`, and then needs a permit
-        again. `takes_mentions`: `Mentions` may be put before `value_start`."""
+        again. `takes_mentions`: `Mentions` may be put before `value_start`. `reply_flags`: the members of a reply
+        between `Thread` and `Mentions`. Its `value_start` begins after them, and it must catch up."""
 
 @final
 class FastPost:
@@ -70,7 +72,8 @@ class FastPosts:
         find: Callable[[bytes], MakeCycle | PostHead | None],
         link: RaftLink,
         replica: Replica,
-        ask_permit: Callable[[Credential | None, bytes, bytes], Permit | None],
+        ask_permit: Callable[[Credential | None, bytes, bytes, int], Permit | None],
+        ask_thread: Callable[[bytes, int], bytes | None],
         mentions: Callable[[bytes, bytes], bytes],
         login_is_on: Callable[[], bool],
         observe: Callable[[list[float]], None],
@@ -79,12 +82,18 @@ class FastPosts:
         config: Config,
         body_max_bytes: int,
     ) -> None:
-        """`find(head or shape)`: looks up the head cache. `ask_permit(credential, segment, skeleton)`: None unless such
-        posts certainly pass. `mentions(room, text as in the record)`: the member `Mentions` with its comma, or nothing.
+        """`find(head or shape)`: looks up the head cache. `ask_permit(credential, segment, skeleton, parent)`: None
+        unless such posts certainly pass. `ask_thread(segment, parent)`: the start of a reply's record, or None to
+        decline it. `mentions(room, text as in the record)`: the member `Mentions` with its comma, or nothing.
         `observe(seconds)`: records latencies."""
 
+    @property
+    def has_permits(self) -> bool: ...
     def forget_permits(self) -> None:
-        """Call whenever the state has changed by more than posts."""
+        """Drop the cached results of `ask_permit` and `ask_thread`. Call whenever one may no longer hold."""
+
+    def forget_declined(self) -> None:
+        """Ask again for the posts that got no permit."""
 
     def begin(self, protocol: FastConnection, data: bytes) -> bool:
         """Handle `data` if it is exactly one request with a cached head. False: the caller must parse it."""

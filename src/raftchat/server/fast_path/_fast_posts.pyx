@@ -1,8 +1,8 @@
 """The C fast path for posts: turns request bytes into a record, and a committed entry into the response.
 
 It takes a post whose head has a cached shape (`_post_parser.pyx`), and for whose members beside the text Python has
-given a `Permit`. So it knows no member but `Message`, and no rights. `PostCycle` handles all other posts, and
-`tests/differential/` gives the same requests to both.
+given a `Permit`. So it knows no member but `Message` and `ReplyTo`, and no rights. `PostCycle` handles all other posts,
+and `tests/differential/` gives the same requests to both.
 """
 
 cimport cython
@@ -21,6 +21,7 @@ from raftchat.ipc.outcome import Posted
 
 cdef enum:
     PERMITS_MAX = 4096
+    PARENTS_MAX = 4096
     DIGEST_BYTES = 16
     META_BYTES = 24
     AROUND_ID_BYTES = 21                # {"ID":,"PostedAt":""}
@@ -81,19 +82,20 @@ cdef class PostHead:
 
 @cython.final
 cdef class Permit:
-    """Python's verdict on all posts that differ only in their texts and keys."""
+    """Python's verdict on all posts that differ only in their texts, keys and parents."""
     cdef readonly object session
     cdef readonly bytes room
-    cdef bytes value_start, hashed_start
+    cdef bytes reply_flags, value_start, hashed_start
     cdef double until_ms
     cdef bint must_catch_up, takes_mentions
 
     def __init__(
         self, session, bytes room not None, bytes value_start not None, bytes hashed_start not None, *,
-        double until_ms, bint must_catch_up, bint takes_mentions
+        bytes reply_flags not None, double until_ms, bint must_catch_up, bint takes_mentions
     ):
         self.session = session
         self.room = room
+        self.reply_flags = reply_flags
         self.value_start = value_start
         self.hashed_start = hashed_start
         self.until_ms = until_ms
@@ -117,7 +119,9 @@ cdef class FastPost:
     cdef bytes text                     # its first `text_size` bytes
     cdef size_t text_size
     cdef bint may_mention
-    cdef bytes value_start              # the permit's, after the mentions
+    cdef uint64_t parent                # 0 unless it is a reply
+    cdef bytes thread_members           # of a reply: `ReplyTo` and `Thread`
+    cdef bytes value_start              # the permit's, after the members of a reply and the mentions
     cdef double began_s
 
     more_body = False
@@ -187,13 +191,13 @@ cdef class _CatchingUp:
 
     def __call__(self, uint64_t index):
         cdef FastPost post = self.post
-        replica = self.posts.replica
+        replica, session = self.posts.replica, post.permit.session
         if 0 < index <= replica.state.applied_index and not replica.failed and self._passes():
             self.posts.propose(post)
             return
         cycle = post.hand_over()
         cycle.body = self.body
-        cycle.resume(index)
+        cycle.resume(session, index)
         post.finish()
 
     cdef bint _passes(self) except -1:
@@ -203,6 +207,8 @@ cdef class _CatchingUp:
                 return False
             if post.may_mention:
                 post.value_start = self.posts.mentions(post.permit.room, post.text[:post.text_size]) + post.value_start
+            if post.parent:
+                post.value_start = post.thread_members + post.permit.reply_flags + post.value_start
         except Exception:
             return False                # Here it would end the worker. The `PostCycle` meets it again and reports it.
         return True
@@ -211,33 +217,44 @@ cdef class _CatchingUp:
 @cython.final
 cdef class FastPosts:
     """The fast path of one worker. `_fast_posts.pyi` describes the arguments."""
-    cdef object find, link, replica, ask_permit, mentions, login_is_on, observe, clock_s, message_event
+    cdef object find, link, replica, ask_permit, ask_thread, mentions, login_is_on, observe, clock_s, message_event
     cdef Outbox outbox
-    cdef dict permits                   # (head, segment, skeleton) → Permit, or None if Python must see such posts
+    cdef dict permits                   # (head, segment, skeleton) → Permit
+    cdef set declined                   # the same keys, if Python must see such posts
+    cdef dict parents                   # (segment, parent) → the result of `ask_thread`
     cdef size_t head_max, key_max, body_max, text_max
 
     def __init__(
-        self, *, find, link, replica, ask_permit, mentions, login_is_on, observe, clock_s, message_event, config,
-        size_t body_max_bytes
+        self, *, find, link, replica, ask_permit, ask_thread, mentions, login_is_on, observe, clock_s, message_event,
+        config, size_t body_max_bytes
     ):
         self.find = find
         self.link = link
         self.outbox = link.outbox
         self.replica = replica
         self.ask_permit = ask_permit
+        self.ask_thread = ask_thread
         self.mentions = mentions
         self.login_is_on = login_is_on
         self.observe = observe
         self.clock_s = clock_s
         self.message_event = message_event
-        self.permits = {}
+        self.permits, self.declined, self.parents = {}, set(), {}
         self.head_max = min(config.known_head_max_bytes, config.request_head_max_bytes)
         self.key_max = config.key_size_max_bytes
         self.body_max = body_max_bytes
         self.text_max = config.message_size_max_bytes
 
+    @property
+    def has_permits(self):
+        return bool(self.permits)
+
     def forget_permits(self):
         self.permits.clear()
+        self.parents.clear()
+
+    def forget_declined(self):
+        self.declined.clear()
 
     def begin(self, FastConnection protocol not None, bytes data not None):
         """Handle `data` if it is exactly one request with a cached head. False: the caller must parse it."""
@@ -297,7 +314,7 @@ cdef class FastPosts:
     cdef bytes _check(self, FastPost post, const char *body, size_t size):
         """Give the post its text and permit, and return the body's skeleton. None: it needs a `PostCycle`."""
         cdef Span text
-        cdef bytes skeleton = parse_body(body, size, &text)
+        cdef bytes skeleton = parse_body(body, size, &text, &post.parent)
         if skeleton is None or not post.head.keep_alive or not self.replica.caught_up:
             return None
         post.text = PyBytes_FromStringAndSize(NULL, text.size)
@@ -308,24 +325,42 @@ cdef class FastPosts:
         return skeleton if self.give_permit(post, skeleton) else None
 
     cdef bint give_permit(self, FastPost post, bytes skeleton) except -1:
-        post.permit = self.permit_for(post.head, post.segment, skeleton)
+        if post.parent:
+            post.thread_members = self.thread_members(post.segment, post.parent)
+            if post.thread_members is None:
+                return False
+        post.permit = self.permit_for(post, skeleton)
         if post.permit is None or (post.may_mention and not post.permit.takes_mentions):
             return False
         post.value_start = post.permit.value_start
         return True
 
-    cdef Permit permit_for(self, PostHead head, bytes segment, bytes skeleton):
-        cdef Permit permit
-        asked = head, segment, skeleton
-        found = self.permits.get(asked, asked)
-        if found is not asked:
-            permit = found
-            if permit is None or permit.session is None or permit.until_ms > self.replica.log_time_ms:
-                return permit
-        permit = self.ask_permit(head.credential, segment, skeleton)
-        if len(self.permits) >= PERMITS_MAX:
+    cdef bytes thread_members(self, bytes segment, uint64_t parent):
+        asked = segment, parent
+        members = self.parents.get(asked)
+        if members is None:
+            members = self.ask_thread(segment, parent)
+            if len(self.parents) >= PARENTS_MAX:
+                self.parents.clear()
+            if members is not None:
+                self.parents[asked] = members
+        return members
+
+    cdef Permit permit_for(self, FastPost post, bytes skeleton):
+        asked = post.head, post.segment, skeleton
+        cdef Permit permit = self.permits.get(asked)
+        if permit is not None and (permit.session is None or permit.until_ms > self.replica.log_time_ms):
+            return permit
+        if asked in self.declined:
+            return None
+        permit = self.ask_permit(post.head.credential, post.segment, skeleton, post.parent)
+        if len(self.permits) + len(self.declined) >= PERMITS_MAX:
             self.permits.clear()
-        self.permits[asked] = permit
+            self.declined.clear()
+        if permit is None:
+            self.declined.add(asked)
+        else:
+            self.permits[asked] = permit
         return permit
 
     cdef int propose(self, FastPost post) except -1:

@@ -3,5 +3,5 @@
 def shape_of(request: bytes) -> bytes | None:
     """The head of a post without its room, body size and idempotency key. None if `request` begins otherwise."""
 
-def split_body(body: bytes, text_max_bytes: int) -> tuple[bytes, bytes, bool] | None:
-    """The body with `x` as its `Message`, that text as a record has it, and whether it may mention. None: declined."""
+def split_body(body: bytes, text_max_bytes: int) -> tuple[bytes, bytes, bool, int] | None:
+    """The skeleton, the text as a record has it, whether that may mention, and `ReplyTo` or 0. None: declined."""

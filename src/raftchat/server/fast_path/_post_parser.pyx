@@ -1,18 +1,19 @@
 """Splits a post's request into what a client repeats, and what is new in each post. Does not know rights or records.
 
-Only the new parts are checked here: room segment, body size, idempotency key and text. The rest is returned as bytes,
-which Python judges once: the *shape* of the head, and the *skeleton* of the body. Whatever is unusual is declined, never
-refused. `tests/differential/` compares these functions with the parsers that Python uses.
+Only the new parts are checked here: room segment, body size, idempotency key, text and `ReplyTo`. The rest is returned as
+bytes, which Python judges once: the *shape* of the head, and the *skeleton* of the body. Whatever is unusual is declined,
+never refused. `tests/differential/` compares these functions with the parsers that Python uses.
 """
 
 from cpython.bytes cimport PyBytes_AS_STRING, PyBytes_FromStringAndSize, PyBytes_GET_SIZE
 from cpython.unicode cimport Py_UNICODE_ISSPACE
-from libc.stdint cimport uint32_t
+from libc.stdint cimport uint32_t, uint64_t
 from libc.string cimport memchr, memcmp, memcpy
 
 cdef enum:
     START_BYTES = 12                    # POST /rooms/
     LENGTH_DIGITS_MAX = 7
+    ID_DIGITS_MAX = 18
     INVALID = 0x110000                  # no code point
 
 
@@ -44,10 +45,10 @@ cdef bint _take_value(const char *at, const char *end, Span *value) noexcept:
     return True
 
 
-cdef size_t _positive_number(const Span *digits) noexcept:
+cdef uint64_t _positive_number(const Span *digits, size_t digits_max) noexcept:
     """0 if it is none, or not in its shortest form."""
-    cdef size_t number = 0
-    if digits.at == NULL or digits.size > LENGTH_DIGITS_MAX or digits.at[0] == c"0":
+    cdef uint64_t number = 0
+    if not 0 < digits.size <= digits_max or digits.at[0] == c"0":
         return 0
     for byte in digits.at[:digits.size]:
         if not c"0" <= byte <= c"9":
@@ -95,7 +96,7 @@ cdef bytes parse_head(const char *start, size_t size, Head *head):
         shape_size += kept + 1
         at = line_end + 2
     head.size = at + 2 - start
-    head.body_size = _positive_number(&length)
+    head.body_size = _positive_number(&length, LENGTH_DIGITS_MAX)
     return PyBytes_FromStringAndSize(shape, shape_size) if head.body_size else None
 
 
@@ -128,14 +129,26 @@ cdef const char *_skip_value(const char *at, const char *end) noexcept:
     return at
 
 
-cdef bytes parse_body(const char *start, size_t size, Span *text):
-    """The skeleton of a flat JSON object with one string `Message`, or None. It has `x` in place of that `text`."""
+cdef char *_copy_replacing(char *out, const char **at, const Span *part, char stand_in) noexcept:
+    """Copy from `at` to the end of `part`, with one character in place of the part. Moves `at`; returns the new `out`."""
+    cdef size_t size = part.at - at[0]
+    memcpy(out, at[0], size)
+    out[size] = stand_in
+    at[0] = part.at + part.size
+    return out + size + 1
+
+
+cdef bytes parse_body(const char *start, size_t size, Span *text, uint64_t *parent):
+    """The skeleton of a flat JSON object with one string `Message`, or None.
+
+    It has `x` in place of that `text`, and 1 in place of the `parent`, which is the ID in `ReplyTo` or else 0.
+    """
     cdef char skeleton[SKELETON_MAX_BYTES]
+    cdef char *out = skeleton
     cdef const char *end = start + size
     cdef const char *at = _skip_space(start, end)
-    cdef size_t before, after
-    cdef Span name
-    text.at = NULL
+    cdef Span name, digits = Span(NULL, 0)
+    text.at, parent[0] = NULL, 0
     if at == end or at[0] != c"{":
         return None
     while True:
@@ -149,6 +162,16 @@ cdef bytes parse_body(const char *start, size_t size, Span *text):
         at = _skip_space(at + 1, end)
         if name.size == 7 and memcmp(name.at, b"Message", 7) == 0:
             at = _skip_string(at, end, text) if text.at == NULL else NULL
+        elif name.size == 7 and memcmp(name.at, b"ReplyTo", 7) == 0:
+            if parent[0]:
+                return None
+            digits.at = at
+            while at < end and c"0" <= at[0] <= c"9":
+                at += 1
+            digits.size = at - digits.at
+            parent[0] = _positive_number(&digits, ID_DIGITS_MAX)
+            if not parent[0]:
+                return None
         else:
             at = _skip_value(at, end)
         if at == NULL:
@@ -158,12 +181,14 @@ cdef bytes parse_body(const char *start, size_t size, Span *text):
             break
     if at == end or at[0] != c"}" or text.at == NULL or size - text.size >= SKELETON_MAX_BYTES:
         return None
-    before = text.at - start
-    after = size - before - text.size
-    memcpy(skeleton, start, before)
-    skeleton[before] = c"x"
-    memcpy(skeleton + before + 1, text.at + text.size, after)
-    return PyBytes_FromStringAndSize(skeleton, before + 1 + after)
+    at = start
+    if parent[0] and digits.at < text.at:
+        out = _copy_replacing(out, &at, &digits, c"1")
+    out = _copy_replacing(out, &at, text, c"x")
+    if parent[0] and digits.at > text.at:
+        out = _copy_replacing(out, &at, &digits, c"1")
+    memcpy(out, at, end - at)
+    return PyBytes_FromStringAndSize(skeleton, (out - skeleton) + (end - at))
 
 
 # The text. Each reader returns a code point or INVALID, and moves `cursor` past it.
@@ -292,12 +317,13 @@ def shape_of(bytes request not None):
 
 
 def split_body(bytes body not None, size_t text_max_bytes):
-    """A body's skeleton, its text as a record has it, and whether that may mention. None if the fast path declines it."""
+    """The skeleton, the text as a record has it, whether that may mention, and `ReplyTo` or 0. None: declined."""
+    cdef uint64_t parent
     cdef Span text
     cdef bint may_mention
-    cdef bytes skeleton = parse_body(PyBytes_AS_STRING(body), PyBytes_GET_SIZE(body), &text)
+    cdef bytes skeleton = parse_body(PyBytes_AS_STRING(body), PyBytes_GET_SIZE(body), &text, &parent)
     if skeleton is None:
         return None
     cdef bytes written = PyBytes_FromStringAndSize(NULL, text.size)
     cdef Py_ssize_t size = write_text(&text, text_max_bytes, PyBytes_AS_STRING(written), &may_mention)
-    return None if size < 0 else (skeleton, written[:size], may_mention)
+    return None if size < 0 else (skeleton, written[:size], may_mention, parent)

@@ -6,24 +6,18 @@ import asyncio
 from collections.abc import Callable, Coroutine
 from dataclasses import dataclass
 from functools import partial
-from math import inf
 from typing import Any, NamedTuple
 
-import orjson
 from uvicorn.protocols.http.flow_control import HIGH_WATER_LIMIT
 
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.commands import KIND_POST, Command
-from raftchat.chat.messages.keys import content_of
-from raftchat.chat.messages.message import MEMBERS_LEVEL, repeatable
 from raftchat.config import Config
 from raftchat.ipc.outcome import Failure, Outcome
 from raftchat.server.access.caller import Caller
-from raftchat.server.access.identity import Credential, live_session
+from raftchat.server.access.identity import Credential
 from raftchat.server.access.origins import Cors, login_is_on
-from raftchat.server.actions.joining import Joining
 from raftchat.server.actions.link_previews import DROPPED, has_lost_preview
-from raftchat.server.actions.message_fields import mentions_of
 from raftchat.server.actions.posting import (
     check,
     check_caught_up,
@@ -33,27 +27,21 @@ from raftchat.server.actions.posting import (
     prepare_caught_up,
 )
 from raftchat.server.actions.writing import Writer, admit, failed, propose
-from raftchat.server.fast_path._fast_posts import FastPosts, Permit, PostHead
+from raftchat.server.fast_path import permits
+from raftchat.server.fast_path._fast_posts import FastPosts, PostHead
 from raftchat.server.fast_path.cycle import NO_EVENT, Connection, FastCycle, lines
 from raftchat.server.fast_path.request_head_cache import RequestHeadCache
 from raftchat.server.http.json_body import json_of
-from raftchat.server.http.problems import Problem, no_leader
+from raftchat.server.http.problems import no_leader
 from raftchat.server.http.security import Headers
 from raftchat.server.http.trusted_proxies import ForwardedClient
-from raftchat.server.services.applying.applied import Stage
 from raftchat.server.services.services import Services
-from raftchat.server.services.visibility import is_external
-from raftchat.server.services.web_sessions import end_of
 from raftchat.server.views.posted import CREATED, REPLAYED, created
 
 _ANSWER = b"HTTP/1.1 201 Created\r\n%b%blocation: %b\r\nx-raft-index: %d\r\ncontent-length: %d\r\n%b\r\n%b"
 _CREATED = lines(CREATED)
 _REPLAYED = lines(REPLAYED)
 _CLOSE = b"connection: close\r\n"
-_TEXT_END = b'x"'
-"""Ends the value of a skeleton's record."""
-_AFTER_MENTIONS = (b'"Guest"', b'"User"')
-"""Members that follow `Mentions` in a record."""
 
 
 class _Sender(NamedTuple):
@@ -81,9 +69,9 @@ class PostCycle(FastCycle):
         self._sender = sender
         self._key = key
 
-    def resume(self, index: int) -> None:
-        """Like `run`, for a post that has waited for `RaftLink.catch_up`, with its result."""
-        self._caught_up(self.run, index)
+    def resume(self, session: Session | None, index: int) -> None:
+        """Like `run`, for a post that arrived with this session and has got `index` from `RaftLink.catch_up`."""
+        self._caught_up(self.run if session is None else partial(self._run, session), index)
 
     def _run(self, session: Session | None) -> None:
         services = self._services
@@ -215,51 +203,15 @@ def body_max_bytes(config: Config) -> int:
     return min(config.body_size_max_bytes, HIGH_WATER_LIMIT)
 
 
-def permit(services: Services, credential: Credential | None, segment: bytes, skeleton: bytes) -> Permit | None:
-    """Check a post whose text is `x`, for all that differ from it only by a valid text and its mentions.
-
-    It refuses and changes nothing: None leaves these posts to a `PostCycle`. A new rule in `check`, or a new
-    member, needs no change in C.
-    """
-    session = None if credential is None else live_session(services, credential)
-    if services.config.post_rate_per_s or (credential is not None and session is None):
-        return None
-    try:
-        writer = admit(services, Caller(session, None))
-        room, body = services.room_of_segment(segment), json_of(skeleton)
-        if must_wait(services, writer, room, body) or (session and Joining.of(services).must_join(session, room)):
-            return None
-        value = check(services, writer, room, body)
-    except Problem:
-        return None
-    assert value.endswith(b'"Message":"' + _TEXT_END)
-    return Permit(
-        session,
-        room,
-        value.removesuffix(_TEXT_END),
-        content_of(room, repeatable(value)).removesuffix(_TEXT_END),
-        until_ms=inf if session is None else end_of(session),
-        must_catch_up=session is None and services.watches_guests,
-        # `_mentions` does not know the writer, and so not whom an external one sees.
-        takes_mentions=services.replica.state.level >= MEMBERS_LEVEL
-        and value.startswith(_AFTER_MENTIONS)
-        and not is_external(session),
-    )
-
-
-def _mentions(services: Services, room: bytes, encoded_text: bytes) -> bytes:
-    names = mentions_of(services.replica.state, room, orjson.loads(b'"%b"' % encoded_text))
-    return b'"Mentions":%b,' % orjson.dumps(names) if names else b""
-
-
 def fast_posts(services: Services, head_cache: RequestHeadCache) -> FastPosts:
     """Create the C fast path. It leaves every post that it does not take to a `PostCycle`."""
     posts = FastPosts(
         find=head_cache.find,
         link=services.link,
         replica=services.replica,
-        ask_permit=partial(permit, services),
-        mentions=partial(_mentions, services),
+        ask_permit=partial(permits.permit, services),
+        ask_thread=partial(permits.thread_members, services),
+        mentions=partial(permits.mentions, services),
         login_is_on=partial(login_is_on, services),
         observe=services.counters.observe_posts,
         clock_s=services.clock_s,
@@ -267,6 +219,5 @@ def fast_posts(services: Services, head_cache: RequestHeadCache) -> FastPosts:
         config=services.config,
         body_max_bytes=body_max_bytes(services.config),
     )
-    # Not only commands that may change rights count: who has left a room joins it again by the next post.
-    services.replica.subscribe(lambda _: posts.forget_permits(), Stage.FIRST)
+    permits.expire_permits(services, posts)
     return posts

@@ -10,7 +10,7 @@ from raftchat.chat.messages.message import encode_post
 from raftchat.chat.messages.saved import save
 from raftchat.chat.rooms.my_rooms import Mark, set_marks
 from raftchat.table.layers import Run
-from tests.chat.random_story import ROOMS, Story
+from tests.support.chat.random_story import ROOMS, Story
 
 
 class TableStory(Story):

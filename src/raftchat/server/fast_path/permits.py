@@ -1,0 +1,129 @@
+"""Checks in Python what many posts have in common, for the C fast path, and decides how long the results hold."""
+
+from __future__ import annotations
+
+import re
+from math import inf
+
+import orjson
+
+from raftchat.chat.messages.keys import content_of
+from raftchat.chat.messages.message import MEMBERS_LEVEL, repeatable
+from raftchat.chat.rooms.my_rooms import RecordChanged
+from raftchat.chat.state import ChatState
+from raftchat.server.access.caller import Caller
+from raftchat.server.access.identity import Credential, live_session
+from raftchat.server.actions.joining import Joining
+from raftchat.server.actions.message_fields import mentions_of
+from raftchat.server.actions.posting import (
+    check,
+    check_caught_up,
+    must_wait,
+)
+from raftchat.server.actions.reach import thread_of
+from raftchat.server.actions.writing import admit
+from raftchat.server.fast_path._fast_posts import FastPosts, Permit
+from raftchat.server.http.json_body import json_of
+from raftchat.server.http.problems import Problem
+from raftchat.server.services.applying.applied import Slice, Stage
+from raftchat.server.services.search import reading
+from raftchat.server.services.services import Services
+from raftchat.server.services.visibility import is_external
+from raftchat.server.services.web_sessions import end_of
+
+_TEXT_END = b'x"'
+"""Ends the value of a skeleton's record."""
+_AFTER_MENTIONS = (b'"Guest"', b'"User"')
+"""Members that follow `Mentions` in a record."""
+_RECORD = re.compile(rb'(?:"ReplyTo":\d+,"Thread":\d+,((?:"ThreadOnly":true,|"KeepUnread":true,)*))?(.*"Message":")x"')
+"""The value of a skeleton's record. The groups are a permit's `reply_flags` and `value_start`."""
+
+
+def permit(
+    services: Services, credential: Credential | None, segment: bytes, skeleton: bytes, parent: int
+) -> Permit | None:
+    """Check a post whose text is `x`, for all that differ from it only by a valid text and its mentions.
+
+    It refuses and changes nothing: None leaves these posts to a `PostCycle`. A new rule in `check`, or a new
+    member, needs no change in C. `parent`: 0, or an ID that `thread_members` takes. The permit holds for all such IDs.
+    """
+    session = None if credential is None else live_session(services, credential)
+    if services.config.post_rate_per_s or (credential is not None and session is None):
+        return None
+    try:
+        writer = admit(services, Caller(session, None))
+        room, body = services.room_of_segment(segment), json_of(skeleton)
+        if session and Joining.of(services).must_join(session, room):
+            return None
+        if parent:
+            value = check_caught_up(services, writer, room, body | {"ReplyTo": parent})
+        else:
+            value = None if must_wait(services, writer, room, body) else check(services, writer, room, body)
+    except Problem:
+        return None
+    if value is None:
+        return None
+    parts = _RECORD.fullmatch(value)
+    assert parts is not None
+    reply_flags, value_start = parts.groups(b"")
+    return Permit(
+        session,
+        room,
+        value_start,
+        content_of(room, repeatable(value)).removesuffix(_TEXT_END),
+        reply_flags=reply_flags,
+        until_ms=inf if session is None else end_of(session),
+        must_catch_up=parent > 0 or (session is None and services.watches_guests),
+        # `mentions` does not know the writer, and so not whom an external one sees.
+        takes_mentions=services.replica.state.level >= MEMBERS_LEVEL
+        and value_start.startswith(_AFTER_MENTIONS)
+        and not is_external(session),
+    )
+
+
+def thread_members(services: Services, segment: bytes, parent: int) -> bytes | None:
+    """`ReplyTo` and `Thread` as they begin the record of a reply to this message. Checks no rights.
+
+    None leaves the reply to a `PostCycle`: the room has no such message, or its thread has expired or is not begun.
+    """
+    state = services.replica.state
+    try:
+        root = thread_of(services, room := services.room_of_segment(segment), parent)
+        with reading():
+            thread = state.threads.get(room, root) if root and root >= state.rooms[room].floor else None
+    except Problem:
+        return None
+    return b'"ReplyTo":%d,"Thread":%d,' % (parent, root) if thread is not None and thread.is_begun else None
+
+
+def mentions(services: Services, room: bytes, encoded_text: bytes) -> bytes:
+    """The member `Mentions` with its comma, or nothing."""
+    names = mentions_of(services.replica.state, room, orjson.loads(b'"%b"' % encoded_text))
+    return b'"Mentions":%b,' % orjson.dumps(names) if names else b""
+
+
+def expire_permits(services: Services, posts: FastPosts) -> None:
+    """From now on, make `posts` forget its permits when they may be outdated.
+
+    Posts, replies, reactions and read marks leave them valid, or a busy team would never use one twice.
+    """
+    replica, seen = services.replica, 0
+
+    def follow(applied: Slice) -> None:
+        nonlocal seen
+        state = replica.state
+        posts.forget_declined()
+        if state.rare_commands != seen or (posts.has_permits and _may_need_joining(state, applied)):
+            posts.forget_permits()
+            seen = state.rare_commands
+
+    replica.subscribe(follow, Stage.FIRST, recover=posts.forget_permits)
+
+
+def _may_need_joining(state: ChatState, applied: Slice) -> bool:
+    """Whether an account has left a room or got its first record. Then its next post may have to join a room."""
+    mine = state.my_rooms
+    for key, account in applied.events(RecordChanged):
+        if account and max(mine.first_record.get(account, 0), mine.record(account, key).left_at) >= applied.first_index:
+            return True
+    return False
