@@ -15,7 +15,7 @@ import pytest
 from raftchat.chat.accounts import account_commands
 from raftchat.chat.accounts.accounts import Accounts
 from raftchat.chat.accounts.names import check_account_name
-from raftchat.chat.conversation import markdown
+from raftchat.chat.conversation import markdown, mentions
 from raftchat.chat.conversation.markdown import one_line, texts_with_at
 from raftchat.chat.conversation.mentions import mentions_in
 from raftchat.config import Config
@@ -212,3 +212,20 @@ def test_a_message_without_markup_is_read_as_by_the_whole_parser(monkeypatch: py
     monkeypatch.setattr(markdown, "_MAY_BE_MARKUP", re.compile(""))
     assert len(texts) > 1000
     assert [[*texts_with_at(text, quotes_too=False)] for text in texts] == [[text] for text in texts]
+
+
+def test_shortcut_for_simple_mentions_finds_the_same_names_as_the_full_search(monkeypatch: pytest.MonkeyPatch) -> None:
+    names = ["ann", "ann lee", "ann 李", "bob", "bob!", "cy", "cy. x", "Zoë", "Zoë é", "Юля", "Юля Ж", "channel", "dan"]
+    accounts, chance = accounts_named(names), random.Random(4)
+    ends = [*" \n" * 8, *"@,.:!?/'", ", ", ". ", "! ", " e\u0301", " lee", " x", " ж", " 李你", " @all", " @nobody"]
+    texts = [
+        "".join(
+            f"@{chance.choice(names)}" + "".join(chance.choices([*ends, chance.choice(LETTERS)], k=chance.randrange(3)))
+            for _ in range(chance.randint(1, 2))
+        )
+        for _ in range(5000)
+    ]
+    assert sum(mentions._simple_mentions(text, str, accounts.begins_name) is not None for text in texts) > 500
+    found = {text: on_the_server(accounts, text) for text in texts}
+    monkeypatch.setattr(mentions, "_simple_mentions", lambda *_: None)
+    assert found == {text: on_the_server(accounts, text) for text in texts}

@@ -36,6 +36,12 @@ _VARIATION_SELECTORS = "".join(map(chr, range(0xFE00, 0xFE10)))
 _MARKS_MAX = 32
 """On one letter."""
 
+_LETTER = "A-Za-z0-9À-ÖØ-öø-žА-я"
+_SIMPLE = re.compile(
+    rf"@(?<![^ \n]@)([{_LETTER}]{{1,24}})(?=\Z|\n| @|([,.:!?](?![^ \n])| [{_LETTER}](?![^\n -~{_LETTER}])))"
+)
+"""An `@` and one word that stand apart. The second group is how a longer name would have to go on, if one can."""
+
 _UNSPACED = (
     (0x0E00, 0x0EFF), (0x1000, 0x109F), (0x1780, 0x17FF), (0x3005, 0x9FFF), (0xAC00, 0xD7A3), (0xF900, 0xFAFF),
     (0xFF66, 0xFF9F), (0x20000, 0x3FFFF),
@@ -101,9 +107,26 @@ def mentions_in(
     """
     if not may_mention(message):
         return []
+    texts = list(texts_with_at(message, quotes_too=quotes_too))
+    if len(texts) == 1 and (names := _simple_mentions(texts[0], name_of, begins_name)) is not None:
+        return names
     finder = Finder(name_of, begins_name)
-    texts = texts_with_at(message, quotes_too=quotes_too)
     return list(dict.fromkeys(name for text in texts for _, _, name in finder.spans_in(text)))
+
+
+def _simple_mentions(
+    text: str, name_of: Callable[[str], str | None], begins_name: Callable[[str], bool]
+) -> list[str] | None:
+    """What `Finder` finds, but faster, if each `@` can only mean the one word after it. Otherwise None."""
+    if (count := text.count("@")) > MENTIONS_MAX or len(found := _SIMPLE.findall(text)) != count:
+        return None
+    names = []
+    for word, more in found:
+        if word.lower() in _GROUPS or (more and begins_name(word + more)):
+            return None
+        if (name := name_of(word)) is not None and name not in names:
+            names.append(name)
+    return names
 
 
 def _starts(text: str) -> Iterator[int]:
