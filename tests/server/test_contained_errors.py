@@ -100,6 +100,8 @@ def test_error_in_each_feed_closes_only_its_sockets_and_reaches_an_administrator
     others = "?" + "&".join(f"{flag}=true" for flag in FLAGS - {kind.flag})
     causes = {"tick": lambda: team.worker.call(team.worker.server.tick)}
     if kind.applied is not Feed.applied:
+        for subscription in team.services.replica._subscribers:
+            subscription.only = ()
         causes["applied"] = lambda: team.commit(set_topic(b"hall", "new"))
     with team.listening(team.bob, others) as without_feed:
         with team.listening(team.zoe) as with_feed:
@@ -293,7 +295,7 @@ def test_log_subscriber_error_ends_no_worker_but_closes_all_sockets_if_rights_ar
         raise Planted
 
     for place, subscription in enumerate(subscribers):
-        real = subscription.subscriber
+        real, subscription.only = subscription.subscriber, ()
         with team.listening(team.yan, "") as member_, team.listening("", "") as guest:
             subscription.subscriber = broken
             team.commit(set_topic(b"hall", str(place)))

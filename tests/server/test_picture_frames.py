@@ -36,7 +36,7 @@ def test_a_compact_socket_gets_parts_and_then_only_changes(monkeypatch: pytest.M
     monkeypatch.setattr(pictures, "_PART", 3)
     chat, compact, late, released = Chat(), Socket(), Socket(), Socket()
     faults = strict_faults()
-    replica, guest = SimpleNamespace(state=chat.state, subscribe=lambda *_: None), SimpleNamespace(session=None)
+    replica, guest = SimpleNamespace(state=chat.state, subscribe=lambda *_, **__: None), SimpleNamespace(session=None)
     service = pictures.PictureFeed(SimpleNamespace(config=Config(), replica=replica, faults=faults))
     for account in chat.people:
         chat.do(set_picture(account, "a" * 64, 1))

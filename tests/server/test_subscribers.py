@@ -59,6 +59,16 @@ def test_plain_posts_reach_a_subscriber_only_while_its_collection_is_not_empty(t
     assert [each.first_index for each in team.worker.call(slices.copy)] == [team.state.applied_index]
 
 
+def test_subscriber_that_names_its_events_gets_no_other_slice(team: People) -> None:
+    replica = team.worker.server._replica
+    topics: list[Slice] = []
+    rights: list[Slice] = []
+    team.worker.call(lambda: replica.subscribe(topics.append, only=(AccountChanged, TopicChanged)))
+    team.worker.call(lambda: replica.subscribe(rights.append, only=(AccessChanged,)))
+    team.commit(set_topic(b"hall", "new"))
+    assert team.worker.call(lambda: (len(topics), len(rights))) == (1, 0)
+
+
 @pytest.mark.parametrize("is_on", [False, True])
 def test_a_journal_holds_events_only_if_it_is_on_and_none_for_plain_posts(team: People, is_on: bool) -> None:
     team.commit(set_topic(b"hall", "new"))

@@ -20,6 +20,7 @@ class CallsFrame(Frame):
 
 class CallsFeed(Feed):
     flag, frames = "calls", (CallsFrame,)
+    events = (CallsChanged,)
 
     def _frame(self) -> CallsFrame:
         return CallsFrame(CallsState(bool(self._services.replica.state.calls)))

@@ -139,10 +139,17 @@ class Feed(Feature, abstract=True):
     """More about the flag, for the reference."""
     stage: ClassVar[Stage] = Stage.FEATURES
     """When `applied` is called."""
+    events: ClassVar[tuple[type[Any], ...]] = ()
+    """If there are any, `applied` is called only for slices with such an event."""
 
     def __init_subclass__(cls, *, abstract: bool = False) -> None:
         if not abstract:
             declare(cls.frames, cls.flag)
+        if "events" not in (own := vars(cls)):
+            if "applied" in own:
+                cls.events = ()  # It may read more events than its base class.
+            elif "event" in own:
+                cls.events = (own["event"],)
         super().__init_subclass__(abstract=abstract)
 
     def __init__(self, services: Services) -> None:
@@ -151,7 +158,7 @@ class Feed(Feature, abstract=True):
         self._attached: dict[Subscription, None] = {}
         """All sockets with the flag. A subclass may keep fewer in `_subscriptions`."""
         if type(self).applied is not Feed.applied:
-            services.replica.subscribe(self._pass_on, self.stage)
+            services.replica.subscribe(self._pass_on, self.stage, only=self.events)
 
     @property
     def doing(self) -> str:
@@ -207,6 +214,7 @@ class DirectoryFeed(Feed, abstract=True):
     """A feed that names people. An external person's socket gets its own view instead of the shared frames."""
 
     stage = Stage.LOGINS
+    events = (ExternalChanged,)
 
     def __init__(self, services: Services) -> None:
         super().__init__(services)

@@ -99,6 +99,7 @@ def shortcuts_of(options: Options) -> list[BotShortcut]:
 
 class InteractionsFeed(AccountFeed):
     flag, frames = "interactions", (BotsFrame, ViewFrame, WithdrawnFrame, ClickFrame)
+    events = (BotChanged,)
 
     def __init__(self, services: Services) -> None:
         super().__init__(services)

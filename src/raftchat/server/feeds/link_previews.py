@@ -20,6 +20,7 @@ class LinkPreviewsFrame(Frame):
 
 class LinkPreviewsFeed(Feed):
     flag, frames = "previews", (LinkPreviewsFrame,)
+    events = (LinkPreviewsChanged,)
 
     def _frame(self) -> LinkPreviewsFrame:
         return LinkPreviewsFrame(LinkPreviewsState(self._services.replica.state.link_previews.is_on))

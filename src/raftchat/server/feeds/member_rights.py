@@ -27,6 +27,7 @@ class MemberRightsFrame(Frame):
 
 class MemberRightsFeed(AccountFeed):
     flag, frames = "rights", (MemberRightsFrame,)
+    events = (SwitchesSet, ExternalChanged)
     note = "It needs a login that is not limited to rooms."
 
     def __init__(self, services: Services) -> None:

@@ -19,6 +19,7 @@ class RemovedFrame(Frame):
 
 class RemovalFeed(RoomFeed):
     flag, frames = "removals", (RemovedFrame,)
+    events = (PublicRoomRemoved,)
 
     def applied(self, applied: Slice) -> None:
         for (key,) in applied.events(PublicRoomRemoved):

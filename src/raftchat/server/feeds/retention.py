@@ -31,6 +31,7 @@ class RetentionFrame(Frame):
 
 class RetentionFeed(ShownRoomFeed):
     flag, frames = "retention", (ExpiredFrame, RetentionFrame)
+    events = (MessagesExpired, PolicyChanged)
 
     def applied(self, applied: Slice) -> None:
         for key, last_id in applied.events(MessagesExpired):

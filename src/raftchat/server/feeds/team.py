@@ -23,6 +23,7 @@ class TeamFrame(Frame):
 
 class TeamFeed(Feed):
     flag, frames = "team", (TeamFrame,)
+    events = (TeamChanged,)
     stage = Stage.FIRST  # A guest learns that the team is closed before that closes the guest's socket.
 
     def opened(self, subscription: Subscription) -> None:

@@ -82,6 +82,7 @@ class _ListFeed(Feed, abstract=True):
 
 class GroupsFeed(_ListFeed):
     flag, frames, event = "groups", (GroupsFrame,), GroupsChanged
+    events = (GroupsChanged, ExternalChanged)
 
     def applied(self, applied: Slice) -> None:
         super().applied(applied)

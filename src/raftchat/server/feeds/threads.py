@@ -32,6 +32,7 @@ class MyThreadFrame(Frame):
 
 class ThreadFeed(AccountFeed):
     flag, frames = "threads", (MyThreadFrame,)
+    events = (PlacesChanged,)
 
     def applied(self, applied: Slice) -> None:
         threads = self._services.replica.state.threads

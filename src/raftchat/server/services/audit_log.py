@@ -25,4 +25,4 @@ def log_actions(replica: Replica) -> None:
             who = "An administrator" if is_of_admin else "An owner"
             log.info("%s acts: %s", who, f"{record.what} {record.of}".strip(), extra=fields)
 
-    replica.subscribe(log_new, recover=carry_on)
+    replica.subscribe(log_new, only=(Audited,), recover=carry_on)

@@ -43,7 +43,7 @@ class Audience:
         self._by_account = SinksBy[int]()
         self._by_room = SinksBy[bytes]()
         """The sockets that asked for each room by name, whether or not they may read it."""
-        replica.subscribe(self._follow, Stage.RIGHTS)
+        replica.subscribe(self._follow, Stage.RIGHTS, only=(AccessChanged, ExternalChanged, TeamChanged))
 
     def subscribe(self, sink: Sink, rooms: Rooms, login: Login, conversation: Detail = Detail.NOTHING) -> None:
         """Subscribe `sink` to those of `rooms` that its login may read."""

@@ -18,9 +18,15 @@ class Subscription:
     subscriber: Subscriber
     posts_too: bool | Sized
     """The subscriber may switch it off and on, unless it has subscribed with False."""
+    only: tuple[type, ...]
 
     def __init__(
-        self, stage: Stage, subscriber: Subscriber, posts_too: bool | Sized, guard: AbstractContextManager[None]
+        self,
+        stage: Stage,
+        subscriber: Subscriber,
+        posts_too: bool | Sized,
+        only: tuple[type, ...],
+        guard: AbstractContextManager[None],
     ) -> None: ...
 
 class SliceLoop:

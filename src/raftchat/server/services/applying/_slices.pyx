@@ -25,10 +25,19 @@ _SLICE_BREAKS = frozenset((KIND_ACCESS,))
 cdef class Subscription:
     cdef readonly object stage
     cdef public object subscriber, posts_too
+    cdef public tuple only
     cdef object guard
 
-    def __init__(self, stage, subscriber, posts_too, guard):
+    def __init__(self, stage, subscriber, posts_too, only, guard):
         self.stage, self.subscriber, self.posts_too, self.guard = stage, subscriber, posts_too, guard
+        self.only = only
+
+    cdef bint wants(self, set kinds) except -1:
+        """Whether it gets a slice that is not plain, and whose events are of these classes."""
+        for kind in self.only:
+            if kind in kinds:
+                return True
+        return not self.only
 
     cdef tell(self, applied):
         try:
@@ -144,9 +153,15 @@ cdef class SliceLoop:
             self._time_floor_ms = max(self._time_floor_ms, time_ms + (now_s - self._time_known_s) * 1000)
             self._time_known_s = now_s
         applied = Slice(first, last, edits, events)
-        for subscription in self._post_subscribers if is_plain else self._subscribers:
-            if not is_plain or subscription.posts_too:
-                subscription.tell(applied)
+        if is_plain:
+            for subscription in self._post_subscribers:
+                if subscription.posts_too:
+                    subscription.tell(applied)
+        else:
+            kinds = {type(event) for event in events}
+            for subscription in self._subscribers:
+                if subscription.wants(kinds):
+                    subscription.tell(applied)
         if self._hub.watched:
             self._publish(applied)
 

@@ -37,7 +37,7 @@ class Slice(Struct):
 
     def events(self, kind: type[E]) -> Sequence[E]:
         """The events of one class that these entries noted in the journal (`chat/journal.py`), oldest first."""
-        return [event for event in self.all_events if isinstance(event, kind)] if self.all_events else ()
+        return [event for event in self.all_events if type(event) is kind] if self.all_events else ()
 
 
 Subscriber = Callable[[Slice], None]

@@ -151,6 +151,7 @@ class Replica(SliceLoop):
         stage: Stage = Stage.FEATURES,
         *,
         posts_too: bool | Sized = False,
+        only: tuple[type, ...] = (),
         recover: Recovery | None = None,
     ) -> Subscription:
         """Call `subscriber` with each applied slice that has a command or an event. The slices of the replay at start
@@ -158,12 +159,13 @@ class Replica(SliceLoop):
 
         `posts_too`: also with the other slices, which slows every post. So pass the collection of what waits for them:
         while that is empty, the subscriber is skipped.
+        `only`: just with the slices that have an event of one of these classes. Others then cost it nothing.
 
         If it raises, `recover` must make up for the slice that it has missed, as by emptying a cache. Without
         `recover`, all sockets are closed. Only a damaged file ends the worker.
         """
         guard = self.faults.contained("following new entries", recover or self._close_all_sockets)
-        subscription = Subscription(stage, subscriber, posts_too, guard)
+        subscription = Subscription(stage, subscriber, posts_too, only, guard)
         insort(self._subscribers, subscription, key=attrgetter("stage"))
         if posts_too is not False:
             insort(self._post_subscribers, subscription, key=attrgetter("stage"))

@@ -46,7 +46,7 @@ class Focuses:
         self._by_account = SinksBy[int]()
         self._by_first_record: list[Focus] = []
         """Ascending. A newcomer has joined thousands of rooms, and no index should list them for each socket."""
-        replica.subscribe(self._follow, Stage.RIGHTS)
+        replica.subscribe(self._follow, Stage.RIGHTS, only=(RecordChanged,))
 
     def add(self, sink: Sink, account: int, shown: frozenset[bytes]) -> None:
         """Also after another login. Then what the socket shows stays."""
