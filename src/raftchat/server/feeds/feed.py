@@ -7,6 +7,7 @@
 
     class Stars(RoomFeed):
         flag, frames = "stars", (StarredFrame,)
+        events = (RoomStarred,)
 
         def applied(self, applied: Slice) -> None:
             for event in applied.events(RoomStarred):
