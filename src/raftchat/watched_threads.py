@@ -31,11 +31,6 @@ class WatchedEvent(threading.Event):
         _set_busy_since(time.monotonic())
         return super().is_set()
 
-    def set(self) -> None:
-        # Each commit sets such events, and the lock would cost more than the rest. No waiter blocks on a set one.
-        if not super().is_set():
-            super().set()
-
     def wait(self, timeout: float | None = None) -> bool:
         _set_busy_since(inf)
         try:

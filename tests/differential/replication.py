@@ -46,7 +46,7 @@ class Twins:
         self.whole = Node(directory / "b", voters, node_id=node_id, config=config)
         self.both = self.short, self.whole
 
-    def _arm(self, _now_ms, deadline_ms):
+    def _arm(self, _now_ms, deadline_ms, _has_committed):
         self.timer_ms = min(self.timer_ms, deadline_ms)
         assert self.timer_ms <= self.short.driver.deadline_ms, "a deadline has no timer"
 
@@ -58,9 +58,9 @@ class Twins:
 
     def give(self, kind, clocks, to):
         """`to(node, now_ms)` hands the input over, and returns whether it needs a turn. Without a time, it queues."""
-        before = self.short.driver.short_turns
+        before = self.short.driver.short.count
         self.needs_turn |= to(self.short, clocks[0])
-        if self.short.driver.short_turns > before:
+        if self.short.driver.short.count > before:
             to(self.whole, None)
             # Only a proposal reads the wall clock. Otherwise it is the next whole turn that notices a leap.
             self.whole.driver.turn(
@@ -134,7 +134,12 @@ class Run:
         if type(message) is AppendReply and self.random.random() < self.fault_share:
             odd = {"full": True}, {"incarnation": 8}, {"incarnation": 9, "recovering": True}, {"match_index": 10**9}
             message = msgspec.structs.replace(message, **self.random.choice(odd))
-        twins.give(type(message).__name__, self.clocks, lambda node, now: node.driver.receive(link[0], message, now))
+
+        def to(node, now_ms):
+            is_taken = now_ms is not None and node.driver.short.step(message, now_ms)
+            return not is_taken and node.driver.receive(link[0], message, now_ms)
+
+        twins.give(type(message).__name__, self.clocks, to)
 
     def flush(self, twins):
         twins.give("Persisted", self.clocks, Node.write)
@@ -150,7 +155,7 @@ class Run:
         records = records[: -8 if random.random() < 0.02 else None]
 
         def to(node, now_ms):
-            if now_ms is not None and node.driver.propose_at_once(node, self.number, records, b"", *self.clocks):
+            if now_ms is not None and node.driver.short.propose(node, self.number, records, b"", *self.clocks):
                 return False
             node.driver.propose(node, self.number, records)
             return True

@@ -10,6 +10,7 @@ import asyncio
 import logging
 from collections.abc import Callable, Iterator
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -80,8 +81,7 @@ def test_what_workers_send_to_the_raft_process(tmp_path: Path) -> None:
     class Requests:
         """The driver, told apart from what answers it: `Node` takes every answer down."""
 
-        def propose_at_once(self, *_: Any) -> bool:
-            return False
+        short = SimpleNamespace(propose=lambda *_: False)
 
         def propose(self, client: Worker, batch: int, records: Any, others: Any = b"") -> None:
             node.driver.propose(node, batch, records, others)

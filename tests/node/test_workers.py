@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import socket
 from collections.abc import Callable
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -60,8 +61,7 @@ class Node:
     def right(self, who: LoginSource) -> None:
         self.attempts.append(("right", who))
 
-    def propose_at_once(self, *_: Any) -> bool:
-        return False
+    short = SimpleNamespace(propose=lambda *_: False)
 
     def propose(self, client: Worker, batch: int, records: Any, others: bytes = b"") -> None:
         self.asked.append((client, "propose", batch, bytes(records)))
@@ -227,9 +227,9 @@ def test_a_worker_that_stands_still_is_told_the_last_commit_and_costs_no_memory(
         for index in range(100_000):
             node.workers.commit(index)
             node.workers.flush()
-        assert client._paused
-        assert client._transport is not None
-        assert client._transport.get_write_buffer_size() < 200_000
+        assert client.is_paused
+        assert client.transport is not None
+        assert client.transport.get_write_buffer_size() < 200_000
         last = 0
         async with asyncio.timeout(30):
             while last != 99_999:
@@ -272,7 +272,7 @@ def test_that_a_batch_was_accepted_comes_with_its_commit_and_soon_without_one() 
         client = node.asked[0][0]
         client.accepted(Accepted(1, 9, 1, 1000))
         node.workers.flush()
-        assert client._out, "nothing was written yet"
+        assert client.frames, "nothing was written yet"
         node.workers.commit(9)
         node.workers.flush()
         assert [kind for kind, _ in await worker.receive(2)] == [FrameType.ACCEPTED, FrameType.COMMIT]

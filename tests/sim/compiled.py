@@ -17,8 +17,8 @@ SOURCES = Path(__file__).parents[2] / "src"
 MODULES = {
     "raft": "*",
     "maintenance": "ballast compaction maintenance reclaim retention retry_tracker",
-    "node": "commit_notices driver forward full_disk group_commit idempotency_keys leader_contact log_clock proposals "
-    "reads request_queue spare_voters step_down",
+    "node": "driver forward full_disk group_commit idempotency_keys leader_contact log_clock proposals "
+    "reads request_queue step_down",
     "node/membership": "requests rules",
     "chat": "apply",
     "chat/messages": "keys",

@@ -192,11 +192,16 @@ class SimNode:
             self.say(f"◀ {source}: {message}")
         if type(message) is AppendEntries and message.batch is not None:
             message = _checked(message)
+        if not self._hand_to(self._is_declined, message):
+            return
         fast_path_inputs = self.driver.fast_path_inputs
-        if self._hand_to(self.driver.receive, source, message, None if self.paused else self.clock.monotonic_ms()):
+        if self.driver.receive(source, message, None if self.paused else self.clock.monotonic_ms()):
             self.wake()
         elif self.driver.fast_path_inputs > fast_path_inputs:
             self._trace.reached["read needed no turn"] += 1
+
+    def _is_declined(self, message: WireMessage | Persisted) -> bool:
+        return self.paused or not self.driver.short.step(message, self.clock.monotonic_ms())
 
     def _hand_to(self, take: Callable[..., bool], *arguments: Any) -> bool:
         """Return whether the input needs a turn. A short turn may append it at once, and lose power over that."""
@@ -213,6 +218,8 @@ class SimNode:
 
     def wrote(self, persisted: Persisted) -> None:
         """The disk has done what the driver asked for."""
+        if not self._is_declined(persisted):
+            return
         fast_path_inputs = self.driver.fast_path_inputs
         if self.driver.persisted(persisted, None if self.paused else self.clock.monotonic_ms()):
             self.wake()
@@ -270,7 +277,7 @@ class SimNode:
             return
         self._after_turn(self.driver.deadline_ms)
 
-    def _after_short_turn(self, now_ms: float, deadline_ms: float) -> None:
+    def _after_short_turn(self, now_ms: float, deadline_ms: float, has_committed: bool) -> None:
         self._trace.reached["short turn"] += 1
         self._after_turn(deadline_ms)
 

@@ -103,7 +103,7 @@ class SimWorker:
         self._batch += 1
         self.requests[self._batch] = request
         node, proposal = self._node, (self, self._batch, request.records, b"")
-        if not node.paused and node.driver.propose_at_once(*proposal, *node.clock.read_ms()):
+        if not node.paused and node.driver.short.propose(*proposal, *node.clock.read_ms()):
             return False
         node.driver.propose(*proposal)
         return True

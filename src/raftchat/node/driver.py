@@ -1,12 +1,9 @@
 """Drives the Raft core in turns: all pending input goes in, then all resulting output goes out.
 
-    driver.receive(…), propose(…), read(…), persisted(…), broken(…)   queue input, or handle it at once
+    driver.short.propose(…), step(…)                                  take input at once, in the steady state
+    driver.receive(…), propose(…), read(…), persisted(…), broken(…)   queue input, or take raft/fast_path.py
     driver.turn(now_ms, wall_ms, boot_ms)                             processes the queued input
     driver.deadline_ms                                                when the next turn is due without input
-
-A turn asks every part of the node for work, which costs far more than one post. While none of them has any, a batch,
-its flush and its acknowledgement each take a *short turn* on arrival (`raft/_steady.pyx`), with the result that a turn
-would have. Rounds of reads take `raft/fast_path.py`.
 
 All I/O is behind the interfaces of `driver_interfaces.py`, and the clocks are arguments. So the simulator runs the same
 code as production.
@@ -20,6 +17,7 @@ from math import inf
 from raftchat.config import Config
 from raftchat.ipc.frames import Buffer, Leader
 from raftchat.ipc.membership_requests import Change
+from raftchat.node._short_turns import ShortTurns
 from raftchat.node.commit_notices import CommitNotices
 from raftchat.node.driver_interfaces import Clients, Disk, IncarnationStore, Network, NodeLog, Snapshots
 from raftchat.node.forward import Forwards
@@ -44,12 +42,8 @@ from raftchat.peers.codec import (
     WireMessage,
 )
 from raftchat.raft import Persisted, Raft, Ready, Role
-from raftchat.raft._steady import SteadyState
 from raftchat.raft.fast_path import FAST_PATH_MESSAGES
-from raftchat.raft.messages import AppendEntries, AppendReply, FastPathOutput, InstallSnapshot, Message
-
-CLOCKS_AGREE_MS = 10
-"""If the wall clock has moved further than this against the monotonic one, only a turn may stamp entries with it."""
+from raftchat.raft.messages import AppendReply, FastPathOutput, InstallSnapshot, Message
 
 
 class Driver:
@@ -68,23 +62,14 @@ class Driver:
         keys: KeyTable | None = None,
         incarnations: IncarnationStore | None = None,
         own_url: str = "",
-        on_short_turn: Callable[[float, float], None] | None = None,
+        on_short_turn: Callable[[float, float, bool], None] | None = None,
     ) -> None:
         """`check_unstamped`: see `_log.check_unstamped`; raises ValueError. `request`: see `Forwards`. Without `keys`,
         idempotency keys are ignored. `incarnations`: required if the member may recover.
-        `own_url`: see `MembershipRequests`. `on_short_turn(now_ms, deadline_ms)` follows each short turn, and must
-        have a turn scheduled by that deadline; without it, there are no short turns."""
-        self._on_short_turn = on_short_turn
-        self._short_until_ms = -inf
-        """Until then, nothing but the core has work. Queued input ends that, so a short turn overtakes none."""
-        self._wall_offset_ms = 0.0
-        self._notice_interval_ms = config.commit_notice_interval_ms
-        self._clients_due_ms = inf
-        """When the answers of short turns must be flushed. Usually a commit comes first, and takes them along."""
+        `own_url`: see `MembershipRequests`. `on_short_turn`: `on_end` of `ShortTurns`."""
         self._incarnations = incarnations
         self._node_id = node_id
         self._raft = raft
-        self._log = node_log
         self._disk = disk
         self._network = network
         self._snapshots = snapshots
@@ -113,6 +98,9 @@ class Driver:
             keys,
             check_unstamped,
         )
+        pacing = self._notices, self._spare, self._proposals.group
+        checks = keys, check_unstamped, self._full_disk.usable_bytes
+        self.short = ShortTurns(config, raft, node_log, disk, network, clients, *pacing, *checks, on_short_turn)
         self._messages: list[tuple[int, WireMessage]] = []
         self._persisted: list[Persisted] = []
         self._broken: list[int] = []
@@ -120,10 +108,8 @@ class Driver:
         self.log_time_ms = 0
         """The timestamp of entries appended in this turn."""
         self._leader = Leader(0, 0, False)
-        self._commit_index = 0
         self._memberships = raft.memberships
-        self._active_sequence = node_log.active_sequence
-        self.turns = self.short_turns = 0
+        self.turns = 0
         self.fast_path_inputs = 0
         """Number of inputs handled without a turn."""
         self.syncs = 0
@@ -136,43 +122,25 @@ class Driver:
         With `now_ms` (the clock of `turn`), the message may be handled at once. Without, it is always queued.
         """
         if now_ms is not None and isinstance(message, FAST_PATH_MESSAGES):
-            if isinstance(message, (AppendEntries, AppendReply)) and self._step_at_once(message, now_ms):
-                return False
             done = self._raft.try_fast_path(now_ms, message)
             if done is not None:
                 self._emit_fast_path(done, now_ms)
                 # A read that was just answered may need the entries that its node waits for.
                 return self._raft.has_ready or sender in self._spare.waiting
-        self._short_until_ms = -inf
+        self.short.suspend()
         self._messages.append((sender, message))
         return type(message) is not AppendReply or not self._raft.may_wait(message)
 
     def propose(self, client: Client, batch: int, records: Buffer, others: bytes = b"") -> None:
         """Answered by `accepted` or `refused` of that client, once. `others`: as for `KeyTable.in_known_form`."""
-        self._short_until_ms = -inf
+        self.short.suspend()
         self._proposals.propose(client, batch, records, others)
-
-    def propose_at_once(
-        self, client: Client, batch: int, records: Buffer, others: bytes, now_ms: float, wall_ms: int
-    ) -> bool:
-        """Do `propose` in a short turn. False: that is not possible, and the caller must call `propose`."""
-        # Batches that arrive during a flush gain more by sharing a turn.
-        if now_ms >= self._short_until_ms or self._leader.node_id != self._node_id or self._disk.busy:
-            return False
-        steady = self._raft.steady(now_ms)
-        if steady is None or abs(wall_ms - now_ms - self._wall_offset_ms) > CLOCKS_AGREE_MS:
-            return False
-        if not self._proposals.append_at_once(steady, client, batch, records, others, now_ms, wall_ms):
-            return False
-        self._clients_due_ms = min(self._clients_due_ms, now_ms + self._notice_interval_ms)
-        self._end_short_turn(steady, now_ms)
-        return True
 
     def read(self, client: Client, context: int, now_ms: float | None = None) -> bool:
         """Answered by `read_at` of that client, once. False: it needs no turn. `now_ms`: as for `receive`."""
         done = None if now_ms is None else self._reads.try_fast_path(client, context, now_ms)
         if done is None or now_ms is None:
-            self._short_until_ms = -inf
+            self.short.suspend()
             self._reads.read(client, context)
             return True
         self._emit_fast_path(done, now_ms)
@@ -180,71 +148,23 @@ class Driver:
 
     def change(self, client: Requester, context: int, change: Change) -> None:
         """Change the members or the leader. `client.changed` is called once with the result."""
-        self._short_until_ms = -inf
+        self.short.suspend()
         self._membership_requests.ask(client, context, change)
 
     def persisted(self, persisted: Persisted, now_ms: float | None = None) -> bool:
         """Take a completed disk write. Result and `now_ms`: as for `receive`."""
-        if now_ms is not None and self._step_at_once(persisted, now_ms):
-            return False
         done = None if now_ms is None or self._persisted else self._raft.try_fast_path(now_ms, persisted)
         if done is not None and now_ms is not None:
             self._emit_fast_path(done, now_ms)
             return False
-        self._short_until_ms = -inf
+        self.short.suspend()
         self._persisted.append(persisted)
         return not self._raft.may_wait(persisted)
 
     def broken(self, peer: int) -> None:
         """A connection to or from this peer broke. Messages in flight may be lost."""
-        self._short_until_ms = -inf
+        self.short.suspend()
         self._broken.append(peer)
-
-    # A short turn
-
-    def _step_at_once(self, message: AppendEntries | AppendReply | Persisted, now_ms: float) -> bool:
-        steady = self._raft.steady(now_ms) if now_ms < self._short_until_ms else None
-        if steady is None:
-            return False
-        if type(message) is AppendEntries and message.batch and not self._full_disk.is_ample(len(message.batch.data)):
-            return False
-        if not steady.step(now_ms, message):
-            return False
-        self._end_short_turn(steady, now_ms)
-        return True
-
-    def _end_short_turn(self, steady: SteadyState, now_ms: float) -> None:
-        """Do the part of `_emit` that the steady state needs."""
-        assert self._on_short_turn is not None
-        self.short_turns += 1
-        self._leader_contact.now_ms = now_ms
-        if self._leader.node_id == self._node_id:
-            messages = steady.ready(self._spare.choose(now_ms, self._proposals.batches))
-            if messages or now_ms >= self._notices.deadline_ms:
-                self._notices.send(messages, now_ms, leads=True)
-                self._network.flush()
-        else:
-            for to, reply in steady.ready(()):
-                self._network.send(to, reply)
-                self._network.flush()
-        if steady.needs_flush and not self._disk.busy:
-            self.syncs += 1
-            self._disk.start(None)
-        if self._log.active_sequence != self._active_sequence:
-            self._announce_segments()
-        if steady.commit_index != self._commit_index:
-            self._commit_index, self._clients_due_ms = steady.commit_index, inf
-            self._clients.commit(steady.commit_index)
-            self._clients.flush()
-            self._proposals.committed(steady.commit_index, now_ms)
-        deadline_ms = min(steady.deadline_ms, self._notices.deadline_ms, self._spare.deadline_ms, self._clients_due_ms)
-        self._on_short_turn(now_ms, deadline_ms)
-
-    def _allow_short_turns(self, now_ms: float, wall_ms: int) -> None:
-        waits = min(self._membership_requests.deadline_ms, self._proposals.deadline_ms, self._reads.deadline_ms) < inf
-        is_usual = self._leader.ready and not (waits or self.stopping or self._log_clock.jump_ms)
-        self._short_until_ms = self._forwards.deadline_ms if is_usual and self._full_disk.is_ample(0) else -inf
-        self._wall_offset_ms = wall_ms - now_ms
 
     # One turn
 
@@ -288,9 +208,11 @@ class Driver:
         self._reads.request_own_index()
         if raft.recovering:
             self._recover()
-        self._emit(raft.ready(self._spare.choose(now_ms, self._proposals.batches)))
-        if self._on_short_turn is not None:
-            self._allow_short_turns(now_ms, wall_ms)
+        self._emit(raft.ready(self._spare.choose(now_ms, self.batches)))
+        waits = min(self._membership_requests.deadline_ms, self._proposals.deadline_ms, self._reads.deadline_ms) < inf
+        is_usual = self._leader.ready and not (waits or self.stopping or self._log_clock.jump_ms)
+        until_ms = self._forwards.deadline_ms if is_usual else -inf
+        self.short.allow(until_ms, wall_ms - now_ms, raft.leader == self._node_id, self._proposals.batches)
 
     @property
     def deadline_ms(self) -> float:
@@ -303,7 +225,7 @@ class Driver:
             self._spare.deadline_ms,
             self._proposals.deadline_ms,
             self._reads.deadline_ms,
-            self._clients_due_ms,
+            self.short.deadline_ms,
         )
 
     @property
@@ -313,7 +235,7 @@ class Driver:
 
     @stopping.setter
     def stopping(self, stopping: bool) -> None:
-        self._short_until_ms = -inf
+        self.short.suspend()
         self._leader_contact.stopping = stopping
 
     @property
@@ -328,19 +250,19 @@ class Driver:
 
     def probe_disk(self, size_bytes: int) -> bool:
         """Update `disk_state` as a post of this size would. Return whether a turn must follow."""
-        self._short_until_ms = -inf
+        self.short.suspend()
         was_full = self._full_disk.is_full
         return not self.stopping and (not self._full_disk.fits_posts(size_bytes) or was_full)
 
     def pause_posts(self, wait: bool) -> None:
         """Suspend or resume posts while disk space is reclaimed. A turn must follow."""
-        self._short_until_ms = -inf
+        self.short.suspend()
         self._full_disk.pause_posts(wait)
 
     @property
     def batches(self) -> int:
         """Number of batches that this node appended as the leader."""
-        return self._proposals.batches
+        return self._proposals.batches + self.short.batches
 
     @property
     def keys_forgotten_early(self) -> int:
@@ -422,7 +344,6 @@ class Driver:
         if self._keys is not None:
             self._keys.keep_up()
         self._forwards.set_leader(ready.leader, self._now_ms)
-        self._clients_due_ms = inf
         self._clients.flush()
 
     def _emit_fast_path(self, done: FastPathOutput, now_ms: float) -> None:
@@ -436,14 +357,8 @@ class Driver:
                 self._reads.answer(read.context, read.index)
             self._clients.flush()
 
-    def _announce_segments(self) -> None:
-        """Workers must learn of new segments before the commit index that needs them."""
-        self._active_sequence = self._log.active_sequence
-        self._clients.segments_changed()
-
     def _publish(self, ready: Ready) -> None:
-        if self._log.active_sequence != self._active_sequence:
-            self._announce_segments()
+        self.short.announce_segments()
         if (ready.leader, ready.term) != self._leader[:2]:
             self._reads.leader_changed()
         behind = self._reads.is_behind(ready.commit_index)
@@ -455,6 +370,4 @@ class Driver:
             self._leader = Leader(*leader)
             self._reads.set_leader(ready.leader)
             self._clients.leader(self._leader)
-        if ready.commit_index != self._commit_index:
-            self._commit_index = ready.commit_index
-            self._clients.commit(ready.commit_index)
+        self.short.announce_commit(ready.commit_index)

@@ -27,7 +27,7 @@ class FullDisk:
         self._leader_contact = contact
         self._retry_ms = config.full_disk_retry_ms
         reserve_bytes = min(RESERVE_MAX_BYTES, config.segment_size_bytes // 16)
-        self._usable_bytes = config.segment_size_bytes - reserve_bytes
+        self.usable_bytes = config.segment_size_bytes - reserve_bytes
         self._for_commands_bytes = config.segment_size_bytes - reserve_bytes // 2
         self._no_next_segment = False
         """The next segment cannot be created."""
@@ -55,13 +55,9 @@ class FullDisk:
         # If the disk is still full, the next turn detects it.
         self._no_next_segment = False
 
-    def is_ample(self, size_bytes: int) -> bool:
-        """Whether this much can be appended without a look at the disk, and without anything to log."""
-        return self._full_at is None and self._log.active_used_bytes + size_bytes <= self._usable_bytes
-
     def fits_posts(self, size_bytes: int) -> bool:
         """Whether posts of this size can be appended without touching what commands and Raft itself need."""
-        if self._log.active_used_bytes + size_bytes > self._usable_bytes:
+        if self._log.active_used_bytes + size_bytes > self.usable_bytes:
             self._probe()
             return not self.is_full
         return not self._posts_paused
@@ -82,7 +78,7 @@ class FullDisk:
 
     def check(self) -> None:
         """Called once per turn: the disk may have filled up, or have space again."""
-        if self.is_full or self._log.active_used_bytes > self._usable_bytes:
+        if self.is_full or self._log.active_used_bytes > self.usable_bytes:
             self._probe()
         if self._full_at is not None and not self.is_full and self._log.last_index > self._full_at:
             log.info("There is room on the disk again")

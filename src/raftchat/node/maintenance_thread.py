@@ -339,7 +339,8 @@ class MaintenanceThread:
 
     def committed(self) -> None:
         """Wake the thread, because there is more to apply. Very cheap."""
-        self._wake.set()
+        if not self._wake.is_set():
+            self._wake.set()
         self._indexer.wake()
 
     def _set_search_lag(self, entries: int) -> None:

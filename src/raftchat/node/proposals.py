@@ -21,7 +21,6 @@ from raftchat.node.request_queue import Client, Proposal, RequestQueue
 from raftchat.node.step_down import StepDownPolicy, StepDownReason
 from raftchat.peers.codec import Forward, ForwardAccepted, ForwardRefused, WireMessage
 from raftchat.raft import NotLeader, Overloaded, Raft
-from raftchat.raft._steady import SteadyState
 
 log = logging.getLogger(__name__)
 
@@ -55,7 +54,7 @@ class Proposals:
         self._check_unstamped = check_unstamped
         self._new: list[tuple[Client, int, Buffer, bytes]] = []
         self._forwarded: list[tuple[int, Forward]] = []
-        self._group = GroupCommit(config)
+        self.group = GroupCommit(config)
         self._queue: RequestQueue[Proposal] = RequestQueue(config.leader_wait_max_bytes)
         self._arrivals = 0
         self.batches = 0
@@ -64,43 +63,12 @@ class Proposals:
     def propose(self, client: Client, batch: int, records: Buffer, others: bytes = b"") -> None:
         """Queue a batch for the next turn. See `Driver.propose`."""
         self._new.append((client, batch, records, others))
-        self._group.arrived(client)
-
-    def append_at_once(
-        self,
-        steady: SteadyState,
-        client: Client,
-        batch: int,
-        records: Buffer,
-        others: bytes,
-        now_ms: float,
-        wall_ms: int,
-    ) -> bool:
-        """Append a batch in a short turn. False: it may have to wait or be refused, which a turn decides."""
-        try:
-            if not self._check_unstamped(records, self._config.record_size_max_bytes):
-                return False
-        except ValueError:
-            return False
-        if not self._full_disk.is_ample(len(records)) or not (
-            self._keys is None or self._keys.are_new(records, others)
-        ):
-            return False
-        if self._group.expects_others(client, now_ms) or (appended := steady.propose(now_ms, records, wall_ms)) is None:
-            return False
-        self.batches += 1
-        self._group.appended(client, *appended)
-        client.accepted(Accepted(batch, appended[0], self._log.last_term, self._log.last_time_ms))
-        return True
-
-    def committed(self, commit_index: int, now_ms: float) -> None:
-        """Note the commit index of a short turn."""
-        self._group.committed(commit_index, now_ms)
+        self.group.arrived(client)
 
     def forwarded(self, sender: int, forward: Forward) -> None:
         """Queue a follower's batch for the next `submit_pending`."""
         self._forwarded.append((sender, forward))
-        self._group.arrived(sender)
+        self.group.arrived(sender)
 
     def submit_pending(self, wall_ms: int) -> None:
         """Append or forward the waiting batches, then the new ones. Without a leader they keep waiting.
@@ -109,8 +77,8 @@ class Proposals:
         """
         now_ms = self._leader_contact.now_ms
         if self._raft.leader != self._node_id or self._leader_contact.stopping or self._queue.items:
-            self._group.reset()
-        if self._group.holds(self._raft.commit_index, now_ms):
+            self.group.reset()
+        if self.group.holds(self._raft.commit_index, now_ms):
             return
         if self._forwarded:
             forwarded, self._forwarded = self._forwarded, []
@@ -154,7 +122,7 @@ class Proposals:
         """When a waiting batch must be appended or retried, or expires; inf if none waits."""
         if self._queue.items:
             return self._leader_contact.next_try_ms(self._queue.deadline_ms)
-        return self._group.deadline_ms
+        return self.group.deadline_ms
 
     def _submit(self, proposal: Proposal, wall_ms: int) -> bool:
         """Return True if the proposal was answered or forwarded, False if it must wait for a leader."""
@@ -200,7 +168,7 @@ class Proposals:
             self._full_disk.raise_unless_disk_full(error)
             return self._on_disk_full()
         self.batches += 1
-        self._group.appended(sender, first_index, last_index)
+        self.group.appended(sender, first_index, last_index)
         return Accepted(0, first_index, self._raft.term, self._log.last_time_ms)
 
     def _holds_posts(self, records: Buffer) -> bool:

@@ -79,7 +79,6 @@ from raftchat.peers.signal_relay import SignalRelay
 from raftchat.peers.snapshot_files import SnapshotFiles
 from raftchat.peers.transport import LocalNode, PeerEvents, Peers
 from raftchat.raft import FollowerStatus, Persisted, Raft
-from raftchat.raft.messages import AppendEntries, AppendReply
 from raftchat.raft.quorum import majority
 from raftchat.watched_threads import WatchedThread
 
@@ -88,6 +87,8 @@ log = logging.getLogger("raftchat.node.raft_process")  # __name__ is "__main__"
 SWITCH_INTERVAL_S = 0.0005
 RECOVERY_LOG_INTERVAL_MS = 250
 """How often a node that votes looks whether its files have arrived. Every turn would be a cost for every post."""
+NOTIFY_INTERVAL_MS = 20
+"""Short turns tell maintenance of commits at most this often. The whole turn that follows them tells of the rest."""
 
 
 class RaftProcess:
@@ -100,7 +101,7 @@ class RaftProcess:
         self._loop = asyncio.get_running_loop()
         self._turns = TurnScheduler(self._loop, now_ms, self._turn, self._deadline_ms)
         self._ready_sent = self._has_leader = False
-        self._recovery_log_ms = 0.0
+        self._recovery_log_ms = self._notify_ms = 0.0
         self._stopped = asyncio.Event()
         self._tasks: set[asyncio.Task[None]] = set()
         self._peer_files = PeerFiles(**child.settings.get("peers", {}))
@@ -420,10 +421,11 @@ class RaftProcess:
             self._send_control({"Type": "ready"})
         self._shutdown_transfer.check()
 
-    def _after_short_turn(self, now: float, deadline_ms: float) -> None:
-        self._turns.arm(now, deadline_ms)
-        if (commit_index := self._raft.commit_index) != self._notified_index:
-            self._notified_index = commit_index
+    def _after_short_turn(self, now: float, deadline_ms: float, has_committed: bool) -> None:
+        if deadline_ms < self._turns.timer_due_ms:
+            self._turns.arm(now, deadline_ms)
+        if has_committed and now >= self._notify_ms:
+            self._notify_ms, self._notified_index = now + NOTIFY_INTERVAL_MS, self._raft.commit_index
             self._maintenance.committed()
 
     def _followers(self) -> Mapping[int, FollowerStatus]:
@@ -434,9 +436,7 @@ class RaftProcess:
     # Input
 
     def _received(self, sender: int, message: AnyMessage) -> None:
-        if type(message) is AppendEntries or type(message) is AppendReply:
-            if self._driver.receive(sender, message, now_ms()):
-                self._turns.wake()
+        if self._driver.short.step(message, now_ms()):
             return
         if isinstance(message, (Attempt, AttemptAnswer)):
             self._attempts.take(sender, message)
@@ -499,7 +499,7 @@ class RaftProcess:
         self._turns.wake()
 
     def _persisted(self, persisted: Persisted) -> None:
-        if self._driver.persisted(persisted, now_ms()):
+        if not self._driver.short.step(persisted, now_ms()) and self._driver.persisted(persisted, now_ms()):
             self._turns.wake()
 
     def _hello(self) -> Hello:

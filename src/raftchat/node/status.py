@@ -95,9 +95,9 @@ def status_of(
 
 def _counters(driver: Driver, workers: Workers, peers: Peers, store: Counters) -> dict[str, int | float]:
     return {
-        "turns": driver.turns + driver.short_turns,
+        "turns": driver.turns + driver.short.count,
         "batches": driver.batches,
-        "syncs": driver.syncs,
+        "syncs": driver.syncs + driver.short.syncs,
         "peer_bytes_sent": peers.sent_bytes,
         "peer_frames_dropped": peers.dropped_frames,
         "workers_open": len(workers),

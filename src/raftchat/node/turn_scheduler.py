@@ -22,7 +22,7 @@ class TurnScheduler:
         self._deadline_ms = deadline_ms
         self._scheduled = False
         self._timer: asyncio.TimerHandle | None = None
-        self._timer_due_ms = math.inf
+        self.timer_due_ms = math.inf
 
     def wake(self) -> None:
         """Schedule a turn for when all input of this loop iteration has been read."""
@@ -39,17 +39,17 @@ class TurnScheduler:
 
     def arm(self, now_ms: float, deadline_ms: float) -> None:
         """Make the timer fire no later than the deadline. Firing early is harmless, and cheaper than a new timer."""
-        if deadline_ms >= self._timer_due_ms:
+        if deadline_ms >= self.timer_due_ms:
             return
         if self._timer is not None:
             self._timer.cancel()
-        self._timer_due_ms = deadline_ms
+        self.timer_due_ms = deadline_ms
         # Round up: the loop counts whole milliseconds, and a slightly early timer is a wasted wake-up.
         self._timer = self._loop.call_later(math.ceil(max(0.0, deadline_ms - now_ms)) / 1000, self._on_timer)
 
     def _on_timer(self) -> None:
         self._timer = None
-        self._timer_due_ms = math.inf
+        self.timer_due_ms = math.inf
         now_ms = self._now_ms()
         if (deadline_ms := self._deadline_ms()) <= now_ms:
             self.wake()

@@ -11,7 +11,6 @@ from collections import Counter
 from collections.abc import Callable, Sequence
 from functools import partial
 from itertools import count
-from math import inf
 from typing import Any, cast
 
 from raftchat._log import Segment, suspects
@@ -21,7 +20,6 @@ from raftchat.ipc import file_requests, frames
 from raftchat.ipc.event_loop import serve_socket
 from raftchat.ipc.file_requests import Holding
 from raftchat.ipc.frames import (
-    Accepted,
     BadFrame,
     Buffer,
     FrameReader,
@@ -32,6 +30,7 @@ from raftchat.ipc.frames import (
     decode_propose_keyed,
 )
 from raftchat.ipc.membership_requests import ChangeResult
+from raftchat.node._outbox import Outbox
 from raftchat.node.driver import Driver
 from raftchat.node.login_attempts import LoginLimiter
 from raftchat.node.read_marks import ReadMarks
@@ -190,7 +189,7 @@ class Workers:
                 self._ended[name] += value  # type: ignore[assignment]  # seconds are floats
 
 
-class Worker(asyncio.Protocol):
+class Worker(Outbox, asyncio.Protocol):
     """One worker's connection."""
 
     def __init__(self, workers: Workers, number: int) -> None:
@@ -199,29 +198,15 @@ class Worker(asyncio.Protocol):
         self.counters: dict[str, int | float] = {}
         self._workers = workers
         self._reader = FrameReader(workers.config.ipc_frame_max_bytes)
-        self._transport: asyncio.Transport | None = None
-        self._out: list[bytes] = []
         self._announced: set[tuple[int, int]] = set()
         """(sequence, revision)."""
         self._first_index = 0
         """Base index of the oldest announced segment."""
-        self._commit_index: int | None = None
-        """The newest commit index that was not sent yet."""
-        self._leader: Leader | None = None
-        self._paused = False
         self._late_signal_bytes = 0
         """Of the signals that came while writing was paused."""
         self._has_signals = False
         self._loop = asyncio.get_running_loop()
-        self._interval_s = workers.config.commit_notice_interval_ms / 1000
-        self._active_s = workers.config.worker_active_ms / 1000
-        self._asked_s = -inf
-        """When the worker last sent a proposal or a read."""
-        self._commit_sent_s = -inf
-        """When it was last sent a commit index."""
-        self._urgent = False
-        """`_out` holds a frame that must not be delayed."""
-        self._flush_timer: asyncio.TimerHandle | None = None
+        super().__init__(workers.config, self._loop)
         self._admissions: dict[int, Callable[[bytes], None]] = {}
         """By context, the callbacks for its answers to newcomers."""
         self._contexts = count()
@@ -229,7 +214,7 @@ class Worker(asyncio.Protocol):
     # asyncio.Protocol
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
-        self._transport = cast("asyncio.Transport", transport)
+        self.transport = cast("asyncio.Transport", transport)
 
     def data_received(self, data: bytes) -> None:
         requests = self._workers.requests
@@ -238,29 +223,29 @@ class Worker(asyncio.Protocol):
             arrived = self._reader.feed(data)
             for kind, body in arrived:
                 if kind == FrameType.PROPOSE_KEYED:
-                    self._asked_s = self._loop.time()
+                    self.note_request()
                     self._propose(*decode_propose_keyed(body), len(arrived) == 1)
                 elif kind == FrameType.PROPOSE:
                     batch, records = frames.decode_propose(body)
-                    self._asked_s = self._loop.time()
+                    self.note_request()
                     if not self._workers.read_marks.take(self, batch, records):
                         self._propose(batch, records, b"", len(arrived) == 1)
                 elif kind == FrameType.READ:
-                    self._asked_s = self._loop.time()
+                    self.note_request()
                     if requests.read(self, frames.decode_u64(body), self._workers.now_ms()):
                         self._workers.on_input()
                 else:
                     self._take_rare(kind, body)
         except BadFrame as error:
             log.error("A worker sent a bad frame, disconnecting it: %s", error, extra={"worker": self.number})
-            assert self._transport is not None
-            self._transport.abort()
+            assert self.transport is not None
+            self.transport.abort()
 
     def _propose(self, batch: int, records: Buffer, others: bytes, is_alone: bool) -> None:
         """Batches that came together wait for a turn, so that they share a flush."""
         workers, wall_ms = self._workers, time.time_ns() // 1_000_000
         assert workers.requests is not None
-        if not (is_alone and workers.requests.propose_at_once(self, batch, records, others, workers.now_ms(), wall_ms)):
+        if not (is_alone and workers.requests.short.propose(self, batch, records, others, workers.now_ms(), wall_ms)):
             workers.requests.propose(self, batch, records, others)
             workers.on_input()
 
@@ -330,25 +315,18 @@ class Worker(asyncio.Protocol):
         self.flush()
 
     def pause_writing(self) -> None:
-        self._paused = True
+        self.is_paused = True
 
     def resume_writing(self) -> None:
-        self._paused = False
+        self.is_paused = False
         self._late_signal_bytes = 0
         self.flush()
 
     def connection_lost(self, error: Exception | None) -> None:
-        self._transport = None
-        if self._flush_timer is not None:
-            self._flush_timer.cancel()
+        self.transport = None
         self._workers.closed(self)
 
     # Answers and notices
-
-    def accepted(self, accepted: Accepted) -> None:
-        self._out.append(frames.encode_accepted(accepted))
-        if not accepted.term:
-            self._urgent = True  # It was committed before: no commit follows.
 
     def refused(self, batch: int, reason: Refusal) -> None:
         self.put(frames.encode_refused(batch, reason))
@@ -358,12 +336,6 @@ class Worker(asyncio.Protocol):
 
     def changed(self, context: int, result: ChangeResult) -> None:
         self.put(frames.encode_changed(context, result))
-
-    def commit(self, index: int) -> None:
-        self._commit_index = index
-
-    def leader(self, leader: Leader) -> None:
-        self._leader = leader
 
     def announce(self, segments: Sequence[Segment]) -> None:
         """Announce new segments, and the new first index if old ones were dropped. `segments` must not be empty."""
@@ -380,7 +352,7 @@ class Worker(asyncio.Protocol):
 
     def signal(self, payload: bytes) -> None:
         """A worker that is only busy gets it later. One that has stalled misses it, which bounds the memory."""
-        if self._paused:
+        if self.is_paused:
             self._late_signal_bytes += len(payload)
             if self._late_signal_bytes > LATE_SIGNALS_MAX_BYTES:
                 return
@@ -392,49 +364,4 @@ class Worker(asyncio.Protocol):
 
     def _flush_signals(self) -> None:
         self._has_signals = False
-        self.flush()
-
-    def put(self, frame: bytes) -> None:
-        self._urgent = True
-        self._out.append(frame)
-
-    def flush(self) -> None:
-        """Write all pending frames if any is due. A stalled worker gets only the latest commit index."""
-        now_s = self._loop.time()
-        if not self._is_due(now_s):
-            if self._flush_timer is None and (self._out or self._commit_index is not None):
-                self._flush_timer = self._loop.call_later(self._interval_s, self._flush_all)
-            return
-        if self._flush_timer is not None:
-            self._flush_timer.cancel()
-            self._flush_timer = None
-        self._urgent = False
-        if not self._paused:
-            if self._commit_index is not None:
-                self._commit_sent_s = now_s
-                self._out.append(frames.encode_commit(self._commit_index))
-                self._commit_index = None
-            if self._leader is not None:
-                # After the commit index: "ready" promises that the worker's commit index is current.
-                self._out.append(frames.encode_leader(self._leader))
-                self._leader = None
-        if self._out:
-            out, self._out = self._out, []
-            if self._transport is not None:
-                self._transport.write(b"".join(out))
-
-    def _is_due(self, now_s: float) -> bool:
-        """Whether to write now. Each write wakes the worker, which is expensive for both processes.
-
-        ACCEPTED is useless to the worker before the commit. A worker without requests need not learn of every batch.
-        """
-        if self._urgent or self._leader is not None:
-            return True
-        if self._commit_index is None:
-            return False
-        return now_s - self._asked_s < self._active_s or now_s - self._commit_sent_s >= self._interval_s
-
-    def _flush_all(self) -> None:
-        self._flush_timer = None
-        self._urgent = True
         self.flush()

@@ -14,16 +14,16 @@ from collections.abc import Callable, Sequence
 from typing import cast
 
 from raftchat.config import FEATURE_LEVEL_FIRST, Config
-from raftchat.ipc.frames import BadFrame, Buffer, FrameSplitter
+from raftchat.ipc.frames import BadFrame, FrameSplitter
 from raftchat.peers import handshake
 from raftchat.peers._fast_codec import decode
+from raftchat.peers._sending import Writer
 from raftchat.peers.address_book import Announcement
 from raftchat.peers.codec import HEADER_SIZE_BYTES, AnyMessage, ParseBatch
 from raftchat.peers.handshake_messages import hung_up
-from raftchat.peers.key_proof import Mac
 from raftchat.peers.key_tls import SERVER_NAME
 from raftchat.peers.listen import address_text
-from raftchat.peers.sealed_frames import Opener, OpeningCheck, opening, seal
+from raftchat.peers.sealed_frames import Opener, OpeningCheck, opening
 from raftchat.peers.tls import Tls, TlsFailed, begin_tls
 
 KEEPALIVE_IDLE_S, KEEPALIVE_INTERVAL_S, KEEPALIVE_PROBES = 10, 5, 3
@@ -56,13 +56,12 @@ async def connect(
     raise failure
 
 
-class Outgoing(asyncio.Protocol):
+class Outgoing(Writer, asyncio.Protocol):
     """`welcomed` is done once frames may be written, or fails with the handshake. `lost` is done on disconnect."""
 
     def __init__(self, dialled: handshake.Dialled, loop: asyncio.AbstractEventLoop, tls: Tls | None = None) -> None:
         self._dialled = dialled
         self._tls = tls
-        self._transport: asyncio.Transport | None = None
         self._welcome: handshake.Welcome | None = None
         self.welcomed: asyncio.Future[None] = loop.create_future()
         self.welcomed.add_done_callback(_retrieve_exception)
@@ -73,8 +72,6 @@ class Outgoing(asyncio.Protocol):
         """The highest feature level that it understands."""
         self.peer_process = 0
         """The random number that identifies the peer's process; 0: unknown."""
-        self._mac: Mac | None = None
-        """None: frames are not sealed."""
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self._transport = cast("asyncio.Transport", transport)
@@ -134,27 +131,6 @@ class Outgoing(asyncio.Protocol):
             self.welcomed.set_exception(failure)
         if not self.lost.done():
             self.lost.set_result(None)
-
-    def write(self, buffers: list[Buffer]) -> None:
-        """Does nothing once the connection is gone, because the task that awaits `lost` may not have run yet."""
-        if self._transport is None:
-            return
-        if self._mac is not None:
-            buffers = seal(self._mac, buffers)
-        if self._tls is None:
-            self._transport.writelines(buffers)
-        else:
-            self._tls.send(buffers)
-            self._transport.write(self._tls.outgoing())
-
-    @property
-    def waiting_bytes(self) -> int:
-        """Written and not yet taken by the operating system."""
-        return self._transport.get_write_buffer_size() if self._transport is not None else 0
-
-    def abort(self) -> None:
-        if self._transport is not None:
-            self._transport.abort()
 
 
 class Incoming(asyncio.Protocol):

@@ -12,7 +12,6 @@ from typing import Protocol
 from urllib.parse import urlsplit
 
 from raftchat.console.logs import LogThrottle
-from raftchat.ipc.frames import Buffer
 from raftchat.peers import handshake
 from raftchat.peers.calls import showing_dial
 from raftchat.peers.connection import Outgoing
@@ -45,8 +44,6 @@ class Dialler:
     def __init__(self, peers: Connector, peer: int, url: str) -> None:
         self.url = url
         self.connection: Outgoing | None = None
-        self.queue: list[Buffer] = []
-        self.queued_bytes = 0
         self.differs_in = ""
         """`key` or `cluster`, if the peer refused the last attempt because it has another one. Otherwise empty."""
         self._peers = peers
@@ -141,8 +138,6 @@ class Dialler:
             await connection.lost
         finally:
             self.connection = None
-            self.queue.clear()
-            self.queued_bytes = 0
             connection.abort()
             self._peers.broken(self._peer)
 

@@ -19,12 +19,11 @@ from msgspec import Struct
 from raftchat.config import Config
 from raftchat.console.logs import LogThrottle
 from raftchat.dialling import resolve
-from raftchat.ipc.frames import Buffer
 from raftchat.maintenance.io_throttle import FlushTimes, IoThrottle, transfer_throttle
 from raftchat.peers import handshake
-from raftchat.peers._fast_codec import encode
+from raftchat.peers._sending import SendQueues
 from raftchat.peers.address_book import AddressBook, Announcement
-from raftchat.peers.codec import AnyMessage, Forward, ParseBatch, Signal
+from raftchat.peers.codec import AnyMessage, ParseBatch
 from raftchat.peers.connection import BAD_FRAME, Incoming, Outgoing, connect, tune
 from raftchat.peers.dialler import Dialler
 from raftchat.peers.file_transfer import FileServer
@@ -35,7 +34,6 @@ from raftchat.peers.peer_port import LoopbackWarning
 from raftchat.peers.security import PeerSecurity
 from raftchat.peers.snapshot_sender import SnapshotSender, Source
 from raftchat.peers.tls import Tls
-from raftchat.raft.messages import AppendEntries
 
 log = logging.getLogger(__name__)
 
@@ -83,8 +81,10 @@ class PeerEvents(Struct):
     """A node of an ended epoch has called, which understands this feature level."""
 
 
-class Peers:
+class Peers(SendQueues):
     """All other members of the cluster."""
+
+    _diallers: dict[int, Dialler]
 
     def __init__(
         self,
@@ -98,6 +98,7 @@ class Peers:
         security: PeerSecurity | None = None,
     ) -> None:
         """`new_throttle()` creates the rate limiter of a snapshot transfer."""
+        super().__init__(config.peer_send_buffer_max_bytes)
         self._config = config
         self._node = node
         self._events = events
@@ -111,13 +112,10 @@ class Peers:
         self._senders: set[SnapshotSender] = set()
         self._loop = asyncio.get_running_loop()
         self._servers: list[asyncio.Server] = []
-        self._diallers: dict[int, Dialler] = {}
         self._incoming: dict[int, Incoming] = {}
         self._handshaking: dict[Incoming, None] = {}
         """Connections whose handshake is pending, the oldest first."""
         self._all_incoming: set[Incoming] = set()
-        self._encoded: dict[int, tuple[AppendEntries, list[Buffer]]] = {}
-        """This turn's frames by `id(message)`: followers at the same index are sent the same object."""
         self._refusals = LogThrottle(REFUSAL_LOG_INTERVAL_S, REFUSALS_REMEMBERED)
         self._loopback_warning = LoopbackWarning(node.url, [], authenticates=False)
         self._levels: dict[int, int] = {}
@@ -125,8 +123,6 @@ class Peers:
         self.file_server: FileServer | None = None
         self.join_port: JoinPort | None = None
         """Both are set once, before `start`."""
-        self.dropped_frames = 0
-        self.sent_bytes = 0
 
     async def start(self, listening: list[socket.socket]) -> None:
         """Accept on these sockets, and dial all members."""
@@ -167,50 +163,6 @@ class Peers:
             for connection in list(self._incoming.values()):
                 if connection.peer_level < ENCRYPTED_LEVEL:
                     connection.abort()
-
-    def send(self, to: int, message: AnyMessage) -> bool:
-        """Queue a message for the next `flush`. False: it was dropped and will never be sent.
-
-        For a slow peer, entries, forwards and signals are dropped first. If even the other, small messages do not fit,
-        the peer is disconnected, because some of those are never repeated.
-        """
-        if isinstance(message, AppendEntries):
-            may_drop = True
-            encoded = self._encoded.get(id(message))
-            if encoded is None:
-                encoded = self._encoded[id(message)] = (message, encode(message))
-            frame = encoded[1]
-        else:
-            may_drop = isinstance(message, (Forward, Signal))
-            frame = encode(message)
-        dialler = self._diallers.get(to)
-        connection = dialler.connection if dialler is not None else None
-        if dialler is None or connection is None:
-            self.dropped_frames += 1
-            return False
-        size = sum(map(len, frame))
-        waiting = connection.waiting_bytes + dialler.queued_bytes
-        limit = self._config.peer_send_buffer_max_bytes
-        if waiting + size > (limit if may_drop else 2 * limit):
-            self.dropped_frames += 1
-            if not may_drop:
-                log.warning("Cutting off a peer that does not read", extra={"peer": to, "waiting_bytes": waiting})
-                connection.abort()
-            return False
-        dialler.queue.extend(frame)
-        dialler.queued_bytes += size
-        return True
-
-    def flush(self) -> None:
-        """Write what was queued, in one call for each peer."""
-        self._encoded.clear()
-        for dialler in self._diallers.values():
-            if dialler.queue:
-                queue, dialler.queue = dialler.queue, []
-                self.sent_bytes += dialler.queued_bytes
-                dialler.queued_bytes = 0
-                if dialler.connection is not None:
-                    dialler.connection.write(queue)
 
     def sending(self, peer: int) -> tuple[int, int] | None:
         """(bytes sent, total bytes) of the snapshot transfer to `peer`, or None."""

@@ -12,7 +12,7 @@ class SteadyState:
     """The earliest of those deadlines of `Raft.deadline_ms` that an input can bring forward."""
 
     def __init__(self, s: State) -> None: ...
-    def begin(self) -> bool:
+    def begin(self, until_ms: float) -> bool:
         """Return whether the last turn left a steady state. Only then may the other methods be called."""
 
     def propose(self, now_ms: float, records: bytes | bytearray | memoryview, time_ms: int) -> tuple[int, int] | None:

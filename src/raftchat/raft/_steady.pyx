@@ -29,6 +29,7 @@ cdef class SteadyState:
     cdef dict progress
     cdef list voters                    # the progress of the other voters
     cdef int64_t hint, durable_hint
+    cdef double until_ms
 
     def __init__(self, s):
         self.s, self.log, self.id = s, s.log, s.id
@@ -36,7 +37,8 @@ cdef class SteadyState:
         self.uncommitted_max_bytes = s.config.uncommitted_max_bytes
         self.hint_idle_ms = s.config.commit_hint_idle_ms
 
-    def begin(self):
+    def begin(self, double until_ms):
+        self.until_ms = until_ms
         s, lead = self.s, self.s.lead
         self.term, self.leader, self.lead, self.following = s.term, s.leader, lead, s.following
         self.durable_hard, self.generation = s.durable_hard, self.log.generation
@@ -97,10 +99,10 @@ cdef class SteadyState:
         return self.acknowledge()
 
     cdef bint needs_turn(self, double now_ms) except -1:
-        """Whether reads wait for a round, or the commit index is due to be stored."""
+        """Whether reads wait for a round, or a heartbeat or the storing of the commit index is due."""
         if self.lead is not None and (self.lead.rounds or self.lead.new_reads):
             return True
-        return now_ms >= self.hint_due_ms()
+        return not <double>self.s.now_ms <= now_ms < min(self.until_ms, self.hint_due_ms())
 
     cdef double hint_due_ms(self) except? -1:
         s = self.s

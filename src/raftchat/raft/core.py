@@ -81,12 +81,11 @@ class Raft:
         self._s = State(
             config, node_id, log, hard_state, [*history], random, noop, pack_membership, now_ms, incarnation, recovering
         )
-        self._dirty = True
+        self.has_ready = True
+        """Whether an input since the last `ready()` may have produced output."""
         self._next_turn_ms = now_ms
         """Until then, rounds of reads and the steady state need no turn."""
         self._steady = SteadyState(self._s)
-        self._is_steady: bool | None = None
-        """None: not examined since the last turn."""
 
     # Inputs
 
@@ -100,17 +99,17 @@ class Raft:
         if s.lead is not None:
             self._tick_leader(s.lead, paused)
         elif now_ms >= s.election_deadline_ms:
-            self._dirty = True
+            self.has_ready = True
             election.time_out(s)
         if s.forwarded and read_index.expire(s):
-            self._dirty = True
+            self.has_ready = True
         if durability.update_commit_hint(s):
-            self._dirty = True
+            self.has_ready = True
         # Last, because a promotion appends an entry and the disk may be full.
         if s.lead is not None and s.lead.promotion_due:
             s.lead.promotion_due = False
             if promotion.proceed(s, s.lead):
-                self._dirty = True
+                self.has_ready = True
 
     def _tick_leader(self, lead: Leadership, paused: bool) -> None:
         s = self._s
@@ -120,7 +119,7 @@ class Raft:
                 p.since_ms = s.now_ms
         leader_transfer.expire(s, lead)
         if lead.progress and s.now_ms >= lead.heartbeat_at_ms:
-            self._dirty = True
+            self.has_ready = True
             if replication.has_quorum_contact(s, lead):
                 lead.round += 1
                 lead.beat = True
@@ -137,7 +136,7 @@ class Raft:
         inconsistent. A peer's message never causes the latter: see `contradictions`.
         """
         s = self._s
-        self._dirty = True
+        self.has_ready = True
         if isinstance(message, Persisted):
             durability.receive_persisted(s, message)
         elif isinstance(message, SnapshotInstalled):
@@ -154,25 +153,21 @@ class Raft:
         within a heartbeat interval of the last turn.
         """
         s = self._s
-        if self._dirty or not s.now_ms <= now_ms < self._next_turn_ms:
+        if self.has_ready or not s.now_ms <= now_ms < self._next_turn_ms:
             return None
         before_ms, s.now_ms = s.now_ms, now_ms
         if not (fast_path.ask(s, context) if message is None else fast_path.step(s, message)):
             s.now_ms = before_ms
             return None
         if s.lead is not None and s.lead.new_reads:
-            self._dirty = True  # The next round can begin.
+            self.has_ready = True  # The next round can begin.
         messages, s.messages = s.messages, []
         reads, s.reads = s.reads, []
         return FastPathOutput(messages, reads)
 
-    def steady(self, now_ms: float) -> SteadyState | None:
-        """Return the steady state's path, for one input at this time. None: it needs a turn."""
-        if self._dirty or not self._s.now_ms <= now_ms < self._next_turn_ms:
-            return None
-        if self._is_steady is None:
-            self._is_steady = self._steady.begin()
-        return self._steady if self._is_steady else None
+    def steady(self) -> SteadyState | None:
+        """Return the path for the steady state, if the last `ready()` left one. It is void once `has_ready` is set."""
+        return self._steady if self._steady.begin(self._next_turn_ms) else None
 
     def may_wait(self, message: AppendReply | Persisted) -> bool:
         """Whether the message has no immediate effect and can wait for the next turn, a heartbeat at the latest. This
@@ -199,13 +194,13 @@ class Raft:
         lead.uncommitted.append((last, size_bytes))
         lead.uncommitted_bytes += size_bytes
         s.appended_ms = s.now_ms
-        self._dirty = True
+        self.has_ready = True
         return first, last
 
     def propose_membership(self, membership: Membership, time_ms: int) -> int:
         """Append a configuration, in force at once (4.1): its index. Raises NotLeader, ChangeRefused, OSError."""
         index = membership_change.propose(self._s, self._leading(), membership, time_ms)
-        self._dirty = True
+        self.has_ready = True
         return index
 
     def read_index(self, context: int) -> None:
@@ -214,7 +209,7 @@ class Raft:
         `context` is the caller's; reads asked for within one turn share a round of heartbeats.
         """
         read_index.ask(self._s, context)
-        self._dirty = True
+        self.has_ready = True
 
     def transfer_leadership(self, to: int) -> None:
         """Hand over to a voter (3.10). Proposals are refused until done, or for one election timeout.
@@ -222,7 +217,7 @@ class Raft:
         Raises NotLeader; ValueError if `to` is not another voter. No promise: watch `Ready.leader`.
         """
         leader_transfer.begin(self._s, self._leading(), to)
-        self._dirty = True
+        self.has_ready = True
 
     def _leading(self) -> Leadership:
         lead = self._s.lead
@@ -258,7 +253,7 @@ class Raft:
             p.takes_snapshot = False
             if p.flow is Flow.SNAPSHOT and p.next_index >= s.log.first_index:
                 p.probe(p.next_index)
-                self._dirty = True
+                self.has_ready = True
 
     def end_recovery(self) -> None:
         """Let this member vote and count from now on. The caller has persisted that.
@@ -266,12 +261,12 @@ class Raft:
         Allowed once `recovered`; or if it `is_new` and the caller knows that it had no earlier incarnation.
         """
         recovery.end(self._s)
-        self._dirty = True
+        self.has_ready = True
 
     def begin_incarnation(self, incarnation: int) -> None:
         """After `rolled_back`, start to recover with a new incarnation. The caller has persisted that."""
         recovery.begin(self._s, incarnation)
-        self._dirty = True
+        self.has_ready = True
 
     def set_disk_full(self, *, full: bool) -> None:
         """Set whether the disk is nearly full. A full node lets others campaign first, and tells its leader."""
@@ -289,7 +284,7 @@ class Raft:
         `waiting`: members to which a leader sends nothing this time, unless a heartbeat is due.
         """
         s = self._s
-        self._dirty, self._is_steady = False, None
+        self.has_ready = False
         self._next_turn_ms = min(s.now_ms + s.config.heartbeat_interval_ms, self._beat_ms)
         if s.lead is None:
             if s.following.fits:
@@ -313,11 +308,6 @@ class Raft:
             # 4.2.2: step down only now, after the others were sent the commit index of the removal.
             leader_transfer.transfer_on_step_down(s, lead)
             roles.become_follower(s, s.term, leader=0)
-
-    @property
-    def has_ready(self) -> bool:
-        """Whether an input since the last `ready()` may have produced output."""
-        return self._dirty
 
     @property
     def deadline_ms(self) -> float:

@@ -194,7 +194,8 @@ class IndexerThread(WatchedThread):
 
     def wake(self) -> None:
         """The log has changed. From any thread; very cheap."""
-        self._wake.set()
+        if not self._wake.is_set():
+            self._wake.set()
 
     def retry_unreadable(self) -> None:
         """A segment was repaired. From any thread."""

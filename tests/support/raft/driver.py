@@ -115,7 +115,10 @@ class Node:
         point.wait()
         self.log.end_sync(point)
         self.written = hard_state or self.written
-        return self.driver.persisted(Persisted(self.written, point.last_index, point.generation), now_ms)
+        persisted = Persisted(self.written, point.last_index, point.generation)
+        return (now_ms is None or not self.driver.short.step(persisted, now_ms)) and self.driver.persisted(
+            persisted, now_ms
+        )
 
     # Network
 

@@ -4,37 +4,37 @@ Each notice wakes the follower, although the next entries or heartbeat carry the
 few milliseconds, unless the follower recently forwarded a post or a read. To Raft, this is only network delay.
 """
 
-from __future__ import annotations
+cimport cython
+from libc.math cimport INFINITY
 
-from math import inf
-
-from raftchat.config import Config
-from raftchat.node.driver_interfaces import Network
-from raftchat.raft.messages import AppendEntries, PeerMessage, ReadIndexReply
+from raftchat.raft.messages import AppendEntries, ReadIndexReply
 
 
-class CommitNotices:
-    def __init__(self, config: Config, transport: Network) -> None:
+@cython.final
+cdef class CommitNotices:
+    cdef readonly double deadline_ms
+    cdef double _interval_ms, _active_ms
+    cdef object _transport
+    cdef dict _last_sent                # node → term, round and last index of the AppendEntries that it was last sent
+    cdef dict _held                     # node → the latest notice that is held back
+    cdef dict _asked_ms
+
+    def __init__(self, config, transport):
         self._interval_ms = config.commit_notice_interval_ms
         self._active_ms = config.worker_active_ms
         self._transport = transport
-        self._last_sent: dict[int, tuple[int, int, int]] = {}
-        """Node → term, round and last index of the AppendEntries that it was last sent."""
-        self._held: dict[int, AppendEntries] = {}
-        """Node → the latest notice that is held back."""
-        self._asked_ms: dict[int, float] = {}
-        self.deadline_ms = inf
-        """When `send` must be called next, even without messages; inf: nothing is held back."""
+        self._last_sent, self._held, self._asked_ms = {}, {}, {}
+        self.deadline_ms = INFINITY
 
-    def asked(self, node: int, now_ms: float) -> None:
+    def asked(self, node, now_ms):
         """A client of `node` waits for a commit. For a while, that node gets notices without delay."""
         self._asked_ms[node] = now_ms
         self._release(node)
 
-    def is_active(self, node: int, now_ms: float) -> bool:
-        return now_ms - self._asked_ms.get(node, -inf) < self._active_ms
+    cpdef bint is_active(self, node, double now_ms) except -1:
+        return node in self._asked_ms and now_ms - <double>self._asked_ms[node] < self._active_ms
 
-    def send(self, messages: list[tuple[int, PeerMessage]], now_ms: float, *, leads: bool) -> None:
+    def send(self, list messages not None, double now_ms, *, bint leads):
         """Send the core's messages in order. Notices are held back only while this node `leads`."""
         for to, message in messages:
             if type(message) is AppendEntries:
@@ -47,7 +47,7 @@ class CommitNotices:
             for node in list(self._held):
                 self._release(node)
 
-    def _append_entries(self, to: int, message: AppendEntries, now_ms: float) -> None:
+    cdef _append_entries(self, to, message, double now_ms):
         batch = message.batch
         position = (message.term, message.round, message.prev_index if batch is None else batch.last_index)
         if batch is None and position == self._last_sent.get(to):
@@ -61,12 +61,12 @@ class CommitNotices:
         # This message supersedes the held one.
         self._held.pop(to, None)
         if not self._held:
-            self.deadline_ms = inf
+            self.deadline_ms = INFINITY
         self._transport.send(to, message)
 
-    def _release(self, node: int) -> None:
+    cdef _release(self, node):
         message = self._held.pop(node, None)
         if message is not None:
             self._transport.send(node, message)
         if not self._held:
-            self.deadline_ms = inf
+            self.deadline_ms = INFINITY

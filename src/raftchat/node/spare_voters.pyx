@@ -5,32 +5,31 @@ follower whose clients wait for commits is never spare. To Raft, this is only ne
 the others get the entries when the interval ends, and whoever answers first is part of the next majority.
 """
 
-from __future__ import annotations
-
-from collections.abc import Callable
-from math import inf
-
-from raftchat.config import Config
-from raftchat.raft import Raft
+cimport cython
+from libc.math cimport INFINITY
 
 
-class SpareVoters:
-    def __init__(self, config: Config, raft: Raft, is_active: Callable[[int, float], bool]) -> None:
+@cython.final
+cdef class SpareVoters:
+    cdef readonly list waiting
+    cdef object _raft, _is_active
+    cdef size_t _batches
+    cdef double _interval_ms
+    cdef double _until_ms               # the end of the interval that began when all were last sent everything
+
+    def __init__(self, config, raft, is_active):
         """`is_active(node, now_ms)`: its clients have recently waited for a commit."""
         self._interval_ms = config.commit_notice_interval_ms
         self._raft = raft
         self._is_active = is_active
-        self._batches = 0
-        self._until_ms = -inf
-        """The end of the interval that began when all were last sent everything."""
-        self.waiting: list[int] = []
-        """Those that are sent only heartbeats until then."""
+        self._until_ms = -INFINITY
+        self.waiting = []
 
     @property
-    def deadline_ms(self) -> float:
-        return self._until_ms if self.waiting else inf
+    def deadline_ms(self):
+        return self._until_ms if self.waiting else INFINITY
 
-    def choose(self, now_ms: float, batches: int) -> list[int]:
+    def choose(self, double now_ms, size_t batches):
         """Call it once in each turn, with the number of batches appended so far. Returns `waiting`."""
         has_appended, self._batches = batches != self._batches, batches
         if now_ms >= self._until_ms:
