@@ -67,7 +67,7 @@ class History:
         (self.folder / "history.json").write_text(json.dumps(dataclasses.asdict(self) | {"folder": None}))
 
 
-def history_in(folder: Path, shifts: int) -> History:
+def history_in(folder: Path, shifts: int, kind: type[Team] = Team) -> History:
     """The one that an earlier run has completed there, or a new one."""
     if (saved := folder / "history.json").exists():
         return History(**json.loads(saved.read_text()) | {"folder": folder})
@@ -75,7 +75,7 @@ def history_in(folder: Path, shifts: int) -> History:
     shutil.rmtree(history.data_dir, ignore_errors=True)
     history.data_dir.mkdir(parents=True)
     assert shutil.disk_usage(folder).free > shifts * _BYTES_PER_SHIFT, f"{shifts * _BYTES_PER_SHIFT:,} bytes are needed"
-    _Builder(history).run()
+    _Builder(history, kind).run()
     history.save()
     return history
 
@@ -116,18 +116,20 @@ def add_direct_rooms(history: History, total: int) -> None:
 
 
 class _Builder:
-    def __init__(self, history: History) -> None:
+    def __init__(self, history: History, kind: type[Team]) -> None:
         self._history = history
         ownership.bootstrap(str(history.data_dir), 1, [history.peer_url])
         self._files = FileStore(history.data_dir)
         self._files.create()
-        self._team = Team(history.shifts, self._store_file)
+        self._team = kind(history.shifts, self._store_file)
         self._clock = Clock()
         self._clock.wall_offset_ms = round(time.time() * 1000 - history.shifts * SHIFT_MS - self._clock.now_ms)
         self._store = self._open(_EARLY)
         self._told_s = self._began_s = time.monotonic()
 
     def _open(self, config: Config) -> Store:
+        self._is_late = config is _LATE
+        config = dataclasses.replace(config, segment_size_bytes=self._team.segment_size_bytes)
         return open_store(self._history.data_dir, config, self._clock, urls=[self._history.peer_url])
 
     def _store_file(self, digest: str, content: bytes) -> None:
@@ -148,7 +150,7 @@ class _Builder:
                 history.samples += shown[:: len(shown) // _SAMPLES_PER_SHIFT]
             self._apply(records)
             self._tell(f"shift {shift:,}")
-        self._check_counts()
+        self._team.check_counts(self._store.state)
         self._index_for_search()
         history.progress_id, history.last_index = self._team.progress_id, self._store.state.applied_index
         self._store.close()
@@ -166,22 +168,12 @@ class _Builder:
         """With the default settings, maintenance does all that falls due meanwhile."""
         clock, upkeep = self._clock, self._store.upkeep
         end_ms = clock.now_ms + span_ms
-        while self._store.config is _LATE and clock.now_ms < end_ms:
+        while self._is_late and clock.now_ms < end_ms:
             upkeep.round()
             wait_ms = _LATE.store_interval_ms if upkeep.due_ms <= clock.now_ms else _LATE_ROUND_MS
             clock.now_ms = min(end_ms, clock.now_ms + wait_ms)
             self._tell("the last days")
         clock.now_ms = end_ms
-
-    def _check_counts(self) -> None:
-        """Edits and marks beyond a limit would be dropped without a refusal."""
-        state, shifts = self._store.state, self._history.shifts
-        assert state.rooms.message_count == shifts * team.MESSAGES + 1
-        assert state.changes.count_between(1, state.applied_index) == shifts * (team.EDITS - 1) + 1
-        assert len(state.conversation.rows) == shifts * (team.REACTIONS + 2 * team.REPLIES)
-        assert state.files.references.files == shifts * team.FILES
-        records = sum(1 for account in state.accounts.by_id for _ in state.my_rooms.of(account))
-        assert records == shifts * team.RECORDS + team.ACCOUNTS
 
     def _index_for_search(self) -> None:
         self._store.owner.commit()

@@ -26,6 +26,8 @@ from raftchat.chat.files.commands import note_upload
 from raftchat.chat.messages.message import encode_post
 from raftchat.chat.rooms.direct import open_direct
 from raftchat.chat.rooms.my_rooms import Mark, create_room, set_marks
+from raftchat.chat.state import ChatState
+from raftchat.config import Config
 from raftchat.server.access.identity import digest_of, new_token
 
 SHIFTS = 10_000
@@ -73,6 +75,8 @@ def rooms_after(shifts: int) -> int:
 
 
 class Team:
+    segment_size_bytes = Config().segment_size_bytes
+
     def __init__(self, shifts: int, store_file: Callable[[str, bytes], None]) -> None:
         """For a log without entries. `store_file(digest, content)` is called for each upload."""
         self._store_file = store_file
@@ -138,6 +142,16 @@ class Team:
         self._react(posts[::3])
         self._mark()
         return b"".join(self._records), list(self._shown.values())
+
+    def check_counts(self, state: ChatState) -> None:
+        """Edits and marks beyond a limit would be dropped without a refusal."""
+        shifts = self._shifts
+        assert state.rooms.message_count == shifts * MESSAGES + 1
+        assert state.changes.count_between(1, state.applied_index) == shifts * (EDITS - 1) + 1
+        assert len(state.conversation.rows) == shifts * (REACTIONS + 2 * REPLIES)
+        assert state.files.references.files == shifts * FILES
+        records = sum(1 for account in state.accounts.by_id for _ in state.my_rooms.of(account))
+        assert records == shifts * RECORDS + ACCOUNTS
 
     def _person(self) -> int:
         return BOT + 1 + int(self._random.random() * (ACCOUNTS - BOT - 1))
