@@ -42,9 +42,11 @@ def start(node: Node) -> tuple[float, float]:
         return time.perf_counter() - began_s, sum(cpu_s(process.pid) for process in node.processes().all())
 
 
-def node_on(history: History, *flags: str) -> Node:
+def node_on(history: History, *flags: str, program: str = "") -> Node:
+    """`program`: another version's `raft-chat` command."""
     port = free_port()
-    command = [*raft_chat(), "--id", "1", "--cluster", history.peer_url, "--port", str(port), *flags]
+    command = [program] if program else raft_chat()
+    command += ["--id", "1", "--cluster", history.peer_url, "--port", str(port), *flags]
     return Node(1, command, f"http://{HOST}:{port}", history.folder)
 
 
@@ -91,8 +93,8 @@ class Running:
 
 
 @contextmanager
-def running(history: History, *flags: str) -> Iterator[Running]:
-    node = node_on(history, *flags)
+def running(history: History, *flags: str, program: str = "") -> Iterator[Running]:
+    node = node_on(history, *flags, program=program)
     try:
         start(node)
         with httpx2.Client(base_url=node.url, verify=NO_TLS, timeout=PATIENCE_S) as client:

@@ -6,8 +6,9 @@ except for `SyncPoint.wait` and where a method says so. Does not know Raft's rul
 
 from array import array
 from collections.abc import Callable, Collection, Mapping, Sequence
-from typing import Any, Final, NamedTuple, final
+from typing import Final, NamedTuple, final
 
+from raftchat.log.authors import Names
 from raftchat.log.sync import SyncPoint as SyncPoint
 from raftchat.log.sync import SyncThread as SyncThread
 
@@ -346,18 +347,24 @@ class LogReader:
         self,
         key: bytes,
         index: int,
-        limit: int,
+        wanted: int,
         floor: int,
         max_bytes: int,
-        changes: dict[int, tuple[Any, ...]],
-        numbers: dict[bytes, int],
-        everybody: frozenset[bytes],
+        changes: Callable[[bytes, int, int], array[int]] | None,
+        names: Names,
     ) -> tuple[int, array[int], array[int], list[int]]:
-        """Like `below`, with who wrote each post and whom it mentions. Ends early after `max_bytes` of records.
+        """Like `below`, with who wrote each post and whom it mentions.
 
-        `changes`: by ID, the entry of its last change and whether that deleted it. `numbers`: by name. `everybody`: the
-        names that mention all. Returns the index from which no post is missing, the rows (`log/authors.pxd`) of authors
-        and of mentions, and the IDs whose rows may be wrong, because a record is damaged or a name has an escape.
+        It ends after `wanted` messages that the room shows, a quarter more posts, or `max_bytes` of records. `changes`
+        is `ChangeRows.flat_between`, or None if the room has none; it must not use this reader. Returns the index from
+        which no post is missing, the rows (`log/authors.pxd`) of authors and of mentions, and the IDs whose rows may be
+        wrong, because a record is damaged or a name has an escape.
+        """
+
+    def posts(self, key: bytes, ids: Sequence[int]) -> list[Entry]:
+        """The entries of a room's posts with these ascending IDs. Leaves out those that are damaged or compacted away.
+
+        It finds them by the room's postings, which is faster than `entries`. Raises as that.
         """
 
     def above(self, key: bytes, index: int, limit: int, last_index: int) -> array[int]:

@@ -14,12 +14,13 @@ from pathlib import Path
 
 import pytest
 
-from raftchat.backup.verify import BY_ITSELF, RECOVERS, Report, verify
+from raftchat.backup.verify import BY_ITSELF, DISPOSABLE, RECOVERS, Report, verify
 from raftchat.datadir import incarnation, removed, snapshot
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.incoming import install
 from raftchat.datadir.lock import DirectoryLock
 from raftchat.datadir.segment_files import SegmentFile
+from raftchat.log.author_index import AUTHORS_SUFFIX, build_author_index
 from tests.support.storage.data_dir import DataDir, as_copy, flip
 
 
@@ -317,6 +318,18 @@ def test_an_index_that_power_loss_left_without_its_bytes_is_named_with_what_beco
         path.write_bytes(torn)
         (finding,) = verify(str(filled.path)).corrupt
         assert (finding.path, finding.remedy) == (str(path), BY_ITSELF)
+
+
+def test_a_damaged_author_index_is_named_as_disposable(filled: DataDir) -> None:
+    filled.close()
+    index = next((filled.path / "log").glob("*.idx"))
+    last_index = int.from_bytes(index.read_bytes()[24:32], "little")
+    path = index.with_suffix(AUTHORS_SUFFIX)
+    path.write_bytes(build_author_index(str(index.with_suffix(".log")), last_index))
+    assert not verify(str(filled.path)).corrupt
+    flip(str(path), 40)
+    (finding,) = verify(str(filled.path)).corrupt
+    assert (finding.path, finding.remedy) == (str(path), DISPOSABLE)
 
 
 def test_a_snapshot_that_was_only_half_put_in_place_is_no_fault(

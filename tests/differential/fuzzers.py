@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable
 
-from tests.differential import bodies, frames, link, phrases, records, replication, replies, requests
+from tests.differential import authors, bodies, frames, link, phrases, records, replication, replies, requests
 
 FUZZERS: dict[str, Callable[[int], Counter[str]]] = {
     "bodies": bodies.fuzz,
@@ -19,4 +19,5 @@ FUZZERS: dict[str, Callable[[int], Counter[str]]] = {
     "values": records.fuzz_values,
     "replies": replies.fuzz,
     "phrases": phrases.fuzz,
+    "authors": authors.fuzz,
 }

@@ -22,6 +22,7 @@ OUTCOMES = {
     "values": ("rich", "plain"),
     "replies": ("followed", "not followed", "batches"),
     "phrases": ("found", "ruled out"),
+    "authors": ("in C", "in Python"),
 }
 
 

@@ -18,6 +18,7 @@ from raftchat import _log
 from raftchat._log import TERMS_SUFFIX
 from raftchat.chat.messages.message import post_value
 from raftchat.config import Config
+from raftchat.log.author_index import AUTHORS_SUFFIX
 from tests.support.nodes.cluster import Node
 from tests.support.plain import NO_TLS
 from tests.support.waiting import wait_for
@@ -29,10 +30,10 @@ CONFIG = Config()
 
 
 def is_indexed(node: Node) -> bool:
-    """Every sealed segment has its index of rooms, and one of terms is at least begun."""
+    """Every sealed segment has its indexes of rooms and authors, and one of terms is at least begun."""
     names = set(os.listdir(node.data_dir / "log"))
     sealed = sorted(name.removesuffix(".log") for name in names if name.endswith(".log"))[:-1]
-    return all({f"{name}.idx", name + TERMS_SUFFIX} <= names for name in sealed)
+    return all({f"{name}.idx", name + AUTHORS_SUFFIX, name + TERMS_SUFFIX} <= names for name in sealed)
 
 
 def occupied_bytes(directory: Path) -> int:

@@ -115,6 +115,7 @@ def test_a_released_search_index_is_searched_until_it_is_rebuilt(new_cluster: Ca
 
     node = cluster.start()[1]
     wait_for("the indexes are rebuilt", is_rebuilt)
+    wait_for("its segments have author indexes", lambda: any(node.data_dir.glob("log/*.authors.idx")))
 
 
 @pytest.mark.deep

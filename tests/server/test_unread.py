@@ -14,6 +14,7 @@ from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.commands import KIND_POST, Command, delete_message, edit_message, remove_room
 from raftchat.chat.messages.message import encode_post
 from raftchat.chat.retention.policy import Policy
+from raftchat.search.author_indexer import AuthorIndexer
 from raftchat.server.services.time_slices import TimeSlices
 from raftchat.server.views import tails, unread
 from raftchat.server.views.unread import Unread, UnreadCounts
@@ -125,6 +126,12 @@ class Story:
             self.maintenance.compact()
             await self.post()
 
+    async def index_authors(self) -> None:
+        """Also drops the tails, as a restart does, so that the next counts read the indexes."""
+        for segment in self.raft.log.segments()[:-1]:
+            AuthorIndexer(lambda path, size_bytes: None).write_if_missing(segment.path, segment.last_index)
+        self.counts.tails._drop_all()
+
     async def damage_index(self) -> None:
         for path in self.random.sample(paths := sorted(self.raft.directory.glob("*.idx")), min(1, len(paths))):
             with path.open("r+b") as file:
@@ -164,7 +171,7 @@ def test_counts_equal_a_plain_scan(worker: Worker, seed: int, monkeypatch: pytes
         story = Story(worker, seed)
         weights = {
             story.post: 40, story.change: 20, story.retain: 4, story.remove: 1, story.register_anew: 4,
-            story.seal: 3, story.compact: 2, story.damage_index: 2,
+            story.seal: 3, story.compact: 2, story.damage_index: 2, story.index_authors: 6,
         }  # fmt: skip
         for step in story.random.choices(list(weights), list(weights.values()), k=300):
             await step()

@@ -38,6 +38,7 @@ from raftchat.datadir.bad_sectors import UNREADABLE, is_read_failure
 from raftchat.datadir.errors import CorruptFile, ForeignFile, StorageError
 from raftchat.datadir.segment_files import INDEX_MAX, SegmentFile
 from raftchat.datadir.segment_records import Fault, Records
+from raftchat.log import author_index
 from raftchat.search._runs import Damaged
 from raftchat.search.index_file import IndexFile
 from raftchat.table.layers import Run
@@ -46,7 +47,7 @@ OldestMessage = Callable[[bytes, Sequence[Run]], int]
 
 FROM_PEERS = "docs/troubleshooting.md tells what to do: the other members, or a backup, have what was there"
 BY_ITSELF = "it is made again when the node starts"
-DISPOSABLE = "it is made again when a search meets the damage, or when you remove it"
+DISPOSABLE = "it is made again when the node meets the damage, or when you remove it"
 FETCHED_AGAIN = "move it away: the node fetches it from the other members; or take it from a backup"
 FAILING = "this disk is failing: see docs/troubleshooting.md"
 COPY_AGAIN = "take another copy; what is there can be restored up to where it ends"
@@ -297,6 +298,8 @@ class _Verifier:
         for name in names:
             if name.endswith(TERMS_SUFFIX):
                 self._term_index(name)
+            elif name.endswith(author_index.AUTHORS_SUFFIX):
+                self._author_index(name)
             elif name.endswith(".idx"):
                 self._index(name, {file.name: file for file in files})
 
@@ -358,6 +361,12 @@ class _Verifier:
                     index_file.check(data, self._path(name), segment.segment_id)
                 except CorruptFile as error:
                     self._corrupt(name, None, error.reason, BY_ITSELF)
+
+    def _author_index(self, name: str) -> None:
+        with self._recording_errors(name, DISPOSABLE):
+            # A power loss can leave it empty, and the node then writes it again.
+            if (data := self._read(name)) and not author_index.is_intact(data):
+                self._corrupt(name, None, "the checksum does not match", DISPOSABLE)
 
     def _term_index(self, name: str) -> None:
         with self._recording_errors(name, DISPOSABLE):

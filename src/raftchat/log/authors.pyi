@@ -1,9 +1,21 @@
 """The parts of the rows that `LogReader.authors` returns. `authors.pxd` explains them."""
 
-from typing import Final
+from typing import Final, final
 
 NAME_BITS: Final[int]
 SKIPPED: Final[int]
 EVERYONE: Final[int]
 STRANGER: Final[int]
-FIRST_NAME: Final[int]
+
+@final
+class Names:
+    """Gives names the numbers that rows have for them."""
+
+    def __init__(self, everybody: frozenset[bytes]) -> None:
+        """`everybody`: the names whose mention gets a row with `EVERYONE`."""
+
+    def add(self, name: bytes) -> None:
+        """Give a name the next number, unless it has one."""
+
+    def number(self, name: bytes) -> int:
+        """Return a name's number, or `STRANGER`."""

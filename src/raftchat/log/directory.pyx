@@ -17,6 +17,7 @@ import errno
 import os
 import threading
 
+from raftchat.log.author_index import AUTHORS_SUFFIX
 from raftchat.log.header import CorruptLog, Header
 from raftchat.log.record import BadBatch
 
@@ -46,7 +47,7 @@ cdef class Directory:
         for name in names:
             if name.endswith(".tmp"):
                 unlink(self.path, f"{self.path}/{name}")
-            elif name.endswith(".idx") and name.removesuffix(TERMS_SUFFIX).removesuffix(".idx") + ".log" not in names:
+            elif name.endswith(".idx") and name.partition(".")[0] + ".log" not in names:
                 os.unlink(f"{self.path}/{name}")
         found = sorted([parse_segment_name(self.path, name) for name in names if name.endswith(".log")], key=_order)
         files = [open_segment(self.path, key[0], key[1], key is found[-1] and not key[2], key[2]) for key in found]
@@ -345,16 +346,17 @@ cdef int require_id(segment_id) except -1:
 
 
 cdef int unlink(str directory, path) except -1:
-    """Remove a file, and first the index of it. The term index goes last, because it may be in the making."""
+    """Remove a file, and first the index of it. Term and author index go last, because they may be in the making."""
     if path.endswith(".log"):
         with contextlib.suppress(FileNotFoundError):
             os.unlink(f"{path[:-4]}.idx")
     try:
         os.unlink(path)
     finally:
-        if path.endswith(".log") and os.path.exists(path[:-4] + TERMS_SUFFIX):
-            with contextlib.suppress(FileNotFoundError):
-                os.unlink(path[:-4] + TERMS_SUFFIX)
+        for suffix in (TERMS_SUFFIX, AUTHORS_SUFFIX):
+            if path.endswith(".log") and os.path.exists(path[:-4] + suffix):
+                with contextlib.suppress(FileNotFoundError):
+                    os.unlink(path[:-4] + suffix)
     return sync_directory(directory)
 
 

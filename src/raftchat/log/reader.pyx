@@ -10,7 +10,7 @@ from libc.stdint cimport uint64_t
 from libc.stdlib cimport free
 from libc.string cimport memcmp
 
-from raftchat.log.authors cimport authors_below
+from raftchat.log.author_index cimport checked_post
 from raftchat.log.lookup cimport Amount, live_bytes, nth_oldest, trim
 from raftchat.log.part cimport Part, Parts
 from raftchat.log.postings cimport MemoryPostings, Posts, lower_bound, new_memory_postings
@@ -25,7 +25,11 @@ import array
 import json
 from collections import namedtuple
 
+from raftchat.log.authors import _authors_below
 from raftchat.log.header import CorruptLog
+
+cdef extern from *:
+    void __builtin_prefetch(const void *address) noexcept nogil
 
 Mapped = namedtuple("Mapped", "path segment_id base_index last_index start data", module="raftchat._log")
 
@@ -38,12 +42,14 @@ cdef class LogReader:
     cdef str directory
     cdef Parts parts
     cdef dict names                     # key → its JSON string, for `frames` without names
+    cdef dict author_indexes            # by part: those that `authors` has opened
     cdef bint closed
 
     def __init__(self, str directory):
         self.directory = directory
         self.parts = Parts()
         self.names = {}
+        self.author_indexes = {}
 
     # Segments
 
@@ -56,7 +62,7 @@ cdef class LogReader:
         ValueError, or as opening a log does.
         """
         self._require_open()
-        return self.parts.add(self.directory, sequence, base_index, revision)
+        return self._close_author_indexes(self.parts.add(self.directory, sequence, base_index, revision))
 
     def drop_prefix(self, uint64_t first_index):
         """Forget and return the segments that end before `first_index`, after the owner has retired them.
@@ -64,7 +70,12 @@ cdef class LogReader:
         Their space is freed once the caller drops them, as with `add_segment`.
         """
         self._require_open()
-        return self.parts.drop_prefix(first_index)
+        return self._close_author_indexes(self.parts.drop_prefix(first_index))
+
+    cdef list _close_author_indexes(self, list parts):
+        for part in parts:
+            self.author_indexes.pop(part, None)
+        return parts
 
     def use_index(self, sequence):
         """Use this sealed segment's index file, and free the postings in memory. False: the file is unusable."""
@@ -85,6 +96,7 @@ cdef class LogReader:
         cdef Part part
         for part in self.parts.known:
             part.expire_check()
+        self.author_indexes.clear()
 
     def mapped(self, uint64_t last_index):
         """The segments with entries up to `last_index`, oldest first, except those that were gone when added."""
@@ -302,13 +314,34 @@ cdef class LogReader:
                 found.data.as_ulonglongs[left] = part.base_index + posts.at[high].index
         return found[left:] if left else found
 
-    def authors(
-        self, bytes key, uint64_t index, Py_ssize_t limit, uint64_t floor, uint64_t max_bytes, dict changes not None,
-        dict numbers not None, frozenset everybody not None
-    ):
+    def authors(self, key, index, wanted, floor, max_bytes, changes, names):
         """Like `below`, with who wrote each post and whom it mentions."""
         self._require_open()
-        return authors_below(self.parts, key, index, limit, floor, max_bytes, changes, numbers, everybody)
+        return _authors_below(self.parts, self.author_indexes, key, index, wanted, floor, max_bytes, changes, names)
+
+    def posts(self, bytes key not None, ids):
+        """The entries of these posts of a room, found by its postings. Leaves out those that are damaged or gone."""
+        cdef Part part = None
+        cdef Posts posts
+        cdef const Record *record
+        cdef uint64_t index, last = 0
+        cdef size_t at
+        cdef int line
+        self._require_open()
+        found = []
+        for index in ids:
+            if part is None or not part.base_index <= index <= last:
+                part = self.parts.holder(index)
+                last = min(part.last_index, <uint64_t>ids[-1])
+                if not part.look_up(PyBytes_AS_STRING(key), PyBytes_GET_SIZE(key), last, &posts):
+                    posts.count = 0
+            at = lower_bound(posts.at, posts.count, index - part.base_index)
+            for line in range(4 if at + 1 < posts.count else 0):
+                __builtin_prefetch(part.segment.data + (<size_t>posts.at[at + 1].offset << 3) + 64 * line)
+            record = checked_post(part.segment, &posts.at[at]) if at < posts.count else NULL
+            if record != NULL and record.index == index:
+                found.append(entry_of(record))
+        return found
 
     def above(self, bytes key, uint64_t index, Py_ssize_t limit, uint64_t last_index):
         """The first `limit` posts of a room with index < ID ≤ last_index: IDs ('Q'), ascending."""
@@ -371,4 +404,5 @@ cdef class LogReader:
     def close(self):
         """Data that was handed out stays readable."""
         self.closed = True
+        self.author_indexes.clear()
         self.parts = Parts()

@@ -21,6 +21,7 @@ from raftchat.datadir.segment_files import read_header
 from raftchat.log.mapping import map_read_only
 from raftchat.search._match import Records
 from raftchat.search._runs import Damaged
+from raftchat.search.author_indexer import AuthorIndexer
 from raftchat.search.index_file import IndexFile, after, build_run, open_index, path_of
 from raftchat.watched_threads import WatchedEvent, WatchedThread
 
@@ -77,6 +78,7 @@ class Indexer:
         self._reserved_bytes = (_RESERVED_SEGMENTS + config.ballast_segments) * config.segment_size_bytes
         self._indexed: dict[str, _Indexed] = {}
         """By the segment's path."""
+        self._authors = AuthorIndexer(self._require_space)
         self._unreadable: set[str] = set()
         self._complete: Sequence[Segment] = ()
         """The last list whose sealed segments were all indexed. The list is a new object when the layout changes."""
@@ -101,6 +103,7 @@ class Indexer:
         """Notice the indexes that somebody has removed or cut, and forget the segments that are gone."""
         live = {segment.path for segment in extent.segments}
         self._unreadable &= live
+        self._authors.check_files(live)
         self._indexed = {
             path: indexed
             for path, indexed in self._indexed.items()
@@ -114,7 +117,10 @@ class Indexer:
         self._complete = ()
 
     def step(self, extent: Extent) -> bool:
-        """Write one run. False: none is due. Raises OSError."""
+        """Write one author index, or else one run. False: none is due. Raises OSError."""
+        for each in extent.segments[-2::-1]:
+            if each.last_index <= extent.commit_index and self._authors.write_if_missing(each.path, each.last_index):
+                return True
         for segment, last_index in self._pending(extent):
             is_active = segment is extent.segments[-1]
             if segment.path in self._unreadable or last_index < segment.base_index:
@@ -150,10 +156,13 @@ class Indexer:
             self._write(segment, position, run)
         return bool(run)
 
+    def _require_space(self, path: str, size_bytes: int) -> None:
+        if free_bytes(os.path.dirname(path)) - size_bytes < self._reserved_bytes:
+            raise OSError(errno.ENOSPC, "the log needs the remaining disk space")
+
     def _write(self, segment: Mapped, position: int, run: bytes) -> None:
         path = path_of(segment.path)
-        if free_bytes(os.path.dirname(path)) - len(run) < self._reserved_bytes:
-            raise OSError(errno.ENOSPC, "the log needs the remaining disk space")
+        self._require_space(path, len(run))
         flags = os.O_WRONLY | os.O_CLOEXEC | (0 if position else os.O_CREAT)
         with open(os.open(path, flags, 0o600), "wb") as file:
             # The log unlinks a segment before its index. So either it sees this file, or we see no segment.

@@ -9,6 +9,7 @@ from typing import Any, NamedTuple
 
 from raftchat.chat.dead_rows import DeadRows
 from raftchat.chat.keyspaces import Space
+from raftchat.chat.messages._changes import flat_rows
 from raftchat.table.keyspace import Keyspace
 from raftchat.table.table import Table
 
@@ -68,6 +69,10 @@ class ChangeRows:
     def rows_among(self, key: bytes, ids: Sequence[int]) -> dict[int, tuple[Any, ...]]:
         """Like `among`, as entry and whether it deletes. That takes no Python for each."""
         return self._in_room.get_many((key,), ids)
+
+    def flat_between(self, key: bytes, first_id: int, last_id: int) -> array[int]:
+        """Three numbers for each changed message of a room in a range: ID, entry, and whether it is deleted."""
+        return flat_rows(self._in_room, key, max(first_id, self._dead.below(key)), last_id)
 
     def undeleted_among(self, key: bytes, ids: Sequence[int]) -> list[int]:
         return self._in_room.unflagged((key,), ids)

@@ -8,10 +8,12 @@ from __future__ import annotations
 
 from array import array
 from bisect import bisect_left, bisect_right, insort
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from itertools import chain
 
-from raftchat._log import LogError
+import orjson
+
+from raftchat._log import KIND_POST, Entry, LogError
 from raftchat.search.keywords import KeywordIndex, Pattern
 from raftchat.server.services.applying.replica import Replica
 
@@ -56,8 +58,8 @@ class KeywordHits:
         elif floor < self._floor:
             ids = replica.reader.below(key, self._floor, _STEP_POSTS, floor)
             self._floor = min(ids) if len(ids) == _STEP_POSTS else floor
-        for number in _candidates(replica, index, key, ids) if ids else ():
-            for pattern in index.patterns_in(_present_text(replica, key, number)):
+        for number, text in _candidates(replica, index, key, ids) if ids else ():
+            for pattern in index.patterns_in(text):
                 self.size += 1 + _PATTERN_ROWS * (pattern not in self._ids)
                 insort(self._ids.setdefault(pattern, array("Q")), number)
 
@@ -73,15 +75,22 @@ class KeywordHits:
         self.size = _PATTERN_ROWS * len(self._ids) + sum(map(len, self._ids.values()))
 
 
-def _candidates(replica: Replica, index: KeywordIndex, key: bytes, ids: Sequence[int]) -> Collection[int]:
-    """Return at least those of a room's messages that have a keyword now."""
-    changes, entries = replica.state.changes, replica.reader.entries
+def _candidates(replica: Replica, index: KeywordIndex, key: bytes, ids: Sequence[int]) -> list[tuple[int, str]]:
+    """Return the ID and text of at least those of a room's messages that have a keyword now."""
+    changes, reader = replica.state.changes, replica.reader
     changed = changes.rows_among(key, ids) if changes.in_room(key) else {}
-    unknown = index.not_ruled_out(ids)
+    edited = {entry: number for number, (entry, deleted) in changed.items() if not deleted}
     try:
-        return {*changed, *index.candidates(chain.from_iterable(map(entries, unknown, unknown)))}
-    except (LogError, OSError, IndexError):
-        return ids
+        posts = reader.posts(key, [each for each in index.not_ruled_out(ids) if each not in changed])
+        entries = {each.index: each for each in chain(posts, *map(reader.entries, edited, edited))}
+        return [(edited.get(each, each), _text_of(entries[each])) for each in index.candidates(entries.values())]
+    except (LogError, OSError, LookupError, ValueError):
+        return [(number, _present_text(replica, key, number)) for number in ids]
+
+
+def _text_of(entry: Entry) -> str:
+    """Return the text of a post or an edit. Raises KeyError or ValueError if it is malformed."""
+    return str(orjson.loads(b"{%b}" % entry.value if entry.kind == KIND_POST else entry.value)["Message"])
 
 
 def _present_text(replica: Replica, key: bytes, message_id: int) -> str:

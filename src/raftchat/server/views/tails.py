@@ -1,7 +1,7 @@
 """Keeps *room tails*: for each of a room's newest messages, who wrote it and whom it mentions.
 
-A tail belongs to no account, so everybody who counts in a room shares one reading of the log. It is read at the
-positions that the room's postings give, only as far back as somebody asks, and never while posts are applied. It is a
+A tail belongs to no account, so everybody who counts in a room shares one reading of the log. It is read from the
+segments' author indexes or records, only as far back as somebody asks, and never while posts are applied. It is a
 cache: any tail can be dropped at any time.
 """
 
@@ -18,7 +18,7 @@ from typing import Any
 from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.conversation.mentions import EVERYBODY
 from raftchat.chat.rooms.room import Room
-from raftchat.log.authors import EVERYONE, FIRST_NAME, NAME_BITS, SKIPPED, STRANGER
+from raftchat.log.authors import EVERYONE, NAME_BITS, SKIPPED, STRANGER, Names
 from raftchat.search.keywords import KeywordIndex
 from raftchat.server.services.applying.applied import Slice, Stage
 from raftchat.server.services.applying.replica import Replica
@@ -60,7 +60,7 @@ class Tail:
         self.changed: set[int] = set()
         """IDs of the messages whose rows have to be read again."""
         self.hits: KeywordHits | None = None
-        self.depth = _STEP_POSTS
+        self.depth = max(_STEP_POSTS, len(authors))
         """The most posts that somebody needed. New posts push out what lies far beyond."""
 
     @property
@@ -104,21 +104,21 @@ class Tails:
         self._replica = replica
         self._by_key: dict[bytes, Tail] = {}
         self.rows = 0
-        self._numbers: dict[bytes, int] = {}
-        """By the name of an account. A message under another name concerns no account, not even a later one."""
+        self._names = Names(_EVERYBODY)
+        """The names of accounts. A message under another name concerns no account, not even a later one."""
         self._last_account = 0
         replica.subscribe(self._note_changes, Stage.FIRST, recover=self._drop_all)
 
     def number_of(self, account: Account) -> int:
         """Its name as rows have it."""
-        numbers = self._numbers if account.id <= self._last_account else self._current_numbers()
-        return numbers.get(account.name.encode(), _NOBODY)
+        names = self._names if account.id <= self._last_account else self._current_names()
+        return _NOBODY if (number := names.number(account.name.encode())) == STRANGER else number
 
-    def _current_numbers(self) -> dict[bytes, int]:
-        for account in self._replica.state.accounts.newer_than(self._last_account):
-            self._numbers.setdefault(account.name.encode(), min(FIRST_NAME + len(self._numbers), _NOBODY - 1))
-            self._last_account = max(self._last_account, account.id)
-        return self._numbers
+    def _current_names(self) -> Names:
+        for account in reversed(self._replica.state.accounts.newer_than(self._last_account)):
+            self._names.add(account.name.encode())
+            self._last_account = account.id
+        return self._names
 
     def current(self, key: bytes, room: Room) -> Tail | None:
         """The room's tail, if it has the last message and all changes. Reads nothing."""
@@ -174,17 +174,15 @@ class Tails:
         """The author of a message and whom it mentions, as `LogReader.authors` has them. None: it was deleted."""
         if fields is None or "ThreadOnly" in fields:
             return SKIPPED, []
-        numbers, names = self._current_numbers(), [name.encode() for name in fields.get("Mentions", ())]
-        mentioned = [numbers[name] for name in names if name in numbers]
-        return numbers.get(fields["User"].encode(), STRANGER), mentioned + [EVERYONE] * any(
-            map(_EVERYBODY.__contains__, names)
-        )
+        number_of, names = self._current_names().number, [name.encode() for name in fields.get("Mentions", ())]
+        mentioned = [number for number in map(number_of, names) if number != STRANGER]
+        return number_of(fields["User"].encode()), mentioned + [EVERYONE] * (not _EVERYBODY.isdisjoint(names))
 
     def _read(self, key: bytes, room: Room, floor: int, last_id: int, posts: int) -> Tail:
         reader, changes = self._replica.reader, self._replica.state.changes
-        changed = changes.rows_among(key, reader.below(key, last_id + 1, posts, floor)) if changes.in_room(key) else {}
+        changed = changes.flat_between if changes.in_room(key) else None
         floor, authors, mentions, others = reader.authors(
-            key, last_id + 1, posts, floor, _STEP_BYTES, changed, self._current_numbers(), _EVERYBODY
+            key, last_id + 1, posts, floor, _STEP_BYTES, changed, self._current_names()
         )
         tail = Tail(room, floor, last_id, authors, mentions)
         tail.changed.update(others)

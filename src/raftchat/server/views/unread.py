@@ -93,6 +93,10 @@ class UnreadCounts(Feature):
     ) -> set[int]:
         """Return the IDs in a range that count as unread, have a keyword of the account, and do not mention it."""
         index, name = keywords_of(self._services), self.tails.number_of(account)
+        # A keyword counts only in later messages, so the earlier ones need no search.
+        floor = max(floor, min(index.patterns_of(account.id).values(), default=last_id) + 1)
+        if floor > last_id:
+            return set()
         while not (tail.hits and tail.hits.covers(max(floor, tail.floor), last_id)):
             for _ in index.catch_up():
                 await slices.pause_if_due()

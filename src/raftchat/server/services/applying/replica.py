@@ -30,6 +30,7 @@ from raftchat.chat.retention import retention
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.ipc.frames import Leader
+from raftchat.log.authors import Names
 from raftchat.server.services.applying._slices import SliceLoop, Subscription
 from raftchat.server.services.applying.applied import Slice, Stage, Subscriber
 from raftchat.server.services.fanout.conversation_frames import ConversationFrames, differences
@@ -59,13 +60,13 @@ class Reader(FrameSource, apply.Source, retention.Source, Protocol):
         self,
         key: bytes,
         index: int,
-        limit: int,
+        wanted: int,
         floor: int,
         max_bytes: int,
-        changes: dict[int, tuple[Any, ...]],
-        numbers: dict[bytes, int],
-        everybody: frozenset[bytes],
+        changes: Callable[[bytes, int, int], array[int]] | None,
+        names: Names,
     ) -> tuple[int, array[int], array[int], list[int]]: ...
+    def posts(self, key: bytes, ids: Sequence[int]) -> list[Entry]: ...
     def above(self, key: bytes, index: int, limit: int, last_index: int) -> array[int]: ...
     def page(self, indexes: Sequence[int]) -> bytes: ...
     def close(self) -> None: ...
