@@ -58,8 +58,14 @@ class App:
         self._stream = Stream(services)
         self._former = FormerRequests.of(services)
         self._router = Router(services, WebClient(web, services.config), health)
-        self._starlette = Starlette(
-            routes=[resource.starlette_route for resource in self._router.others],
+        self._starlette = self._application(self._router.others)
+        # Starlette tries its routes one by one, and those of reactions and edits would come after a hundred others.
+        in_rooms = [each for each in self._router.others if each.path.startswith(("/rooms/", "/{"))]
+        self._starlette_for_rooms = self._application(in_rooms)
+
+    def _application(self, resources: list[Resource]) -> Starlette:
+        application = Starlette(
+            routes=[resource.starlette_route for resource in resources],
             exception_handlers={
                 Problem: self._on_problem,
                 ClientGone: self._on_client_gone,
@@ -67,7 +73,8 @@ class App:
                 Exception: self._on_fault,
             },
         )
-        self._starlette.router.redirect_slashes = False
+        application.router.redirect_slashes = False
+        return application
 
     @cached_property
     def _bots_sockets(self) -> ASGIApp:
@@ -235,7 +242,8 @@ class App:
         try:
             if scope["method"] in _STRICT and scope["query_string"]:
                 self._require_known(scope, self._router.find(path))
-            await self._starlette(scope, receive, send)
+            application = self._starlette_for_rooms if path.startswith(b"/rooms/") else self._starlette
+            await application(scope, receive, send)
         except Problem as problem:
             await self._answer(send, problem)
         except Exception as error:
