@@ -14,6 +14,7 @@ import pytest
 
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role, SessionKind
+from raftchat.chat.accounts.externals import AddToRoom
 from raftchat.chat.commands import KIND_POST, delete_message, remove_room
 from raftchat.chat.conversation.commands import react
 from raftchat.chat.feature_level import raise_level
@@ -220,6 +221,22 @@ async def test_a_permit_for_replies_does_not_open_an_announcement_room(team: Tea
     replies = request(GUEST, room="b", ReplyTo=foreign), request(GUEST, ReplyTo=root), request(GUEST, ReplyTo=foreign)
     assert [each.get("code") for each in await team.answers(*replies)] == [None, None, "announcements_only"]
     assert [b'"ThreadOnly":true' in value for value in team.values()] == [False, True]
+
+
+@with_team
+async def test_an_external_person_who_leaves_a_room_loses_the_permits_for_it(team: Team) -> None:
+    commit, login, (root, _) = team.worker.commit, "Authorization: Bearer xia", await team.begin_thread()
+    await commit(raise_level(4))
+    await commit(set_closed(ROOT, closed=True))
+    xia = await commit(accounts.register("xia", "hash", Role.EXTERNAL, ROOT))
+    session = await commit(accounts.begin_session(xia, sha256(b"xia").digest(), SessionKind.LOGIN, lifetime_ms=60_000))
+    await commit(AddToRoom(xia, LOCAL_ADMIN, "").command(b"a"))
+    await team.answers(request(login))
+    assert all(each.is_in_c for each in await team.send(request(login), request(login, ReplyTo=root)))
+    await team.worker.settle()
+    await commit(set_marks([Mark(xia, session, "a", joined=False)]))
+    answers = await team.answers(request(login), request(login, ReplyTo=root))
+    assert [each["code"] for each in answers] == ["room_private"] * 2
 
 
 @with_team

@@ -113,15 +113,18 @@ def expire_permits(services: Services, posts: FastPosts) -> None:
         nonlocal seen
         state = replica.state
         posts.forget_declined()
-        if state.rare_commands != seen or (posts.has_permits and _may_need_joining(state, applied)):
+        if state.rare_commands != seen or (posts.has_permits and _has_left_or_begun_marking(state, applied)):
             posts.forget_permits()
             seen = state.rare_commands
 
     replica.subscribe(follow, Stage.FIRST, recover=posts.forget_permits)
 
 
-def _may_need_joining(state: ChatState, applied: Slice) -> bool:
-    """Whether an account has left a room or got its first record. Then its next post may have to join a room."""
+def _has_left_or_begun_marking(state: ChatState, applied: Slice) -> bool:
+    """Whether an account has left a room or got its first record.
+
+    Then its next post may have to join a room. An external person who leaves also loses the right to post there.
+    """
     mine = state.my_rooms
     for key, account in applied.events(RecordChanged):
         if account and max(mine.first_record.get(account, 0), mine.record(account, key).left_at) >= applied.first_index:
