@@ -21,14 +21,14 @@ PREFIX = "/chat"
 Handler = Callable[[asyncio.StreamReader, asyncio.StreamWriter], Awaitable[None]]
 
 
-def _address(url: str) -> tuple[str, int]:
+def address_of(url: str) -> tuple[str, int]:
     parts = urlsplit(url)
     return str(parts.hostname), int(parts.port or 0)
 
 
 class _Proxy:
     def __init__(self, node_url: str) -> None:
-        self._node = _address(node_url)
+        self._node = address_of(node_url)
 
     async def serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         with contextlib.suppress(OSError, asyncio.IncompleteReadError):
@@ -64,7 +64,7 @@ class Network:
 
     def __init__(self, node_url: str) -> None:
         self.url = ""
-        self._node = _address(node_url)
+        self._node = address_of(node_url)
         self._forgotten = 0
 
     def forget(self) -> None:
@@ -92,7 +92,7 @@ class Network:
 def network(node_url: str, host: str = "127.0.0.1", port: int = 0) -> Iterator[Network]:
     """Between the node and whoever uses the network's URL."""
     between = Network(node_url)
-    with _served(between.serve, host=host, port=port) as bound:
+    with served(between.serve, host=host, port=port) as bound:
         between.url = f"http://[{host}]:{bound}/" if ":" in host else f"http://{host}:{bound}/"
         yield between
 
@@ -103,12 +103,12 @@ def https_proxy(node_url: str, certificate: Certificate) -> Iterator[str]:
     context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
     context.load_cert_chain(certificate.cert, certificate.key)
     context.set_alpn_protocols(["http/1.1"])
-    with _served(_Proxy(node_url).serve, context) as port:
+    with served(_Proxy(node_url).serve, context) as port:
         yield f"https://localhost:{port}{PREFIX}/"
 
 
 @contextlib.contextmanager
-def _served(
+def served(
     handler: Handler, context: ssl.SSLContext | None = None, host: str = "127.0.0.1", port: int = 0
 ) -> Iterator[int]:
     """Its port. In a thread of its own, as Playwright has a loop in this one."""
