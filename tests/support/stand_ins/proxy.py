@@ -128,7 +128,8 @@ def served(
     async def stop(server: asyncio.Server) -> None:
         server.close()
         for writer in writers:
-            writer.transport.abort()
+            with contextlib.suppress(AttributeError):  # Python 3.11.2 raises it for a closed TLS connection.
+                writer.transport.abort()
         left = asyncio.all_tasks(loop) - {asyncio.current_task(loop)}
         for task in left:
             task.cancel()
