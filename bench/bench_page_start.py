@@ -6,10 +6,12 @@ With pytest's `-s`, it prints each load's waterfall: start and end in seconds, b
 from __future__ import annotations
 
 import re
+import time
 from collections.abc import Iterator
 from pydoc_data.topics import topics
 from random import Random
 
+import httpx2
 import pytest
 from playwright.sync_api import BrowserContext
 from pytest_benchmark.fixture import BenchmarkFixture
@@ -17,10 +19,11 @@ from pytest_benchmark.fixture import BenchmarkFixture
 from bench.scenario import add_figure, run_once
 from bench.slow_link import SlowLink
 from tests.support.browser.fixtures import NewContext, launch, new_context, playwright
-from tests.support.nodes.cluster import Cluster, Node
+from tests.support.nodes.cluster import Cluster, Node, with_limits
 from tests.support.nodes.people import PASSWORD, device, register
 from tests.support.nodes.posting import post_all
 from tests.support.stand_ins.proxy import served
+from tests.support.waiting import wait_for
 
 __all__ = ["launch", "new_context", "playwright"]
 
@@ -59,7 +62,8 @@ def post_prose(node: Node, rooms: list[str]) -> None:
 
 @pytest.fixture(scope="module")
 def team() -> Iterator[Node]:
-    with Cluster(1) as cluster:
+    with Cluster(1, "--workers", "1") as cluster:
+        with_limits(cluster[1], brotli_delay_ms=0)
         node = cluster.start()[1]
         register(node, "ada")
         post_prose(node, ["design"] * MESSAGES + [f"project-{n}" for n in range(1, ROOMS)] * 5)
@@ -77,28 +81,38 @@ def first_message_s(context: BrowserContext, link: SlowLink, url: str) -> float:
     return float(took_s)
 
 
-@pytest.mark.parametrize("handshakes", [0, 1], ids=["throttled", "handshakes"])
+def has_brotli(node: Node, locale: str) -> bool:
+    """Whether the page's large files are ready. A worker begins to compress them for its first visitor."""
+    with httpx2.Client(
+        base_url=node.url, headers={"Accept-Language": locale}, verify=node.verify, timeout=60
+    ) as client:
+        paths = set(re.findall(r'web/assets/(?:main|style|catalog)[^"]+', client.get("/").text))
+        return {client.head(path).headers["content-encoding"] for path in paths} == {"br"}
+
+
+@pytest.mark.parametrize("case", ["Brotli", "gzip", "handshakes"])
 @pytest.mark.parametrize("locale", ["en-US", "de-DE"])
 def test_first_message_on_a_slow_link(
-    benchmark: BenchmarkFixture, new_context: NewContext, team: Node, locale: str, handshakes: int
+    benchmark: BenchmarkFixture, new_context: NewContext, team: Node, locale: str, case: str
 ) -> None:
-    """The aims are for a link whose connections cost nothing, as under a browser's own throttling."""
+    """The aims are for Brotli, and a link whose connections cost nothing, as under a browser's own throttling."""
     context = new_context(locale=locale, service_workers="allow")
+    if case == "gzip":
+        context.set_extra_http_headers({"Accept-Encoding": "gzip"})
     context.add_init_script(WATCH)
     assert context.request.post(f"{team.url}/login", data={"User": "ada", "Password": PASSWORD}).ok
-    # The node makes the page's files at its first visitor.
-    assert context.request.get(team.url, headers={"Accept-Language": locale}).ok
+    wait_for("Brotli", lambda: has_brotli(team, locale) or time.sleep(0.5), 300)
     ada = device(team, "ada")
-    link = SlowLink(team.url, BYTES_PER_S, ROUND_TRIP_S, handshakes)
+    link = SlowLink(team.url, BYTES_PER_S, ROUND_TRIP_S, handshakes=int(case == "handshakes"))
 
     def measure(port: int) -> None:
-        for visit, address, unread, aim_s in VISITS:
-            name = f"page: first message, {locale}, {visit}" + ", with TCP handshakes" * handshakes
+        for visit, address, unread, aim_s in VISITS[: {"gzip": 1, "handshakes": 2}.get(case)]:
+            name = f"page: first message, {locale}, {case}, {visit}"
             ada("PUT", "/me/rooms/design", ReadID=2**40, Joined=True)
             post_prose(team, ["design"] * unread)
             print(f"\n{name}", end=": ")
             took_s = first_message_s(context, link, f"http://127.0.0.1:{port}{address}")
-            add_figure(benchmark, name, took_s, "s", **({} if handshakes else {"floor": f"figure <= {aim_s}"}))
+            add_figure(benchmark, name, took_s, "s", **({} if case != "Brotli" else {"floor": f"figure <= {aim_s}"}))
 
     with served(link.serve) as port:
         run_once(benchmark, measure, port)

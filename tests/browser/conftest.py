@@ -12,8 +12,8 @@ from tests.support.nodes.shared import SharedNode
 
 __all__ = ["launch", "new_context", "page", "playwright"]
 
-QUICK = {"password_memory_kib": 8, "password_passes": 1, "retention_interval_ms": 500}
-"""The shared node's limits: cheap password hashes and frequent retention, which only make the tests quicker."""
+QUICK = {"password_memory_kib": 8, "password_passes": 1, "retention_interval_ms": 500, "brotli_delay_ms": 10**9}
+"""The shared node's limits: cheap password hashes, frequent retention and no Brotli, which make the tests quicker."""
 
 
 @pytest.fixture(scope="session")

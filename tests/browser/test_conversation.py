@@ -237,7 +237,9 @@ def test_a_message_leads_to_its_rooms_and_its_author(new_context: NewContext, no
     node.must_post("plans", "hello")
     expect(links).to_have_text(["#ops.eu", "#plans"])
 
-    page.locator("#message").press_sequentially(":tada: :nosuch: #op\nand #plans\n:+1:\n")
+    page.locator("#message").press_sequentially(":tada:")
+    expect(page.locator("#message")).to_have_value("🎉")
+    page.locator("#message").press_sequentially(" :nosuch: #op\nand #plans\n:+1:\n")
     texts = page.locator("[data-id] .text")
     expect(texts).to_contain_text(["See", "🎉 :nosuch: #ops.eu and #plans", "👍"])
     usual, large = (texts.nth(n).evaluate("text => parseFloat(getComputedStyle(text).fontSize)") for n in (1, 2))

@@ -8,7 +8,7 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from tests.support.browser.fixtures import NewContext
-from tests.support.browser.page import log_in, open_room, visit
+from tests.support.browser.page import QUICK_START, log_in, open_room, visit
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import register
 from tests.support.waiting import wait_for
@@ -37,12 +37,13 @@ def test_a_load_takes_few_requests_and_bytes(new_context: NewContext, node: Node
         # Saving the read mark is no part of a load.
         wait_for("read", lambda: page.request.get(f"{node.url}/me/rooms").json()[0]["Unread"] == 0, 60)
         page.context.new_cdp_session(page).send("Network.clearBrowserCache")
+    page.add_init_script(QUICK_START)
     for is_cold, requests_max, bytes_max in ((True, 15, 220_000), (False, 5, 10_000)):
         paths, size = load(page, node)
         assert len(paths) <= requests_max, paths
         assert any("/assets/" in path for path in paths) == is_cold
         assert size <= bytes_max
-        assert [path for path in paths if path.endswith("/rooms")] == ["/me/rooms" if user else "/rooms"]
+        assert [path for path in paths if "/rooms" in path or path in ("/me", "/me/start")] == ["/me/start"]
 
 
 def test_a_page_that_does_not_arrive_whole_offers_a_way_on(new_context: NewContext, node: Node) -> None:

@@ -82,6 +82,7 @@ def test_the_composer_takes_emoji_and_input_methods_and_refuses_files(page: Page
     field.press("ArrowLeft")
     page.click("#emoji")
     page.keyboard.type("thumbs")
+    expect(page.get_by_role("option", name="thumbs down")).to_be_visible()
     page.keyboard.press("ArrowRight")
     page.keyboard.press("Enter")
     expect(field).to_be_focused()

@@ -160,6 +160,7 @@ def test_a_change_renames_the_assets_that_depend_on_it() -> None:
         **MODULES,
         **{f"loading/{name}": b"" for name in ("started.js", "retry.js", "too-old.js", "notice.css", "notice.html")},
         "index.html": b'<link rel="stylesheet" href="web/a.css" /><script type="module" src="web/main.js"></script>',
+        "loading/prefetch.js": b"",
         "a.css": b"a { mask: url(lock.svg) }",
         "lock.svg": b"<svg/>",
         "settings.json": b"{}",

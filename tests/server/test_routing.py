@@ -156,7 +156,7 @@ def test_only_these_paths_skip_a_check() -> None:
         },
         "SECRET_URL": {"/hooks/{id}/{secret}", "/login/shared", "/slack/commands/{secret}", "/slack/upload/{secret}"},
         "STATELESS": {
-            *("/", "/livez", "/metrics", "/openapi.json", "/readyz"),
+            *("/", "/livez", "/me/start", "/metrics", "/openapi.json", "/readyz"),
             *("/web/{path:path}", "/web/libraries/{path:path}", "/slack/api/{method}", "/api/{method}"),
         },
     }

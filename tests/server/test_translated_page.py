@@ -3,9 +3,11 @@
 import re
 
 import orjson
+import polib
 import pytest
 
-from raftchat.languages.po_file import load
+from raftchat.languages.choice import PSEUDO, path_of
+from raftchat.languages.po_file import key_of, load
 from raftchat.server.routes import static
 from tests.support.server.worker import running
 
@@ -47,3 +49,16 @@ def test_translations_are_escaped_in_the_page_and_the_service_worker(tmp_path, m
         page, script = (worker.client.get(path, headers=GERMAN) for path in ("/", "/web/service-worker.js"))
     assert (page.text.count("&quot;&gt;&lt;img"), "<img src=x" in page.text) == (2, False)
     assert b"t(%b)" % orjson.dumps(hostile) in script.content
+
+
+def test_the_first_catalog_has_the_texts_of_the_first_load_and_names_one_with_all_others(shared):
+    page = shared.client.get("/", headers=GERMAN)
+    main = shared.client.get(re.search(r"web/assets/main[^\"]+", page.text)[0]).text
+    modules = {f"web/{name}" for name in re.findall(r'\$modules\["([^"]+)"\]\?\?=', main)} | {"web/loading/too-old.js"}
+    entries = [each for each in polib.pofile(str(path_of(PSEUDO))) if modules & dict(each.occurrences).keys()]
+    script = shared.client.get(*catalogs_in(page)).text
+    rest = shared.client.get("/web/assets/" + re.search(r"catalog-de[^\"]+", script)[0]).text
+    catalog, others = (orjson.loads(re.search(r"\{.*\}", each)[0]) for each in (script, rest))
+    texts = load("de").for_page
+    assert catalog["texts"].keys() == {key_of(each.msgctxt, each.msgid) for each in entries} & texts.keys()
+    assert catalog["texts"] | others == texts

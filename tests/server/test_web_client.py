@@ -9,6 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import click
+import httpx2
 import pytest
 
 from raftchat.cli.param_types import PublicUrls
@@ -16,6 +17,7 @@ from raftchat.config import Config
 from raftchat.server.routes import static
 from raftchat.server.web_bundle.bundle import bundle
 from tests.support.server.worker import Worker, running
+from tests.support.waiting import wait_for
 
 
 def directives(worker: Worker) -> dict[str, str]:
@@ -130,3 +132,31 @@ def test_a_page_that_cannot_be_linked_names_the_line(worker: Worker, monkeypatch
     answer = worker.client.get("/")
     assert answer.status_code == 500
     assert "web/main.js:2: cannot link 'export default 1;'" in answer.json()["detail"]
+
+
+def styles_of(worker: Worker, encodings: str) -> httpx2.Response:
+    path = re.findall(r'web/assets/style[^"]+', worker.client.get("/").text)[0]
+    return worker.client.get(path, headers={"Accept-Encoding": encodings})
+
+
+def test_a_large_asset_is_served_with_gzip_until_its_brotli_is_ready(tmp_path: Path) -> None:
+    with running(tmp_path, config=Config(brotli_delay_ms=0)) as worker:
+        first = styles_of(worker, "gzip, br")
+        assert first.headers["content-encoding"] == "gzip"
+        wait_for("Brotli", lambda: styles_of(worker, "gzip, br").headers["content-encoding"] == "br", 120)
+        later = styles_of(worker, "br")
+        assert later.content == first.content
+        assert later.headers["etag"] != first.headers["etag"]
+        assert later.num_bytes_downloaded < first.num_bytes_downloaded
+        for encodings in ("gzip", "*", "gzip, br;q=0", "gzip, br;q=0.5"):
+            assert styles_of(worker, encodings).headers["content-encoding"] == "gzip", encodings
+
+
+def test_a_failure_of_brotli_is_logged_and_leaves_gzip(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
+) -> None:
+    with running(tmp_path, config=Config(brotli_delay_ms=0)) as worker:
+        monkeypatch.setattr("sys.executable", "/bin/false")
+        styles_of(worker, "gzip, br")
+        wait_for("the warning", lambda: "ended with status 1" in caplog.text, 60)
+        assert styles_of(worker, "gzip, br").headers["content-encoding"] == "gzip"

@@ -6,6 +6,7 @@ import { beforeEach, test } from "node:test";
 import { Problem, RaftChat } from "../../web/raftchat.js";
 import { reactionText } from "../../web/room/conversation.js";
 import { findEmoji, toned } from "../../web/room/emoji.js";
+import { emojiLabels } from "../../web/room/emoji-labels.js";
 import { layOut } from "../../web/room/layout.js";
 import { namedEmoji, suggestPeople, suggestRooms, unfinished } from "../../web/room/suggestions.js";
 import { roomTags } from "../../web/text/room-names.js";
@@ -19,6 +20,8 @@ import { Store } from "../../web/state/store.js";
 import { MessageWindow } from "../../web/state/window.js";
 import { FakeChat, fakeStorage, ID, World } from "./fakes.mjs";
 import { answered, settled } from "./page.mjs";
+
+await emojiLabels.load();
 
 const stored = fakeStorage();
 beforeEach(() => stored.clear());

@@ -4,9 +4,12 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { findEmoji } from "../../web/room/emoji.js";
+import { emojiLabels } from "../../web/room/emoji-labels.js";
 import { dayLabel, layOut } from "../../web/room/layout.js";
 import { writeEdit, readEdit } from "../../web/state/drafts.js";
 import { fakeStorage } from "./fakes.mjs";
+
+await emojiLabels.load();
 
 const at = (day, hour, minute) => new Date(2027, 0, day, hour, minute);
 const NOW = at(1, 0, 30);

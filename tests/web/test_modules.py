@@ -20,6 +20,7 @@ def test_what_needs_no_document() -> None:
 
 def test_the_server_takes_every_emoji_of_the_picker() -> None:
     script = """import { findEmoji, toned } from "../../web/room/emoji.js";
+    await (await import("../../web/room/emoji-labels.js")).emojiLabels.load();
     for (const { emoji } of findEmoji("")) console.log(emoji, toned(emoji, "🏾"));"""
     listed = subprocess.check_output([NODEJS, "--input-type=module", "-e", script], cwd=HERE, encoding="utf-8")
     assert len(set(listed.split())) > 1600

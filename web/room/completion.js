@@ -58,7 +58,7 @@ export class Completion {
     this.#chosen = null;
     if (command) return this.#offerCommands();
     this.#offer();
-    if (typed.sign === ":" && !emojiLabels.known) emojiLabels.load().then(() => typed === this.#typed && this.#offer());
+    if (typed.sign === ":" && !emojiLabels.isLoaded) emojiLabels.load().then(() => typed === this.#typed && this.#offer());
     if (typed.sign === "@" && this.#app.store.account) this.#lookUp();
   }
 

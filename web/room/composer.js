@@ -27,6 +27,7 @@ import { TEXT_MAX_BYTES, Writing } from "../writing/writing.js";
 import { Completion } from "./completion.js";
 import { quoted } from "./conversation.js";
 import { pickEmoji, toned } from "./emoji.js";
+import { emojiLabels } from "./emoji-labels.js";
 import { outgoing, pageCommandIn } from "./page-commands.js";
 import { namedEmoji } from "./suggestions.js";
 
@@ -96,7 +97,7 @@ export class Composer {
       draw: () => this.#draw(),
       showError: (text) => this.showError(text),
       sendFile: (file, rest) => this.#sendFile(file, rest),
-      emoji: { toned, named: namedEmoji },
+      emoji: { toned, named: namedEmoji, load: emojiLabels.load },
     });
     this.#toolbar = new Toolbar(app.store, this.#writing, () => this.#draw());
     this.#outsiders = new Outsiders(app, { draw: () => this.#draw(), focus: () => this.focus(), showError: (text) => this.showError(text) });

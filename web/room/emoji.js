@@ -1,11 +1,10 @@
-// The emoji picker: a search field over a grid. It works without a network, and does not know what the emoji is for.
+// The emoji picker: a search field over a grid. It does not know what the emoji is for.
 
 import { read, write } from "../state/storage.js";
 import { isRightToLeft, t, tc } from "../text/i18n.js";
 import { isComposed } from "../ui/keys.js";
 import { html, memo, render } from "../ui/render.js";
 import { emojiLabels, searchKey } from "./emoji-labels.js";
-import { EMOJI_GROUPS, REGIONS } from "./emoji-list.js";
 import { emojiView, isTeamEmoji, teamEmojiItems } from "./team-emoji.js";
 
 const COLUMNS = 8; // as in messages.css
@@ -27,7 +26,7 @@ export const toned = (emoji, tone = read("emoji.tone", "")) =>
 
 function flags() {
   const names = new Intl.DisplayNames("en", { type: "region" });
-  return REGIONS.match(/\w+/g).map((code) => ({
+  return emojiLabels.list.REGIONS.match(/\w+/g).map((code) => ({
     emoji: code.replace(/./g, (letter) => String.fromCodePoint(FLAG_LETTERS + letter.charCodeAt(0))),
     name: /* untranslated */ `flag of ${names.of(code).toLowerCase()}`,
   }));
@@ -39,8 +38,9 @@ let parsed = null;
 // An item's `name` is English. Its `label`, if any, is in the page's language.
 function catalogue() {
   const labels = emojiLabels.known;
+  if (!emojiLabels.list) return { groups: [], all: [], byEmoji: new Map() };
   if (parsed?.labels === labels) return parsed;
-  const groups = EMOJI_GROUPS.map(([title, list]) => ({
+  const groups = emojiLabels.list.EMOJI_GROUPS.map(([title, list]) => ({
     title,
     items: [...list.matchAll(/([^\s;]+) ([^;]+)/g)].map(([, emoji, name]) => ({ emoji, name })),
   }));
@@ -54,7 +54,10 @@ export const allEmoji = () => catalogue().all;
 
 const itemOf = (emoji) => ({ emoji, name: catalogue().byEmoji.get(bare(emoji))?.name ?? emoji, label: emojiLabels.known?.[bare(emoji)] });
 
-export const emojiName = (emoji) => itemOf(emoji).label ?? itemOf(emoji).name.split(", ")[0];
+export function emojiName(emoji) {
+  emojiLabels.want();
+  return itemOf(emoji).label ?? itemOf(emoji).name.split(", ")[0];
+}
 
 // Emoji whose names contain every word. Exact names come first, then whole words, then their beginnings.
 // An emoji finds itself, listed or not.
@@ -93,6 +96,8 @@ class EmojiPicker {
   #onPick;
   #groups;
   #selected;
+  #enteredEarly = null; // the query at an Enter that came before the list
+  #withoutList = t("Loading…");
   #drawn = new Set(); // the items of the groups that have been near the view; the others stay empty
   #tone = read("emoji.tone", "");
 
@@ -107,17 +112,28 @@ class EmojiPicker {
     this.#search("");
     document.body.append(dialog);
     dialog.showModal();
-    if (!emojiLabels.known) emojiLabels.load().then(() => emojiLabels.known && this.#search(dialog.querySelector("input").value));
+    if (!emojiLabels.isLoaded) this.#load();
     const { top, bottom, left, right } = opener.getBoundingClientRect();
     const above = top - dialog.offsetHeight - GAP_PX;
     dialog.style.setProperty("--top", `${above > 0 ? above : bottom + GAP_PX}px`);
     dialog.style.setProperty("--left", `${isRightToLeft ? left : right - dialog.offsetWidth}px`);
   }
 
-  #search(query) {
+  async #load() {
+    const { list, known } = emojiLabels;
+    await emojiLabels.load();
+    this.#withoutList = t("This could not be loaded. Reload the page to try again.");
+    if (!this.#dialog.open || (list && known === emojiLabels.known)) return;
+    const { value } = this.#dialog.querySelector("input");
+    this.#search(value, this.#selected?.emoji);
+    if (value === this.#enteredEarly && this.#selected) this.#pick(this.#selected);
+  }
+
+  #search(query, keptEmoji) {
     this.#groups = groupsFor(query);
     this.#drawn = new Set(this.#groups.slice(0, 2).map(({ items }) => items));
-    this.#select(this.#groups[0]?.items[0]);
+    const items = this.#groups[0]?.items ?? [];
+    this.#select(items.find(({ emoji }) => emoji === keptEmoji) ?? items[0]);
   }
 
   #select(item) {
@@ -155,6 +171,7 @@ class EmojiPicker {
 
   #onKey(event) {
     const { key } = event;
+    if (key === "Enter" && !emojiLabels.list && !isComposed(event) && event.target.matches("input")) this.#enteredEarly = event.target.value;
     if (!this.#selected || event.shiftKey || isComposed(event) || event.target.matches("select, button")) return;
     if (key === "Enter") this.#pick(this.#selected);
     else if (key.startsWith("Arrow")) this.#select(neighbour(this.#groups, this.#selected, key) ?? this.#selected);
@@ -194,7 +211,7 @@ class EmojiPicker {
           @scroll=${({ target }) => this.#onScroll(target)}>
           ${this.#groups.map(group)}
         </div>
-        <p role="status">${!selected && t("No emoji found.")}</p>
+        <p role="status">${emojiLabels.list ? !selected && t("No emoji found.") : this.#withoutList}</p>
         <div class="emoji-groups">${this.#groups.slice(1).map(shortcut)}</div>
       </div>`;
   }

@@ -9,6 +9,7 @@ import { orphanAdopter, StoredOutbox } from "./outbox.js";
 import { Owner, storedOwner } from "./owner.js";
 import { people } from "./people.js";
 import { PeopleFeed } from "./people-feed.js";
+import { Prefetched } from "./prefetched.js";
 import { followPresence, followTopics } from "./presence.js";
 import { ReadMarks } from "./read-marks.js";
 import { Readiness } from "./readiness.js";
@@ -33,6 +34,7 @@ export class Engine {
   #base;
   #page;
   #owner;
+  #prefetched;
   #readiness;
   #takeOver;
   #isIdentified = false; // and the stream has not broken since
@@ -43,7 +45,9 @@ export class Engine {
     const tabs = browserTabs(tab);
     const outbox = new StoredOutbox(tab, storedOwner());
     const streamed = { me: true, team: true, pictures: true, presence: true, conversation: true };
-    this.chat = new RaftChat({ nodes: [base], outbox, home: base, heartbeat: HEARTBEAT_S, compact: true, ...streamed });
+    this.#prefetched = new Prefetched(base, page);
+    const io = { fetch: this.#prefetched.fetch };
+    this.chat = new RaftChat({ nodes: [base], outbox, home: base, heartbeat: HEARTBEAT_S, compact: true, io, ...streamed });
     // Before any request, which may have to be repeated at one of them.
     this.chat.setNodeNames(read("nodes", []));
     this.store = new Store({ user: read("user", ""), owner: storedOwner() });
@@ -88,6 +92,11 @@ export class Engine {
       if (account === null && wasAccount) write("login", 0);
     });
     const since = await Promise.race([session.start(identified, wasAccount), timeout]);
+    this.#prefetched.close();
+    if (this.#prefetched.isOld) {
+      this.#isIdentified = false;
+      session.reloadRoomsAtHello();
+    }
     chat.start({ since });
   }
 

@@ -68,6 +68,11 @@ export class Session {
     return Math.min(this.#list.index, ...indexes) || null;
   }
 
+  // The list is older than usual, and the stream does not repeat changes of membership.
+  reloadRoomsAtHello() {
+    this.#list.index = 0;
+  }
+
   // The page is hidden or about to end.
   leave() {
     this.#unread.leave();

@@ -25,7 +25,7 @@ import { missedMention } from "./mention-hint.js";
  * @property {() => void} draw
  * @property {(text: string) => void} showError
  * @property {(file: File, rest: string) => void} sendFile
- * @property {{ toned(emoji: string): string, named(code: string): string | null | undefined }} emoji As its picker has them.
+ * @property {{ toned(emoji: string): string, named(code: string): string | null | undefined, load(): Promise<unknown> }} emoji As its picker has them.
  */
 
 export const TEXT_MAX_BYTES = 32 * 1024;
@@ -140,14 +140,13 @@ export class Writing {
     const field = this.#host.field();
     const [end, before] = [field.selectionEnd, field.value.slice(0, field.selectionEnd)];
     if (!mayHaveCodes(before.slice(-data.length - 90))) return;
-    const loaded = emojiNames.load();
-    const { toned, named } = this.#host.emoji;
-    // The picker's names need no network.
+    const { toned, named, load } = this.#host.emoji;
+    // The picker's names are loaded ahead, and so serve while the node is down.
+    const loads = [emojiNames.load(), load()];
     const names = (/** @type {string} */ name) => toned(emojiNames.known?.get(name) ?? named(`${name.replace(/^_/, "-")}:`) ?? "");
     const convert = () => this.#applyBehind(emojiEdit(field.value, end - data.length, end, names));
-    if (!data.includes(":") || convert() || emojiNames.known) return;
-    await loaded;
-    if (field.value.startsWith(before)) convert();
+    if (!data.includes(":") || convert()) return;
+    await Promise.all(loads.map((loaded) => loaded.then(() => field.value.startsWith(before) && convert())));
   }
 
   /** Resolves to false if the converter did not come in time. @param {Paste} paste */

@@ -40,6 +40,7 @@ from raftchat.server.http.query import Query
 from raftchat.server.http.security import Headers
 from raftchat.server.oauth import endpoints as oauth
 from raftchat.server.routes.health import Probes
+from raftchat.server.routes.page_start import PageStart
 from raftchat.server.routes.static import WebClient
 from raftchat.server.routing import Resource, Router
 from raftchat.server.services.bot_refusals import BotRefusals
@@ -57,7 +58,7 @@ class App:
         self._services = services
         self._stream = Stream(services)
         self._former = FormerRequests.of(services)
-        self._router = Router(services, WebClient(web, services.config), health)
+        self._router = Router(services, WebClient(web, services.config), PageStart(services, self._serve), health)
         self._starlette = self._application(self._router.others)
         # Starlette tries its routes one by one, and those of reactions and edits would come after a hundred others.
         in_rooms = [each for each in self._router.others if each.path.startswith(("/rooms/", "/{"))]

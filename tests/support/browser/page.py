@@ -11,6 +11,13 @@ from playwright.sync_api import Locator, Page, expect
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import PASSWORD
 
+QUICK_START = """{
+  let kept;
+  const set = (prefetch) => (kept = Object.defineProperty(prefetch, "sentAt", { get: () => Date.now() }));
+  Object.defineProperty(self, "raftchatPrefetch", { set, get: () => kept });
+}"""
+"""An init script for tests that count requests: after a slow start, the page would load its room list again."""
+
 
 def visit(page: Page, node: Node, path: str = "/") -> Page:
     page.goto(node.url + path)

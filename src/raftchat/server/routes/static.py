@@ -8,9 +8,11 @@ from __future__ import annotations
 
 import asyncio
 import importlib.resources
+import logging
 import mimetypes
 import os
 import re
+import time
 import zlib
 from collections.abc import Callable, Iterator
 from hashlib import sha256
@@ -29,11 +31,14 @@ from raftchat.server.http import api
 from raftchat.server.http.language import language_of
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.security import PAGE_HEADERS, content_security_policy
+from raftchat.server.web_bundle import brotli_process
 from raftchat.server.web_bundle.bundle import ASSETS, PAGE, SERVICE_WORKER, bundle
 from raftchat.server.web_bundle.emoji_labels import labels_path, read_labels
 from raftchat.server.web_bundle.linker import LinkError
 from raftchat.server.web_bundle.translated import CATALOG, translated
 from raftchat.slack_text.emoji_names import all_names
+
+log = logging.getLogger(__name__)
 
 _TYPES = {
     ".css": "text/css",
@@ -50,6 +55,8 @@ _EMOJI_NAMES = "emoji-names.json"
 _EMOJI_LABELS = r"emoji-labels/(\w+)\.json"
 _IMMUTABLE = "public, max-age=31536000, immutable"
 _GZIP_FORMAT = 16 + zlib.MAX_WBITS
+_BROTLI_MIN_BYTES = 25_000
+"""A smaller asset would gain less than a packet."""
 
 
 def _gzip(body: bytes) -> bytes:
@@ -67,6 +74,8 @@ class _File:
         self.digest = sha256(body).hexdigest()[:32]
         self.body = body
         self.gzipped = _gzip(body) if compress else None
+        self.brotli: bytes | None = None
+        self.is_large_asset = name.startswith(ASSETS) and len(body) >= _BROTLI_MIN_BYTES
 
 
 def web_directory() -> Traversable:
@@ -88,12 +97,22 @@ def _read(directory: str, prefix: str = "") -> Iterator[tuple[str, bytes]]:
                 yield prefix + entry.name, file.readall()
 
 
-def accepts_gzip(request: Request) -> bool:
-    """Whether `Accept-Encoding` allows gzip and does not prefer `identity` (RFC 9110, 12.5.3)."""
+def _encoding_weights(request: Request) -> dict[str, float]:
     weights = {}
     for item in ",".join(request.headers.getlist("accept-encoding")).lower().split(","):
         if found := re.fullmatch(r"(?:x-)?([\w*]+)(?:\s*;\s*q=([01](?:\.[0-9]*)?))?", item.strip()):
             weights[found[1]] = float(found[2] or 1)
+    return weights
+
+
+def _prefers_brotli(request: Request) -> bool:
+    weights = _encoding_weights(request)
+    return 0 < weights.get("br", 0) == max(weights.values())
+
+
+def accepts_gzip(request: Request) -> bool:
+    """Whether `Accept-Encoding` allows gzip and does not prefer `identity` (RFC 9110, 12.5.3)."""
+    weights = _encoding_weights(request)
     weight = weights.get("gzip", weights.get("*", 0))
     return weight > 0 and weight >= weights.get("identity", 0)
 
@@ -110,6 +129,9 @@ class WebClient:
         self._bundling: asyncio.Future[dict[str, _File]] | None = None
         self._translating: dict[str, asyncio.Future[dict[str, _File]]] = {}
         self._tables: dict[str, asyncio.Future[_File]] = {}
+        self._compressing: dict[_File, asyncio.Task[None]] = {}
+        self._compressor = asyncio.Lock()
+        self._brotli_from_s = time.monotonic() + config.brotli_delay_ms / 1000
         self._headers = text_headers(PAGE_HEADERS)
         self._headers["Content-Security-Policy"] = content_security_policy(config.public_urls, config.domain)
 
@@ -173,10 +195,10 @@ class WebClient:
 
     async def _translated(self, language: str) -> dict[str, _File]:
         """Return the files of one language. They are made at first use."""
-        page = (await self._bundled())[PAGE].body
+        bundled = {name: file.body for name, file in (await self._bundled()).items()}
 
         def translate() -> dict[str, _File]:
-            files = translated(page, self._sources[SERVICE_WORKER], load(language))
+            files = translated(bundled, self._sources[SERVICE_WORKER], load(language))
             return {name: _File(name, body, compress=True) for name, body in files.items()}
 
         if language not in self._translating:
@@ -188,9 +210,26 @@ class WebClient:
         response.headers.add_vary_header("Accept-Language, Cookie")
         return response
 
+    async def _add_brotli(self, file: _File) -> None:
+        await asyncio.sleep(self._brotli_from_s - time.monotonic())
+        try:
+            async with self._compressor:
+                file.brotli = await brotli_process.compress(file.body)
+        except OSError as error:
+            log.warning("cannot compress a file of the web client with Brotli, so gzip is served: %s", error)
+
+    def _encoded(self, request: Request, file: _File) -> tuple[str, bytes]:
+        """Return the best encoding that is ready, and the body in it. The first request for Brotli starts making it."""
+        if file.is_large_asset and _prefers_brotli(request):
+            if file.brotli:
+                return "br", file.brotli
+            if file not in self._compressing:
+                self._compressing[file] = asyncio.create_task(self._add_brotli(file))
+        return ("gzip", file.gzipped) if file.gzipped and accepts_gzip(request) else ("", file.body)
+
     def _serve(self, request: Request, file: _File, *, always_whole: bool = False) -> Response:
-        gzipped = file.gzipped if accepts_gzip(request) else None
-        etag = f'"{file.digest}-gz"' if gzipped else f'"{file.digest}"'
+        encoding, body = self._encoded(request, file)
+        etag = f'"{file.digest}-{encoding[:2]}"' if encoding else f'"{file.digest}"'
         headers = {**self._headers, "ETag": etag, "Cache-Control": file.cache_control}
         if file.gzipped:
             headers["Vary"] = "Accept-Encoding"
@@ -198,6 +237,6 @@ class WebClient:
         if not always_whole and (etag in given or "*" in given):
             return Response(status_code=304, headers=headers)
         headers["Content-Type"] = file.content_type
-        if gzipped:
-            headers["Content-Encoding"] = "gzip"
-        return Response(gzipped or file.body, headers=headers)
+        if encoding:
+            headers["Content-Encoding"] = encoding
+        return Response(body, headers=headers)

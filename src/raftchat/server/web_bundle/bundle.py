@@ -1,7 +1,7 @@
 """Rewrites `index.html` to load one script, one stylesheet and its images, each named by a hash of its content.
 
-Adds the node's settings, and the files of `web/loading/`, which take over when the script or the styles do not arrive.
-Only the page holds settings, so all nodes of one version make the same assets.
+Adds the node's settings, and the files of `web/loading/`, which request the first data early, and take over when the
+script or the styles do not arrive. Only the page holds settings, so all nodes of one version make the same assets.
 """
 
 from __future__ import annotations
@@ -27,8 +27,10 @@ _OWN_FILE = r'"web/([\w/.-]+\.(?:svg|png|js))"'
 """In a script. A worker and what it loads are not linked, but copied as they are."""
 _CSS_REFERENCE = r"""@import\b|url\(["']?([^"')#]+)["']?\)"""
 
+# The first script stands before the styles, or it would wait for them.
 _HEAD = """\
   <meta name="settings" content="{settings}" />
+    <script src="web/{prefetch}"></script>
     <link rel="modulepreload" href="web/{script}" />
     <link rel="stylesheet" href="web/{styles}" />
     <script defer src="web/{too_old}"></script>
@@ -61,6 +63,7 @@ class _Bundler:
             settings=html.escape(self._files["settings.json"].decode()),
             script=self._add("main.js", self._versioned(_OWN_FILE, script).encode()),
             styles=self._add("style.css", styles.encode()),
+            prefetch=self._copy("loading/prefetch.js"),
             too_old=self._copy("loading/too-old.js"),
             retry=self._copy("loading/retry.js"),
         )

@@ -7,6 +7,7 @@ It takes these forms, at the start of a line, and rejects other module syntax wi
     export { a, b as c };
 
 `import("./x.js")` may stand anywhere. What only it needs goes into a *chunk*, a script that is loaded at that call.
+While the global `$prelude` names a module, that is loaded too, and runs before the chunk.
 
 Exports are copied, not bound, so there is no `export let` and there are no cycles. Comments are dropped, and the rest
 is minified. An imported name is declared for the whole script, so no module may use a global of that name.
@@ -45,7 +46,8 @@ async function $load(name) {
     throw error;
   };
   if ($modules[name]) return $modules[name];
-  const chunk = await import($chunks[name] + ($failures ? `?${$failures}` : "")).catch(failed);
+  const load = (address) => address && import(address + ($failures ? `?${$failures}` : ""));
+  const [chunk] = await Promise.all([$chunks[name], globalThis.$prelude].map(load)).catch(failed);
   chunk.default($modules, $load);
   return $modules[name];
 }
