@@ -238,7 +238,7 @@ class Config:
     backup_keep: int = 7
     """Backups that stay in that folder."""
     backup_interval_ms: int = 24 * 3_600_000
-    """Time between two of them."""
+    """Time between two backups in `--backup-dir`."""
     backup_overdue_ms: int = 50 * 3_600_000
     """A cluster whose newest backup is older has a problem; 0: no limit."""
     after_backup: str = ""
@@ -387,7 +387,7 @@ class Config:
     oidc_admin_group: str = ""
     """Its people are the administrators. Empty: the provider has no say in roles."""
     oidc_only: bool = False
-    """Only administrators may log in with a password."""
+    """Only administrators and external people may log in with a password."""
     users_limit_default: int = 100
     """Accounts or audit entries in an answer without `limit`."""
     users_limit_max: int = 1000

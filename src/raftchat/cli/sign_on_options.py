@@ -84,7 +84,9 @@ def sign_on_options(function: F) -> F:
                 "--oidc-admin-group",
                 help="At each sign-on and renewal, this group's people become administrators, and all others members.",
             ),
-            option("--oidc-only", is_flag=True, help="Only administrators may log in with a password."),
+            option(
+                "--oidc-only", is_flag=True, help="Only administrators and external people may log in with a password."
+            ),
             option("--oidc-label", help='The provider\'s name on the button "Continue with …".'),
             option("--oidc-scopes", type=Names(), default=",".join(defaults.oidc_scopes), help="Scopes to ask for."),
             option(
