@@ -76,7 +76,7 @@ def _match(message: Any) -> tuple[int, int] | None:
     return (0, message.match_index) if getattr(message, "success", False) else None
 
 
-def _received(driver: Any, sender: int, message: Any, *_: Any) -> None:
+def _received(frame: memoryview, message: Any) -> None:
     if (found := _entries(message)) is not None:
         _note("follower-receives", *found)
     elif (match := _match(message)) is not None:
@@ -99,16 +99,8 @@ def _trace_replica(module: Any) -> None:
     _after(module.Replica, "_apply_and_publish", "worker-answered", lambda self, _: (0, self.applied_index))
 
 
-def _trace_driver(module: Any) -> None:
-    _before(module.Driver, "propose", "raft-receives", lambda self, client, batch, *_: (batch, 0))
-    _before(module.Driver, "propose_at_once", "raft-receives", lambda self, client, batch, *_: (batch, 0))
-    original = module.Driver.receive
-
-    def receive(self: Any, *arguments: Any) -> Any:
-        _received(self, *arguments)
-        return original(self, *arguments)
-
-    module.Driver.receive = receive
+def _trace_connection(module: Any) -> None:
+    _after(module, "decode", "", _received)
 
 
 def _trace_appends(module: Any) -> None:
@@ -130,6 +122,7 @@ def _trace_disk(module: Any) -> None:
 
 
 def _trace_workers(module: Any) -> None:
+    _before(module.Worker, "_propose", "raft-receives", lambda self, batch, *_: (batch, 0))
     _before(module.Workers, "commit", "committed", lambda self, index: (0, index))
 
 
@@ -161,7 +154,7 @@ _MODULES = {
     "raftchat.raft.append": lambda module: _timed(module, "_truncate", "truncated"),
     "raftchat.server.services.link.raft_link": _trace_link,
     "raftchat.server.services.applying.replica": _trace_replica,
-    "raftchat.node.driver": _trace_driver,
+    "raftchat.peers.connection": _trace_connection,
     "raftchat.node.group_commit": _trace_appends,
     "raftchat.peers.transport": _trace_transport,
     "raftchat.node.disk": _trace_disk,

@@ -64,8 +64,8 @@ cdef class ShortTurns:
         if (appended := self.steady.propose(now_ms, records, wall_ms)) is None:
             return False
         self.batches += 1
-        self.emit(now_ms)
         self.group.appended(client, appended[0], appended[1])
+        self.emit(now_ms)
         client.accepted(Accepted(batch, appended[0], self.log.last_term, self.log.last_time_ms))
         self.deadline_ms = min(self.deadline_ms, <double>now_ms + self.notice_interval_ms)
         self.end(now_ms)
