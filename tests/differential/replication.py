@@ -18,11 +18,21 @@ from raftchat import _log
 from raftchat.chat.messages.keys import meta_of
 from raftchat.ipc.membership_requests import Action, Change
 from raftchat.peers import codec
-from raftchat.raft.messages import AppendReply
+from raftchat.raft.messages import AppendEntries, AppendReply
 from tests.support.raft.driver import CONFIG, Node
 
 STEPS = 1500
 _NOT_STATE = ("config", "log", "random", "pack_membership")
+_ODD = {
+    AppendEntries: ({"term": 1}, {"batch": None}, {"batch": None, "prev_index": 0, "prev_term": 0}, {"round": 0}),
+    AppendReply: (
+        {"term": 1},
+        {"full": True},
+        {"incarnation": 8},
+        {"incarnation": 9, "recovering": True},
+        {"match_index": 10**9},
+    ),
+}
 
 
 def plain(value):
@@ -110,7 +120,11 @@ class Run:
     def step(self):
         random = self.random
         self.number += 1
-        self.now_ms += random.choice((0, 0.1, 0.5, 2))
+        if not self.number % 200:  # Lasting faults end, or a seed might never reach the steady state.
+            self.cut_off, self.wall_offset_ms = 0, 10**12
+            for twins in self.nodes.values():
+                twins.short.log.full = twins.whole.log.full = False
+        self.now_ms += random.choice((0, 0.1, 0.2, 1))
         ready = [(self.deliver, link[1], link) for link, frames in self.links.items() if frames]
         for n, twins in self.nodes.items():
             ready += [(self.flush, n)] * twins.short.busy
@@ -121,7 +135,7 @@ class Run:
             return
         if random.random() < self.fault_share:
             ready = [(self.fault, n) for n in self.nodes]
-        elif not ready or random.random() < 0.05:
+        elif not ready or random.random() < 0.1 / len(self.nodes):
             ready = [(self.read if random.random() < 0.15 else self.propose, n) for n in (*leaders * 60, *self.nodes)]
         act, n, *arguments = random.choice(ready)
         act(self.nodes[n], *arguments)
@@ -131,9 +145,8 @@ class Run:
 
     def deliver(self, twins, link):
         message = codec.decode(memoryview(self.links[link].popleft())[4:], link[0], _log.parse_batch)
-        if type(message) is AppendReply and self.random.random() < self.fault_share:
-            odd = {"full": True}, {"incarnation": 8}, {"incarnation": 9, "recovering": True}, {"match_index": 10**9}
-            message = msgspec.structs.replace(message, **self.random.choice(odd))
+        if type(message) in _ODD and self.random.random() < self.fault_share:
+            message = msgspec.structs.replace(message, **self.random.choice(_ODD[type(message)]))
 
         def to(node, now_ms):
             is_taken = now_ms is not None and node.driver.short.step(message, now_ms)

@@ -8,6 +8,7 @@ import threading
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 
@@ -158,3 +159,12 @@ def test_what_ends_after_the_close_is_not_reported(parts: tuple[Disk, Log, Loop,
     loop.run_one()
     assert told == []
     assert len(log.events) == 1
+
+
+def test_a_log_that_failed_in_another_thread_is_reported_and_not_raised(parts) -> None:
+    disk, log, _, told, _ = parts
+    error = OSError(errno.EIO, "the log cannot go on after a failed sync")
+    log.begin_sync = Mock(side_effect=error)
+    disk.start(None)
+    assert told == [error]
+    disk.close()

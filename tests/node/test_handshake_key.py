@@ -304,3 +304,13 @@ def test_a_cluster_that_encrypts_accepts_no_less() -> None:
     assert "upgrade your node" in feed(other, challenged(one, other)).reason
     with pytest.raises(HandshakeFailed, match="upgrade that node"):
         met(dialled(strict), accepted(as_released()))
+
+
+@pytest.mark.parametrize(("answered", "has_one_mac"), [(b"1", False), (b"2", True)])
+def test_a_dialler_seals_each_record_for_a_node_of_0_4(answered: bytes, has_one_mac: bool) -> None:
+    one, other = dialled(), accepted()
+    request = challenged(one, other)
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr("raftchat.peers.handshake.ONE_MAC", answered)
+        reply = feed(other, request).reply
+    assert feed(one, reply).has_one_mac == has_one_mac

@@ -59,7 +59,12 @@ class Disk:
         assert not self.busy, "one write at a time"
         self.busy = True
         self._flushes.began()
-        point = self._log.begin_sync()
+        try:
+            point = self._log.begin_sync()
+        except OSError as error:
+            # A short turn runs inside `data_received`, where uvloop takes an OSError for a broken connection.
+            self._on_failed(error)
+            return
         if hard_state is None:
             self._syncs.start(point)
         else:

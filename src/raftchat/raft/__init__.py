@@ -13,7 +13,8 @@
             persist(ready.persist)                         #   hard state and log, then step(Persisted(...))
         publish(ready.commit_index, ready.reads)
 
-Linearizable reads are frequent and change nothing, so `fast_path.py` serves them between two turns.
+Linearizable reads are frequent and change nothing, so `fast_path.py` serves them between two turns. `_steady.pyx` does
+the same for replication under a settled leader.
 
 The core has no clock, I/O, asyncio or randomness of its own. It writes to the memory-mapped log but never waits for the
 disk: `Ready.persist` asks for a flush, and the message `Persisted` reports it. Replies that depend on durability are

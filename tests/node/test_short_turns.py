@@ -1,0 +1,171 @@
+"""Each condition of a short turn: an input that it would take is declined when one thing is unusual.
+
+`tests/differential/replication.py` checks the results of those that are taken.
+"""
+
+from __future__ import annotations
+
+import copy
+import dataclasses
+
+import pytest
+from msgspec.structs import replace
+
+from raftchat import _log
+from raftchat.chat.messages.keys import KEY_SIZE_BYTES, meta_of
+from raftchat.raft import HardState, Membership, Persisted
+from raftchat.raft.messages import AppendEntries, AppendReply, InstallSnapshot, ReadIndexReply, ReadIndexRequest
+from raftchat.raft.progress import Flow
+from tests.differential.replication import plain
+from tests.support.raft.driver import CONFIG, Node, lead_with_two_followers, post
+
+SMALL = dataclasses.replace(CONFIG, append_size_max_bytes=CONFIG.record_size_max_bytes, segment_size_bytes=1 << 20)
+URLS = {n: f"http://n{n}" for n in (1, 2, 3)}
+
+
+@pytest.fixture
+def leader(tmp_path):
+    node = Node(tmp_path, 3, config=SMALL, on_short_turn=lambda *_: None)
+    lead_with_two_followers(node)
+    return node
+
+
+@pytest.fixture
+def follower(tmp_path):
+    """Has two entries of term 1, and node 2, which leads term 2, has confirmed the first."""
+    node = Node(tmp_path, 3, on_short_turn=lambda *_: None)
+    node.log.append(post() * 2, 1, 0)
+    node.driver.receive(2, AppendEntries(2, 2, 1, 1, 1))
+    node.settle()
+    node.settle()
+    (request,) = [message for _, message in node.sent if type(message) is ReadIndexRequest]
+    node.driver.receive(2, ReadIndexReply(2, 2, request.context, 1))
+    node.settle()
+    return node
+
+
+def propose(node, records=None, others=b"", leap_ms=0):
+    wall_ms = 1_000_000 + int(node.now_ms) + leap_ms
+    return node.driver.short.propose(node, 7, records or post(), others, node.now_ms, wall_ms)
+
+
+def step(node, message):
+    return node.driver.short.step(message, node.now_ms)
+
+
+def assert_declined(take, node, *arguments, **keywords):
+    before = copy.deepcopy(plain(node.raft._s)), node.log.last_index, len(node.sent), len(node.told)
+    assert not take(node, *arguments, **keywords)
+    assert (plain(node.raft._s), node.log.last_index, len(node.sent), len(node.told)) == before
+
+
+def test_a_post_is_committed_without_a_whole_turn_once_a_majority_has_flushed(leader):
+    turns = leader.driver.turns
+    assert propose(leader)
+    assert step(leader, AppendReply(2, 1, True, 2))
+    assert leader.raft.commit_index == 1
+    assert not leader.write(leader.now_ms)
+    assert leader.told[1:] == [("commit", 2)]
+    assert leader.driver.turns == turns
+
+
+def test_a_learner_counts_for_no_commit(leader):
+    leader.raft._s.history[0] = 0, Membership(URLS).demote(3)
+    assert propose(leader)
+    assert not leader.write(leader.now_ms)
+    assert step(leader, AppendReply(3, 1, True, 2))
+    assert leader.raft.commit_index == 1
+
+
+def test_a_batch_beyond_the_size_of_one_message_is_sent_whole(leader):
+    count = SMALL.append_size_max_bytes // 1000 + 1
+    assert propose(leader, post("x" * 1000) * count)
+    first, second = [message.batch for to, message in leader.sent if to == 2]
+    assert (first.first_index, second.first_index, second.last_index) == (2, first.last_index + 1, count + 1)
+
+
+@pytest.mark.parametrize(
+    ("owner", "name", "value"),
+    [
+        ("state", "durable_hard", HardState()),
+        ("state", "hint", 1),
+        ("state", "full", True),
+        ("state", "history", [(0, Membership(URLS))] * 2),
+        ("state", "history", [(0, Membership(URLS).demote(1))]),
+        ("lead", "transfer_to", 2),
+        ("lead", "term_start_index", 2),
+        ("lead", "uncommitted_bytes", CONFIG.uncommitted_max_bytes),
+        ("lead", "new_reads", [(1, 9)]),
+        ("progress", "full", True),
+        ("progress", "recovering", True),
+        ("progress", "lost_entries", True),
+        ("raft", "has_ready", True),
+        ("driver", "stopping", True),
+        ("log", "full", True),
+    ],
+)
+def test_a_leader_in_an_unusual_state_declines_a_post(leader, owner, name, value):
+    state = leader.raft._s
+    owners = {"state": state, "lead": state.lead, "progress": state.lead.progress[3]} | vars(leader)
+    setattr(owners[owner], name, value)
+    assert_declined(propose, leader)
+
+
+@pytest.mark.parametrize("odd", [{"leap_ms": 10**9}, {"leap_ms": -(10**5)}, {"records": post()[:-8]}])
+def test_a_malformed_post_or_a_leap_of_the_clock_is_declined(leader, odd):
+    assert_declined(propose, leader, **odd)
+
+
+def test_a_post_does_not_overtake_one_that_is_queued(leader):
+    leader.driver.propose(leader, 6, post())
+    assert_declined(propose, leader)
+
+
+def test_a_known_idempotency_key_is_declined_in_either_form(leader):
+    metas = [meta_of(key, b"general", b"hi") for key in (b"one", b"other")]
+    one, other = (_log.pack(16, b"general", b"hi", meta) for meta in metas)
+    assert propose(leader, one)
+    leader.write(leader.now_ms)
+    assert_declined(propose, leader, one)
+    assert_declined(propose, leader, other, metas[0][:KEY_SIZE_BYTES])
+    assert propose(leader, other)
+
+
+def test_an_unusual_acknowledgement_or_flush_is_declined(leader):
+    assert propose(leader)
+    reply = AppendReply(2, 1, True, 2)
+    odd = {
+        "term": 2,
+        "sender": 9,
+        "success": False,
+        "match_index": 3,
+        "incarnation": 8,
+        "recovering": True,
+        "full": True,
+    }
+    for name, value in odd.items():
+        assert_declined(step, leader, replace(reply, **{name: value}))
+    assert_declined(step, leader, Persisted(None, 2, leader.log.generation + 1))
+    assert_declined(step, leader, Persisted(HardState(1, 1, 1), 2, leader.log.generation))
+    assert step(leader, reply)
+    leader.raft._s.lead.progress[3].flow = Flow.PROBE
+    assert_declined(step, leader, replace(reply, sender=3))
+
+
+@pytest.mark.parametrize(
+    "odd", [{"term": 1}, {"term": 3}, {"sender": 3}, {"prev_index": 1}, {"prev_index": 3}, {"prev_term": 2}]
+)
+def test_a_follower_declines_what_does_not_continue_its_log_from_its_leader(follower, odd):
+    heartbeat = AppendEntries(2, 2, 2, 1, 2)
+    assert_declined(step, follower, replace(heartbeat, **odd))
+    assert step(follower, heartbeat)
+    assert follower.raft.commit_index == 2
+
+
+@pytest.mark.parametrize(
+    ("name", "value"),
+    [("recovering", True), ("durable_hard", HardState(1)), ("snapshot_wanted", InstallSnapshot(2, 2, 9, 2, 0, b""))],
+)
+def test_a_follower_in_an_unusual_state_declines_entries(follower, name, value):
+    setattr(follower.raft._s, name, value)
+    assert_declined(step, follower, AppendEntries(2, 2, 2, 1, 2))
