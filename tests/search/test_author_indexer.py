@@ -11,6 +11,7 @@ from raftchat.log.author_index import AUTHORS_SUFFIX
 from raftchat.log.authors import NAME_BITS, SKIPPED, Names
 from raftchat.search import indexer
 from tests.search.history import History
+from tests.support.storage.store import again, open_store
 
 
 def files(history: History) -> list[Path]:
@@ -88,9 +89,17 @@ def test_reopened_log_keeps_the_index_and_deletes_an_orphan(history: History) ->
     (path,) = files(history)
     history.log.close()
     (history.directory / f"00000009-{9:020}{AUTHORS_SUFFIX}").touch()
-    again = History(history.directory)
-    again.state = history.state
-    assert (again.index(), files(again)) == (0, [path])
+    reopened = History(history.directory)
+    reopened.state = history.state
+    assert (reopened.index(), files(reopened)) == (0, [path])
+
+
+def test_start_of_a_node_keeps_the_index(tmp_path: Path) -> None:
+    store = open_store(tmp_path)
+    store.fill()
+    (path := Path(store.opened.log.segments()[0].path).with_suffix(AUTHORS_SUFFIX)).touch()
+    again(store).close()
+    assert path.exists()
 
 
 def test_author_of_a_deleted_message_leaves_disk_and_memory_with_compaction(history: History) -> None:

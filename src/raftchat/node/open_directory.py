@@ -288,5 +288,5 @@ def _remove_orphans(directory: str) -> None:
     """Delete index files whose segment is gone."""
     names = set(os.listdir(directory))
     for name in names:
-        if name.endswith(".idx") and name.removesuffix(_log.TERMS_SUFFIX).removesuffix(".idx") + ".log" not in names:
+        if name.endswith(".idx") and name.partition(".")[0] + ".log" not in names:
             os.unlink(os.path.join(directory, name))

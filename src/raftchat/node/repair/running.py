@@ -28,6 +28,7 @@ from raftchat.datadir.files import free_bytes
 from raftchat.datadir.ownership import snapshots_directory
 from raftchat.datadir.segment_files import read_header
 from raftchat.datadir.segment_gaps import Survey
+from raftchat.log.author_index import author_index_path
 from raftchat.maintenance.interfaces import Counters, Segment, Stopping
 from raftchat.maintenance.io_throttle import IoThrottle
 from raftchat.maintenance.repairs import Repairs, Rewrite
@@ -173,6 +174,7 @@ class Repairer:
     def _check_index(self, segment: Segment, on_bytes: OnBytes) -> None:
         path = f"{segment.path.removesuffix('.log')}.idx"
         remove_index_if_unreadable(path.removesuffix(".idx") + TERMS_SUFFIX)
+        remove_index_if_unreadable(author_index_path(segment.path))
         if remove_index_if_unreadable(path):
             self._node.distrust_index(segment.sequence)
         try:
