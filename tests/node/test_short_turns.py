@@ -116,6 +116,16 @@ def test_a_malformed_post_or_a_leap_of_the_clock_is_declined(leader, odd):
     assert_declined(propose, leader, **odd)
 
 
+def test_a_post_for_the_next_index_is_declined_after_any_other_entry(leader):
+    def after(node, last_index):
+        return node.driver.short.propose(node, 7, post(), b"", node.now_ms, 1_000_000 + int(node.now_ms), last_index)
+
+    assert after(leader, 1)
+    leader.write(leader.now_ms)
+    assert_declined(after, leader, 1)
+    assert after(leader, 2)
+
+
 def test_a_post_does_not_overtake_one_that_is_queued(leader):
     leader.driver.propose(leader, 6, post())
     assert_declined(propose, leader)

@@ -283,6 +283,18 @@ def test_that_a_batch_was_accepted_comes_with_its_commit_and_soon_without_one() 
     run(scenario())
 
 
+def test_a_post_for_the_next_index_is_refused_and_never_queued_if_no_short_turn_takes_it() -> None:
+    async def scenario() -> None:
+        node, conditions = Node(), []
+        node.short = SimpleNamespace(propose=lambda *arguments: conditions.append(arguments[-1]))
+        worker = await connect(node)
+        await worker.send(frames.encode_propose_next(9, 1, b"record", b""))
+        assert [kind for kind, _ in await worker.receive(1)] == [FrameType.REFUSED]
+        assert (conditions, node.asked) == ([9], [])
+
+    run(scenario())
+
+
 def test_attempts_are_passed_on_and_answered_under_their_context() -> None:
     async def scenario() -> None:
         node = Node()

@@ -80,6 +80,13 @@ class Team:
         self.worker.new_entries()
         return root["ID"], reply["ID"]
 
+    async def post_one_at_a_time(self) -> None:
+        """Until the link expects no burst."""
+        for _ in range(16):
+            await self.answers(request())
+        self.worker.new_entries()
+        self.raft.reads = 0
+
     def values(self) -> list[bytes]:
         return [entry.value for entry in self.worker.new_entries() if entry.kind == KIND_POST]
 
@@ -212,6 +219,35 @@ async def test_a_reply_sees_what_its_worker_had_not_applied_when_it_arrived(team
         await team.worker.settle()
         assert answer(connection).get("code") == code
         assert team.values() == ([] if code else [b'"User":"ann","Message":"m"'])
+
+
+@with_team
+async def test_a_lone_reply_at_the_leader_needs_a_round_only_after_an_entry_that_it_has_not_seen(team: Team) -> None:
+    root, _ = await team.begin_thread()
+    value = b'"ReplyTo":%d,"Thread":%d,"Mentions":["ann"],"User":"ann","Message":"@ann"' % (root, root)
+    for unseen, code in (
+        (None, None),
+        (react(b"a", root, team.ann, "👍", True), None),
+        (ChangeSettings(archived=True).command(b"a"), "room_archived"),
+    ):
+        await team.post_one_at_a_time()
+        if unseen:
+            team.worker.append(unseen)
+        (connection,) = await team.send(request(text="@ann", ReplyTo=root))
+        if unseen:
+            team.raft.commit()
+        await team.worker.settle()
+        assert (answer(connection).get("code"), team.raft.reads) == (code, bool(unseen))
+        assert team.values() == ([] if code else [value])
+
+
+@with_team
+async def test_a_lone_reply_that_is_repeated_under_its_key_is_posted_once(team: Team) -> None:
+    root, _ = await team.begin_thread()
+    team.raft.know_keys()
+    await team.post_one_at_a_time()
+    first, second = [await team.answers(request(key="same", ReplyTo=root)) for _ in range(2)]
+    assert (first, len(team.values())) == (second, 1)
 
 
 @with_team

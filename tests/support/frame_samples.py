@@ -48,6 +48,12 @@ CASES: list[tuple[FrameType, bytes, Callable[[memoryview], object], object]] = [
         decode_propose_keyed,
         (7, b"abcdef", b"k" * 16 + b"l" * 16),
     ),
+    (
+        FrameType.PROPOSE_NEXT,
+        frames.encode_propose_next(5, 7, b"abc", b"k" * 16),
+        lambda body: (frames.decode_numbered(body)[0], *decode_propose_keyed(body[8:])),
+        (5, 7, b"abc", b"k" * 16),
+    ),
     (FrameType.READ, frames.encode_read(8), frames.decode_u64, 8),
     (FrameType.STATUS, frames.encode_status(9), frames.decode_u64, 9),
     (FrameType.VIEW, frames.encode_status(9, view=True), frames.decode_u64, 9),

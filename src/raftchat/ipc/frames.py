@@ -9,6 +9,7 @@ stream, and the functions encode and decode bodies.
 |---|---|---|
 | PROPOSE   | worker | u64 batch, then unstamped records (docs/log-format.md) |
 | PROPOSE_KEYED | worker | u64 batch, u64 count, a digest of each idempotency key's alternative form, the records |
+| PROPOSE_NEXT | worker | u64 index, then as PROPOSE_KEYED: refused unless appended here at once, right after it |
 | READ      | worker | u64 context: one linearizable read, for all requests that wait |
 | STATUS    | worker | u64 context |
 | VIEW      | worker | u64 context: as STATUS, and a follower asks the leader how far the members are |
@@ -110,6 +111,7 @@ class FrameType(IntEnum):
     JOIN = 41
     FILES = 44
     FILES_ARE = 45
+    PROPOSE_NEXT = 46
 
 
 class Refusal(IntEnum):
@@ -194,6 +196,11 @@ def encode_propose_keyed(batch: int, records: Iterable[Buffer], others: Sequence
     """`others`: for each record, the digest of its key's alternative form (`chat/messages/keys.py`)."""
     data = b"".join((*others, *records))
     return _HEAD_2_U64.pack(1 + _2_U64.size + len(data), FrameType.PROPOSE_KEYED, batch, len(others)) + data
+
+
+def encode_propose_next(last_index: int, batch: int, record: bytes, other: bytes) -> bytes:
+    """`other`: as for `encode_propose_keyed`; empty for a record without a key."""
+    return encode_numbered(FrameType.PROPOSE_NEXT, last_index, _2_U64.pack(batch, bool(other)) + other + record)
 
 
 def encode_read(context: int) -> bytes:

@@ -43,8 +43,17 @@ class ShortTurns:
     def suspend(self) -> None:
         """Decline everything until the next whole turn, so that no input overtakes one that is queued."""
 
-    def propose(self, client: Client, batch: int, records: Buffer, others: bytes, now_ms: float, wall_ms: int) -> bool:
-        """As `Driver.propose`. False: declined."""
+    def propose(
+        self,
+        client: Client,
+        batch: int,
+        records: Buffer,
+        others: bytes,
+        now_ms: float,
+        wall_ms: int,
+        last_index: int | None = None,
+    ) -> bool:
+        """As `Driver.propose`. With `last_index`, the log must end there. False: declined."""
 
     def step(self, message: AnyMessage | Persisted, now_ms: float) -> bool:
         """As `Driver.receive` or `Driver.persisted`. False: declined."""

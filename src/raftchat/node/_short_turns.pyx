@@ -48,7 +48,9 @@ cdef class ShortTurns:
     def suspend(self):
         self.until_ms = -INFINITY
 
-    def propose(self, client, batch, records, others, now_ms, wall_ms):
+    def propose(self, client, batch, records, others, now_ms, wall_ms, last_index=None):
+        if last_index is not None and last_index != self.log.last_index:
+            return False
         # Batches that arrive during a flush gain more by sharing a turn.
         if not (self.leads and self.is_allowed(now_ms, len(records))) or self.disk.busy:
             return False

@@ -230,6 +230,9 @@ class Worker(Outbox, asyncio.Protocol):
                     self.note_request()
                     if not self._workers.read_marks.take(self, batch, records):
                         self._propose(batch, records, b"", len(arrived) == 1)
+                elif kind == FrameType.PROPOSE_NEXT:
+                    self.note_request()
+                    self._propose_next(*frames.decode_numbered(body))
                 elif kind == FrameType.READ:
                     self.note_request()
                     if requests.read(self, frames.decode_u64(body), self._workers.now_ms()):
@@ -248,6 +251,14 @@ class Worker(Outbox, asyncio.Protocol):
         if not (is_alone and workers.requests.short.propose(self, batch, records, others, workers.now_ms(), wall_ms)):
             workers.requests.propose(self, batch, records, others)
             workers.on_input()
+
+    def _propose_next(self, last_index: int, body: memoryview) -> None:
+        workers, wall_ms = self._workers, time.time_ns() // 1_000_000
+        batch, records, others = decode_propose_keyed(body)
+        assert workers.requests is not None
+        if not workers.requests.short.propose(self, batch, records, others, workers.now_ms(), wall_ms, last_index):
+            self.refused(batch, Refusal.OVERLOADED)
+            self.flush()
 
     def _take_rare(self, kind: int, body: memoryview) -> None:
         """All frames but those of posts and reads. Raises BadFrame."""

@@ -143,6 +143,8 @@ class FakeRaft(asyncio.Protocol):
                 if self.keys is not None and not self.is_old:
                     records = memoryview(self.keys.in_known_form(records, others))
                 self._propose(batch, records)
+            elif kind == FrameType.PROPOSE_NEXT:
+                self._propose_next(*frames.decode_numbered(body))
             elif kind == FrameType.READ:
                 self._read(frames.decode_u64(body))
             elif kind in (FrameType.STATUS, FrameType.VIEW):
@@ -177,6 +179,14 @@ class FakeRaft(asyncio.Protocol):
             self.send(frames.encode_read_at(context, 0 if self.leaderless_reads else self.committed))
         else:
             self.unanswered_reads.append(context)
+
+    def _propose_next(self, last_index: int, body: memoryview) -> None:
+        batch, records, others = decode_propose_keyed(body)
+        is_new = self.known is None and (self.keys is None or self.keys.are_new(records, others))
+        if last_index == self.log.last_index and is_new and not self.leaderless_reads:
+            self._propose(batch, records)
+        else:
+            self.send(frames.encode_refused(batch, Refusal.OVERLOADED))
 
     def _propose(self, batch: int, records: memoryview) -> None:
         self.proposals.append(_log.check_unstamped(records, 256 * 1024))

@@ -174,6 +174,9 @@ cdef class FastPost:
         assert at + (-size & 7) == PyBytes_AS_STRING(packed) + PyBytes_GET_SIZE(packed)
         return packed
 
+    cdef bytes other_digest(self):
+        return NO_BYTES if self.key is None else _other_digest(self.key)
+
     cdef uint64_t content_digest(self) except? 0:
         """The second half of `meta_of`."""
         cdef size_t size = PyBytes_GET_SIZE(self.permit.hashed_start) + self.text_size + 1
@@ -188,17 +191,28 @@ cdef class _CatchingUp:
     cdef FastPosts posts
     cdef FastPost post
     cdef bytes skeleton, body
+    cdef object session                 # at its arrival
 
     def __call__(self, uint64_t index):
         cdef FastPost post = self.post
-        replica, session = self.posts.replica, post.permit.session
+        replica = self.posts.replica
         if 0 < index <= replica.state.applied_index and not replica.failed and self._passes():
             self.posts.propose(post)
             return
         cycle = post.hand_over()
         cycle.body = self.body
-        cycle.resume(session, index)
+        cycle.resume(self.session, index)
         post.finish()
+
+    cdef int begin(self) except -1:
+        """A lone post at the leader need not wait, if it follows right after the entries that it was checked against."""
+        cdef FastPost post = self.post
+        link, replica = self.posts.link, self.posts.replica
+        if link.may_propose_next and not replica.failed and self._passes():
+            link.propose_next(post.record(), post, post.other_digest(), replica.state.applied_index, self)
+        else:
+            link.catch_up(self)
+        return 0
 
     cdef bint _passes(self) except -1:
         cdef FastPost post = self.post
@@ -308,8 +322,8 @@ cdef class FastPosts:
             return self.propose(post)
         waiter = _CatchingUp.__new__(_CatchingUp)
         waiter.posts, waiter.post, waiter.skeleton, waiter.body = self, post, skeleton, data[head.size:]
-        self.link.catch_up(waiter)
-        return 0
+        waiter.session = post.permit.session
+        return waiter.begin()
 
     cdef bytes _check(self, FastPost post, const char *body, size_t size):
         """Give the post its text and permit, and return the body's skeleton. None: it needs a `PostCycle`."""
@@ -364,7 +378,7 @@ cdef class FastPosts:
         return permit
 
     cdef int propose(self, FastPost post) except -1:
-        record, other = post.record(), NO_BYTES if post.key is None else _other_digest(post.key)
+        record, other = post.record(), post.other_digest()
         if self.outbox.size_bytes < self.outbox.open_bytes:
             self.outbox.add(record, post, other)
         else:

@@ -27,6 +27,10 @@ class PostLink:
     """How many catch up by the batches in flight."""
     _batch: int
     """The number of the last batch."""
+    _retries: dict[int, Callable[[int], None]]
+    """By batch, the `retry` of `propose_next`, until it is accepted or refused."""
+    may_propose_next: bool
+    """Whether `propose_next` is likely to succeed: this node leads, and posts come one at a time."""
     _keyed_batches: dict[int, tuple[list[bytes], list[bytes]]]
     """The records and `others` of each keyed batch, until it is accepted or refused."""
 
@@ -42,6 +46,20 @@ class PostLink:
         """Propose an unstamped record. `resolve` is called exactly once, at the latest on timeout.
 
         `other`: if the record has an idempotency key, the digest of its other form (`chat.keys.other_form`).
+        """
+
+    def propose_next(
+        self,
+        record: bytes,
+        resolve: Resolve,
+        other: bytes,
+        applied_index: int,
+        retry: Callable[[int], None],
+    ) -> None:
+        """Propose a record that was checked against the state at `applied_index`, to be the very next entry.
+
+        If it is committed there, that state was current, so no `catch_up` is needed before. If it cannot be appended
+        there, `retry` is called as after a `catch_up`, and `resolve` is not.
         """
 
     def propose_alone(self, record: bytes, resolve: Resolve) -> None:

@@ -62,7 +62,7 @@ cdef class PostLink:
     cdef public object _transport, _answered
     cdef public Py_ssize_t _carried
     cdef readonly uint64_t _batch
-    cdef readonly dict _keyed_batches
+    cdef readonly dict _keyed_batches, _retries
     cdef object _time, _commit, _turn, _reader
     cdef Py_ssize_t _uncommitted_max_bytes
     cdef Py_ssize_t _partial_bytes      # of an incomplete frame, which the reader holds
@@ -72,7 +72,7 @@ cdef class PostLink:
     def __init__(self, config, loop, PendingPosts pending not None, commit, turn):
         self.pending = pending
         self.outbox = Outbox()
-        self._keyed_batches = {}
+        self._keyed_batches, self._retries = {}, {}
         self._time, self._commit, self._turn = loop.time, commit, turn
         self._reader = frames.FrameReader(config.ipc_frame_max_bytes)
         self._uncommitted_max_bytes = config.uncommitted_max_bytes
@@ -89,6 +89,15 @@ cdef class PostLink:
         # For the rest of this loop turn, the fast path may add posts to the outbox directly.
         self.outbox.open_bytes = self._uncommitted_max_bytes - self.pending.size_bytes
 
+    @property
+    def may_propose_next(self):
+        return self._is_quiet and not self._flushing and not self.outbox.records and self.leader[0] == self.node_id
+
+    def propose_next(self, bytes record not None, resolve, bytes other not None, applied_index, retry):
+        if self._can_propose(resolve):
+            self._retries[self._add_pending([resolve], len(record))] = retry
+            self._transport.write(frames.encode_propose_next(applied_index, self._batch, record, other))
+
     def propose_alone(self, bytes record not None, resolve):
         if self._can_propose(resolve):
             self._propose([record], [resolve], [b""], len(record))
@@ -104,11 +113,16 @@ cdef class PostLink:
             return True
         return False
 
-    cpdef _propose(self, list records, list waiting, list others, Py_ssize_t size_bytes):
+    cdef object _add_pending(self, list waiting, Py_ssize_t size_bytes):
+        """Register a new batch, and return its number."""
         self._is_quiet = False
         self._batch += 1
         number = <object>self._batch
         self.pending.propose(number, waiting, size_bytes, self._time() * 1000 + self._timeout_ms)
+        return number
+
+    cpdef _propose(self, list records, list waiting, list others, Py_ssize_t size_bytes):
+        number = self._add_pending(waiting, size_bytes)
         if others[0]:
             self._keyed_batches[number] = records, others
         if self.connected:
@@ -174,4 +188,5 @@ cdef class PostLink:
             raise frames.BadFrame(f"ACCEPTED at {accepted.time_ms} ms")
         number = <object>accepted.batch
         self._keyed_batches.pop(number, None)
+        self._retries.pop(number, None)
         self.pending.accept(number, accepted.first_index, accepted.term, accepted.time_ms)

@@ -311,6 +311,10 @@ class RaftLink(PostLink, asyncio.Protocol):
 
     def _on_refused(self, body: memoryview) -> None:
         batch, reason = frames.decode_refused(body)
+        if (retry := self._retries.pop(batch, None)) is not None:
+            if self.pending.take_back(batch):
+                self.read(retry)
+            return
         records, others = self._keyed_batches.pop(batch, ([], []))
         if reason is not Refusal.ONE_BY_ONE:
             self.pending.refuse(batch, reason)
