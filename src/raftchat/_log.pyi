@@ -324,8 +324,11 @@ class LogReader:
     def bad_indexes(self) -> list[int]:
         """The sequences of segments whose index is unusable. Rebuild each, then call `use_index` again."""
 
-    def expire_checks(self) -> None:
-        """Check each index again at its next use: the kernel may have read it from the disk again since."""
+    def expire_checks(self) -> bool:
+        """Check each index again at its next use: the kernel may have read it from the disk again since.
+
+        Return whether an author index was damaged while it was open. Then results of `authors` may have been wrong.
+        """
 
     def mapped(self, last_index: int) -> list[Mapped]:
         """The segments with entries up to `last_index`, oldest first, except those that were gone when added."""

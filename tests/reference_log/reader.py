@@ -100,8 +100,9 @@ class LogReader:
                 found.append(Mapped(one.path, one.header.segment_id, one.base_index, last, one.start, data))
         return [segment for segment in found if segment.base_index <= last_index]
 
-    def expire_checks(self) -> None:
+    def expire_checks(self) -> bool:
         """Its indexes are copies in memory."""
+        return False
 
     def bad_indexes(self) -> list[int]:
         """Sequences of the segments whose index was to be used and cannot be: to be made again."""

@@ -10,6 +10,7 @@ from raftchat import _log
 from raftchat.log.author_index import AUTHORS_SUFFIX
 from raftchat.log.authors import NAME_BITS, SKIPPED, Names
 from raftchat.search import indexer
+from raftchat.search.author_indexer import AuthorIndexer
 from tests.search.history import History
 from tests.support.storage.store import again, open_store
 
@@ -115,11 +116,11 @@ def test_author_of_a_deleted_message_leaves_disk_and_memory_with_compaction(hist
     assert str(old) not in Path("/proc/self/maps").read_text()
 
 
-def test_segment_deleted_during_its_indexing_leaves_no_index(history: History, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_segment_deleted_during_its_indexing_leaves_no_index(history: History) -> None:
     fill(history)
     history.post("text", "other")
-    monkeypatch.setattr(indexer, "free_bytes", lambda _: history.compact() or 2**40)
-    assert history.indexer.step(history.extent())
+    segment = history.log.segments()[0]
+    assert AuthorIndexer(lambda *_: history.compact()).write_if_missing(segment.path, segment.last_index)
     assert files(history) == []
 
 
@@ -144,3 +145,24 @@ def test_authors_beyond_the_capacity_of_an_index_are_found(tmp_path: Path) -> No
     assert history.index() == 1
     assert names[-1].encode() not in files(history)[0].read_bytes()
     assert authors(history, tuple(names)) == names
+
+
+def test_an_index_that_cannot_be_written_does_not_hold_up_search(history: History) -> None:
+    fill(history)
+    Path(history.log.segments()[0].path).with_suffix(f"{AUTHORS_SUFFIX}.tmp").mkdir()
+    history.post("later")
+    history.log.roll()
+    with pytest.raises(IsADirectoryError):
+        history.index()
+    assert history.indexer.lag_entries(history.extent()) == 0
+
+
+def test_damage_to_an_open_index_is_reported_when_the_checks_expire(history: History) -> None:
+    expected = fill(history)
+    history.index()
+    assert (authors(history), history.reader.expire_checks()) == (expected, False)
+    authors(history)
+    (path,) = files(history)
+    with path.open("r+b") as file:
+        file.write(path.read_bytes().replace(b"yan", b"xan"))
+    assert (history.reader.expire_checks(), authors(history)) == (True, expected)

@@ -1,8 +1,8 @@
 """Warns about the kernel's limit on memory mappings per process (`vm.max_map_count`, 65,530 by default).
 
 The Raft process needs three mappings per segment: the log's own, and the maintenance thread's for segment and index. A
-worker needs two. The default is enough for 1.3 TiB, and all nodes reach it at nearly the same time. The kernel then
-reports ENOMEM.
+worker needs up to three. The default is enough for 1.3 TiB, and all nodes reach it at nearly the same time. The kernel
+then reports ENOMEM.
 """
 
 from __future__ import annotations

@@ -283,6 +283,9 @@ cdef bint is_whole(const Header *header, size_t size) noexcept:
 @cython.final
 cdef class AuthorIndex:
 
+    def is_intact(self):
+        return is_whole(<const Header *>self.mapping.data, self.mapping.size)
+
     cdef const uint32_t *beside(self, Index index, const Posting *postings) noexcept:
         """Return the codes for a room's postings. NULL: the segment has another index by now."""
         if index is None or checksum_in(index) != self.index_checksum:

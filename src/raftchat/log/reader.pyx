@@ -96,7 +96,8 @@ cdef class LogReader:
         cdef Part part
         for part in self.parts.known:
             part.expire_check()
-        self.author_indexes.clear()
+        used, self.author_indexes = self.author_indexes, {}
+        return not all([index is None or index.is_intact() for index in used.values()])
 
     def mapped(self, uint64_t last_index):
         """The segments with entries up to `last_index`, oldest first, except those that were gone when added."""

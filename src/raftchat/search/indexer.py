@@ -117,10 +117,14 @@ class Indexer:
         self._complete = ()
 
     def step(self, extent: Extent) -> bool:
-        """Write one author index, or else one run. False: none is due. Raises OSError."""
-        for each in extent.segments[-2::-1]:
-            if each.last_index <= extent.commit_index and self._authors.write_if_missing(each.path, each.last_index):
-                return True
+        """Write one run, or else one author index. False: none is due. Raises OSError."""
+        return self._write_run(extent) or any(
+            self._authors.write_if_missing(each.path, each.last_index)
+            for each in extent.segments[-2::-1]
+            if each.last_index <= extent.commit_index
+        )
+
+    def _write_run(self, extent: Extent) -> bool:
         for segment, last_index in self._pending(extent):
             is_active = segment is extent.segments[-1]
             if segment.path in self._unreadable or last_index < segment.base_index:

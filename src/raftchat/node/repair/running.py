@@ -12,6 +12,7 @@ import os
 import threading
 import time
 from collections.abc import Callable, Iterator
+from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from typing import NamedTuple
@@ -28,7 +29,7 @@ from raftchat.datadir.files import free_bytes
 from raftchat.datadir.ownership import snapshots_directory
 from raftchat.datadir.segment_files import read_header
 from raftchat.datadir.segment_gaps import Survey
-from raftchat.log.author_index import author_index_path
+from raftchat.log import author_index
 from raftchat.maintenance.interfaces import Counters, Segment, Stopping
 from raftchat.maintenance.io_throttle import IoThrottle
 from raftchat.maintenance.repairs import Repairs, Rewrite
@@ -174,7 +175,11 @@ class Repairer:
     def _check_index(self, segment: Segment, on_bytes: OnBytes) -> None:
         path = f"{segment.path.removesuffix('.log')}.idx"
         remove_index_if_unreadable(path.removesuffix(".idx") + TERMS_SUFFIX)
-        remove_index_if_unreadable(author_index_path(segment.path))
+        remove_index_if_unreadable(authors := author_index.author_index_path(segment.path))
+        with suppress(OSError), open(authors, "rb") as file:
+            on_bytes(len(data := file.read()))
+            if not author_index.is_intact(data):
+                os.unlink(authors)  # The search index's thread writes it again.
         if remove_index_if_unreadable(path):
             self._node.distrust_index(segment.sequence)
         try:

@@ -125,8 +125,10 @@ def _has_left_or_begun_marking(state: ChatState, applied: Slice) -> bool:
 
     Then its next post may have to join a room. An external person who leaves also loses the right to post there.
     """
-    mine = state.my_rooms
+    mine, entries = state.my_rooms, range(applied.first_index, applied.last_index + 1)
     for key, account in applied.events(RecordChanged):
-        if account and max(mine.first_record.get(account, 0), mine.record(account, key).left_at) >= applied.first_index:
+        if account and (
+            mine.first_record.get(account, 0) in entries or mine.record(account, key).left_at >= entries.start
+        ):
             return True
     return False

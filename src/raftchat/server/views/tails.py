@@ -108,6 +108,7 @@ class Tails:
         """The names of accounts. A message under another name concerns no account, not even a later one."""
         self._last_account = 0
         replica.subscribe(self._note_changes, Stage.FIRST, recover=self._drop_all)
+        replica.on_bad_authors = self._drop_all
 
     def number_of(self, account: Account) -> int:
         """Its name as rows have it."""

@@ -51,7 +51,7 @@ class Reader(FrameSource, apply.Source, retention.Source, Protocol):
     def drop_prefix(self, first_index: int) -> list[object]: ...
     def use_index(self, sequence: int) -> bool: ...
     def bad_indexes(self) -> list[int]: ...
-    def expire_checks(self) -> None: ...
+    def expire_checks(self) -> bool: ...
     def mapped(self, last_index: int) -> list[Mapped]: ...
     def entries(self, first_index: int, last_index: int, max_bytes: int = ...) -> Sequence[Entry]: ...
     def term_at(self, index: int) -> int: ...
@@ -110,6 +110,8 @@ class Replica(SliceLoop):
         """A post has waited in vain for a feature level. An upgrade can take days, so later posts do not wait."""
         self.behind = False
         """Entries after `committed_index` will not arrive for a while."""
+        self.on_bad_authors: Callable[[], None] = lambda: None
+        """Called if earlier results of `Reader.authors` may have come from a damaged file."""
         self.faults = faults
         self.expired_threads = ExpiredThreads()
         self._config = config
@@ -204,8 +206,8 @@ class Replica(SliceLoop):
             self._loop.call_later(_UNMAP_INTERVAL_S, self._unmap, segments)
 
     def expire_checks(self) -> None:
-        if self._reader is not None:
-            self._reader.expire_checks()
+        if self._reader is not None and self._reader.expire_checks():
+            self.on_bad_authors()
 
     def bad_indexes(self) -> list[int]:
         """Sequence numbers of the segments whose index is corrupt. Lookups work without it."""
