@@ -90,14 +90,20 @@ def raft_status(url: str, tokens: dict[str, str]) -> Any:
     return httpx2.get(f"{url}/raft", headers={"Authorization": f"Bearer {tokens[_ADMIN]}"}).raise_for_status().json()
 
 
-def post_roots(url: str, tokens: dict[str, str], message: str) -> list[tuple[str, int]]:
-    """Post messages to reply and react to, and return their rooms and IDs. Each round needs new ones."""
+def post_roots(url: str, tokens: dict[str, str], message: str, *, answered: bool = False) -> list[tuple[str, int]]:
+    """Post messages to reply and react to, and return their rooms and IDs. Each round needs new ones.
+
+    `answered`: each gets its first reply. That takes two commits, and the slower a round, the larger their share of it.
+    """
     random, roots = Random(2), []
     with httpx2.Client(base_url=url, timeout=60) as client:
         for room in ROOM_NAMES * (THREADS // ROOMS):
             login = {"Authorization": f"Bearer {tokens[random.choice(NAMES)]}"}
             answer = client.post(f"/rooms/{room}", json={"Message": message}, headers=login)
             roots.append((room, answer.raise_for_status().json()["ID"]))
+            if answered:
+                reply = {"Message": message, "ReplyTo": roots[-1][1], "ThreadOnly": True}
+                client.post(f"/rooms/{room}", json=reply, headers=login).raise_for_status()
     return roots
 
 

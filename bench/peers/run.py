@@ -6,7 +6,8 @@
 The nodes have a cluster key, and the team has an administrator. The works:
 
   posts    as our clients send them, by 20 accounts in 20 rooms, to the leader
-  replies  the same in 200 threads, which are new in each round
+  replies  the same in 200 threads, which have one reply when a round begins
+  threads  the same, but the round also has the first reply of each thread
   mixed    half posts, a quarter each replies and reactions; and beside them
            100 read marks a second on WebSockets, which the rate leaves out
   spread   posts to all three nodes
@@ -43,6 +44,7 @@ BUSY = 64
 WORKS = {
     "posts": (1, 8, BUSY, 512),
     "replies": (1, 8, BUSY, 512),
+    "threads": (1, BUSY),
     "mixed": (1, BUSY),
     "spread": (BUSY,),
     "plain": (BUSY,),

@@ -66,8 +66,9 @@ class Systems:
         posts = client_posts.loads(tokens, _MESSAGE)
 
         def prepare(work: str) -> Callable[..., wrk.Rate]:
-            if in_threads := {"replies": client_posts.replies, "mixed": client_posts.mixed}.get(work):
-                roots = client_posts.post_roots(leader.url, tokens, _MESSAGE)
+            if work in ("replies", "threads", "mixed"):
+                in_threads = client_posts.mixed if work == "mixed" else client_posts.replies
+                roots = client_posts.post_roots(leader.url, tokens, _MESSAGE, answered=work == "replies")
                 load = partial(wrk.run, [leader.url], requests=in_threads(tokens, _MESSAGE, roots))
                 return partial(read_marks.beside, load, leader.url, tokens) if work == "mixed" else load
             run = {"plain": posts.plain, "guest": posts.of_guest}.get(work, posts.of_clients)
