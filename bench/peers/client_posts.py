@@ -93,7 +93,7 @@ def raft_status(url: str, tokens: dict[str, str]) -> Any:
 def post_roots(url: str, tokens: dict[str, str], message: str, *, answered: bool = False) -> list[tuple[str, int]]:
     """Post messages to reply and react to, and return their rooms and IDs. Each round needs new ones.
 
-    `answered`: each gets its first reply. That takes two commits, and the slower a round, the larger their share of it.
+    `answered`: each gets its first reply. That takes two entries, and the slower a round, the larger their share of it.
     """
     random, roots = Random(2), []
     with httpx2.Client(base_url=url, timeout=60) as client:

@@ -9,6 +9,8 @@ from functools import partial
 
 import uvloop
 
+from raftchat import _log
+from raftchat.chat.rooms.my_rooms import KIND_MARKS
 from raftchat.config import KIB, Config
 from raftchat.ipc import frames
 from raftchat.ipc.frames import Accepted, FrameReader, FrameType
@@ -181,6 +183,20 @@ def test_after_lone_posts_catching_up_starts_a_round_at_once_which_no_later_post
         assert (first, second, link.rounds) == ([7], [], 2)
 
     play(scenario, Config())
+
+
+def test_a_post_does_not_wait_for_read_marks_that_the_node_holds() -> None:
+    async def scenario(link: RaftLink, theirs: socket.socket) -> None:
+        outcomes: list[object] = []
+        for _ in range(3):
+            link.propose_alone(_log.pack(KIND_MARKS, b"", b"[]"), outcomes.append)
+        link.propose(b"r", outcomes.append)
+        await turns()
+        assert len(batches(theirs)) == 4
+        link.pending.abandon()
+        assert (len(outcomes), link._in_flight()) == (4, 0)
+
+    play(scenario, Config(post_gather_max_ms=100_000))
 
 
 def test_what_is_no_post_leaves_at_once_and_alone() -> None:

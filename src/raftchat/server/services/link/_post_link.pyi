@@ -62,6 +62,9 @@ class PostLink:
         there, `retry` is called as after a `catch_up`, and `resolve` is not.
         """
 
+    def _in_flight(self) -> int:
+        """How many requests the next commits will end. Read marks do not count: the node may hold them for a second."""
+
     def propose_alone(self, record: bytes, resolve: Resolve) -> None:
         """Propose a command at once, in its own batch: a full disk refuses every batch that contains a post."""
 

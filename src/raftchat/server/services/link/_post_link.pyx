@@ -8,9 +8,13 @@ from cpython.bytes cimport PyBytes_AS_STRING, PyBytes_FromStringAndSize, PyBytes
 from libc.stdint cimport uint8_t, uint32_t, uint64_t
 from libc.string cimport memcpy
 
+from raftchat.log.record cimport HEADER_BYTES, Record
 from raftchat.server.services.link._queues cimport Outbox
 from raftchat.server.services.link.pending cimport PendingPosts
 
+from functools import partial
+
+from raftchat.chat.rooms.my_rooms import KIND_MARKS
 from raftchat.ipc import frames
 from raftchat.ipc.outcome import Failure
 
@@ -66,6 +70,7 @@ cdef class PostLink:
     cdef object _time, _commit, _turn, _reader
     cdef Py_ssize_t _uncommitted_max_bytes
     cdef Py_ssize_t _partial_bytes      # of an incomplete frame, which the reader holds
+    cdef Py_ssize_t _marks              # pending proposals of read marks
     cdef uint64_t _lone_in_a_row
     cdef double _timeout_ms
 
@@ -99,8 +104,21 @@ cdef class PostLink:
             self._transport.write(frames.encode_propose_next(applied_index, self._batch, record, other))
 
     def propose_alone(self, bytes record not None, resolve):
-        if self._can_propose(resolve):
-            self._propose([record], [resolve], [b""], len(record))
+        if not self._can_propose(resolve):
+            return
+        cdef bint stays_quiet = False
+        if len(record) >= HEADER_BYTES and (<const Record *>PyBytes_AS_STRING(record)).kind == KIND_MARKS:
+            self._marks += 1
+            resolve, stays_quiet = partial(self._resolve_marks, resolve), self._is_quiet
+        self._propose([record], [resolve], [b""], len(record))
+        self._is_quiet = stays_quiet
+
+    def _resolve_marks(self, resolve, outcome):
+        self._marks -= 1
+        resolve(outcome)
+
+    cpdef Py_ssize_t _in_flight(self):
+        return self.pending.posts + self._carried - self._marks
 
     cdef bint _can_propose(self, resolve) except -1:
         """Whether a proposal can be sent. If not, `resolve` has been called with the failure."""
@@ -129,7 +147,7 @@ cdef class PostLink:
             self._transport.write(_propose_frame(self._batch, records, others))
 
     def data_received(self, bytes data not None):
-        cdef Py_ssize_t in_flight = self.pending.posts + self._carried, taken = 0
+        cdef Py_ssize_t in_flight = self._in_flight(), taken = 0
         try:
             if not self._partial_bytes:
                 taken = self._take_commits(data)
@@ -142,7 +160,7 @@ cdef class PostLink:
         if self._answered is not None:
             # Answer after the listener's turn, which may have applied the entries that these reads need.
             self._answer_reads()
-        cdef Py_ssize_t decided = in_flight - self.pending.posts - self._carried
+        cdef Py_ssize_t decided = in_flight - self._in_flight()
         if decided == in_flight == 1 and not self.outbox.records and not self._catching_up:
             self._lone_in_a_row += 1
             self._is_quiet = self._lone_in_a_row >= QUIET_AFTER

@@ -360,7 +360,7 @@ class RaftLink(PostLink, asyncio.Protocol):
         self.outbox.open_bytes = 0
         self.waiting.deadline_ms = 0
         waiting = len(self.outbox) + len(self._catching_up)
-        if waiting and not self._batch_timer.holds(waiting, self.pending.posts + self._carried):
+        if waiting and not self._batch_timer.holds(waiting, self._in_flight()):
             self._send_outbox()
         self.read_rounds.begin()
 
