@@ -19,10 +19,9 @@ from raftchat.chat.messages.keys import meta_of
 from raftchat.ipc.membership_requests import Action, Change
 from raftchat.peers import codec
 from raftchat.raft.messages import AppendEntries, AppendReply
-from tests.support.raft.driver import CONFIG, Node
+from tests.support.raft.driver import CONFIG, Node, plain
 
 STEPS = 1500
-_NOT_STATE = ("config", "log", "random", "pack_membership")
 _ODD = {
     AppendEntries: ({"term": 1}, {"batch": None}, {"batch": None, "prev_index": 0, "prev_term": 0}, {"round": 0}),
     AppendReply: (
@@ -33,12 +32,6 @@ _ODD = {
         {"match_index": 10**9},
     ),
 }
-
-
-def plain(value):
-    if dataclasses.is_dataclass(value):
-        return {f.name: plain(getattr(value, f.name)) for f in dataclasses.fields(value) if f.name not in _NOT_STATE}
-    return {key: plain(each) for key, each in value.items()} if isinstance(value, dict) else value
 
 
 def difference(one, other):

@@ -16,8 +16,7 @@ from raftchat.chat.messages.keys import KEY_SIZE_BYTES, meta_of
 from raftchat.raft import HardState, Membership, Persisted
 from raftchat.raft.messages import AppendEntries, AppendReply, InstallSnapshot, ReadIndexReply, ReadIndexRequest
 from raftchat.raft.progress import Flow
-from tests.differential.replication import plain
-from tests.support.raft.driver import CONFIG, Node, lead_with_two_followers, post
+from tests.support.raft.driver import CONFIG, Node, lead_with_two_followers, plain, post
 
 SMALL = dataclasses.replace(CONFIG, append_size_max_bytes=CONFIG.record_size_max_bytes, segment_size_bytes=1 << 20)
 URLS = {n: f"http://n{n}" for n in (1, 2, 3)}

@@ -10,7 +10,7 @@ from raftchat import _log
 from raftchat.log.author_index import AUTHORS_SUFFIX
 from raftchat.log.authors import NAME_BITS, SKIPPED, Names
 from raftchat.search import indexer
-from raftchat.search.author_indexer import AuthorIndexer
+from raftchat.search.author_indexer import AuthorIndexer, remove_if_damaged
 from tests.search.history import History
 from tests.support.storage.store import again, open_store
 
@@ -166,3 +166,13 @@ def test_damage_to_an_open_index_is_reported_when_the_checks_expire(history: His
     with path.open("r+b") as file:
         file.write(path.read_bytes().replace(b"yan", b"xan"))
     assert (history.reader.expire_checks(), authors(history)) == (True, expected)
+
+
+def test_the_scrub_removes_only_a_damaged_index(history: History) -> None:
+    fill(history)
+    history.index()
+    (path,) = files(history)
+    assert remove_if_damaged(str(path)) == path.stat().st_size
+    path.write_bytes(path.read_bytes().replace(b"yan", b"xan"))
+    remove_if_damaged(str(path))
+    assert (files(history), remove_if_damaged(str(path))) == ([], 0)

@@ -24,7 +24,7 @@ from raftchat.server.actions.proving import SecondFactor
 from raftchat.server.actions.reach import find_message, reach_message, reach_room
 from raftchat.server.actions.reacting import pin, react
 from raftchat.server.actions.writing import admit
-from raftchat.server.fast_path import posts as fast_path
+from raftchat.server.fast_path import permits
 from raftchat.server.http.problems import Problem
 from raftchat.server.services.services import Services
 from tests.server.drivers import POSTED, code_of, drivers
@@ -46,14 +46,14 @@ def taken_in_c(monkeypatch: pytest.MonkeyPatch) -> list[bool]:
     """What the C fast path was told about the posts that it could encode."""
     answers: list[bool] = []
 
-    permit = fast_path.permit
+    permit = permits.permit
 
     def noted(*arguments: Any) -> Any:
         given = permit(*arguments)
         answers.append(given is not None)
         return given
 
-    monkeypatch.setattr(fast_path, "permit", noted)
+    monkeypatch.setattr(permits, "permit", noted)
     return answers
 
 

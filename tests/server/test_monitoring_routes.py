@@ -188,7 +188,8 @@ def test_every_route_is_in_the_document(shared: Worker) -> None:
     routed = {route.path for route in app._starlette.routes} | {"/rooms/{room}"}
     # Slack's documentation describes these.
     routed = {path for path in routed if not path.startswith(("/slack/", "/api/"))}
-    assert routed - {"/web/{path:path}", "/web/libraries/{path:path}"} == set(DOCUMENT["paths"])
+    only_for_the_page = {"/web/{path:path}", "/web/libraries/{path:path}", "/me/start"}
+    assert routed - only_for_the_page == set(DOCUMENT["paths"])
 
 
 def test_every_documented_method_is_routed_and_others_are_not(shared: Worker) -> None:

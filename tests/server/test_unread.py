@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import json
 import random
+from types import SimpleNamespace
 
 import pytest
 
@@ -272,5 +273,21 @@ def test_a_few_messages_that_do_not_count_add_few_rows_to_a_tail(worker: Worker)
         )
         assert await story.counts.count(account, b"hall", 0, NoPauses()) == story.scan(account, b"hall", 0)
         assert story.counts.tails.rows < 1300
+
+    run(worker, tell())
+
+
+def test_tails_are_dropped_when_an_author_index_turns_out_damaged(worker: Worker) -> None:
+    async def tell() -> None:
+        story = Story(worker)
+        account, tails = await story.account("yan"), story.counts.tails
+        await story.commit(Command(KIND_POST, b"hall", encode_post("zoe", "x")))
+        await story.counts.count(account, b"hall", 0, NoPauses())
+        tails._replica.expire_checks()
+        assert tails.rows
+        with pytest.MonkeyPatch.context() as patch:
+            patch.setattr(tails._replica, "_reader", SimpleNamespace(expire_checks=lambda: True))
+            tails._replica.expire_checks()
+        assert not tails.rows
 
     run(worker, tell())

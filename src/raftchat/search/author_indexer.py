@@ -10,7 +10,8 @@ import os
 from collections.abc import Callable, Set
 
 from raftchat._log import LogError
-from raftchat.log.author_index import author_index_path, build_author_index
+from raftchat.log.author_index import author_index_path as author_index_path
+from raftchat.log.author_index import build_author_index, is_intact
 
 
 class AuthorIndexer:
@@ -51,6 +52,15 @@ class AuthorIndexer:
         # The log unlinks a segment before this file. So either it sees the file, or we see no segment.
         if not os.path.exists(segment_path):
             os.unlink(path)
+
+
+def remove_if_damaged(path: str) -> int:
+    """Delete an author index whose checksum is wrong, so that it is written again. Return how many bytes were read."""
+    with contextlib.suppress(OSError), open(path, "rb") as file:
+        if not is_intact(data := file.read()):
+            os.unlink(path)
+        return len(data)
+    return 0
 
 
 def _has_file(segment_path: str) -> bool:

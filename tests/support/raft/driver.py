@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import dataclasses
 import errno
 from pathlib import Path
 from random import Random
@@ -18,6 +19,7 @@ from raftchat.raft import HardState, Membership, Persisted, Raft, Role
 from raftchat.raft.messages import AppendEntries, AppendReply, InstallSnapshot, VoteReply
 
 CONFIG = Config(segment_size_bytes=256 * 1024 + 4096)
+_NOT_STATE = ("config", "log", "random", "pack_membership")
 
 
 class LogThatMayBeFull:
@@ -229,3 +231,10 @@ def lead_with_two_followers(node: Node) -> None:
     assert node.driver.caught_up
     node.sent.clear()
     node.told.clear()
+
+
+def plain(value):
+    """The state of a core as values that can be compared."""
+    if dataclasses.is_dataclass(value):
+        return {f.name: plain(getattr(value, f.name)) for f in dataclasses.fields(value) if f.name not in _NOT_STATE}
+    return {key: plain(each) for key, each in value.items()} if isinstance(value, dict) else value

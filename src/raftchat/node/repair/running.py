@@ -12,7 +12,6 @@ import os
 import threading
 import time
 from collections.abc import Callable, Iterator
-from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from typing import NamedTuple
@@ -29,7 +28,6 @@ from raftchat.datadir.files import free_bytes
 from raftchat.datadir.ownership import snapshots_directory
 from raftchat.datadir.segment_files import read_header
 from raftchat.datadir.segment_gaps import Survey
-from raftchat.log import author_index
 from raftchat.maintenance.interfaces import Counters, Segment, Stopping
 from raftchat.maintenance.io_throttle import IoThrottle
 from raftchat.maintenance.repairs import Repairs, Rewrite
@@ -37,6 +35,7 @@ from raftchat.node.repair.donor import CommittedLog
 from raftchat.node.repair.donors import Donors, Unrepaired
 from raftchat.node.repair.new_blocks import remove_index_if_unreadable
 from raftchat.node.repair.scrub import ScrubSchedule
+from raftchat.search import author_indexer
 from raftchat.watched_threads import note_failure
 
 log = logging.getLogger(__name__)
@@ -175,11 +174,8 @@ class Repairer:
     def _check_index(self, segment: Segment, on_bytes: OnBytes) -> None:
         path = f"{segment.path.removesuffix('.log')}.idx"
         remove_index_if_unreadable(path.removesuffix(".idx") + TERMS_SUFFIX)
-        remove_index_if_unreadable(authors := author_index.author_index_path(segment.path))
-        with suppress(OSError), open(authors, "rb") as file:
-            on_bytes(len(data := file.read()))
-            if not author_index.is_intact(data):
-                os.unlink(authors)  # The search index's thread writes it again.
+        remove_index_if_unreadable(authors := author_indexer.author_index_path(segment.path))
+        on_bytes(author_indexer.remove_if_damaged(authors))
         if remove_index_if_unreadable(path):
             self._node.distrust_index(segment.sequence)
         try:
