@@ -8,6 +8,7 @@ import shutil
 import subprocess
 import sys
 from itertools import pairwise
+from pathlib import Path
 
 import pytest
 
@@ -20,13 +21,13 @@ from tests.support.chat.random_story import stories
 pytestmark = pytest.mark.process
 
 
-def printed_by_the_release(module, seeds, directory):
-    """The output of a module of `tests/chat/`, with the release's source and the release's other test helpers."""
+def printed_by_the_release(file, seeds, directory):
+    """The output of a file below `tests/`, with the release's source and the release's other test helpers."""
     archive = subprocess.check_output(["git", "archive", LATEST.commit, "tests/chat", "tests/support"], cwd=ROOT)
     subprocess.run(["tar", "-x", "-C", directory], input=archive, check=True)
     (directory / "tests/__init__.py").touch()
-    shutil.copy(ROOT / f"tests/chat/{module}.py", directory / "tests/chat")
-    command = [sys.executable, "-m", f"tests.chat.{module}", *map(str, seeds)]
+    shutil.copy(ROOT / "tests" / file, directory / "tests/chat")
+    command = [sys.executable, "-m", f"tests.chat.{Path(file).stem}", *map(str, seeds)]
     environment = os.environ | {"PYTHONPATH": str(LATEST.build())}
     return subprocess.check_output(command, cwd=directory, env=environment, text=True).rstrip("\n").split("\n")
 
@@ -39,14 +40,16 @@ def in_batches(*ends):
 
 @in_batches(5, 25, 50, 75, 100)
 def test_each_entry_gives_the_released_bytes_refusal_and_hash(seeds, tmp_path):
-    for line, theirs in zip(stories(seeds), printed_by_the_release("random_story", seeds, tmp_path), strict=True):
+    for line, theirs in zip(
+        stories(seeds), printed_by_the_release("support/chat/random_story.py", seeds, tmp_path), strict=True
+    ):
         assert line == theirs
 
 
 @in_batches(15, 30, 45)
 def test_replaying_the_last_releases_log_gives_the_same_refusals_and_state_hashes(seeds, tmp_path):
     applied = set()
-    for seed, line in zip(seeds, printed_by_the_release("print_story", seeds, tmp_path), strict=True):
+    for seed, line in zip(seeds, printed_by_the_release("chat/print_story.py", seeds, tmp_path), strict=True):
         log, state = MemoryLog(), ChatState()
         for kind, key, value, time_ms, refusal, state_hash in json.loads(line):
             index = log.append(kind, bytes.fromhex(key), bytes.fromhex(value), time_ms)
