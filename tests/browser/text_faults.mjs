@@ -16,7 +16,7 @@
   const formatted = new Set([" and ", " or "]);
   const recording = (format) => function (...given) {
     const text = format.apply(this, given);
-    if (ENGLISH.test(text)) formatted.add(text.toLowerCase());
+    if (ENGLISH.test(text)) formatted.add(text);
     return text;
   };
   for (const { prototype } of [Intl.DateTimeFormat, Intl.NumberFormat, Intl.RelativeTimeFormat]) {
@@ -49,8 +49,11 @@
 
   /** `excused` is a pattern of the names that no language translates. */
   globalThis.unmarkedTexts = (excused) => {
-    const [known, names] = [[...formatted].sort((a, b) => b.length - a.length), new RegExp(excused, "g")];
-    const rest = (text) => known.reduce((left, each) => left.replaceAll(each, " "), text.replace(names, " ").toLowerCase()).replace(SYNTAX, "");
+    const names = new RegExp(excused, "g");
+    const withoutNames = (text) => text.replace(names, " ").toLowerCase();
+    // A formatted text may hold such a name too, as in "9:00 AM UTC".
+    const known = [...formatted].map(withoutNames).sort((a, b) => b.length - a.length);
+    const rest = (text) => known.reduce((left, each) => left.replaceAll(each, " "), withoutNames(text)).replace(SYNTAX, "");
     return [...shownElements()].flatMap((element) =>
       textsOf(element).filter((text) => ENGLISH.test(text) && ENGLISH.test(rest(text))).map((text) => `unmarked in ${placeOf(element)}: ${text.trim()}`));
   };
