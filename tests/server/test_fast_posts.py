@@ -81,7 +81,7 @@ class Team:
         return root["ID"], reply["ID"]
 
     async def post_one_at_a_time(self) -> None:
-        """Until the link expects no burst."""
+        """Send so many single posts that the worker proposes the next one without waiting for a batch."""
         for _ in range(16):
             await self.answers(request())
         self.worker.new_entries()

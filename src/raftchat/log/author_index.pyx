@@ -299,7 +299,7 @@ cdef class AuthorIndex:
 
 
 cdef AuthorIndex open_author_index(str path, Index index):
-    """Map and check the file that belongs to a checked index. None: it is unusable. A damaged one is deleted."""
+    """Map and verify a segment's author index. Return None if it is unusable, and delete it if it is damaged."""
     cdef AuthorIndex found = AuthorIndex.__new__(AuthorIndex)
     cdef const Header *header
     try:

@@ -53,10 +53,10 @@ class ShortTurns:
         wall_ms: int,
         last_index: int | None = None,
     ) -> bool:
-        """As `Driver.propose`. With `last_index`, the log must end there. False: declined."""
+        """Append and send a worker's batch at once, or return False. With `last_index`, the log must end there."""
 
     def step(self, message: AnyMessage | Persisted, now_ms: float) -> bool:
-        """As `Driver.receive` or `Driver.persisted`. False: declined."""
+        """Handle a peer's message or a completed flush at once. False: the caller must give it to the driver."""
 
     def announce_segments(self) -> None:
         """Tell the workers of a new segment, if any. They must know it before the commit index that needs it."""

@@ -90,7 +90,7 @@ class Welcome(Struct, frozen=True):
     tls: ssl.SSLContext | None = None
     """A TLS handshake with this context follows the reply (`tls.begin_tls`)."""
     has_one_mac: bool = False
-    """Both sides have sent `ONE_MAC`."""
+    """Both nodes have agreed on one MAC at the start of the TLS stream, in place of one for each record."""
 
 
 class Refused(Struct, frozen=True):

@@ -16,10 +16,10 @@ class SteadyState:
         """Return whether the last turn left a steady state. Only then may the other methods be called."""
 
     def propose(self, now_ms: float, records: bytes | bytearray | memoryview, time_ms: int) -> tuple[int, int] | None:
-        """As `Raft.propose`. None: declined."""
+        """Append records as the leader, and return their first and last index. None: they need a whole turn."""
 
     def step(self, now_ms: float, m: AppendEntries | AppendReply | Persisted) -> bool:
-        """As `Raft.step`. False: declined."""
+        """Handle a peer's message or a completed flush. False: nothing has changed, and it needs a whole turn."""
 
     def ready(self, waiting: Container[int]) -> list[tuple[int, PeerMessage]]:
         """Return the messages that `Raft.ready` would."""

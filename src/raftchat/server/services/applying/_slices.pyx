@@ -33,7 +33,7 @@ cdef class Subscription:
         self.only = only
 
     cdef bint wants(self, set kinds) except -1:
-        """Whether it gets a slice that is not plain, and whose events are of these classes."""
+        """Whether the subscriber is called for a slice with commands or events. `kinds`: the classes of its events."""
         for kind in self.only:
             if kind in kinds:
                 return True
