@@ -14,7 +14,7 @@ import { hasUnread, roomOf, titleOf } from "./rooms.js";
 
 const LEVELS = [
   ["all", t("All messages"), "bell"],
-  ["mentions", t("Mentions only"), "at"],
+  ["mentions", t("Mentions, keywords, replies"), "at"],
   ["nothing", t("Nothing (mute)"), "bell-off"],
 ];
 // Every direct message counts as a mention.
@@ -52,7 +52,7 @@ export function showRoomMenu(app, opener, name) {
     store.account && !room.archived && topic,
     ...slots.roomActions.all(name).flat(),
     "-",
-    // Translators: above "All messages", "Mentions only" and "Nothing"
+    // Translators: above "All messages", "Mentions, keywords, replies" and "Nothing"
     { heading: t("Notify me about") },
     ...(room.direct ? DIRECT_LEVELS : LEVELS).map(level),
     notifier.state() === "off" && { label: t("Turn on notifications in this browser"), run: notifier.toggle },
