@@ -3,6 +3,7 @@
 import os
 import shutil
 import subprocess
+import sys
 
 import pytest
 import yaml
@@ -15,20 +16,43 @@ LACKS = {
 }
 
 
-@pytest.mark.deep
-@pytest.mark.process
-@pytest.mark.skipif(os.geteuid() != 0 or not shutil.which("keepalived"), reason="this needs root and keepalived")
-@pytest.mark.parametrize("lacking", LACKS)
-def test_keepalived_takes_no_address_without_a_node(tmp_path, lacking):
+def keepalived_log(directory, preparation):
+    """Run the recipe for seven seconds on a server of its own, after the shell command `preparation`."""
+    if os.geteuid() != 0 or not shutil.which("keepalived"):
+        pytest.skip("this needs root and keepalived")
     script = f"""
-        {LACKS[lacking]}
         ip link set lo up && ip link add eth0 up type veth peer name far && ip link set far up
         ip addr add 10.0.0.1/24 dev eth0
+        {preparation}
         timeout 7 keepalived -n -l --vrrp -p "$PWD/pid" -r "$PWD/vrrp.pid" -f "$0"
     """
-    command = ["unshare", "--net", "--mount", "sh", "-ec", script, ROOT / "deploy/keepalived.conf"]
-    said = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True).stderr
+    own_server = ["unshare", "--net", "--mount", "--pid", "--fork", "--mount-proc"]
+    command = [*own_server, "sh", "-ec", script, ROOT / "deploy/keepalived.conf"]
+    return subprocess.run(command, cwd=directory, capture_output=True, text=True).stderr
+
+
+@pytest.mark.deep
+@pytest.mark.process
+@pytest.mark.parametrize("lacking", LACKS)
+def test_keepalived_takes_no_address_without_a_node(tmp_path, lacking):
+    said = keepalived_log(tmp_path, LACKS[lacking])
     assert ("(ready) failed" in said, "MASTER" in said) == (True, False), said
+
+
+@pytest.mark.deep
+@pytest.mark.process
+@pytest.mark.parametrize(
+    ("ready_by_port", "passes"), [({9121: True}, True), ({12380: True}, True), ({9121: False, 12380: True}, False)]
+)
+def test_keepalived_checks_port_12380_only_if_nothing_listens_on_9121(tmp_path, ready_by_port, passes):
+    servers = [
+        f"""mkdir {port}; touch {port}/{"readyz" if is_ready else "other"}
+        {sys.executable} -m http.server -b 127.0.0.1 -d {port} {port} &
+        curl -s --noproxy '*' --retry 9 --retry-connrefused http://127.0.0.1:{port}/"""
+        for port, is_ready in ready_by_port.items()
+    ]
+    said = keepalived_log(tmp_path, "\n".join(servers))
+    assert ("GET /readyz" in said, "(ready) succeeded" in said) == (True, passes), said
 
 
 def test_a_container_that_trusts_its_gateway_is_published_only_on_loopback():
