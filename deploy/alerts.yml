@@ -8,7 +8,7 @@ groups:
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} is down or hangs. See `journalctl -u raft-chat` there."
+          summary: "{{ $labels.instance }} is down, hangs, or is out of reach. See `journalctl -u raft-chat` there."
 
       # Based on `up`, so that it also fires when no node answers at all.
       - alert: RaftChatNoQuorum
@@ -16,7 +16,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.job }} has no leader, and nobody can post. Start the missing nodes."
+          summary: "{{ $labels.job }} has no leader, or Prometheus reaches no node. See `raft-chat status`."
 
       # Every problem of `raft-chat status` that has no rule of its own here, also those of later versions.
       - alert: RaftChatProblem

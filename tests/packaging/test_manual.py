@@ -24,6 +24,7 @@ from tests.packaging.manual import (
     on_the_internet,
     start_team,
 )
+from tests.packaging.servers import Server
 from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.packaging, pytest.mark.wheels, pytest.mark.timeout(3600)]
@@ -40,6 +41,7 @@ def test_three_servers_with_a_domain_and_tokens(tmp_path: Path) -> None:
         start_team(net, first := servers[0])
         assert net.request(net.machines[0], "POST", "/rooms/ops", json={"Message": "on one"}).is_success
         grow(net, servers)
+        check_metrics_with_a_domain(first, servers[1])
         first.type(blocks("A lost or damaged directory")[0].partition("\n")[2].partition("# on")[0])
         assert first.type("raft-chat status --wait").count("voter") == 2
         for server, machine in zip(servers, net.machines, strict=True):
@@ -138,6 +140,15 @@ def test_an_imported_server_grows_to_three_closed_and_under_posts(operator: Oper
     visitor.log_in(URL)
     assert [each["Message"] for each in visitor.ask(f"{URL}/rooms/ops?limit=1000")] == texts
     first.boot()
+
+
+def check_metrics_with_a_domain(node: Server, prometheus: Server) -> None:
+    """After the manual's steps, the first target in prometheus.yml answers from another server."""
+    on_node, on_prometheus = re.split("# on .*\n", blocks("Metrics of nodes with a domain")[0])[1:]
+    node.type(on_node)
+    recipe = prometheus.type(f"cp -r /usr/share/raft-chat/. deploy\n{on_prometheus}cat deploy/prometheus.yml")
+    (target,) = re.findall(r"10\.0\.0\.1:\d+", recipe)
+    assert "raftchat_raft_up 1" in prometheus.on_network(f"curl -fsS --noproxy '*' http://{target}/metrics")
 
 
 def check_service(operator: Operator) -> None:
