@@ -32,7 +32,7 @@ ROUND_TRIP_S = 0.4
 PEOPLE = 20
 ROOMS = 40
 MESSAGES = 200
-"""In the room that is opened."""
+"""The number of messages in the room that the browser opens."""
 VISITS = (
     # name, address, unread messages, aim in seconds
     ("empty cache", "/#/design", 5, 6),
@@ -82,7 +82,7 @@ def first_message_s(context: BrowserContext, link: SlowLink, url: str) -> float:
 
 
 def has_brotli(node: Node, locale: str) -> bool:
-    """Whether the page's large files are ready. A worker begins to compress them for its first visitor."""
+    """Whether the node serves the page's large files with Brotli yet. The first call starts the compression."""
     with httpx2.Client(
         base_url=node.url, headers={"Accept-Language": locale}, verify=node.verify, timeout=60
     ) as client:
@@ -95,7 +95,7 @@ def has_brotli(node: Node, locale: str) -> bool:
 def test_first_message_on_a_slow_link(
     benchmark: BenchmarkFixture, new_context: NewContext, team: Node, locale: str, case: str
 ) -> None:
-    """The aims are for Brotli, and a link whose connections cost nothing, as under a browser's own throttling."""
+    """Time each visit. The aims apply only with Brotli and free connection setup, as in a browser's throttling."""
     context = new_context(locale=locale, service_workers="allow")
     if case == "gzip":
         context.set_extra_http_headers({"Accept-Encoding": "gzip"})

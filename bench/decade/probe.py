@@ -43,7 +43,7 @@ def start(node: Node) -> tuple[float, float]:
 
 
 def node_on(history: History, *flags: str, program: str = "") -> Node:
-    """`program`: another version's `raft-chat` command."""
+    """Return a node for the history, not yet started. `program`: another version's `raft-chat` command."""
     port = free_port()
     command = [program] if program else raft_chat()
     command += ["--id", "1", "--cluster", history.peer_url, "--port", str(port), *flags]

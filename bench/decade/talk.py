@@ -18,7 +18,7 @@ from raftchat.chat.state import ChatState
 SCALE = 10
 SHIFTS = team.SHIFTS // SCALE
 WITH_KEYWORDS, WITH_NEW_KEYWORDS = 400, 401
-"""Numbers of accounts. One has had keywords from the start, the other adds them in the last shift."""
+"""The numbers of two accounts: the first has keywords from the start, the second adds them in the last shift."""
 _DELETIONS, _GROUP_MENTIONS, _GROUP_SIZE = 20, 2, 12
 
 
@@ -52,7 +52,7 @@ class Talk(Team):
         assert state.changes.count_between(1, state.applied_index) == self._shifts * (team.EDITS - 1 + _DELETIONS) + 1
 
     def _add_keywords(self, person: int) -> None:
-        """The account also joins every tenth room, as people in the decade do. Keywords count only there."""
+        """Give an account keywords and make it join every tenth room, because keywords count only in joined rooms."""
         account, session = self._accounts[person], self._sessions[person]
         keywords = {max(self._text().split(), key=len) for _ in range(5)}
         self._add(*SetPreferences(by=account, keywords=sorted(keywords)).command())

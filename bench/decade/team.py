@@ -144,7 +144,7 @@ class Team:
         return b"".join(self._records), list(self._shown.values())
 
     def check_counts(self, state: ChatState) -> None:
-        """Edits and marks beyond a limit would be dropped without a refusal."""
+        """Assert that the state holds all that was generated. Edits and marks beyond a limit are dropped silently."""
         shifts = self._shifts
         assert state.rooms.message_count == shifts * MESSAGES + 1
         assert state.changes.count_between(1, state.applied_index) == shifts * (EDITS - 1) + 1

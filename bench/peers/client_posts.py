@@ -25,7 +25,7 @@ ROOM_NAMES = [f"room-{number}" for number in range(ROOMS)]
 THREADS = 200
 REQUESTS = 10_000
 MIX = ("post", "reply", "post", "reaction")
-"""The mixed load repeats these."""
+"""The sequence of requests that the mixed load repeats."""
 _ADMIN = "boss"
 _PASSWORD = "a benchmark's password"
 _WEB = """{target} HTTP/1.1
@@ -93,7 +93,8 @@ def raft_status(url: str, tokens: dict[str, str]) -> Any:
 def post_roots(url: str, tokens: dict[str, str], message: str, *, answered: bool = False) -> list[tuple[str, int]]:
     """Post messages to reply and react to, and return their rooms and IDs. Each round needs new ones.
 
-    `answered`: each gets its first reply. That takes two entries, and the slower a round, the larger their share of it.
+    `answered`: also post each message's first reply. A first reply takes two entries, so first replies would weigh more
+    in a slow round than in a fast one.
     """
     random, roots = Random(2), []
     with httpx2.Client(base_url=url, timeout=60) as client:

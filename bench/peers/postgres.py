@@ -60,7 +60,7 @@ class Postgres:
     def __init__(self, root: Path, directory: Path) -> None:
         """`root`: the directory that has the packages' `usr`."""
         self.pids: list[int] = []
-        """Of the three servers, the primary's first."""
+        """The process IDs of the three servers, the primary's first."""
         self._programs = max(root.glob(_PGBENCH)).parent
         self._directory = directory
         self._ports = [str(free_port()) for _ in range(3)]
@@ -108,7 +108,7 @@ class Postgres:
         return rate
 
     def reset(self) -> None:
-        """Leave no vacuum, replay or checkpoint for later. Raises unless both standbys are still in the quorum.
+        """Finish the background work of a round. Raises unless both standbys are still in the quorum.
 
         The table is emptied, because after a checkpoint the next round would log each old page that it changes in full.
         """
@@ -143,7 +143,7 @@ class Postgres:
 
 
 def rate_in_log(log: str) -> Rate:
-    """Return the rate in pgbench's log, from when each connection has its first answer: a new backend is slow."""
+    """Return the rate in pgbench's log. New backends are slow, so count from when all connections have an answer."""
     answers, first_s = [], dict[int, float]()
     for line in log.splitlines():
         client, _, took_us, _, ended_s, ended_us = map(int, line.split())

@@ -18,15 +18,15 @@ from bench.peers.client_posts import NAMES, ROOM_NAMES
 from bench.wrk import Rate
 
 PER_S = 100
-"""So everybody marks each room every 4 s: it has new messages by then, and no mark replaces one that still waits."""
+"""Read marks a second. Each account marks each room every 4 s, so no mark replaces one that is still pending."""
 _NEWEST = 2**53 - 1
-"""A node lowers a mark to the room's newest message."""
+"""An ID above all messages. A node lowers such a mark to the room's newest message."""
 _COMMIT_S = 1.1
 
 
 def beside(load: Callable[..., Rate], url: str, tokens: dict[str, str], **options: int) -> Rate:
     """Run `load(**options)`, and return its rate, without the marks. Raises RuntimeError if a mark is refused."""
-    # Nobody posts to that room, because the other systems deliver nothing either.
+    # Nobody posts to the room that the sockets watch, because the other systems deliver no messages either.
     address = f"{url.replace('http', 'ws', 1)}/ws?compact=true&room=silent"
     with ExitStack() as stack:
         logins = ({"Authorization": f"Bearer {tokens[name]}"} for name in NAMES)

@@ -20,7 +20,7 @@ _IDLE_S, _IDLE_SHARE = 0.4, 0.08
 class System(NamedTuple):
     name: str
     pids: Mapping[str, Sequence[int]]
-    """By their role. Their children count too."""
+    """The servers' process IDs by role. The CPU time of their children counts too."""
     after_round: Callable[[], None] = lambda: None
 
     def cpu_s(self) -> dict[str, float]:
@@ -38,18 +38,18 @@ class System(NamedTuple):
 class Round(NamedTuple):
     rate: Rate
     cpu_us: dict[str, float]
-    """For one request, by role, until the system was idle again."""
+    """CPU time per request, by role. It includes the background work until the system was idle again."""
     others_share: float
     """The share of a core that the other systems used during the load."""
 
 
 def measure(load: Callable[[], Rate], system: System, others: Sequence[System]) -> Round:
-    """Raises RuntimeError if a request fails."""
+    """Run one round of a load, and return its rate and CPU time. Raises RuntimeError if a request fails."""
 
     def others_s() -> float:
         return sum(sum(other.cpu_s().values()) for other in others)
 
-    os.sync()  # What one system has left unflushed is not for the next one to wait for.
+    os.sync()  # This system must not wait for writes that the previous one left unflushed.
     before, others_before_s, began_s = system.cpu_s(), others_s(), time.monotonic()
     rate = load()
     others_share = (others_s() - others_before_s) / (time.monotonic() - began_s)

@@ -3,7 +3,7 @@
   make bench-peers
   make bench-peers PEERS_ARGS="--only replies --connections 1,64 --rounds 2"
 
-The nodes have a cluster key, and the team has an administrator. The works:
+The nodes have a cluster key, and the team has an administrator. Workloads:
 
   posts    as our clients send them, by 20 accounts in 20 rooms, to the leader
   replies  the same in 200 threads, which have one reply when a round begins
@@ -50,7 +50,7 @@ WORKS = {
     "plain": (BUSY,),
     "guest": (BUSY,),
 }
-"""The usual numbers of connections for each."""
+"""The default numbers of connections for each workload."""
 OTHERS = {"postgres": POSTGRES, "etcd": ETCD, "nats": NATS, "floor": FLOOR}
 AIMS: dict[tuple[str, str], dict[int, float]] = {
     ("posts", POSTGRES): {1: 1, BUSY: 3},
@@ -178,7 +178,7 @@ def _median_ms(rounds: list[Round], name: str) -> float:
 
 
 def _cpu_us(rounds: list[Round]) -> dict[str, float]:
-    """By role. These are means, because background work falls into some rounds only."""
+    """Return the CPU time per request by role: the mean, because only some rounds have background work."""
     return {role: statistics.fmean(each.cpu_us[role] for each in rounds) for role in rounds[0].cpu_us}
 
 

@@ -44,7 +44,7 @@ def running(commands: list[list[str]], directory: Path, **options: Any) -> Itera
 
 @contextlib.contextmanager
 def etcd(directory: Path) -> Iterator[tuple[list[str], list[int]]]:
-    """Client URLs, the leader's first, and the pids."""
+    """Run an etcd cluster. Yield its client URLs, the leader's first, and its pids."""
     program = binary("etcd-server", "etcd")
     clients = [f"http://{HOST}:{free_port()}" for _ in range(3)]
     peers = [f"http://{HOST}:{free_port()}" for _ in range(3)]
@@ -73,7 +73,7 @@ def etcd(directory: Path) -> Iterator[tuple[list[str], list[int]]]:
 
 @contextlib.contextmanager
 def nats(directory: Path) -> Iterator[tuple[list[int], list[int]]]:
-    """Client ports of a JetStream cluster, and the pids."""
+    """Run a JetStream cluster. Yield its client ports and its pids."""
     program = binary("nats-server", "nats-server")
     clients = [free_port() for _ in range(3)]
     routes = [free_port() for _ in range(3)]

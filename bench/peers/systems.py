@@ -24,12 +24,12 @@ _MESSAGE = json.loads(POST)["Message"]
 class Load(NamedTuple):
     system: str
     work: str
-    """`spread` goes to all nodes, any other to the leader."""
+    """The workload's name. `spread` is sent to all nodes, and every other workload to the leader."""
     connections: int
 
 
 _Prepare = Callable[[str], Callable[..., wrk.Rate]]
-"""Prepares one round of a work. The result takes `seconds` and `connections`."""
+"""Prepares one round of a workload, and returns a function of `seconds` and `connections` that runs the round."""
 
 
 class Systems:
@@ -43,7 +43,7 @@ class Systems:
         self._started: dict[str, tuple[rounds.System, _Prepare]] = {}
 
     def start(self, name: str) -> None:
-        """Start a system, and warm it up. In ours, everybody thereby joins every room."""
+        """Start a system and warm it up. In raft-chat, the warm-up posts also join the accounts to the rooms."""
         starts = {OURS: self._ours, POSTGRES: self._postgres, ETCD: self._etcd, NATS: self._nats, FLOOR: self._floor}
         self._started[name] = starts[name]()
         self.measure(Load(name, "posts", 16), 1)

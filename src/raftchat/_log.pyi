@@ -358,16 +358,18 @@ class LogReader:
     ) -> tuple[int, array[int], array[int], list[int]]:
         """Like `below`, with who wrote each post and whom it mentions.
 
-        It ends after `wanted` messages that the room shows, a quarter more posts, or `max_bytes` of records. `changes`
-        is `ChangeRows.flat_between`, or None if the room has none; it must not use this reader. Returns the index from
-        which no post is missing, the rows (`log/authors.pxd`) of authors and of mentions, and the IDs whose rows may be
-        wrong, because a record is damaged or a name has an escape.
+        Reading stops after `wanted` messages that the room shows, after 1.25 times `wanted` posts, or after about
+        `max_bytes`. `changes` is `ChangeRows.flat_between`, or None if the room has no edits or deletions. That
+        callback must not use this reader.
+
+        Returns the index from which no post is missing, the rows (`log/authors.pxd`) of authors and of mentions, and
+        the IDs whose rows may be wrong, because a record is damaged or a name has a JSON escape.
         """
 
     def posts(self, key: bytes, ids: Sequence[int]) -> list[Entry]:
         """The entries of a room's posts with these ascending IDs. Leaves out those that are damaged or compacted away.
 
-        It finds them by the room's postings, which is faster than `entries`. Raises as that.
+        The lookup uses the room's postings, and so is faster than `entries`. It raises the same errors.
         """
 
     def above(self, key: bytes, index: int, limit: int, last_index: int) -> array[int]:

@@ -412,7 +412,7 @@ class Config:
     known_head_max_bytes: int = 2 * KIB
     """Size of a cached request head."""
     brotli_delay_ms: int = 60_000
-    """A worker makes no Brotli of the web client's files this soon after its start, while its clients reconnect."""
+    """Time after a worker's start, while clients reconnect, before it may compress the web client with Brotli."""
     known_pages_max_bytes: int = 4 * MIB
     """Rendered pages that a worker keeps while nothing in their room changes; 0: none."""
     request_discard_max_bytes: int = 8 * MIB

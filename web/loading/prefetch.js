@@ -1,11 +1,11 @@
 // Requests the first screen's data while the main script loads and starts. state/prefetched.js uses the answer.
 
-// A browser without this gets the notice of too-old.js instead.
+// A browser without `toSorted` gets the notice of too-old.js instead.
 if ("toSorted" in Array.prototype) {
   const prefix = `raft-chat${location.pathname.replace(/[^/]*$/, "").replace(/^\/$/, "")}.`; // as in state/storage.js
   const query = new URLSearchParams();
   try {
-    // As in route.js. A wrong guess costs only time.
+    // Read the room from the address as route.js does. A wrong guess costs only time.
     const [room, id] = location.hash.replace(/^#\/?/, "").split("/");
     if (room || !id) query.set("room", decodeURIComponent(room) || JSON.parse(localStorage.getItem(`${prefix}room`) ?? '"general"'));
     if (/^\d{1,16}$/.test(id)) query.set("around", id);

@@ -33,7 +33,7 @@ export const emojiLabels = {
   },
   /** Never rejects. After a failure, the next call tries again. @type {() => Promise<unknown>} */
   load: () => Promise.all([loadList(), loadLabels()]),
-  /** Loads for a view that shows a name. It tries only once, because views are drawn often. */
+  /** Starts loading the list and the names for a view that shows an emoji's name. Tries only once, because views are drawn often. */
   want() {
     if (!isWanted) this.load();
     isWanted = true;

@@ -8,7 +8,7 @@ const USABLE_MS = 30_000;
  * @typedef {object} Prefetch
  * @property {Promise<Record<string, ResponseInit & { body: unknown }> | null>} answers By address; null after a failure.
  * @property {number} sentAt
- * @property {boolean} isVoid The answers may be another login's.
+ * @property {boolean} isVoid True after a login or logout: the answers may be another account's, and are not used.
  */
 
 export class Prefetched {
@@ -17,7 +17,7 @@ export class Prefetched {
   #release = () => {};
   /** @type {Promise<null>} */
   #closed = new Promise((resolve) => (this.#release = () => resolve(null)));
-  /** Whether the answers are so old that the page must ask again for what a stream does not repeat. */
+  /** Whether the answers are so old that the page must reload its account and rooms, whose changes the stream does not replay. */
   isOld;
 
   /** @param {URL} base The page's own node. @param {{ raftchatPrefetch?: Prefetch }} page */
@@ -41,7 +41,7 @@ export class Prefetched {
     return new Response(JSON.stringify(answer.body), answer);
   };
 
-  /** Sends waiting and later requests to the network: once the stream has started, a read must be newer than its position. */
+  /** Sends waiting and later requests to the network: once the stream has started, a read must not be older than the stream's cursor. */
   close() {
     // Unused answers must not outlast a logout in the tab's memory.
     if (this.#prefetch) this.#prefetch.answers = Promise.resolve(null);

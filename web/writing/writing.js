@@ -25,7 +25,7 @@ import { missedMention } from "./mention-hint.js";
  * @property {() => void} draw
  * @property {(text: string) => void} showError
  * @property {(file: File, rest: string) => void} sendFile
- * @property {{ toned(emoji: string): string, named(code: string): string | null | undefined, load(): Promise<unknown> }} emoji As its picker has them.
+ * @property {{ toned(emoji: string): string, named(code: string): string | null | undefined, load(): Promise<unknown> }} emoji The emoji picker's skin tone and names.
  */
 
 export const TEXT_MAX_BYTES = 32 * 1024;
@@ -141,7 +141,7 @@ export class Writing {
     const [end, before] = [field.selectionEnd, field.value.slice(0, field.selectionEnd)];
     if (!mayHaveCodes(before.slice(-data.length - 90))) return;
     const { toned, named, load } = this.#host.emoji;
-    // The picker's names are loaded ahead, and so serve while the node is down.
+    // The picker's names are preloaded, so they are available while the node is down.
     const loads = [emojiNames.load(), load()];
     const names = (/** @type {string} */ name) => toned(emojiNames.known?.get(name) ?? named(`${name.replace(/^_/, "-")}:`) ?? "");
     const convert = () => this.#applyBehind(emojiEdit(field.value, end - data.length, end, names));

@@ -20,7 +20,7 @@ from raftchat.chat.state import COMMANDS, OWNERS, ChatState
 
 _FREQUENT_KINDS = frozenset((KIND_REACTION, KIND_MARKS, KIND_THREAD))
 _REPLIES_MAX = 256
-"""In one event, which holds their texts in memory."""
+"""The most replies in one `Replied` event, which holds their texts in memory."""
 _OF_PLAIN_REPLY = frozenset(("ReplyTo", "Thread", "ThreadOnly", "KeepUnread", "Mentions", "Guest", "User", "Message"))
 
 
@@ -77,7 +77,7 @@ def apply_runs(state: ChatState, last_index: int, runs: Sequence[Run]) -> None:
 
 
 def apply_members(state: ChatState, posts: Iterable[Entry]) -> None:
-    """Apply the threads, files and other members of posts that `apply_runs` has just counted. Raises EntryFailed."""
+    """Apply the threads, files and other fields of posts that `apply_runs` has just counted. Raises EntryFailed."""
     replies = []
     for post in posts:
         try:

@@ -28,7 +28,7 @@ class Journal:
             self._events.append(event)
 
     def note_all(self, kind: type[tuple[Any, ...]], fields: Iterable[tuple[Any, ...]]) -> None:
-        """Note a named tuple of this class for each of `fields`, faster than `note`. Its defaults do not apply."""
+        """Note one event of class `kind` for each tuple, faster than `note`. Each tuple must have all the fields."""
         if self._is_on:
             self._events += map(tuple.__new__, repeat(kind), fields)
 

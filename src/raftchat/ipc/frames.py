@@ -9,7 +9,7 @@ stream, and the functions encode and decode bodies.
 |---|---|---|
 | PROPOSE   | worker | u64 batch, then unstamped records (docs/log-format.md) |
 | PROPOSE_KEYED | worker | u64 batch, u64 count, a digest of each idempotency key's alternative form, the records |
-| PROPOSE_NEXT | worker | u64 index, then as PROPOSE_KEYED: refused unless appended here at once, right after it |
+| PROPOSE_NEXT | worker | u64 index, then as PROPOSE_KEYED: refused unless this node can append it now, at index + 1 |
 | READ      | worker | u64 context: one linearizable read, for all requests that wait |
 | STATUS    | worker | u64 context |
 | VIEW      | worker | u64 context: as STATUS, and a follower asks the leader how far the members are |
@@ -199,7 +199,10 @@ def encode_propose_keyed(batch: int, records: Iterable[Buffer], others: Sequence
 
 
 def encode_propose_next(last_index: int, batch: int, record: bytes, other: bytes) -> bytes:
-    """`other`: as for `encode_propose_keyed`; empty for a record without a key."""
+    """Encode the proposal of a record that may only be appended directly after `last_index`.
+
+    `other`: the digest of the idempotency key's alternative form; empty for a record without a key.
+    """
     return encode_numbered(FrameType.PROPOSE_NEXT, last_index, _2_U64.pack(batch, bool(other)) + other + record)
 
 

@@ -7,13 +7,13 @@ AUTHORS_SUFFIX: Final[str]
 
 @final
 class AuthorIndex:
-    """An open file. Only compiled code uses it (`author_index.pxd`)."""
+    """An open author index. Only compiled code uses this class (`author_index.pxd`)."""
 
 def author_index_path(segment_path: str) -> str: ...
 def build_author_index(segment_path: str, last_index: int) -> memoryview | None:
-    """Return the file's content, or None if the segment has no intact `.idx`. It runs mostly without the GIL.
+    """Build a segment's author index and return its bytes, or None if the segment has no intact `.idx`.
 
-    Damaged records are marked as unknown. Raises as opening a log does.
+    Damaged records are marked as unknown. Most of the work releases the GIL. Raises the same errors as opening a log.
     """
 
 def is_intact(data: bytes) -> bool:

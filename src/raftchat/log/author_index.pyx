@@ -20,7 +20,7 @@ import contextlib
 import logging
 import os
 
-# Older versions delete such a file as an index without a segment. Else its names would outlive their messages.
+# Older versions delete any `.idx` without a segment, so after a downgrade no names outlive their messages.
 AUTHORS_SUFFIX = ".authors.idx"
 
 cdef enum:
@@ -37,7 +37,7 @@ cdef struct Header:
     uint32_t edit_slots
     uint64_t authors
 
-# A file while it is built.
+# An author index that is being built in memory.
 cdef struct Image:
     char *data
     size_t size
@@ -67,7 +67,7 @@ cdef const Record *checked_post(Segment segment, const Posting *posting) noexcep
 
 
 cdef const char *end_of_name(const char *at, const char *end) noexcept nogil:
-    """The closing quotation mark of the string that begins here. NULL: none begins, or it has an escape."""
+    """Return the closing quote of the JSON string at `at`, or NULL if there is no string or it has an escape."""
     if at >= end or at[0] != c'"':
         return NULL
     at += 1
@@ -100,14 +100,18 @@ cdef inline bint begins(const char *at, const char *end, const char *text) noexc
 
 
 cdef Known parse_byline(const Record *record, Byline *byline) noexcept nogil:
-    """Read the members up to `User` as `chat/messages/message.py` writes them. Anything else, or NULL, is NOTHING."""
+    """Parse a record's author and mentions into `byline`, and return BYLINE, or HIDDEN for a thread-only reply.
+
+    Return NOTHING if `record` is NULL, a name has an escape, or the fields are not as `chat/messages/message.py` writes
+    them.
+    """
     if record == NULL:
         return NOTHING
     cdef const char *at = <const char *>record + HEADER_BYTES + record.key_size + record.meta_size
     cdef const char *end = <const char *>record + HEADER_BYTES + record.body_size
     cdef const char *closing
     byline.mentions, byline.mentions_size = at, 0
-    at += record.kind == KIND_EDIT_ and at < end        # Its value has braces.
+    at += record.kind == KIND_EDIT_ and at < end        # Skip the opening brace, which only an edit has.
     while not begins(at, end, b'"User":'):
         if at >= end:
             return NOTHING
@@ -167,7 +171,7 @@ cdef uint32_t add_byline(Image *image, const Record *record) noexcept nogil:
 
 
 cdef const Record *next_edit(Segment segment, uint64_t last_index, size_t *offset) noexcept nogil:
-    """Return the first intact edit from an offset on, and move that past it. NULL: none can be reached."""
+    """Return the first intact edit from `offset` on, or NULL if none is found. Advance `offset` past the edit."""
     cdef const Record *record
     while offset[0] < segment.size:
         record = <const Record *>(segment.data + offset[0])
@@ -287,7 +291,7 @@ cdef class AuthorIndex:
         return is_whole(<const Header *>self.mapping.data, self.mapping.size)
 
     cdef const uint32_t *beside(self, Index index, const Posting *postings) noexcept:
-        """Return the codes for a room's postings. NULL: the segment has another index by now."""
+        """Return the codes for a room's postings, or NULL if this file was not built from `index`."""
         if index is None or checksum_in(index) != self.index_checksum:
             return NULL
         return self.posts + (postings - first_posting(index))

@@ -9,7 +9,7 @@ STRANGER: Final[int]
 
 @final
 class Names:
-    """Gives names the numbers that rows have for them."""
+    """Numbers account names, so that a row can hold an author or a mention in `NAME_BITS` bits."""
 
     def __init__(self, everybody: frozenset[bytes]) -> None:
         """`everybody`: the names whose mention gets a row with `EVERYONE`."""

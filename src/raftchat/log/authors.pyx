@@ -1,6 +1,7 @@
 """Who wrote a room's posts and whom they mention, as rows. Nothing is rendered.
 
-It asks a segment's author index (`author_index.pyx`). What that lacks is read from the records, which are checked.
+The rows come from each segment's author index (`author_index.pyx`). Posts that no author index covers are read from
+their records, whose checksums are verified.
 """
 
 cimport cython
@@ -45,7 +46,7 @@ cdef size_t CHECK_SPEEDUP = 8           # how much faster a byte of an author in
 
 @cython.final
 cdef class Names:
-    """A hash table in two flat arrays. A dictionary would need an object for each lookup."""
+    """Maps names to numbers, by a hash table in two flat arrays. A dict would need an object for each lookup."""
 
     cdef frozenset everybody
     cdef array.array words              # STRANGER, then for each name: its number, its size, and its padded bytes
@@ -70,7 +71,7 @@ cdef class Names:
         return self.words.data.as_uints[self.slot_of(name, size)[0]]
 
     cdef array.array numbers_in(self, AuthorIndex index):
-        """Return what rows have for each code in an author index's table of authors."""
+        """Return an array that maps each author's code in an author index to the number of that author's name."""
         cdef array.array numbers = array.clone(self.slots, index.author_count, False)
         cdef Byline byline
         cdef size_t code
@@ -159,13 +160,13 @@ cdef class _Rows:
     cdef const Change *changes
     cdef size_t changes_left
     cdef array.array authors            # filled from its end
-    cdef size_t left                    # its free places
-    cdef Py_ssize_t wanted              # how many more messages that the room shows
+    cdef size_t left                    # the number of unused items in `authors`
+    cdef Py_ssize_t wanted              # how many more visible messages to collect
     cdef list mentions, unknown
     cdef uint64_t read_bytes, max_bytes
 
     cdef AuthorIndex index_of(self, Part part, size_t posts):
-        """Return a segment's author index, or None. It is opened if so many posts are worth that."""
+        """Return a segment's author index, or None. The file is opened only if `posts` reaches POSTS_WORTH_OPENING."""
         if part not in self.indexes and part.index is not None and posts >= POSTS_WORTH_OPENING:
             path = author_index_path(part.path)
             if os.access(path, os.F_OK):
@@ -223,7 +224,7 @@ cdef class _Rows:
         return 0
 
     cdef inline bint add_code(self, uint64_t number, AuthorIndex index, uint32_t code) except -1:
-        """Add a message by its code in an author index. Return False if that does not know it."""
+        """Add a message by its code in an author index. Return False if the code gives no byline."""
         cdef Byline byline
         if NOTHING < code < index.author_count:
             self.add(number, (<array.array>index.numbers).data.as_uints[code])
@@ -246,7 +247,10 @@ cdef class _Rows:
         return 0
 
     cdef size_t add_usual(self, _Span span, size_t count, AuthorIndex index, const uint32_t *codes) noexcept:
-        """Add posts until one has a change or needs more than its author's number. Return how many are left."""
+        """Add a span's first `count` posts, newest first, and return how many are left.
+
+        Stop when no more are wanted, or at a post that is edited or deleted, or whose code is not just an author.
+        """
         cdef const unsigned int *numbers = (<array.array>index.numbers).data.as_uints
         cdef const Posting *postings = span.postings
         cdef unsigned long long *rows = self.authors.data.as_ulonglongs

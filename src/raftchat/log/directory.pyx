@@ -346,7 +346,7 @@ cdef int require_id(segment_id) except -1:
 
 
 cdef int unlink(str directory, path) except -1:
-    """Remove a file, and first the index of it. Term and author index go last, because they may be in the making."""
+    """Remove a file and its indexes. The term and author indexes go last, because a thread may be writing them."""
     if path.endswith(".log"):
         with contextlib.suppress(FileNotFoundError):
             os.unlink(f"{path[:-4]}.idx")

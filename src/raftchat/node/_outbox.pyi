@@ -5,12 +5,12 @@ from raftchat.ipc.frames import Accepted, Leader
 
 class Outbox:
     transport: asyncio.Transport | None
-    """None: frames are dropped."""
+    """The connection to the worker. While it is None, flushed frames are dropped."""
     is_paused: bool
 
     def __init__(self, config: Config, loop: asyncio.AbstractEventLoop) -> None: ...
     def note_request(self) -> None:
-        """The worker has sent a proposal or a read. For a while, it gets each commit index at once."""
+        """Note a proposal or read of the worker. For `worker_active_ms`, it then gets each commit index at once."""
 
     def accepted(self, accepted: Accepted) -> None: ...
     def commit(self, index: int) -> None: ...

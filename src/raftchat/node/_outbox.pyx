@@ -25,7 +25,7 @@ cdef class Outbox:
     def accepted(self, accepted):
         self.frames.append(encode_accepted(accepted))
         if not accepted.term:
-            self.is_urgent = True  # It was committed before: no commit follows.
+            self.is_urgent = True  # A repeated post is already committed, so no COMMIT frame will follow.
 
     def commit(self, index):
         self.commit_index = index

@@ -16,7 +16,7 @@ class ShortTurns:
     batches: int
     syncs: int
     deadline_ms: float
-    """When a turn must flush the answers to workers. Usually a commit comes first, and takes them along."""
+    """When a whole turn must send the queued ACCEPTED frames to the workers, unless a commit sends them first."""
 
     def __init__(
         self,
@@ -34,11 +34,14 @@ class ShortTurns:
         usable_bytes: int,
         on_end: Callable[[float, float, bool], None] | None,
     ) -> None:
-        """`on_end(now_ms, deadline_ms, has_committed)` follows each short turn, and must have a whole one scheduled by
-        that deadline. Without it, every input is declined. `usable_bytes`: of a segment, as in `FullDisk`."""
+        """`on_end(now_ms, deadline_ms, has_committed)` is called after each short turn, and must schedule a whole turn
+        by that deadline. If `on_end` is None, every input is declined. `usable_bytes`: see `FullDisk`."""
 
     def allow(self, until_ms: float, wall_offset_ms: float, leads: bool, other_batches: int) -> None:
-        """Call it at the end of each whole turn. `other_batches`: how many those have appended."""
+        """Allow short turns until `until_ms`. Call this at the end of each whole turn.
+
+        `other_batches`: the number of batches that whole turns have appended so far.
+        """
 
     def suspend(self) -> None:
         """Decline everything until the next whole turn, so that no input overtakes one that is queued."""
@@ -53,13 +56,16 @@ class ShortTurns:
         wall_ms: int,
         last_index: int | None = None,
     ) -> bool:
-        """Append and send a worker's batch at once, or return False. With `last_index`, the log must end there."""
+        """Append and replicate a worker's batch at once. Return False if the batch is declined.
+
+        If `last_index` is given, the batch is declined unless the log ends at that index.
+        """
 
     def step(self, message: AnyMessage | Persisted, now_ms: float) -> bool:
         """Handle a peer's message or a completed flush at once. False: the caller must give it to the driver."""
 
     def announce_segments(self) -> None:
-        """Tell the workers of a new segment, if any. They must know it before the commit index that needs it."""
+        """Announce a new segment, if any, to the workers. Call this before announcing a commit in that segment."""
 
     def announce_commit(self, index: int) -> bool:
         """Tell the workers this commit index. False: they know it already."""

@@ -9,7 +9,7 @@ from libc.math cimport INFINITY, fabs
 from raftchat.ipc.frames import Accepted
 from raftchat.raft.messages import AppendEntries, AppendReply, Persisted
 
-# If the wall clock has moved further against the monotonic one, only `LogClock` may decide about it.
+# If the wall clock has drifted more than this from the monotonic clock, `LogClock` must check it in a whole turn.
 cdef double CLOCKS_AGREE_MS = 10
 
 
@@ -27,7 +27,7 @@ cdef class ShortTurns:
     cdef double until_ms, wall_offset_ms
     cdef bint leads
     cdef size_t other_batches
-    cdef object steady                          # None: not asked for yet
+    cdef object steady                          # the cached result of `Raft.steady`, or None
 
     def __init__(
         self, config, raft, log, disk, network, clients, notices, spare, group, keys, check_unstamped, usable_bytes,

@@ -62,7 +62,7 @@ class Disk:
         try:
             point = self._log.begin_sync()
         except OSError as error:
-            # A short turn runs inside `data_received`, where uvloop takes an OSError for a broken connection.
+            # A short turn runs inside `data_received`, where uvloop mistakes an OSError for a broken connection.
             self._on_failed(error)
             return
         if hard_state is None:

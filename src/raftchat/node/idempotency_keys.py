@@ -107,7 +107,7 @@ class KeyTable:
             )
 
     def are_new(self, records: Buffer, others: bytes) -> bool:
-        """Whether no key of the batch is known in either form. `others`: as for `in_known_form`."""
+        """Whether all idempotency keys of a batch are new, in both their forms. `others`: as for `in_known_form`."""
         self.follow()
         return self._keys.are_new(self._keyed(records, META_SIZE_BYTES)[1], others)
 

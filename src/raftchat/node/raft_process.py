@@ -88,7 +88,7 @@ SWITCH_INTERVAL_S = 0.0005
 RECOVERY_LOG_INTERVAL_MS = 250
 """How often a node that votes looks whether its files have arrived. Every turn would be a cost for every post."""
 NOTIFY_INTERVAL_MS = 20
-"""Short turns tell maintenance of commits at most this often. The whole turn that follows them tells of the rest."""
+"""The least time between two commit notices from short turns to maintenance. The next whole turn reports the rest."""
 
 
 class RaftProcess:

@@ -5,7 +5,7 @@ from raftchat.raft import Raft
 
 class SpareVoters:
     waiting: list[int]
-    """Those that are sent only heartbeats until `deadline_ms`."""
+    """The IDs of the followers that get only heartbeats until `deadline_ms`."""
     deadline_ms: float
 
     def __init__(self, config: Config, raft: Raft, is_active: Callable[[int, float], bool]) -> None: ...

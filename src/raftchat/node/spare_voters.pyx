@@ -15,7 +15,7 @@ cdef class SpareVoters:
     cdef object _raft, _is_active
     cdef size_t _batches
     cdef double _interval_ms
-    cdef double _until_ms               # the end of the interval that began when all were last sent everything
+    cdef double _until_ms               # the end of the interval that began when all followers last got all entries
 
     def __init__(self, config, raft, is_active):
         """`is_active(node, now_ms)`: its clients have recently waited for a commit."""

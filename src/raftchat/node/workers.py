@@ -245,7 +245,7 @@ class Worker(Outbox, asyncio.Protocol):
             self.transport.abort()
 
     def _propose(self, batch: int, records: Buffer, others: bytes, is_alone: bool) -> None:
-        """Batches that came together wait for a turn, so that they share a flush."""
+        """Propose a batch, in a short turn if it came alone. Batches that came together share a turn and a flush."""
         workers, wall_ms = self._workers, time.time_ns() // 1_000_000
         assert workers.requests is not None
         if not (is_alone and workers.requests.short.propose(self, batch, records, others, workers.now_ms(), wall_ms)):

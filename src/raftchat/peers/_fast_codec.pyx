@@ -1,6 +1,6 @@
-"""`codec.py` for the two messages that each batch needs: an ordinary AppendEntries, and a successful AppendReply.
+"""Encodes and decodes the two messages that each batch needs: an ordinary AppendEntries and a successful AppendReply.
 
-All other messages, and every refusal of a frame, are passed on to it. `tests/differential/frames.py` compares the two.
+All other messages and all invalid frames are left to `codec.py`. `tests/differential/frames.py` compares both codecs.
 """
 
 from cpython.buffer cimport PyBUF_READ

@@ -11,12 +11,12 @@ class Writer:
     _transport: asyncio.Transport | None
     _tls: Tls | None
     _mac: Mac | None
-    """None: frames are not sealed."""
+    """Authenticates each record of frames. None if the connection needs no MAC per record."""
     waiting_bytes: int
-    """Written and not yet taken by the operating system."""
+    """The number of written bytes that the operating system has not taken yet."""
 
     def write(self, buffers: list[Buffer]) -> None:
-        """Does nothing once the connection is gone, because the task that awaits `lost` may not have run yet."""
+        """Write frames to the peer. If the connection is closed, which the caller may not know yet, drop them."""
 
     def abort(self) -> None: ...
 

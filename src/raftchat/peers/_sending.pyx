@@ -1,4 +1,4 @@
-"""Queues the frames for the peers, and writes those for each in one call."""
+"""Queues outgoing frames, and writes each peer's queue in one call."""
 
 import logging
 
@@ -42,7 +42,7 @@ cdef class SendQueues:
     cdef readonly dict _diallers
     cdef readonly size_t dropped_frames, sent_bytes
     cdef size_t limit_bytes
-    cdef list writers                   # those with a queue
+    cdef list writers                   # the writers that have queued frames
     cdef dict encoded                   # `id(message)` → (message, frame): followers at one index get one object
 
     def __init__(self, size_t limit_bytes):

@@ -163,9 +163,9 @@ class Incoming(asyncio.Protocol):
         self._accepted = accepted
         self._frame_max_bytes = config.peer_frame_max_bytes + HEADER_SIZE_BYTES
         self._opener: Opener | None = None
-        """None: frames are not sealed."""
+        """Verifies the MAC of each record. None if the connection needs no MAC per record."""
         self._opening: OpeningCheck | None = None
-        """None: the stream has no opening, or it is verified."""
+        """Verifies the single MAC that opens the stream. None once that is done, or if no such MAC was agreed."""
         self._splitter = FrameSplitter(self._frame_max_bytes)
         self._parse_batch = parse_batch
         self._on_welcome, self._on_message, self._on_lost = on_welcome, on_message, on_lost

@@ -3,8 +3,8 @@
 All frames for a peer in one turn share a record, and so one MAC (`key_proof.Mac`). The receiver parses frames only
 after their record is complete and verified.
 
-Inside the key's TLS, only the first record is needed: its MAC binds the stream to the handshake, and TLS binds the rest
-to it. So where both nodes know that (`ONE_MAC`), an empty record opens the stream, and plain frames follow.
+Inside the cluster key's TLS, one MAC is enough: it binds the TLS stream to the handshake, and TLS protects the rest of
+the stream. So if both nodes announce `ONE_MAC`, an empty record opens the stream, and frames follow without records.
 """
 
 from __future__ import annotations
@@ -38,7 +38,7 @@ def seal(mac: Mac, buffers: Iterable[Buffer]) -> list[Buffer]:
 
 
 def opening(mac: Mac) -> list[Buffer]:
-    """The empty record that stands before plain frames."""
+    """Return the empty record whose MAC opens a `ONE_MAC` stream."""
     return _record(mac, [], 0)
 
 

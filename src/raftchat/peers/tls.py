@@ -46,7 +46,7 @@ class Tls:
                 self.is_established = True
                 waiting, self._waiting = self._waiting, []
                 self.send(waiting)
-            # Each read takes one whole record. One more would only raise, which costs as much as decrypting.
+            # Each read takes one whole record. A read without input raises, which costs as much as decrypting.
             while self._in.pending and (part := self._object.read(RECORD_MAX_BYTES)):
                 plaintext.append(part)
         except (ssl.SSLWantReadError, ssl.SSLZeroReturnError):

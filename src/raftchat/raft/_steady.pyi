@@ -4,12 +4,12 @@ from raftchat.raft.messages import AppendEntries, AppendReply, PeerMessage, Pers
 from raftchat.raft.state import State
 
 class SteadyState:
-    """Stands in for `Raft` between two turns. `ready` must follow each input that is taken, and sets the attributes."""
+    """Replicates in place of `Raft` between two turns. After each handled input, call `ready` to set the attributes."""
 
     needs_flush: bool
     commit_index: int
     deadline_ms: float
-    """The earliest of those deadlines of `Raft.deadline_ms` that an input can bring forward."""
+    """When the commit index must be stored, or a follower's election timeout ends, whichever comes first."""
 
     def __init__(self, s: State) -> None: ...
     def begin(self, until_ms: float) -> bool:
@@ -19,7 +19,7 @@ class SteadyState:
         """Append records as the leader, and return their first and last index. None: they need a whole turn."""
 
     def step(self, now_ms: float, m: AppendEntries | AppendReply | Persisted) -> bool:
-        """Handle a peer's message or a completed flush. False: nothing has changed, and it needs a whole turn."""
+        """Handle a peer's message or a completed flush. False: nothing changed, and the input needs a whole turn."""
 
     def ready(self, waiting: Container[int]) -> list[tuple[int, PeerMessage]]:
         """Return the messages that `Raft.ready` would."""

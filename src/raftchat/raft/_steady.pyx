@@ -142,7 +142,10 @@ cdef class SteadyState:
         return True
 
     cdef int advance_commit(self) except -1:
-        """3.6.2. `begin` has seen the term's first entry committed, so all later ones may be committed by counting."""
+        """Commit the entries that a majority has flushed.
+
+        Counting replicas is safe (3.6.2), because `begin` has checked that the term's first entry is committed.
+        """
         cdef list durable = [p.match_index for p in self.voters]
         durable.append(self.s.durable_index)
         durable.sort()
@@ -178,7 +181,7 @@ cdef class SteadyState:
             messages.append((node, message))
         else:
             return messages
-        # Probes, snapshots and flow control stand only there. It sends nothing more to those that were served here.
+        # Only `replication.py` handles probes, snapshots and flow control. It repeats no message that was made above.
         replication.replicate(self.s, self.lead, waiting)
         messages += self.s.messages
         self.s.messages.clear()

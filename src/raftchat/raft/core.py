@@ -84,7 +84,7 @@ class Raft:
         self.has_ready = True
         """Whether an input since the last `ready()` may have produced output."""
         self._next_turn_ms = now_ms
-        """Until then, rounds of reads and the steady state need no turn."""
+        """The time until which read rounds and steady-state inputs can be handled without a turn."""
         self._steady = SteadyState(self._s)
 
     # Inputs
@@ -166,7 +166,7 @@ class Raft:
         return FastPathOutput(messages, reads)
 
     def steady(self) -> SteadyState | None:
-        """Return the path for the steady state, if the last `ready()` left one. It is void once `has_ready` is set."""
+        """Return the `SteadyState`, or None if the node is not in a steady state. Use it only until `has_ready`."""
         return self._steady if self._steady.begin(self._next_turn_ms) else None
 
     def may_wait(self, message: AppendReply | Persisted) -> bool:

@@ -19,14 +19,14 @@ class AuthorIndexer:
         """`require_space(path, size_bytes)` raises OSError if the disk cannot spare that much."""
         self._require_space = require_space
         self._done: set[str] = set()
-        """The paths of the segments that have their file, or that are not tried again before `check_files`."""
+        """The paths of the segments that have an author index, or whose build is not retried before `check_files`."""
 
     def check_files(self, live: Set[str]) -> None:
-        """Notice the files that somebody has removed, and forget the segments that are gone."""
+        """Forget the segments that are gone or have no author index, so that missing indexes are written again."""
         self._done = set(filter(_has_file, self._done & live))
 
     def write_if_missing(self, segment_path: str, last_index: int) -> bool:
-        """Write the file of a sealed and committed segment, and return whether it did. Raises OSError."""
+        """Write a sealed, committed segment's missing author index. Return whether it was written. Raises OSError."""
         if segment_path in self._done or not os.path.exists(segment_path.removesuffix(".log") + ".idx"):
             return False
         self._done.add(segment_path)
@@ -49,7 +49,7 @@ class AuthorIndexer:
             with contextlib.suppress(OSError):
                 os.unlink(temporary)
             raise
-        # The log unlinks a segment before this file. So either it sees the file, or we see no segment.
+        # The log deletes a segment before its author index. So in a race, the log or this code deletes the index.
         if not os.path.exists(segment_path):
             os.unlink(path)
 

@@ -117,7 +117,7 @@ class Indexer:
         self._complete = ()
 
     def step(self, extent: Extent) -> bool:
-        """Write one run, or else one author index. False: none is due. Raises OSError."""
+        """Write one run of a term index, or else one author index. Return False if neither is due. Raises OSError."""
         return self._write_run(extent) or any(
             self._authors.write_if_missing(each.path, each.last_index)
             for each in extent.segments[-2::-1]

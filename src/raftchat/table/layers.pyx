@@ -283,7 +283,10 @@ cdef inline void _copy_offsets(uint8_t *target, const uint8_t *source, int count
 
 
 cdef bint _write_in_leaf(Memory memory, const Position *at, const Entry *entry) except -1:
-    """Write an entry over or after the one that `find` gave for it. Neither is a range. False: the leaf is full."""
+    """Write an entry into the leaf at `at`, which `find` returned for its key. Return False if the leaf is full.
+
+    The entry replaces the one at `at` if their keys are equal, and otherwise follows it. Neither may be a range.
+    """
     cdef const uint8_t *old = at.data
     cdef int added = compare(at.entry.key, at.entry.key_size, entry.key, entry.key_size) != 0
     cdef int count = count_of(old), slot = at.slot + added, size = 2 + entry.key_size + entry.value_size + STAMP_BYTES
@@ -311,7 +314,7 @@ cdef bint _write_in_leaf(Memory memory, const Position *at, const Entry *entry) 
 
 @cython.final
 cdef class Memory(Layer):
-    """Copies share its leaves, and a shared leaf is never changed. Each entry has the *stamp* of its writing."""
+    """A layer in memory. Each entry has the *stamp* of its write. Copies share leaves, which are copied on write."""
 
     def __init__(self):
         self.leaves = []

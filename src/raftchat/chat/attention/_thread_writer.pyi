@@ -1,4 +1,4 @@
-"""Writes a thread and its places, and keeps the accounts' lists of threads in step. `thread_rows.py` reads them."""
+"""Writes the rows that `thread_rows.py` reads: threads, each account's `Place` in them, and its lists of threads."""
 
 from collections.abc import Callable, Mapping
 from typing import final
@@ -8,7 +8,7 @@ from raftchat.table.table import Table
 @final
 class ThreadWriter:
     def __init__(self, table: Table, bound_ahead: Callable[[int, int], int]) -> None:
-        """`bound_ahead(root, reply)`: where to list a thread whose last reply has passed its bound."""
+        """`bound_ahead(root, reply)` returns the new `Thread.listed_at` when a reply's ID exceeds the old value."""
 
     def store(
         self, room: bytes, root: int, thread: tuple[int, int, int, int, int], places: Mapping[int, tuple[int, int, int]]
@@ -16,7 +16,8 @@ class ThreadWriter:
         """Write a `Thread`, and the `Place` of these accounts."""
 
     def add_reply(self, room: bytes, root: int, reply: int, is_quiet: bool, followers: list[int], reader: int) -> int:
-        """Make this the thread's last reply, and make the `followers` follow. `reader`: the one who has read it, or 0.
+        """Record a thread's newest reply, make the `followers` follow the thread, and return `Thread.last_shared`.
 
-        Returns `Thread.last_shared`. A quiet reply, or one beyond the thread's bound, reads all its places.
+        `reader`: the follower who has already read the reply, or 0. `is_quiet`: the room does not show the reply. For a
+        quiet reply, or one above `Thread.listed_at`, every `Place` in the thread is read.
         """

@@ -1,4 +1,4 @@
-"""Writes a thread and its places, and keeps the accounts' lists of threads in step. `thread_rows.py` reads them.
+"""Writes the rows that `thread_rows.py` reads: threads, each account's `Place` in them, and its lists of threads.
 
 `_thread_writer.pyi` describes the methods. `tests/differential/replies.py` compares the rows with a model in Python.
 """
@@ -13,7 +13,7 @@ from raftchat.table.table cimport Cursor, Table
 
 from raftchat.chat.keyspaces import Space
 
-# As the tuples of these names in `thread_rows.py`.
+# These structs mirror the named tuples in `thread_rows.py`.
 cdef struct Thread:
     uint64_t last_reply, last_shared, last_quiet, is_begun, listed_at
 
@@ -45,7 +45,7 @@ cdef class ThreadWriter:
     cdef uint64_t root
     cdef Thread thread
     cdef bint is_stored
-    cdef Packed key                     # of the row that `get` and `put` mean
+    cdef Packed key                     # the key of the row that `get` reads and `put` writes
 
     def __init__(self, Table table not None, bound_ahead):
         self.table, self.bound_ahead = table, bound_ahead
@@ -88,7 +88,10 @@ cdef class ThreadWriter:
         return 0
 
     cdef int store_thread(self, Thread thread, uint64_t reader) except -1:
-        """`reader`: an account that is about to have read all replies, and so needs no news; or 0."""
+        """Write the thread's row, and update its accounts' lists of threads.
+
+        `reader`: an account whose read mark is about to cover all replies, and which so needs no NEWS row; or 0.
+        """
         cdef Thread old = self.thread
         cdef Place place
         cdef uint64_t account
@@ -108,14 +111,17 @@ cdef class ThreadWriter:
                 self.set_lists(account, &old, &place, False)
                 self.set_lists(account, &thread, &place, True)
         elif thread.last_quiet != old.last_quiet:
-            # Only who had read everything gets a row, so there are no more of these than read marks.
+            # Only accounts that had read all quiet replies get a row, so these writes do not outnumber read marks.
             for account in self.accounts(&old):
                 if account != reader:
                     self.set_list(NEWS, account, &thread, True)
         return 0
 
     cdef list accounts(self, const Thread *before):
-        """The accounts with a place. With `before`, only those that have quiet news now and had none then."""
+        """Return the accounts with a `Place` in the thread.
+
+        With `before`, an earlier state of the thread, return only those for which `_has_quiet_news` has become true.
+        """
         cdef Cursor cursor = self.table.cursor()
         cdef Place place
         cdef const uint8_t *at
@@ -136,7 +142,7 @@ cdef class ThreadWriter:
         return self.get(place, sizeof(Place))
 
     cdef int store_place(self, uint64_t account, const Place *old, Place place) except -1:
-        """`old`: NULL if the account had no place."""
+        """Write an account's `Place`, and update its lists of threads. `old`: the previous `Place`, or NULL."""
         cdef bint has_news = _has_quiet_news(&self.thread, &place)
         if old == NULL:
             self.set_lists(account, &self.thread, &place, True)

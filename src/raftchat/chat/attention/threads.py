@@ -108,7 +108,7 @@ def accounts_in(state: ChatState, message_id: int, fields: Mapping[str, Any]) ->
 
 def _account_named(state: ChatState, message_id: int, name: object) -> int | None:
     account = state.accounts.named(name) if type(name) is str else None
-    # Before there was the account, its name meant somebody else.
+    # In a message that is older than the account, the name meant somebody else.
     return account.id if account is not None and account.name == name and account.id < message_id else None
 
 
@@ -147,8 +147,8 @@ class Threads(TablePart, ThreadRows):
                         (key, user), _people_of_reply(state, key, reply, fields)
                     )
                 author, followers = people
-                # Who writes in a thread has seen it. A reply to the room proves nothing of the kind, nor does one that
-                # nobody sent at this moment.
+                # A reply marks the thread as read for its author. The author may not have seen the thread if the reply
+                # also goes to the room, was scheduled, or has `KeepUnread`.
                 has_read = is_quiet = fields.get("ThreadOnly") is True
                 if keeps_unread and ("Scheduled" in fields or "KeepUnread" in fields):
                     has_read = is_quiet and members_of(fields).keys().isdisjoint(("Scheduled", "KeepUnread"))
@@ -285,7 +285,7 @@ class Threads(TablePart, ThreadRows):
 
 
 def _people_of_reply(state: ChatState, key: bytes, reply: int, fields: Mapping[str, Any]) -> tuple[int, list[int]]:
-    """The author, and all accounts that follow because of a reply. The author is 0 unless it is among them."""
+    """Return a reply's author and the accounts that the reply makes followers. The author is 0 if not among them."""
     author, others = accounts_in(state, reply, fields)
     others += state.directs.people.get(key, ())
     if others:

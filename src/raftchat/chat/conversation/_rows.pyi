@@ -72,7 +72,7 @@ class Rows:
         """Add a row, or change its stamp."""
 
     def add_reply(self, room: int, root: int, reply: int, stamp: int) -> None:
-        """Add the two rows of a new reply. The first message gets the stamp."""
+        """Add the two rows that link a new reply and its thread's first message. Only that message gets the stamp."""
 
     def cut(self, room: int, message: int, start: tuple[int, ...], stop: tuple[int, ...]) -> None:
         """Remove the message's rows with start ≤ (tag, other) < stop. An empty bound is none."""

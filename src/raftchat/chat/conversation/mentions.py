@@ -40,7 +40,7 @@ _LETTER = "A-Za-z0-9À-ÖØ-öø-žА-я"
 _SIMPLE = re.compile(
     rf"@(?<![^ \n]@)([{_LETTER}]{{1,24}})(?=\Z|\n| @|([,.:!?](?![^ \n])| [{_LETTER}](?![^\n -~{_LETTER}])))"
 )
-"""An `@` and one word that stand apart. The second group is how a longer name would have to go on, if one can."""
+"""Matches a free-standing `@word`. Group 2 has the next characters, if they could continue a longer name."""
 
 _UNSPACED = (
     (0x0E00, 0x0EFF), (0x1000, 0x109F), (0x1780, 0x17FF), (0x3005, 0x9FFF), (0xAC00, 0xD7A3), (0xF900, 0xFAFF),
@@ -117,7 +117,7 @@ def mentions_in(
 def _simple_mentions(
     text: str, name_of: Callable[[str], str | None], begins_name: Callable[[str], bool]
 ) -> list[str] | None:
-    """What `Finder` finds, but faster, if each `@` can only mean the one word after it. Otherwise None."""
+    """Return the mentioned names faster than `Finder`, or None if an `@` may mean more than one word or a whole room."""
     if (count := text.count("@")) > MENTIONS_MAX or len(found := _SIMPLE.findall(text)) != count:
         return None
     names = []

@@ -1,4 +1,4 @@
-"""Counts posts in their rooms. Most commits need nothing else, and are applied here without a Python frame."""
+"""Counts posts in their rooms. Most commits need nothing else, and are applied here without running Python code."""
 
 from collections.abc import Sequence
 
@@ -8,7 +8,7 @@ from raftchat.chat.rooms.rooms import Rooms
 from raftchat.chat.state import ChatState
 
 def count_posts(rooms: Rooms, room: Room, run: Run) -> None:
-    """Add a run of posts to the numbers of its room, and to the totals."""
+    """Add a run of posts to its room's message count, size and ID range, and to the totals of all rooms."""
 
 def apply_plain_posts(state: ChatState, runs: Sequence[Run], last_index: int) -> bool:
     """Apply the next entries as `apply.advance` does, if all are posts that only need counting and cause no event.

@@ -1,4 +1,4 @@
-"""Counts posts in their rooms. Most commits need nothing else, and are applied here without a Python frame."""
+"""Counts posts in their rooms. Most commits need nothing else, and are applied here without running Python code."""
 
 from cpython.dict cimport PyDict_GetItemWithError
 from cpython.object cimport PyObject

@@ -35,7 +35,8 @@ class RoomAppeared(NamedTuple):
 class RichPost(NamedTuple):
     """An event for each post with `MEMBERS` (`message.py`) other than `Mentions` and `Guest`, in order.
 
-    A reply is one only if it has more than the members of a reply. The room's numbers may include later posts.
+    A reply causes this event only if it has a field outside `_OF_PLAIN_REPLY` (`chat/apply.py`). The room's counters
+    may already include later posts.
     """
 
     entry: Entry
@@ -43,10 +44,10 @@ class RichPost(NamedTuple):
 
 
 class Replied(NamedTuple):
-    """An event for the replies among consecutive posts. The rooms' numbers may include later posts."""
+    """An event for the replies among consecutive posts. The rooms' counters may already include later posts."""
 
     replies: Sequence[tuple[bytes, int, int, Mapping[str, Any]]]
-    """In order: the room's key, the thread's ID, the higher ID of the reply, and its decoded, unchecked value."""
+    """For each reply, oldest first: the room's key, the thread's ID, the reply's ID, and its unvalidated fields."""
 
 
 class Discarding(NamedTuple):

@@ -32,7 +32,7 @@ class PostHead:
 
 @final
 class Permit:
-    """Python's verdict on all posts that differ only in their texts, keys and parents."""
+    """The cached result of Python's checks, for all posts that differ only in text, idempotency key and `ReplyTo`."""
 
     session: Session | None
     room: bytes
@@ -52,7 +52,7 @@ class Permit:
         """`value_start`, `hashed_start`: the record's value and `chat.keys.content_of` it, up to the text. `until_ms`:
         the log time at which it ends. `must_catch_up`: each post waits for `RaftLink.catch_up`, and then needs a permit
         again. `takes_mentions`: `Mentions` may be put before `value_start`. `reply_flags`: the members of a reply
-        between `Thread` and `Mentions`. Its `value_start` begins after them, and it must catch up."""
+        between `Thread` and `Mentions`. A reply's `value_start` begins after those, and a reply must catch up."""
 
 @final
 class FastPost:
@@ -93,7 +93,7 @@ class FastPosts:
         """Drop the cached results of `ask_permit` and `ask_thread`. Call whenever one may no longer hold."""
 
     def forget_declined(self) -> None:
-        """Ask again for the posts that got no permit."""
+        """Forget which posts got no permit, so that `ask_permit` is called for them again."""
 
     def begin(self, protocol: FastConnection, data: bytes) -> bool:
         """Handle `data` if it is exactly one request with a cached head. False: the caller must parse it."""

@@ -82,7 +82,7 @@ cdef class PostHead:
 
 @cython.final
 cdef class Permit:
-    """Python's verdict on all posts that differ only in their texts, keys and parents."""
+    """The cached result of Python's checks, for all posts that differ only in text, idempotency key and `ReplyTo`."""
     cdef readonly object session
     cdef readonly bytes room
     cdef bytes reply_flags, value_start, hashed_start
@@ -119,7 +119,7 @@ cdef class FastPost:
     cdef bytes text                     # its first `text_size` bytes
     cdef size_t text_size
     cdef bint may_mention
-    cdef uint64_t parent                # 0 unless it is a reply
+    cdef uint64_t parent                # the ID in `ReplyTo`, or 0
     cdef bytes thread_members           # of a reply: `ReplyTo` and `Thread`
     cdef bytes value_start              # the permit's, after the members of a reply and the mentions
     cdef double began_s
@@ -191,7 +191,7 @@ cdef class _CatchingUp:
     cdef FastPosts posts
     cdef FastPost post
     cdef bytes skeleton, body
-    cdef object session                 # at its arrival
+    cdef object session                 # the post's session when the request arrived
 
     def __call__(self, uint64_t index):
         cdef FastPost post = self.post
@@ -205,7 +205,10 @@ cdef class _CatchingUp:
         post.finish()
 
     cdef int begin(self) except -1:
-        """A lone post at the leader need not wait, if it follows right after the entries that it was checked against."""
+        """Start catching up, or propose a lone post at the leader at once.
+
+        Such a post is appended only directly after the entries that it was checked against, so its checks are current.
+        """
         cdef FastPost post = self.post
         link, replica = self.posts.link, self.posts.replica
         if link.may_propose_next and not replica.failed and self._passes():
@@ -234,7 +237,7 @@ cdef class FastPosts:
     cdef object find, link, replica, ask_permit, ask_thread, mentions, login_is_on, observe, clock_s, message_event
     cdef Outbox outbox
     cdef dict permits                   # (head, segment, skeleton) → Permit
-    cdef set declined                   # the same keys, if Python must see such posts
+    cdef set declined                   # (head, segment, skeleton) of the posts that got no permit
     cdef dict parents                   # (segment, parent) → the result of `ask_thread`
     cdef size_t head_max, key_max, body_max, text_max
 

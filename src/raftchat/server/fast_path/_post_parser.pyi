@@ -4,4 +4,7 @@ def shape_of(request: bytes) -> bytes | None:
     """The head of a post without its room, body size and idempotency key. None if `request` begins otherwise."""
 
 def split_body(body: bytes, text_max_bytes: int) -> tuple[bytes, bytes, bool, int] | None:
-    """The skeleton, the text as a record has it, whether that may mention, and `ReplyTo` or 0. None: declined."""
+    """Split a post's body, or return None if the fast path declines it.
+
+    Returns the skeleton, the text as a record stores it, whether the text may have a mention, and `ReplyTo` or 0.
+    """

@@ -141,7 +141,8 @@ cdef char *_copy_replacing(char *out, const char **at, const Span *part, char st
 cdef bytes parse_body(const char *start, size_t size, Span *text, uint64_t *parent):
     """The skeleton of a flat JSON object with one string `Message`, or None.
 
-    It has `x` in place of that `text`, and 1 in place of the `parent`, which is the ID in `ReplyTo` or else 0.
+    The skeleton has `x` in place of the message, and 1 in place of the ID in `ReplyTo`. `text` is set to the message,
+    and `parent` to that ID, or to 0 if there is no `ReplyTo`.
     """
     cdef char skeleton[SKELETON_MAX_BYTES]
     cdef char *out = skeleton
@@ -317,7 +318,10 @@ def shape_of(bytes request not None):
 
 
 def split_body(bytes body not None, size_t text_max_bytes):
-    """The skeleton, the text as a record has it, whether that may mention, and `ReplyTo` or 0. None: declined."""
+    """Split a post's body, or return None if the fast path declines it.
+
+    Returns the skeleton, the text as a record stores it, whether the text may have a mention, and `ReplyTo` or 0.
+    """
     cdef uint64_t parent
     cdef Span text
     cdef bint may_mention

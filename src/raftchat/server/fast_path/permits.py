@@ -42,10 +42,11 @@ _RECORD = re.compile(rb'(?:"ReplyTo":\d+,"Thread":\d+,((?:"ThreadOnly":true,|"Ke
 def permit(
     services: Services, credential: Credential | None, segment: bytes, skeleton: bytes, parent: int
 ) -> Permit | None:
-    """Check a post whose text is `x`, for all that differ from it only by a valid text and its mentions.
+    """Check a post with the placeholder text `x`, and return a permit for the same post with any valid text.
 
-    It refuses and changes nothing: None leaves these posts to a `PostCycle`. A new rule in `check`, or a new
-    member, needs no change in C. `parent`: 0, or an ID that `thread_members` takes. The permit holds for all such IDs.
+    This function refuses no request and changes no state: None leaves such posts to a `PostCycle`. A new rule in
+    `check`, or a new field, needs no change in C. `parent`: 0, or an ID that `thread_members` accepts. A reply's permit
+    holds for all such IDs.
     """
     session = None if credential is None else live_session(services, credential)
     if services.config.post_rate_per_s or (credential is not None and session is None):
@@ -74,7 +75,7 @@ def permit(
         reply_flags=reply_flags,
         until_ms=inf if session is None else end_of(session),
         must_catch_up=parent > 0 or (session is None and services.watches_guests),
-        # `mentions` does not know the writer, and so not whom an external one sees.
+        # `mentions` does not know the author, so it cannot tell which accounts an external author may see.
         takes_mentions=services.replica.state.level >= MEMBERS_LEVEL
         and value_start.startswith(_AFTER_MENTIONS)
         and not is_external(session),
@@ -82,7 +83,7 @@ def permit(
 
 
 def thread_members(services: Services, segment: bytes, parent: int) -> bytes | None:
-    """`ReplyTo` and `Thread` as they begin the record of a reply to this message. Checks no rights.
+    """Return the encoded fields `ReplyTo` and `Thread` for a reply to the message `parent`. Checks no rights.
 
     None leaves the reply to a `PostCycle`: the room has no such message, or its thread has expired or is not begun.
     """
@@ -97,7 +98,7 @@ def thread_members(services: Services, segment: bytes, parent: int) -> bytes | N
 
 
 def mentions(services: Services, room: bytes, encoded_text: bytes) -> bytes:
-    """The member `Mentions` with its comma, or nothing."""
+    """Return a text's encoded `Mentions` field with a trailing comma, or empty bytes if the text mentions nobody."""
     names = mentions_of(services.replica.state, room, orjson.loads(b'"%b"' % encoded_text))
     return b'"Mentions":%b,' % orjson.dumps(names) if names else b""
 
@@ -105,7 +106,7 @@ def mentions(services: Services, room: bytes, encoded_text: bytes) -> bytes:
 def expire_permits(services: Services, posts: FastPosts) -> None:
     """From now on, make `posts` forget its permits when they may be outdated.
 
-    Posts, replies, reactions and read marks leave them valid, or a busy team would never use one twice.
+    Posts, replies, reactions and most read marks leave permits valid. Otherwise a busy team would never reuse one.
     """
     replica, seen = services.replica, 0
 
@@ -121,7 +122,7 @@ def expire_permits(services: Services, posts: FastPosts) -> None:
 
 
 def _has_left_or_begun_marking(state: ChatState, applied: Slice) -> bool:
-    """Whether an account has left a room or got its first record.
+    """Whether, in this slice, an account has left a room or got its first record in `my_rooms`.
 
     Then its next post may have to join a room. An external person who leaves also loses the right to post there.
     """

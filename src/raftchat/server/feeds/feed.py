@@ -141,14 +141,14 @@ class Feed(Feature, abstract=True):
     stage: ClassVar[Stage] = Stage.FEATURES
     """When `applied` is called."""
     events: ClassVar[tuple[type[Any], ...]] = ()
-    """If there are any, `applied` is called only for slices with such an event."""
+    """The event classes that the feed follows. Unless this is empty, `applied` gets only slices with such an event."""
 
     def __init_subclass__(cls, *, abstract: bool = False) -> None:
         if not abstract:
             declare(cls.frames, cls.flag)
         if "events" not in (own := vars(cls)):
             if "applied" in own:
-                cls.events = ()  # It may read more events than its base class.
+                cls.events = ()  # An overriding `applied` may need more events than the base class lists.
             elif "event" in own:
                 cls.events = (own["event"],)
         super().__init_subclass__(abstract=abstract)

@@ -97,7 +97,7 @@ class _Lane(Generic[R]):
             if self._kind.receivers():
                 wake()
             else:
-                subscription.posts_too = False  # A receiver comes by a command, or its kind calls `wake`.
+                subscription.posts_too = False  # A new receiver comes with a command or with a call of `wake`.
 
         subscription = self._services.replica.subscribe(follow, posts_too=True, recover=wake)
         return [partial(self._send, tasks), self._report, partial(self._kind.run, wake)]

@@ -31,7 +31,7 @@ _READ_BY_THE_PAGE = (b"link", b"retry-after", b"x-raft-index")
 @dataclass
 class _Part:
     address: str
-    """Relative to the page."""
+    """The request's path and query, relative to the web client's URL."""
     status: int = 0
     headers: Headers = field(default_factory=list)
     body: bytes = b""

@@ -56,7 +56,7 @@ _EMOJI_LABELS = r"emoji-labels/(\w+)\.json"
 _IMMUTABLE = "public, max-age=31536000, immutable"
 _GZIP_FORMAT = 16 + zlib.MAX_WBITS
 _BROTLI_MIN_BYTES = 25_000
-"""A smaller asset would gain less than a packet."""
+"""The smallest asset that is compressed with Brotli. A smaller one would save less than a packet."""
 
 
 def _gzip(body: bytes) -> bytes:
@@ -219,7 +219,7 @@ class WebClient:
             log.warning("cannot compress a file of the web client with Brotli, so gzip is served: %s", error)
 
     def _encoded(self, request: Request, file: _File) -> tuple[str, bytes]:
-        """Return the best encoding that is ready, and the body in it. The first request for Brotli starts making it."""
+        """Return the best available encoding and the encoded body. The first request for Brotli starts compressing."""
         if file.is_large_asset and _prefers_brotli(request):
             if file.brotli:
                 return "br", file.brotli

@@ -76,7 +76,7 @@ class KeywordHits:
 
 
 def _candidates(replica: Replica, index: KeywordIndex, key: bytes, ids: Sequence[int]) -> list[tuple[int, str]]:
-    """Return the ID and text of at least those of a room's messages that have a keyword now."""
+    """Return the ID and current text of each message in `ids` that may have a keyword, with false positives."""
     changes, reader = replica.state.changes, replica.reader
     changed = changes.rows_among(key, ids) if changes.in_room(key) else {}
     edited = {entry: number for number, (entry, deleted) in changed.items() if not deleted}

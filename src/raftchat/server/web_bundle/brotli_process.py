@@ -12,7 +12,7 @@ _NICENESS = 19
 
 async def compress(body: bytes) -> bytes:
     """Return `body` compressed. Raises OSError."""
-    # Unlike the loop's own subprocesses, this inherits neither the worker's ports nor the data directory's lock.
+    # Unlike the loop's subprocesses, this child inherits neither the worker's ports nor the data directory's lock.
     child = Popen([sys.executable, "-P", __file__], stdin=PIPE, stdout=PIPE, stderr=PIPE)  # noqa: ASYNC220
     try:
         compressed, errors = await asyncio.to_thread(child.communicate, body)

@@ -27,7 +27,7 @@ _OWN_FILE = r'"web/([\w/.-]+\.(?:svg|png|js))"'
 """In a script. A worker and what it loads are not linked, but copied as they are."""
 _CSS_REFERENCE = r"""@import\b|url\(["']?([^"')#]+)["']?\)"""
 
-# The first script stands before the styles, or it would wait for them.
+# The prefetch script comes before the stylesheet, because a script after it would wait for the styles to load.
 _HEAD = """\
   <meta name="settings" content="{settings}" />
     <script src="web/{prefetch}"></script>

@@ -17,7 +17,7 @@ class Subscription:
     stage: Stage
     subscriber: Subscriber
     posts_too: bool | Sized
-    """The subscriber may switch it off and on, unless it has subscribed with False."""
+    """While true or not empty, the subscriber also gets slices of plain posts. An initial False is permanent."""
     only: tuple[type, ...]
 
     def __init__(
@@ -30,7 +30,7 @@ class Subscription:
     ) -> None: ...
 
 class SliceLoop:
-    """The subclass sets `_reader`, and has `_publish`, `_wake_reads`, `_end_replay` and `_fail`."""
+    """Applies slices. The subclass provides `_reader`, `_publish`, `_wake_reads`, `_end_replay` and `_fail`."""
 
     state: ChatState
     committed_index: int
@@ -47,7 +47,7 @@ class SliceLoop:
     _waiting: list[tuple[int, int, asyncio.Future[None]]]
     """A heap of the reads that wait for an index."""
     _started_ms: int
-    """Until an entry is as new as this, `log_time_ms` is at least `_next_stamp_ms()`."""
+    """The worker's start time. While all applied entries are older, `log_time_ms` is at least `_next_stamp_ms()`."""
     _next_stamp_ms: Callable[[], float]
 
     def __init__(

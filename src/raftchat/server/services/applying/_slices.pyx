@@ -1,7 +1,7 @@
 """The C base class of `Replica`: applies committed entries in slices, and hands each to the subscribers.
 
-Every worker of the cluster runs this for every commit, mostly with cold CPU caches. A slice of plain posts needs no
-Python frame, unless a socket or a subscriber waits for it.
+Every worker of the cluster runs this loop for every commit, mostly with cold CPU caches. A slice of plain posts runs no
+Python code, unless a socket or a subscriber waits for the slice.
 """
 
 cimport cython

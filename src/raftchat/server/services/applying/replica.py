@@ -160,11 +160,11 @@ class Replica(SliceLoop):
         """Call `subscriber` with each applied slice that has a command or an event. The slices of the replay at start
         come without events.
 
-        `posts_too`: also with the other slices, which slows every post. So pass the collection of what waits for them:
-        while that is empty, the subscriber is skipped.
-        `only`: just with the slices that have an event of one of these classes. Others then cost it nothing.
+        `posts_too`: also call the subscriber with slices of plain posts. True slows every post, so prefer to pass the
+        collection of whatever waits for posts: while the collection is empty, these slices are skipped.
+        `only`: skip the slices with commands or events, unless they have an event of one of these classes.
 
-        If it raises, `recover` must make up for the slice that it has missed, as by emptying a cache. Without
+        If the subscriber raises, `recover` must make up for the missed slice, as by emptying a cache. Without
         `recover`, all sockets are closed. Only a damaged file ends the worker.
         """
         guard = self.faults.contained("following new entries", recover or self._close_all_sockets)

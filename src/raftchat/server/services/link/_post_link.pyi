@@ -1,4 +1,4 @@
-"""The C base class of `RaftLink`: a lone post is proposed, accepted and committed without a Python frame."""
+"""The C base class of `RaftLink`: a lone post is proposed, accepted and committed without running Python code."""
 
 import asyncio
 from collections.abc import Callable
@@ -8,7 +8,11 @@ from raftchat.server.services.link._queues import Outbox
 from raftchat.server.services.link.pending import PendingPosts, Resolve
 
 class PostLink:
-    """The subclass has `_handlers`, `_catching_up`, `_flush_soon`, `_answer_reads`, `_on_decided`, `_on_bad_frame`."""
+    """Sends proposals to the Raft process, and handles its ACCEPTED and COMMIT frames.
+
+    The subclass provides `leader`, `node_id`, `_handlers`, `_catching_up`, `_flush_soon`, `_answer_reads`,
+    `_on_decided` and `_on_bad_frame`.
+    """
 
     pending: PendingPosts
     outbox: Outbox
@@ -18,17 +22,17 @@ class PostLink:
     _write_paused: bool
     """The Raft process is not reading. Timed-out proposals are no longer pending, but still fill the buffer."""
     _flushing: bool
-    """What waits is looked at when this loop turn ends."""
+    """Whether a flush of the queued proposals and reads is scheduled for the end of this loop turn."""
     _is_quiet: bool
-    """Nothing is in flight, and the last proposals each came alone. So the next does not wait for the turn's end."""
+    """Whether the next proposal is sent at once, because nothing is in flight and the last proposals came alone."""
     _answered: tuple[int, int] | None
     """(context, index) of a read round that was answered in the frames being processed."""
     _carried: int
-    """How many catch up by the batches in flight."""
+    """The number of `catch_up` calls that wait for the commit of a batch in flight."""
     _batch: int
     """The number of the last batch."""
     _retries: dict[int, Callable[[int], None]]
-    """By batch, the `retry` of `propose_next`, until it is accepted or refused."""
+    """The `retry` callbacks of `propose_next` by batch number, until the batch is accepted or refused."""
     may_propose_next: bool
     """Whether `propose_next` is likely to succeed: this node leads, and posts come one at a time."""
     _keyed_batches: dict[int, tuple[list[bytes], list[bytes]]]
@@ -58,12 +62,12 @@ class PostLink:
     ) -> None:
         """Propose a record that was checked against the state at `applied_index`, to be the very next entry.
 
-        If it is committed there, that state was current, so no `catch_up` is needed before. If it cannot be appended
-        there, `retry` is called as after a `catch_up`, and `resolve` is not.
+        A commit at that position proves that the state was current, so no `catch_up` is needed first. If the record
+        cannot be appended there, `retry` is called as after a `catch_up`, and `resolve` is not called.
         """
 
     def _in_flight(self) -> int:
-        """How many requests the next commits will end. Read marks do not count: the node may hold them for a second."""
+        """Count the requests that wait for a commit, except read marks, which the node may hold for a second."""
 
     def propose_alone(self, record: bytes, resolve: Resolve) -> None:
         """Propose a command at once, in its own batch: a full disk refuses every batch that contains a post."""

@@ -1,4 +1,4 @@
-"""The C base class of `RaftLink`: a lone post is proposed, accepted and committed without a Python frame.
+"""The C base class of `RaftLink`: a lone post is proposed, accepted and committed without running Python code.
 
 It encodes PROPOSE and PROPOSE_KEYED, and decodes ACCEPTED and COMMIT. `tests/differential/` compares that with
 `ipc/frames.py`. Batches, reads and all other frames are left to the subclass.
@@ -33,7 +33,7 @@ cdef struct Accepted:
 cdef uint8_t PROPOSE = frames.FrameType.PROPOSE, PROPOSE_KEYED = frames.FrameType.PROPOSE_KEYED
 cdef uint8_t ACCEPTED = frames.FrameType.ACCEPTED, COMMIT = frames.FrameType.COMMIT
 cdef uint64_t TIME_LIMIT_MS = frames.TIME_LIMIT_MS
-# So many lone proposals in a row make a burst unlikely. Sending its first post at once would cost a second batch.
+# After this many lone proposals in a row, the next is sent at once. In a burst, that would cost an extra batch.
 cdef uint64_t QUIET_AFTER = 16
 
 

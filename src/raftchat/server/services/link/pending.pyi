@@ -14,9 +14,9 @@ class PendingPosts:
     resolve_posts: Callable[[list[Resolve], int, bytes], None]
     """Resolves the waiters of consecutive committed entries, given the first index and the time."""
     size_bytes: int
-    """Of the records that are proposed and not decided."""
+    """The total size of the proposed records whose outcome is not known yet."""
     posts: int
-    """Their number."""
+    """The number of proposed records whose outcome is not known yet."""
 
     def __len__(self) -> int: ...
     def propose(self, number: int, waiting: list[Resolve], size_bytes: int, deadline_ms: float) -> None: ...

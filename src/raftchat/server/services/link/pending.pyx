@@ -34,7 +34,7 @@ def _resolve_each(waiting, index, posted_at):
 
 
 cdef bytes _posted_at(uint64_t time_ms):
-    """`rfc3339`, for a time before the year 10000."""
+    """Format a time as `rfc3339` does. The time must be before the year 10000."""
     cdef char text[24]
     render_second(text, time_ms // 1000)
     put_digits(text + 20, time_ms % 1000, 3)
@@ -82,7 +82,7 @@ cdef class PendingPosts:
         """Note that the leader appended a batch. If it has already timed out, its outcome stays unknown."""
         cdef _Batch batch = self._proposed.pop(number, None)
         if batch is not None and not term:
-            # Posted before under its key, and committed.
+            # Term 0 means that a post with this idempotency key is already committed.
             assert len(batch.waiting) == 1
             _release(self, batch)[0](Posted(first_index, rfc3339(time_ms), before=True))
         elif batch is not None:
