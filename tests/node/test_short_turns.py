@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import copy
 import dataclasses
+from unittest.mock import Mock
 
 import pytest
 from msgspec.structs import replace
@@ -125,6 +126,41 @@ def test_a_post_for_the_next_index_is_declined_after_any_other_entry(leader):
     assert after(leader, 2)
 
 
+def test_a_post_is_declined_while_a_read_waits_for_its_round(leader):
+    leader.driver.read(leader, 9)
+    leader.settle()
+    assert_declined(propose, leader)
+    assert_declined(step, leader, AppendReply(2, 1, True, 1, leader.raft._s.lead.round))
+
+
+def test_a_post_that_reaches_the_reserve_of_its_segment_is_declined(leader):
+    record = post("x" * 1000)
+    fitting = (leader.driver._full_disk.usable_bytes - leader.log.active_used_bytes) // len(record)
+    assert_declined(propose, leader, record * (fitting + 1))
+    assert propose(leader, record * fitting)
+
+
+def test_a_post_is_declined_while_the_sender_of_a_large_batch_is_expected_back(leader):
+    leader.driver.propose(Mock(), 6, post() * SMALL.post_return_min_posts)
+    leader.settle()
+    assert step(leader, AppendReply(2, 1, True, leader.log.last_index))
+    assert_declined(propose, leader)
+    leader.now_ms += SMALL.group_commit_max_ms
+    assert propose(leader)
+
+
+@pytest.mark.parametrize("cause", ["its entries are dropped", "a snapshot is faster"])
+def test_a_follower_that_needs_a_snapshot_gets_no_entries(leader, cause):
+    state, progress = leader.raft._s, leader.raft._s.lead.progress[3]
+    state.snapshot = InstallSnapshot(1, 1, 2, 1, 0, b"")
+    if cause == "its entries are dropped":
+        leader.log.first_index, state.lead.progress[2].next_index = 3, 3
+    else:
+        state.snapshot_better_below, progress.target_index, progress.takes_snapshot = 3, 2, True
+    assert propose(leader)
+    assert [type(message) for to, message in leader.sent if to == 3] == [InstallSnapshot]
+
+
 def test_a_post_does_not_overtake_one_that_is_queued(leader):
     leader.driver.propose(leader, 6, post())
     assert_declined(propose, leader)
@@ -173,8 +209,29 @@ def test_a_follower_declines_what_does_not_continue_its_log_from_its_leader(foll
 
 @pytest.mark.parametrize(
     ("name", "value"),
-    [("recovering", True), ("durable_hard", HardState(1)), ("snapshot_wanted", InstallSnapshot(2, 2, 9, 2, 0, b""))],
+    [
+        ("recovering", True),
+        ("durable_hard", HardState(1)),
+        ("contradictions", {2: ("its log differs", 0)}),
+        ("snapshot_wanted", InstallSnapshot(2, 2, 9, 2, 0, b"")),
+    ],
 )
 def test_a_follower_in_an_unusual_state_declines_entries(follower, name, value):
     setattr(follower.raft._s, name, value)
     assert_declined(step, follower, AppendEntries(2, 2, 2, 1, 2))
+
+
+@pytest.mark.parametrize(("name", "value"), [("fits", False), ("acked_index", -1)])
+def test_a_follower_that_has_refused_entries_declines_the_next(follower, name, value):
+    setattr(follower.raft._s.following, name, value)
+    assert_declined(step, follower, AppendEntries(2, 2, 2, 1, 2))
+
+
+@pytest.mark.parametrize("is_membership", [False, True])
+def test_a_follower_declines_a_change_of_the_members(follower, tmp_path_factory, is_membership):
+    log = Node(tmp_path_factory.mktemp("leader"), 3).log
+    log.append(post() * 2, 1, 0)
+    change = _log.pack(_log.KIND_MEMBERSHIP, b"", Membership(URLS).demote(3).encode())
+    log.append(change if is_membership else post(), 2, 0)
+    is_taken = step(follower, AppendEntries(2, 2, 2, 1, 2, 0, log.slice(3, 1000)))
+    assert (is_taken, follower.log.last_index) == ((False, 2) if is_membership else (True, 3))

@@ -12,6 +12,7 @@ from typing import Any
 
 import pytest
 
+from raftchat import _log
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role, SessionKind
 from raftchat.chat.accounts.externals import AddToRoom
@@ -229,7 +230,9 @@ async def test_a_lone_reply_at_the_leader_needs_a_round_only_after_an_entry_that
         (None, None),
         (react(b"a", root, team.ann, "👍", True), None),
         (ChangeSettings(archived=True).command(b"a"), "room_archived"),
+        (accounts.revoke(team.ann, None), "token_invalid"),
     ):
+        await team.worker.commit(ChangeSettings(archived=False).command(b"a"))
         await team.post_one_at_a_time()
         if unseen:
             team.worker.append(unseen)
@@ -248,6 +251,50 @@ async def test_a_lone_reply_that_is_repeated_under_its_key_is_posted_once(team: 
     await team.post_one_at_a_time()
     first, second = [await team.answers(request(key="same", ReplyTo=root)) for _ in range(2)]
     assert (first, len(team.values())) == (second, 1)
+
+
+@with_team
+async def test_a_lone_reply_to_a_message_that_was_just_deleted_becomes_a_plain_post(team: Team) -> None:
+    _, reply = await team.begin_thread()
+    await team.post_one_at_a_time()
+    team.worker.append(delete_message(b"a", reply, 0))
+    (connection,) = await team.send(request(ReplyTo=reply))
+    team.raft.commit()
+    await team.worker.settle()
+    assert (answer(connection)["ID"], team.values()) == (team.raft.log.last_index, [b'"User":"ann","Message":"m"'])
+
+
+@with_team
+async def test_a_lone_reply_that_a_new_leader_overwrites_is_not_confirmed(team: Team) -> None:
+    root, _ = await team.begin_thread()
+    await team.post_one_at_a_time()
+    team.raft.commit_at_once, last_index = False, team.raft.log.last_index
+    (connection,) = await team.send(request(ReplyTo=root))
+    await team.worker.settle()
+    assert (team.raft.log.last_index, team.raft.reads, connection.take()) == (last_index + 1, 0, b"")
+    team.raft.overwrite(last_index, _log.pack(*accounts.revoke(team.ann, None)))
+    team.raft.commit()
+    await team.worker.settle()
+    assert (answer(connection)["code"], team.values()) == ("not_committed", [])
+
+
+@with_team
+async def test_a_lone_reply_at_a_follower_waits_for_a_round(team: Team) -> None:
+    root, _ = await team.begin_thread()
+    team.raft.lead(2)
+    await team.post_one_at_a_time()
+    await team.answers(request(ReplyTo=root))
+    assert (team.raft.reads, len(team.values())) == (1, 1)
+
+
+@with_team
+async def test_a_lone_reply_repeats_the_first_of_its_thread_under_either_form_of_the_key(team: Team) -> None:
+    team.raft.know_keys()
+    (root,) = await team.answers(request())
+    first = await team.answers(request(key='"same"', ReplyTo=root["ID"]))
+    for key in ('"same"', "same"):
+        await team.post_one_at_a_time()
+        assert (await team.answers(request(key=key, ReplyTo=root["ID"])), team.values()) == (first, [])
 
 
 @with_team
