@@ -168,6 +168,21 @@ def test_damage_to_an_open_index_is_reported_when_the_checks_expire(history: His
     assert (history.reader.expire_checks(), authors(history)) == (True, expected)
 
 
+@pytest.mark.parametrize("name", [b"yan", b"xan"])
+def test_damage_to_an_open_index_is_reported_once_even_after_compaction(history: History, name: bytes) -> None:
+    expected = fill(history)
+    history.index()
+    authors(history)
+    (path,) = files(history)
+    with path.open("r+b") as file:
+        file.write(path.read_bytes().replace(b"yan", name))
+    was_wrong = authors(history) != expected
+    history.post("text", "other")
+    history.compact()
+    assert history.reader.expire_checks() == was_wrong == (name == b"xan")
+    assert not history.reader.expire_checks()
+
+
 def test_the_scrub_removes_only_a_damaged_index(history: History) -> None:
     fill(history)
     history.index()

@@ -43,6 +43,7 @@ cdef class LogReader:
     cdef Parts parts
     cdef dict names                     # key → its JSON string, for `frames` without names
     cdef dict author_indexes            # by part: those that `authors` has opened
+    cdef bint had_bad_authors           # one that was closed since `expire_checks` was damaged
     cdef bint closed
 
     def __init__(self, str directory):
@@ -74,7 +75,9 @@ cdef class LogReader:
 
     cdef list _close_author_indexes(self, list parts):
         for part in parts:
-            self.author_indexes.pop(part, None)
+            index = self.author_indexes.pop(part, None)
+            if index is not None and not index.is_intact():
+                self.had_bad_authors = True
         return parts
 
     def use_index(self, sequence):
@@ -96,8 +99,9 @@ cdef class LogReader:
         cdef Part part
         for part in self.parts.known:
             part.expire_check()
-        used, self.author_indexes = self.author_indexes, {}
-        return not all([index is None or index.is_intact() for index in used.values()])
+        self._close_author_indexes(list(self.author_indexes))
+        was_damaged, self.had_bad_authors = self.had_bad_authors, False
+        return was_damaged
 
     def mapped(self, uint64_t last_index):
         """The segments with entries up to `last_index`, oldest first, except those that were gone when added."""
