@@ -1,4 +1,4 @@
-"""The author index of a sealed segment, and the bylines that it holds."""
+"""The author index of a sealed segment, which holds each message's byline: its author and its mentions."""
 
 cimport cython
 from libc.stdint cimport uint32_t, uint64_t
@@ -10,8 +10,8 @@ from raftchat.log.postings cimport Posting
 from raftchat.log.record cimport Record
 from raftchat.log.segment cimport Segment
 
-# What is known of a post or an edit. The file has a *code* for each: one of the first two, or a position in its table
-# of authors, or beyond these the offset of a byline.
+# What the file knows about a post or an edit. It stores one *code* for each: NOTHING, HIDDEN, a position in the table of
+# authors, or, for any higher value, the offset of a byline.
 cdef enum Known:
     NOTHING = 0
     HIDDEN = 1                          # the room does not show the message
@@ -31,14 +31,14 @@ cdef enum:
 @cython.final
 cdef class AuthorIndex:
     cdef Mapping mapping
-    cdef uint64_t index_checksum        # of the segment's index that it belongs to
+    cdef uint64_t index_checksum        # the checksum of the segment index that this file was built for
     cdef const uint32_t *posts          # codes, in the order of that index's postings
     cdef const Posting *edits           # a hash table of edits, each with its code as `offset`
     cdef size_t edit_slots
     cdef const uint32_t *authors        # by code: the offset of a byline without mentions
     cdef size_t author_count
-    cdef object numbers                 # for `authors.pyx`: an array of their numbers in rows ...
-    cdef object numbered_by             # ... and the version of the names that gave them
+    cdef object numbers                 # a cache for `authors.pyx`: the number that its rows use for each author
+    cdef object numbered_by             # the version of the name table for which `numbers` is valid
 
     cdef const uint32_t *beside(self, Index index, const Posting *postings) noexcept
     cdef uint32_t of_edit(self, uint64_t above_base) noexcept
