@@ -1829,6 +1829,7 @@ export type StreamStart = {
   Compact?: boolean;
   Focus?: boolean;
   Claims?: boolean;
+  Behind?: boolean;
 };
 
 export type Team = {

@@ -8,7 +8,7 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from tests.support.browser.fixtures import NewContext
-from tests.support.browser.page import QUICK_START, log_in, open_room, visit
+from tests.support.browser.page import QUIET_START, log_in, open_room, visit
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import register
 from tests.support.waiting import wait_for
@@ -37,7 +37,7 @@ def test_a_load_takes_few_requests_and_bytes(new_context: NewContext, node: Node
         # Saving the read mark is no part of a load.
         wait_for("read", lambda: page.request.get(f"{node.url}/me/rooms").json()[0]["Unread"] == 0, 60)
         page.context.new_cdp_session(page).send("Network.clearBrowserCache")
-    page.add_init_script(QUICK_START)
+    page.add_init_script(QUIET_START)
     for is_cold, requests_max, bytes_max in ((True, 15, 220_000), (False, 5, 10_000)):
         paths, size = load(page, node)
         assert len(paths) <= requests_max, paths

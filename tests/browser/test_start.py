@@ -67,7 +67,6 @@ def test_changes_during_a_slow_load_are_shown_once(ada, node):
         bob("DELETE", "/rooms/left/members/ada")
         bob("PUT", "/rooms/board", Private=True)
         bob("PUT", "/rooms/board/members/ada", Role="member")
-        ada.evaluate("raftchatPrefetch.sentAt -= 5000")
     expect(ada.locator(".message .text")).to_have_text([re.compile("^first"), "second"])
     expect(room_link(ada, "board")).to_be_visible()
     expect(room_link(ada, "left")).to_have_count(0)
@@ -88,7 +87,6 @@ def test_a_private_room_is_not_left_on_screen_if_it_is_lost_during_a_slow_load(a
             elsewhere("DELETE", f"/me/sessions/{ada.request.get(f'{node.url}/me').json()['Session']['ID']}")
         else:
             elsewhere("DELETE", "/rooms/board")
-        ada.evaluate("raftchatPrefetch.sentAt -= 5000")
     ada.wait_for_selector('#state[data-state="live"]')
     expect(ada.locator(".message")).to_have_count(0)
     expect(room_link(ada, "board").and_(ada.get_by_label("private"))).to_have_count(0)

@@ -12,7 +12,7 @@ from playwright.sync_api import expect
 
 from tests.browser.timed import AGREED_AFTER_FAILURE_S, AGREED_S, OPS, logged_in, read_in_two_browsers, wait_unread
 from tests.support.browser.fixtures import NewContext
-from tests.support.browser.page import QUICK_START, open_main_menu, visit
+from tests.support.browser.page import QUIET_START, open_main_menu, visit
 from tests.support.nodes.cluster import Cluster, Node
 from tests.support.nodes.people import register, token_of
 from tests.support.nodes.posting import post_all
@@ -40,7 +40,7 @@ def test_counts_survive_a_reload_and_a_room_opens_at_its_first_unread(new_contex
         wait_unread(page, 350)
         page.on("request", lambda request: request.method == "GET" and paths.append(urlsplit(request.url).path))
         paths.clear()
-        page.add_init_script(QUICK_START)
+        page.add_init_script(QUIET_START)
         page.reload()
         page.wait_for_selector('#state[data-state="live"]')
         wait_unread(page, 350)

@@ -43,6 +43,13 @@ def command(worker: Worker, given: tuple[int, bytes, bytes]) -> None:
     wait_applied(worker)
 
 
+def test_hello_with_a_heartbeat_says_whether_the_log_has_grown_after_since(worker: Worker) -> None:
+    posts(worker, "a", 2)  # IDs 2 and 3
+    for since, behind in ((2, True), (3, None)):
+        with stream(worker, f"since={since}&heartbeat=5") as resumed:
+            assert frames(resumed, 1)[0]["Hello"].get("Behind") is behind
+
+
 def test_everything_after_an_id_then_what_is_new(worker: Worker) -> None:
     posts(worker, "a", 2000)  # IDs 2 to 2001
     with stream(worker, "since=500") as resumed:

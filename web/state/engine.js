@@ -93,10 +93,6 @@ export class Engine {
     });
     const since = await Promise.race([session.start(identified, wasAccount), timeout]);
     this.#prefetched.close();
-    if (this.#prefetched.isOld) {
-      this.#isIdentified = false;
-      session.reloadRoomsAtHello();
-    }
     chat.start({ since });
   }
 
@@ -118,7 +114,7 @@ export class Engine {
       session.opened(hello);
       this.#takeOver();
       // A resumed stream does not repeat a change of role.
-      if (!this.#isIdentified) this.#identify();
+      if (!this.#isIdentified || hello.Behind) this.#identify();
     });
     chat.on("state", (state) => {
       if (store.connection.name === "open" || state.name === "waiting") this.#isIdentified = false;

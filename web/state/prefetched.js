@@ -1,7 +1,6 @@
 // Answers the page's first requests from what loading/prefetch.js has fetched. All others go to the network.
 
 const FIRST_READ = /^(me$|me\/rooms\?|rooms\?|rooms\/[^/]+\?)/;
-const FRESH_MS = 2000;
 const USABLE_MS = 30_000;
 
 /**
@@ -17,15 +16,12 @@ export class Prefetched {
   #release = () => {};
   /** @type {Promise<null>} */
   #closed = new Promise((resolve) => (this.#release = () => resolve(null)));
-  /** Whether the answers are so old that the page must reload its account and rooms, whose changes the stream does not replay. */
-  isOld;
 
   /** @param {URL} base The page's own node. @param {{ raftchatPrefetch?: Prefetch }} page */
   constructor(base, page) {
     const age = page.raftchatPrefetch ? Math.abs(Date.now() - page.raftchatPrefetch.sentAt) : Infinity;
     this.#base = base.href;
     this.#prefetch = age < USABLE_MS ? page.raftchatPrefetch : undefined;
-    this.isOld = age > FRESH_MS && age < USABLE_MS;
   }
 
   /** Like the browser's `fetch`. Each answer is used once. @param {URL | string} url @param {RequestInit} options */

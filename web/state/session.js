@@ -68,11 +68,6 @@ export class Session {
     return Math.min(this.#list.index, ...indexes) || null;
   }
 
-  // The list is older than usual, and the stream does not repeat changes of membership.
-  reloadRoomsAtHello() {
-    this.#list.index = 0;
-  }
-
   // The page is hidden or about to end.
   leave() {
     this.#unread.leave();
@@ -257,7 +252,7 @@ export class Session {
   }
 
   // The stream has said Hello. What is read from now on overlaps with what it brings, so there is no gap.
-  opened({ Since = Infinity, Epoch, Ready } = {}) {
+  opened({ Since = Infinity, Epoch, Ready, Behind } = {}) {
     // A resumed stream does not repeat everything, such as changes of membership.
     const since = this.#isFirstStream ? Since : Infinity;
     this.#isFirstStream = false;
@@ -266,7 +261,7 @@ export class Session {
     const isRestored = this.#unread.isRestored(Epoch);
     if (isRestored) this.#restored(Epoch);
     this.#unread.setOnline(true);
-    if (isRestored || since > this.#list.index) this.loadRooms();
+    if (isRestored || Behind || since > this.#list.index) this.loadRooms();
     if (isRestored) for (const { history, following } of this.#inUse) if (following) history.loadAgain();
     for (const { history } of this.#timelines) history.opened(since);
   }

@@ -11,12 +11,11 @@ from playwright.sync_api import Locator, Page, expect
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import PASSWORD
 
-QUICK_START = """{
-  let kept;
-  const set = (prefetch) => (kept = Object.defineProperty(prefetch, "sentAt", { get: () => Date.now() }));
-  Object.defineProperty(self, "raftchatPrefetch", { set, get: () => kept });
+QUIET_START = """{
+  const parse = JSON.parse;
+  JSON.parse = (text, ...rest) => parse(text?.replace(',"Behind":true', "") ?? null, ...rest);
 }"""
-"""An init script for tests that count requests: after a slow start, the page would load its room list again."""
+"""An init script for tests that count requests: a read mark that is committed during a load would reload the rooms."""
 
 
 def visit(page: Page, node: Node, path: str = "/") -> Page:

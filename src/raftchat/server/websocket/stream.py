@@ -245,6 +245,7 @@ class Stream:
         )
         if options.heartbeat_s is not None:
             hello.heartbeat, hello.ready = options.heartbeat_s, services.is_ready
+            hello.behind = since < replica.applied_index or UNSET
         if (
             options.compact
             or focus
