@@ -117,7 +117,7 @@ def mentions_in(
 def _simple_mentions(
     text: str, name_of: Callable[[str], str | None], begins_name: Callable[[str], bool]
 ) -> list[str] | None:
-    """Return the mentioned names faster than `Finder`, or None if an `@` may mean more than one word or a whole room."""
+    """Return the mentioned names faster than `Finder`, or None if an `@` may mean several words or a whole room."""
     if (count := text.count("@")) > MENTIONS_MAX or len(found := _SIMPLE.findall(text)) != count:
         return None
     names = []

@@ -158,7 +158,11 @@ def _schemas(config: Config) -> Json:
     chosen = schema_of(config, MyRoomChange)["properties"]
     count = {"type": "integer", "minimum": 0, "maximum": UNREAD_MAX}
     derived = {
-        "Unread": count | {"description": f"Messages of others above `ReadID`, up to `LastID`. At most {UNREAD_MAX}."},
+        "Unread": count
+        | {
+            "description": "Messages of others above `ReadID`, up to `LastID`, without replies that are `ThreadOnly`"
+            f" or were read in their thread. At most {UNREAD_MAX}."
+        },
         "Mentions": count
         | {
             "description": "Those above `DoneID` that mention the account or, if it has joined, a group or its keyword."
