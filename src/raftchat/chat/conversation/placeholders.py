@@ -10,9 +10,8 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from itertools import groupby, islice
 
-import orjson
-
 from raftchat.chat.conversation.expired_threads import ExpiredThreads
+from raftchat.chat.kept_json import kept_json
 from raftchat.chat.messages.pagination import Page, Undeleted, select
 from raftchat.chat.messages.rendering import Reader
 from raftchat.chat.messages.thinned import Source, Thinned
@@ -93,7 +92,7 @@ def render_with_placeholders(
         (post,) = reader.entries(dated := max(root, room.first_id), dated)
         shown = {"ID": root, "PostedAt": rfc3339(post.time_ms).decode(), "User": "", "Message": ""}
         why = EXPIRED if is_expired else DELETED
-        return orjson.dumps(shown | {"Gone": why, "Replies": len(replies), "LastReplyID": replies[-1]})
+        return kept_json(shown | {"Gone": why, "Replies": len(replies), "LastReplyID": replies[-1]})
 
     parts: list[bytes] = []
     for are_live, run in groupby(ids, (set(live) - replies_to_expired.keys()).__contains__):
