@@ -122,6 +122,39 @@ def test_a_follower_with_a_damaged_table_takes_the_table_of_another(new_cluster)
     assert_healthy(cluster)
 
 
+MEETS_DAMAGE = """
+from pathlib import Path
+from raftchat._log import CorruptLog
+from raftchat.server.server import WorkerServer
+
+def tick(server):
+    for path in Path(__file__).parent.glob("*.table"):
+        path.unlink()
+        raise CorruptLog(str(path), 0, "planted damage")
+
+WorkerServer.tick = tick
+"""
+"""Ends a worker at each table file beside this module. No repair finds the file, as when a merge has replaced it."""
+
+
+@pytest.mark.deep
+def test_after_a_repair_that_found_nothing_only_the_same_table_file_ends_the_node(new_cluster, tmp_path):
+    (tmp_path / "sitecustomize.py").write_text(MEETS_DAMAGE)
+    cluster = new_cluster(3)
+    node = cluster[1]
+    node.environment["PYTHONPATH"] = str(tmp_path)
+    cluster.start()
+
+    def is_back_or_has_ended(restarts):
+        return not node.running() or node.output.read_text().count("is ready on") > restarts
+
+    for restarts, (name, survives) in enumerate([("a.table", True), ("b.table", True), ("b.table", False)], 1):
+        (tmp_path / name).touch()
+        wait_for("a restart or the end", partial(is_back_or_has_ended, restarts), 90)
+        assert node.running() == survives, f"damage {restarts}: {node.tail()}"
+    assert node.process.returncode == 4
+
+
 def test_two_damaged_tables_and_a_deleted_account(new_cluster):
     cluster = new_cluster(3, *SMALL)
     with_tables(cluster)

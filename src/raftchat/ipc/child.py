@@ -44,8 +44,9 @@ class ChildConfig:
     data_dir: str
     parent_pid: int
     fds: dict[str, Any]
-    """worker: `{"http": [listening sockets], "admin": [the admin socket, if any], "ipc": fd, "counted": memory that all
-    workers map}`; raft: `{"peer": [listening sockets], "control": fd}`.
+    """worker: `{"http": [listening sockets], "admin": [the admin socket, if any], "ipc": fd, "damage": see
+    `damaged_table.py`, "counted": memory that all workers map}`;
+    raft: `{"peer": [listening sockets], "control": fd}`.
 
     Both have `lock`: while it is open, the data directory is locked.
     """

@@ -22,7 +22,8 @@ from raftchat.certificates import BadCertificate
 from raftchat.chat.errors import UnknownKind
 from raftchat.chat.state import ChatState
 from raftchat.console import logs
-from raftchat.datadir import failing_disk, snapshot
+from raftchat.datadir import failing_disk, snapshot, table_files
+from raftchat.ipc import damaged_table
 from raftchat.ipc.child import ChildConfig, read_child_config
 from raftchat.ipc.pulse import TRACEBACK_SIGNAL, Pulse
 from raftchat.server.admin_listener import AdminListener
@@ -78,6 +79,8 @@ async def _run(child: ChildConfig) -> int:
         return 0
     if isinstance(error, UnknownKind):
         return 3
+    if table_files.is_damage(error) and "damage" in child.fds:  # An older supervisor may have started this.
+        damaged_table.report(child.fds["damage"], error.path)
     return 4 if isinstance(error, _log.CorruptLog) else 1
 
 

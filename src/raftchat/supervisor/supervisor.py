@@ -29,7 +29,7 @@ from raftchat.console.exits import CANNOT_START, CORRUPT, DONE, RUNTIME, Damaged
 from raftchat.datadir import crashes
 from raftchat.datadir.files import memory_file
 from raftchat.datadir.lock import still_locks
-from raftchat.ipc import control
+from raftchat.ipc import control, damaged_table
 from raftchat.ipc.child import COUNTED_BYTES, REMOVED_SIGNAL, ChildConfig, start_child
 from raftchat.ipc.pulse import Pulse
 from raftchat.ipc.transfer_progress import OnProgress
@@ -119,6 +119,7 @@ class Supervisor:
         self._sender = control.Sender(self._channel)
         self._counted = memory_file("raft-chat-counted")
         os.ftruncate(self._counted, settings.workers * COUNTED_BYTES)
+        self._damage_fd = memory_file("raft-chat-damage")
         self._raft: Process | None = None
         self._raft_opened = self._raft_ready = False
         self._ready_sent = self._has_leader = False
@@ -287,11 +288,12 @@ class Supervisor:
             lambda: self._ready_sent,
             partial(self._note_crash, number),
             Pulse(self._counted, number),
+            partial(damaged_table.reported, self._damage_fd),
         )
 
     async def _start_worker(self, number: int, ipc: int) -> Process:
         fds = {"http": [sock.fileno() for sock in self._settings.http], "ipc": ipc, "counted": self._counted}
-        fds["admin"] = self._admin_fds
+        fds["admin"], fds["damage"] = self._admin_fds, self._damage_fd
         return await self._start(self._settings.worker_module, role="worker", number=number, fds=fds)
 
     async def _connect_worker(self, number: int, ipc: int) -> None:
@@ -482,6 +484,7 @@ class Supervisor:
         self._loop.remove_reader(self._channel.fileno())
         self._channel.close()
         os.close(self._counted)
+        os.close(self._damage_fd)
 
 
 async def warn_of_local_admin(config: Config, sleep: Callable[[float], Awaitable[None]] = asyncio.sleep) -> None:

@@ -40,10 +40,12 @@ class WorkerRunner:
         has_served: Callable[[], bool],
         crashed: Callable[[str], None],
         pulse: Pulse,
+        damaged_path: Callable[[], str],
     ) -> None:
         """`start(number, descriptor)` and `connect(number, descriptor)` get the two ends of the worker's socket. Both
         raise OSError, and `connect` also RaftGone. `fail` ends the node. `has_served()`: whether the node was ever
-        ready; if so, restarts are unlimited. `crashed(summary)` is called for each crash and each hang."""
+        ready; if so, restarts are unlimited. `crashed(summary)` is called for each crash and each hang.
+        `damaged_path()`: the table file that has ended a worker, if any."""
         self.number = number
         self.process: Process | None = None
         self.serving = False
@@ -55,6 +57,7 @@ class WorkerRunner:
         self._has_served = has_served
         self._crashed = crashed
         self._pulse = pulse
+        self._damaged_path = damaged_path
         self._has_hung = False
 
     async def run(self) -> None:
@@ -90,7 +93,7 @@ class WorkerRunner:
             if code in (CANNOT_START, CORRUPT):
                 # Committed entries are unreadable or unknown. A new worker would fail in the same way.
                 message = f"worker {self.number} cannot go on with this log: see its error above"
-                self._fail(Damaged(message) if code == CORRUPT else NodeFailed(code, message))
+                self._fail(Damaged(message, self._damaged_path()) if code == CORRUPT else NodeFailed(code, message))
                 return
             if self.serving:
                 delay_ms, failures = config.worker_restart_min_ms, 0
