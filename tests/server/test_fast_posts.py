@@ -279,7 +279,7 @@ async def test_a_lone_reply_that_a_new_leader_overwrites_is_not_confirmed(team: 
 
 
 @with_team
-async def test_a_lone_reply_at_a_follower_waits_for_a_round(team: Team) -> None:
+async def test_a_lone_reply_at_a_follower_waits_for_a_read_round(team: Team) -> None:
     root, _ = await team.begin_thread()
     team.raft.lead(2)
     await team.post_one_at_a_time()

@@ -6,5 +6,5 @@ import orjson
 
 
 def kept_json(value: object) -> bytes:
-    """Like `orjson.dumps`, whose result occupies its whole buffer of at least 4 KiB. This copy has no spare room."""
+    """Encode a value as JSON in a buffer of its own size. A result of `orjson.dumps` occupies at least 4 KiB."""
     return memoryview(orjson.dumps(value)).tobytes()
