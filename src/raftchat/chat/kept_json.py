@@ -1,4 +1,4 @@
-"""Encodes JSON values of which a process keeps many."""
+"""Encodes JSON for caches and long lists, without the spare capacity of orjson's buffers."""
 
 from __future__ import annotations
 

@@ -224,7 +224,7 @@ cdef class _Rows:
         return 0
 
     cdef inline bint add_code(self, uint64_t number, AuthorIndex index, uint32_t code) except -1:
-        """Add a message by its code in an author index. Return False if the code gives no byline."""
+        """Collect a message's author and mentions from an author index. Return False if the index lacks them."""
         cdef Byline byline
         if NOTHING < code < index.author_count:
             self.add(number, (<array.array>index.numbers).data.as_uints[code])

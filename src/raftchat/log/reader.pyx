@@ -43,7 +43,7 @@ cdef class LogReader:
     cdef Parts parts
     cdef dict names                     # key → its JSON string, for `frames` without names
     cdef dict author_indexes            # by part: those that `authors` has opened
-    cdef bint had_bad_authors           # one that was closed since `expire_checks` was damaged
+    cdef bint had_bad_authors           # a damaged author index was closed since `expire_checks`
     cdef bint closed
 
     def __init__(self, str directory):

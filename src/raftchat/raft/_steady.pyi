@@ -4,7 +4,10 @@ from raftchat.raft.messages import AppendEntries, AppendReply, PeerMessage, Pers
 from raftchat.raft.state import State
 
 class SteadyState:
-    """Replicates in place of `Raft` between two turns. After each handled input, call `ready` to set the attributes."""
+    """Raft's fast path: appends, acknowledges and commits entries while the leader is stable and the logs match.
+
+    Call `ready` after each handled input. It returns the messages to send, and updates the attributes below.
+    """
 
     needs_flush: bool
     commit_index: int
