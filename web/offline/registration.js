@@ -1,6 +1,7 @@
 // The registration of the service worker, which pushes and the page's kept files share.
 
 const WORKER = "web/service-worker.js";
+const ACTIVATION_TIMEOUT_MS = 3000; // doubles with each attempt
 
 // The page's CSP lets only a policy name a script. This one is private, and names one file.
 const workerURL = (/** @type {string} */ version) => (version ? `${WORKER}?${Number(version)}` : WORKER);
@@ -31,5 +32,11 @@ export async function activeRegistration() {
 
 /** Installs the worker again, if there is one. Unlike unregistering, that keeps the subscription to pushes. */
 export async function reinstallWorker() {
-  if (navigator.serviceWorker && (await ownRegistration())) await register(String(Date.now()));
+  if (!navigator.serviceWorker || !(await ownRegistration())) return;
+  // Chromium asks the old worker to stop only once for each installation. If a request restarts it at that moment, the new
+  // worker waits for up to five minutes.
+  for (let timeoutMs = ACTIVATION_TIMEOUT_MS; ; timeoutMs *= 2) {
+    const timeout = new Promise((resolve) => setTimeout(resolve, timeoutMs));
+    if (await Promise.race([register(String(Date.now())), timeout])) return;
+  }
 }
