@@ -222,3 +222,17 @@ def test_people_and_rooms_become_chips_and_results_show_their_files(new_context:
     expect(results).to_have_count(2)
     page.get_by_role("button", name='Search for "rm -rf"').press("Enter")
     expect(results.locator("p")).to_have_text(["never rm -rf /"])
+
+
+@pytest.mark.parametrize(("arrives", "sent"), [(True, "done 🎉 and 🚀"), (False, "done :tada: and :rocket:")])
+def test_sending_waits_a_limited_time_for_the_emoji_names(page: Page, arrives: bool, sent: str) -> None:
+    held = []
+    page.route(re.compile("emoji-(list|names)"), lambda route: held.append(route))
+    page.reload()
+    page.wait_for_selector('#state[data-state="live"]')
+    page.fill("#user", "ada")
+    page.locator("#message").press_sequentially("done :tada: and :rocket:\n")
+    assert held
+    for route in held if arrives else ():
+        route.continue_()
+    expect(last_text(page)).to_have_text(sent, timeout=20_000)

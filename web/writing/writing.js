@@ -30,6 +30,7 @@ import { missedMention } from "./mention-hint.js";
 
 export const TEXT_MAX_BYTES = 32 * 1024;
 const CONVERT_WITHIN_MS = 10_000; // sending waits for a paste's conversion
+const EMOJI_WITHIN_MS = 3000; // sending waits for the names of typed emoji codes
 
 /** @type {Map<string, (field: HTMLTextAreaElement, dialect: Dialect) => Edit>} */
 const SHORTCUTS = new Map([
@@ -56,6 +57,8 @@ export class Writing {
   #pasted = null;
   /** @type {Promise<boolean> | null} */
   #converting = null;
+  /** @type {{ start: number, before: string } | null} Emoji codes that wait for their names: where they start, and the text up to their end. */
+  #pendingCodes = null;
   /** @type {Set<string>} */
   #meant = new Set();
   /** @type {{ text: string, revision: number, hint: unknown } | null} */
@@ -68,7 +71,7 @@ export class Writing {
 
   // The field has another text.
   reset() {
-    this.#pasted = this.#hinted = this.#converting = null;
+    this.#pasted = this.#hinted = this.#converting = this.#pendingCodes = null;
     this.#meant.clear();
     this.#history = new FieldHistory();
   }
@@ -144,9 +147,19 @@ export class Writing {
     // The picker's names are preloaded, so they are available while the node is down.
     const loads = [emojiNames.load(), load()];
     const names = (/** @type {string} */ name) => toned(emojiNames.known?.get(name) ?? named(`${name.replace(/^_/, "-")}:`) ?? "");
-    const convert = () => this.#applyBehind(emojiEdit(field.value, end - data.length, end, names));
-    if (!data.includes(":") || convert()) return;
-    await Promise.all(loads.map((loaded) => loaded.then(() => field.value.startsWith(before) && convert())));
+    if (!data.includes(":")) return;
+    // One edit converts all pending codes, because converting one moves the others.
+    const earlier = this.#pendingCodes;
+    const codes = { start: earlier && before.startsWith(earlier.before) ? earlier.start : end - data.length, before };
+    const convert = () => field.value.startsWith(before) && this.#applyBehind(emojiEdit(field.value, codes.start, end, names));
+    if (convert()) return;
+    this.#pendingCodes = codes;
+    const conversions = loads.map((loaded) => loaded.then(() => this.#pendingCodes === codes && convert()));
+    const timeout = new Promise((resolve) => setTimeout(resolve, EMOJI_WITHIN_MS));
+    const paste = this.#converting ?? true;
+    this.#deferSending(Promise.race([...conversions, timeout]).then(() => paste));
+    await Promise.all(conversions);
+    if (this.#pendingCodes === codes) this.#pendingCodes = null;
   }
 
   /** Resolves to false if the converter did not come in time. @param {Paste} paste */
@@ -177,7 +190,7 @@ export class Writing {
     return true;
   }
 
-  /** Returns true if rich text is still being converted. Then it calls `send` afterwards, unless that fails. @param {() => void} send */
+  /** Returns true if rich text or an emoji code is still being converted. Then it calls `send` afterwards, unless that fails. @param {() => void} send */
   defers(send) {
     const history = this.#history;
     this.#converting?.then((isDone) => isDone && history === this.#history && send());
@@ -186,10 +199,16 @@ export class Writing {
 
   /** @param {Paste} paste */
   #follow(paste) {
-    const converting = this.#convert(paste).finally(() => {
+    const conversion = this.#convert(paste);
+    if (paste.html && !paste.isPlain) this.#deferSending(conversion);
+  }
+
+  /** @param {Promise<boolean>} conversion Resolves to whether the text may be sent. */
+  #deferSending(conversion) {
+    const converting = conversion.finally(() => {
       if (this.#converting === converting) this.#converting = null;
     });
-    if (paste.html && !paste.isPlain) this.#converting = converting;
+    this.#converting = converting;
   }
 
   /** @param {Edit} edit What the hint about a paste offers. */
