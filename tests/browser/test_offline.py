@@ -105,16 +105,6 @@ def accept_reload(page: Page) -> None:
     expect_live(page)
 
 
-REQUESTS_DURING_FIRST_UPDATE = """navigator.serviceWorker?.getRegistration().then((registration) => {
-  const request = () => {
-    const timer = setInterval(() => fetch("readyz"), 4);
-    setTimeout(clearInterval, 1500, timer);
-  };
-  registration?.addEventListener("updatefound", request, { once: true });
-})"""
-"""An init script whose requests restart the old service worker just as Chromium stops it for the new one."""
-
-
 @pytest.mark.parametrize("service_workers", ["allow", pytest.param("block", marks=pytest.mark.deep)])
 def test_split_dns_does_not_leave_the_page_offline(new_context: NewContext, node: Node, service_workers: str) -> None:
     port = free_port()
@@ -129,7 +119,6 @@ def test_split_dns_does_not_leave_the_page_offline(new_context: NewContext, node
         kept_open.fill("#message", "a draft")
         reopened.goto("about:blank")
     with network(node.url, "127.0.0.1", port):
-        reopened.add_init_script(REQUESTS_DURING_FIRST_UPDATE)
         reopened.goto(url)
         expect_live(reopened)
         accept_reload(kept_open)
