@@ -5,6 +5,7 @@ import ssl
 import time
 from concurrent.futures import Future
 from dataclasses import replace
+from unittest.mock import AsyncMock, Mock
 
 import msgspec
 import pytest
@@ -67,6 +68,26 @@ def test_concurrent_checks_share_their_questions_to_the_raft_process(tmp_path):
         answers = [later(lambda: worker.client.get("/team/check")) for _ in range(40)]
         assert {each.result().status_code for each in answers} == {200}
         assert len(asked) < 30
+
+
+def test_check_does_not_reuse_or_await_one_that_began_before_it_was_requested():
+    async def scenario():
+        asked, answered = asyncio.Event(), asyncio.Event()
+
+        async def status(timeout_ms, view):
+            if not asked.is_set():
+                asked.set()
+                await answered.wait()
+            return {"ID": 1, "Leader": 1, "Members": [{"ID": 1, "Role": "voter", "MatchIndex": 5}]}
+
+        check = PostCheck(Mock(config=FAST, keeps_up=AsyncMock(side_effect=[True, False]), link=Mock(status=status)))
+        before_outage = asyncio.create_task(check.obstacle())
+        await asked.wait()
+        assert await asyncio.wait_for(check.obstacle(), 10) is not None
+        answered.set()
+        assert await before_outage is None
+
+    asyncio.run(scenario())
 
 
 def test_ping_trusts_the_ca_file_and_its_errors_do_not_name_the_host(tmp_path):

@@ -13,7 +13,7 @@ from raftchat.server.services.feature import Feature
 from raftchat.server.services.services import Services
 
 _PAUSE_S = 0.1
-"""The least time between two checks. Anybody may ask for one, and each costs all members some work."""
+"""The least time between two checks' starts. Anybody may ask for one, and each costs all members some work."""
 
 
 class PostCheck(Feature):
@@ -21,19 +21,21 @@ class PostCheck(Feature):
         super().__init__(services)
         self.status: ClusterStatus | None = None
         """What the members reported for the latest check that the Raft process answered."""
-        self._checking: asyncio.Task[Obstacle | None] | None = None
+        self._next_check: asyncio.Task[Obstacle | None] | None = None
         self._next_s = 0.0
 
     async def obstacle(self) -> Obstacle | None:
-        """Return why a post would fail now, or None. Concurrent callers share one check."""
-        if self._checking is None or self._checking.done():
-            self._checking = asyncio.create_task(self._check())
-        return await asyncio.shield(self._checking)
+        """Return why a post would fail now, or None. Callers share the next check that begins."""
+        if self._next_check is None:
+            self._next_check = asyncio.create_task(self._check())
+        return await asyncio.shield(self._next_check)
 
     async def _check(self) -> Obstacle | None:
         services, config, loop = self._services, self._services.config, asyncio.get_running_loop()
         await asyncio.sleep(max(0, self._next_s - loop.time()))
         self._next_s = loop.time() + _PAUSE_S
+        # A later caller must not get this result: the leader may confirm it just before an outage.
+        self._next_check = None
         is_confirmed = False
         # Like a post, this waits out an election. It fails on a leader that has not noticed yet that it is cut off.
         with suppress(TimeoutError):
