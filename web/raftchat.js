@@ -489,7 +489,9 @@ export class RaftChat extends Calls {
     } catch (problem) {
       // A login has overtaken the refusal, which must not lock the account out.
       if (problem.code === "login_required" && wasGuest && this.#account) return this.#open(path, query, options);
-      if (problem.code === "login_required") this.#bar(problem);
+      // `all` is for administrators, so only an ordinary list shows whether guests are locked out.
+      if (problem.code === "login_required" && query?.all) await this.rooms({ limit: 1 }).catch(() => {});
+      else if (problem.code === "login_required") this.#bar(problem);
       throw problem;
     }
   }
