@@ -648,7 +648,7 @@ def test_the_compiled_one_makes_the_same_system_calls(fast_directory: Path) -> N
 
 
 def test_little_is_on_its_way_to_the_disk_at_once(fast_directory: Path) -> None:
-    """Whoever flushes meanwhile waits for that. Of 4 MiB, no more than 128 KiB and a record."""
+    """Whoever flushes meanwhile waits for that. Of 4 MiB, about 128 KiB are unwritten, and 1 MiB is unflushed."""
     trace = fast_directory / "trace"
     traced(
         fast_directory,
@@ -660,7 +660,7 @@ def test_little_is_on_its_way_to_the_disk_at_once(fast_directory: Path) -> None:
         "segments = log.segments()[:4]\n"
         "kit.module.compact(kit.path(), segments, {b'r1': 0}, new_segment_id=lambda: next(kit.ids))\n",
     )
-    waiting = written = most = 0
+    waiting = written = most = flushed = 0
     for line in trace.read_text().splitlines():
         call, _, result = line.rpartition(" = ")
         if "/compact-" in call:
@@ -670,6 +670,9 @@ def test_little_is_on_its_way_to_the_disk_at_once(fast_directory: Path) -> None:
             else:
                 waiting = 0
             most = max(most, waiting)
+            assert written - flushed <= (1 << 20) + (128 << 10) + 8192
+            if "fdatasync(" in call:
+                flushed = written
     assert written > 3 << 20
     assert most <= (128 << 10) + 8192
     assert waiting == 0

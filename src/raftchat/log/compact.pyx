@@ -64,6 +64,8 @@ cdef size_t BLANK_BYTES = 22
 # The size of each write to the disk. A concurrent flush waits for it. With 1 MiB, one flush in twenty took over 20 ms;
 # with 128 KiB one in a hundred, the same as without compaction.
 cdef size_t BUFFER_BYTES = 128 * 1024
+# Written bytes stay in the device's cache, and a concurrent flush would have to wait for all of them.
+cdef size_t UNFLUSHED_MAX_BYTES = 1024 * 1024
 SPAN_MAX_ENTRIES = 2**32                # postings count from the first index in 32 bits
 cdef size_t STEP_BYTES = 1024 * 1024    # bytes read between progress reports
 
@@ -198,6 +200,8 @@ cdef class Writer:
         self.write(self.data, self.used, self.offset)
         with nogil:
             failed = write_out(self.file.fd, self.offset, self.used)
+            if not failed and self.offset % UNFLUSHED_MAX_BYTES + self.used >= UNFLUSHED_MAX_BYTES:
+                failed = fdatasync(self.file.fd)
         if failed:
             PyErr_SetFromErrno(OSError)
         self.offset += self.used
