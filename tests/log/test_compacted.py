@@ -648,7 +648,7 @@ def test_the_compiled_one_makes_the_same_system_calls(fast_directory: Path) -> N
 
 
 def test_little_is_on_its_way_to_the_disk_at_once(fast_directory: Path) -> None:
-    """Whoever flushes meanwhile waits for that. Of 4 MiB, about 128 KiB are unwritten, and 1 MiB is unflushed."""
+    """Compaction writes back every 128 KiB and flushes every MiB, so a concurrent flush has little to wait for."""
     trace = fast_directory / "trace"
     traced(
         fast_directory,
