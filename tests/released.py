@@ -84,6 +84,7 @@ RELEASES = (
     Release("0.2.0", "78a7450", feature_level=2),
     Release("0.3.0", "6a5be12", feature_level=3),
     Release("0.4.0", "75fe09e", feature_level=4),
+    Release("0.5.0", "8aab677c", feature_level=5),
 )
 FIRST = RELEASES[0]
 """Only for tests that need a node without search, or one at feature level 1."""
@@ -93,4 +94,6 @@ THIRD = RELEASES[2]
 """Only for tests that need a node at feature level 3, without health reports or encryption between peers."""
 FOURTH = RELEASES[3]
 """Only for tests that need a node at feature level 4."""
+FIFTH = RELEASES[4]
+"""Only for tests that need a node at feature level 5."""
 LATEST = RELEASES[-1]

@@ -284,7 +284,7 @@ def test_revocation_that_fails_is_told_by_the_command_and_by_health():
 def test_beside_a_node_of_0_4_force_is_refused_and_retry_after_is_honoured():
     with ProxiedInternet() as net:
         first, second, _ = net.machines
-        old = released.LATEST.command()
+        old = released.FOURTH.command()
         net.install(program=old)
         net.wait_for_https()
         assert "nothing was replaced" in net.refused("certificate", "order", "--force")

@@ -88,7 +88,7 @@ def test_mistyped_first_record_is_not_taken_for_nat_once_the_authority_has_faile
 def test_released_node_is_called_too_old() -> None:
     with Internet() as net:
         net.dns.records[DOMAIN] = [net.machines[0].address]
-        net.machines[0].serve(*net.first_options(), program=released.LATEST.command())
+        net.machines[0].serve(*net.first_options(), program=released.FOURTH.command())
         wait_for("HTTPS", lambda: net.is_served(net.machines[0]), 60)
         net.set_up()
         assert "needs a node of version 0.5.0" in typed(net.machines[0], "dns", 1).stderr
