@@ -3,6 +3,8 @@
 import json
 from random import Random
 
+import pytest
+
 from raftchat.chat import feature_level
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role, SessionKind
@@ -56,7 +58,7 @@ class Team(NewLog):
 
     def __init__(self, folder, level=feature_level.KNOWN):
         (folder / "old/log").mkdir(parents=True)
-        super().__init__(str(folder / "old/log"), Config(), 1_700_000_000_000)
+        super().__init__(str(folder / "old/log"), Config(), 1_700_000_000_000, pytest.fail)
         identity.store(str(folder / "old"), identity.bootstrap(1, ["http://127.0.0.1:12379"]))
         self.folder, self.ids, self.sessions = folder, {}, {}
         self.do(feature_level.raise_level(level))
@@ -66,7 +68,7 @@ class Team(NewLog):
     def attempt(self, command):
         """Commit a command. Returns its entry's index, or None if the state refused it."""
         self.time_ms += 1
-        return self.last_index if self.commit(command) is None else None
+        return self.last_index if self.refusal_of(command) is None else None
 
     def do(self, command):
         assert self.attempt(command), self.state.refusal(self.last_index)

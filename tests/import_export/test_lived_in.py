@@ -12,6 +12,7 @@ import pytest
 from raftchat.chat.accounts import account_commands
 from raftchat.chat.accounts.account_commands import bind_to_session
 from raftchat.chat.accounts.assistants import SetOAuth
+from raftchat.chat.accounts.factor_commands import ImportFactor
 from raftchat.chat.accounts.names import guards
 from raftchat.chat.accounts.writing import SetWriting
 from raftchat.chat.attention.preferences import SetPreferences
@@ -50,8 +51,11 @@ def followers(state, root):
     return {state.accounts.by_id[id].name for id, place in state.threads.places(b"a", root).items() if place.following}
 
 
-def test_every_choice_about_a_room_stays(team):
+@pytest.mark.parametrize("have_factors", [False, True])
+def test_every_choice_about_a_room_stays(team, have_factors):
     random = Random(1)
+    for name in NAMES if have_factors else ():
+        team.do(ImportFactor(team.ids[name], "", ["a" * 64], "A" * 32).command())
     team.ids["ci"] = team.sessions["ci"] = team.do(bots.create_bot("ci", [], bots.Tokens("a" * 64, "b" * 64), ADMIN))
     for room in (b"%d" % number for number in range(60)):
         team.post("ada", room)
@@ -59,7 +63,9 @@ def test_every_choice_about_a_room_stays(team):
             team.mark(
                 name, room, joined=random.random() < 0.5, starred=random.random() < 0.5, notify=random.choice(NOTIFY)
             )
-    assert choices(team.moved()[1]) == choices(team.state)
+    state = team.moved()[1]
+    assert choices(state) == choices(team.state)
+    assert [state.factors.is_on(state.accounts.named(name).id) for name in NAMES] == [have_factors] * len(NAMES)
 
 
 def test_the_cluster_keeps_its_own_account_and_nobody_gets_a_link_for_it(team):

@@ -16,6 +16,7 @@ from raftchat.import_export.new_log import NewLog
 
 Thread = tuple[bytes, int]
 """A room's key, and the ID of the thread's first message."""
+_UNREAD = "unread messages"
 
 
 class Attention:
@@ -51,10 +52,12 @@ class Attention:
         """Write each thread's followers. Call it after the last message, because a reply makes its author follow."""
         log = self._log
         for (key, root), (accounts, are_all) in self._followers.items():
-            log.commit(BeginThread(root, sorted(accounts)).command(key))
+            log.commit(BeginThread(root, sorted(accounts)).command(key), "followers of a thread", key.decode())
             for account, place in sorted(log.state.threads.places(key, root).items()) if are_all else ():
                 if place.following and account not in accounts:
-                    log.append(mark_thread(key, root, account, False, None))
+                    log.append(
+                        mark_thread(key, root, account, False, None), "a thread that was left", self._name(account)
+                    )
 
     def add_unread(self, sessions: Mapping[int, int]) -> None:
         """Mark the noted messages as unread. Call it after all other marks. `sessions`: a session's ID, by account."""
@@ -62,15 +65,16 @@ class Attention:
         accounts = sorted({account for account, *_ in (*self._unread_rooms, *self._unread_threads)})
         for account in accounts:
             if self._keeps_unread:  # Only a mark below this one outlasts the end of the import.
-                log.append(ReadAll(account, log.last_index).command())
+                log.append(ReadAll(account, log.last_index).command(), _UNREAD, self._name(account))
             else:
                 self._lose("unread messages: in merged exports, all count as read", self._name(account))
         if not self._keeps_unread:
             return
         for account, key, id in self._unread_rooms:
-            log.append(set_marks([Mark(account, sessions[account], key.decode(), read_id=id - 1, back=True)]))
+            mark = Mark(account, sessions[account], key.decode(), read_id=id - 1, back=True)
+            log.append(set_marks([mark]), _UNREAD, self._name(account))
         for account, (key, root), id in self._unread_threads:
-            log.append(MarkThreadUnread(root, account, id - 1).command(key))
+            log.append(MarkThreadUnread(root, account, id - 1).command(key), _UNREAD, self._name(account))
         for account, count in Counter(account for account, *_ in self._unread_threads).items():
             if count > THREADS_BACK_MAX:
                 self._lose(f"unread threads: only the last {THREADS_BACK_MAX:,} stay unread", self._name(account))

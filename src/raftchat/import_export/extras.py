@@ -52,12 +52,12 @@ class Extras:
                 self._lose(f"scheduled message or reminder: {why}", f"{item.user}, {rfc3339(item.at_ms).decode()}")
         add_preview_settings(self._log, (team.link_previews for _, team in staging.items(Team)), self._lose)
         if (switches := {team.assistants_oauth for _, team in staging.items(Team)}) == {True}:
-            self._log.append(SetOAuth(LOCAL_ADMIN, True).command())
+            self._log.append(SetOAuth(LOCAL_ADMIN, True).command(), "setting", "OAuth for assistants")
         elif True in switches:
             self._lose("setting: off, because not all exports have it on", "OAuth for assistants")
         if template := next((team.call_url for _, team in staging.items(Team) if team.call_url), ""):
             try:
-                self._log.append(calls.set_calls(template).command())
+                self._log.append(calls.set_calls(template).command(), "meeting service", template)
             except Refused as refused:
                 self._lose(f"meeting service: {refused.code}", template)
 
@@ -72,7 +72,7 @@ class Extras:
         accounts = {account.id for user in group.users if (account := self._roster.accounts.get((source, user)))}
         if len(accounts) > groups.USERS_MAX:
             return "too many people"
-        return self._log.commit(groups.set_group(group.name, accounts).command())
+        return self._log.refusal_of(groups.set_group(group.name, accounts).command())
 
     def _add_emoji(self, one: Emoji) -> str | None:
         if one.picture is None:
@@ -82,7 +82,7 @@ class Extras:
             return "its name is invalid or taken"
         if not self._staging.is_picture(one.picture):
             return "it is no picture"
-        return self._log.commit(emoji.SetEmoji(name, (one.picture["Hash"], one.picture["Size"])).command())
+        return self._log.refusal_of(emoji.SetEmoji(name, (one.picture["Hash"], one.picture["Size"])).command())
 
     def _add_scheduled(self, source: int, item: Scheduled) -> str | None:
         if (account := self._roster.accounts.get((source, item.user))) is None:
@@ -111,16 +111,17 @@ class Extras:
         if item.is_reminder:
             if item.room and not about:
                 return "message_not_found"
-            return self._log.commit(Add(account.id, item.at_ms, Content(text, repeat=repeat), about).command(key))
+            return self._log.refusal_of(Add(account.id, item.at_ms, Content(text, repeat=repeat), about).command(key))
         if item.ref and not about:
             failure, about = failure or "message_not_found", _NO_MESSAGE
         more = checked_members(item.of_bot, text, self._log.config, self._lose, f"scheduled by {item.user}")
         of_bot = more.get("Layout", []), "Fallback" in more, more.get("Source", "")
         content = Content(text, about, item.thread_only, files, *of_bot, item.link_preview or {}, repeat)
-        refusal = self._log.commit(Add(account.id, item.at_ms, content, for_room=item.for_room).command(key))
+        refusal = self._log.refusal_of(Add(account.id, item.at_ms, content, for_room=item.for_room).command(key))
         if failure and not refusal:
-            self._log.append(Fail(self._log.last_index, 0, failure, item.is_told).command())
+            where = f"{item.room}, {rfc3339(item.at_ms).decode()}, {item.user}"
+            fail = Fail(self._log.last_index, 0, failure, item.is_told)
+            self._log.append(fail.command(), "failure of a scheduled message", where)
             if not item.failure:
-                where = f"{item.room}, {rfc3339(item.at_ms).decode()}, {item.user}"
                 self._lose("scheduled message whose room or thread is gone: its writer is told", where)
         return refusal

@@ -15,27 +15,31 @@ from raftchat.import_export.model import BadExport
 from raftchat.import_export.new_log import NewLog
 
 
-class _Factors(msgspec.Struct):
+class Factors(msgspec.Struct):
     secret: Annotated[str, msgspec.Meta(pattern=r"\A([A-Z2-7]{32})?\Z")] = msgspec.field(default="", name="TOTP")
     passkeys: list[Credential] = msgspec.field(default_factory=list, name="Passkeys")
     recovery: list[Digest] = msgspec.field(default_factory=list, name="RecoveryHashes")
 
 
-def add_factors(log: NewLog, account: Account, given: dict[str, Any]) -> str | None:
-    """Returns why some are lost, or None. Raises BadExport, since a password alone would then open the account."""
+def checked_factors(account: Account, given: dict[str, Any]) -> Factors:
+    """Parse an account's exported factors. Raises BadExport, since a password alone would then open the account."""
     try:
-        factors = msgspec.convert(given, _Factors)
+        return msgspec.convert(given, Factors)
     except msgspec.ValidationError as error:
         raise BadExport(f"the second factors of {account.name} cannot be read: {error}") from None
+
+
+def add_factors(log: NewLog, account: Account, factors: Factors) -> str | None:
+    """Write an account's factors, after which the import cannot log in to it. Returns why some are lost, or None."""
     if log.state.factors.is_on(account.id):
         return "the person has others"
     commands = [ImportFactor(account.id, "import", factors.recovery, credential=each) for each in factors.passkeys]
     commands += [ImportFactor(account.id, "import", factors.recovery, factors.secret)] if factors.secret else []
-    return next(filter(None, [log.commit(each.command()) for each in commands]), None)
+    return next(filter(None, [log.refusal_of(each.command()) for each in commands]), None)
 
 
 def add_rule(log: NewLog, rules: Iterable[str]) -> None:
     """Of several exports, the strictest rule holds. An unknown one counts as the strictest."""
     if given := set(rules) - {"", Required.NOBODY}:
         required = Required.ADMINISTRATORS if given == {Required.ADMINISTRATORS} else Required.EVERYBODY
-        log.append(RequireFactor(required, LOCAL_ADMIN, "import").command())
+        log.append(RequireFactor(required, LOCAL_ADMIN, "import").command(), "rule about second factors")

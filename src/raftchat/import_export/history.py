@@ -11,7 +11,7 @@ from itertools import zip_longest
 from typing import Any
 
 from raftchat.chat.attention.threads import accounts_in
-from raftchat.chat.commands import KIND_NOOP, KIND_POST, Command, delete_message
+from raftchat.chat.commands import KIND_NOOP, Command, delete_message
 from raftchat.chat.conversation.commands import is_emoji, pin, react
 from raftchat.chat.conversation.mentions import EVERYBODY, fitting, mentions_in
 from raftchat.chat.conversation.polls import Poll, new_poll, replaced_by
@@ -31,6 +31,7 @@ from raftchat.slack_text.markdown import without_half_link
 from raftchat.units import rfc3339
 
 WITHOUT_ROOM = "message of a room that could not be made"
+_GONE = "tombstone of a thread's first message"
 
 
 class History:
@@ -55,17 +56,17 @@ class History:
                 self._add_gone(*waiting.popleft())
             self._add(copies)
         for command in self._last_commands:
-            self._log.append(command)
+            self._log.append(command, "a thread that was left", command.key.decode())
         self._roster.attention.add_followers()
 
     def _add_gone(self, source: int, gone: GoneMessage) -> dict[str, int]:
         """Give an ID to a thread's first message that is gone. Returns the members of a reply to it."""
         if gone.time_ms and (key := self._roster.keys.get((source, gone.room))):
             self._log.time_ms = max(self._log.time_ms, gone.time_ms)
-            id = self._log.append(Command(KIND_POST, key, encode_post("", "")))
-            self._log.append(delete_message(key, id, 0))
+            id = self._log.append_post(key, encode_post("", ""))
+            self._log.append(delete_message(key, id, 0), _GONE, gone.room)
         else:  # Like every message that retention has removed, it is below the first one of its room.
-            id = self._log.append(Command(KIND_NOOP, b"", b""))
+            id = self._log.append(Command(KIND_NOOP, b"", b""), _GONE, gone.room)
         self._gone.add((source, gone.room, gone.ref))
         members = self._threads[source, gone.room, gone.ref] = {"ReplyTo": id, "Thread": id}
         return members
@@ -118,7 +119,7 @@ class History:
         self._note_attention(key, id, copies, {**members, "User": user})
         files = (stored[at : at + ATTACHMENTS_MAX] for at in range(0, len(stored), ATTACHMENTS_MAX))
         for piece, shown in zip_longest(_pieces(text, self._log.config.message_size_max_bytes), files):
-            self._log.append(Command(KIND_POST, key, encode_post(user, piece or "", {**members, "Files": shown})))
+            self._log.append_post(key, encode_post(user, piece or "", {**members, "Files": shown}))
             members.pop("Mentions", None)
             members.pop("LinkPreview", None)
             members.pop("Poll", None)
@@ -130,7 +131,7 @@ class History:
         for (emoji, name), number in reactions.items():
             if refusal := self._react(number, key, id, emoji, name, poll):
                 self._lose(f"reaction: {refusal}", f"{emoji} by {name} to {_where(key, message)}")
-        if any(copy.pinned for _, copy in copies) and (refusal := self._log.commit(pin(key, id, 0))):
+        if any(copy.pinned for _, copy in copies) and (refusal := self._log.refusal_of(pin(key, id, 0))):
             self._lose(f"pin: {refusal}", _where(key, message))
         for number, copy in copies:
             if copy.others:
@@ -171,7 +172,7 @@ class History:
             self._lose(UNREADABLE, f"{_where(imported.key, message)}: {error}")
         self._last_commands += imported.last_commands
         for command in imported.commands:
-            if refusal := self._log.commit(command):
+            if refusal := self._log.refusal_of(command):
                 self._lose(f"part of a message: {refusal}", _where(imported.key, message))
 
     def _account_of(self, source: int, name: str) -> int | None:
@@ -248,7 +249,7 @@ class History:
         self._roster.admit(key, account.id)
         self.own_emoji.update(filter(None, [own]))
         emoji = f":{own}:" if own else usual_form(emoji)
-        return self._log.commit(react(key, id, account.id, emoji, replaces=replaced_by(poll, emoji)))
+        return self._log.refusal_of(react(key, id, account.id, emoji, replaces=replaced_by(poll, emoji)))
 
 
 def _where(key: bytes, message: Message) -> str:

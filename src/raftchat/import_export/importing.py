@@ -227,8 +227,8 @@ def _write_log(
     shutil.rmtree(work / "log", ignore_errors=True)
     (work / "log").mkdir()
     first_ms = min(filter(None, (staging.totals()[2], *(gone.time_ms for _, gone in staging.items(GoneMessage)))))
-    with closing(NewLog(str(work / "log"), Config(), first_ms)) as new:
-        new.commit(feature_level.raise_level(feature_level.KNOWN))
+    with closing(NewLog(str(work / "log"), Config(), first_ms, lose)) as new:
+        new.commit(feature_level.raise_level(feature_level.KNOWN), "feature level")
         # Whoever did not ask for the list may count on the setup link, which an administrator would close.
         keeps_admins = passwords is not None or (plan.has_links and plan.people is not None)
         roster = Roster(new, staging, lose, keeps_admins=keeps_admins)
@@ -255,6 +255,7 @@ def _write_log(
         Extras(new, staging, roster, history, lose).add_all()
         add_member_rights(new, staging, roster, lose, is_single=is_single)
         roster.finish(retention=is_single, closed=plan.closed)
+        new.apply()
     identity.store(str(work), identity.bootstrap(1, plan.urls, new.digest.hexdigest()))
     return losses
 

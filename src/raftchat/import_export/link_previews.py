@@ -26,7 +26,8 @@ def add_preview_settings(log: NewLog, given: Iterable[Any], lose: Lose) -> None:
         return
     try:
         settings = msgspec.convert(first, _Settings)
-        log.append(SetLinkPreviews(LOCAL_ADMIN, "0" * 64, on=False, allowed=allow_list(settings.allowed)).command())
+        command = SetLinkPreviews(LOCAL_ADMIN, "0" * 64, on=False, allowed=allow_list(settings.allowed)).command()
+        log.append(command, "settings of link previews")
     except ValueError as error:
         lose("settings of link previews: invalid", str(error))
         return

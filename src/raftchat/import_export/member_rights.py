@@ -33,14 +33,16 @@ def add_member_rights(log: NewLog, staging: Staging, roster: Roster, lose: Lose,
     if switches:
         try:
             checked = msgspec.convert(switches, _Switches)
-            log.append(SetSwitches(LOCAL_ADMIN, checked.rooms, checked.invites, checked.emoji).command())
+            command = SetSwitches(LOCAL_ADMIN, checked.rooms, checked.invites, checked.emoji).command()
+            log.append(command, "members' rights", _ADVICE)
         except msgspec.ValidationError:
             lose("members' rights: invalid", _ADVICE)
     for source, room in staging.items(Room):
         key = roster.keys.get((source, room.ref))
         if key and room.creator and (creator := roster.accounts.get((source, room.creator))):
-            log.append(ImportCreator(creator.id, room.archived and room.archived_by_creator).command(key))
+            command = ImportCreator(creator.id, room.archived and room.archived_by_creator).command(key)
+            log.append(command, "who created a room", room.name)
     for source, emoji in staging.items(Emoji):
         owner = roster.accounts.get((source, emoji.added_by))
         if emoji.added_by and owner and emoji.name in log.state.emoji.by_name:
-            log.append(ImportEmojiOwner(owner.id, emoji.name).command())
+            log.append(ImportEmojiOwner(owner.id, emoji.name).command(), "who added an emoji", emoji.name)

@@ -1,4 +1,7 @@
-"""A log that is written without Raft, and the state that follows from it."""
+"""A log that is written without Raft, and the state that follows from it.
+
+The state may refuse any command. So each one is written with the words for its loss, or its writer takes the refusal.
+"""
 
 from __future__ import annotations
 
@@ -8,47 +11,77 @@ import xxhash
 
 from raftchat import _log
 from raftchat.backup.spill import advance_spilling
-from raftchat.chat.commands import Command
+from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.datadir.segment_files import new_segment_id
+from raftchat.import_export.model import Lose
 
 _TERM = 1
+_UNCHECKED_MAX = 10_000
+"""Fewer commands than the state remembers refusals."""
 
 
 class NewLog:
-    def __init__(self, directory: str, config: Config, time_ms: int) -> None:
+    def __init__(self, directory: str, config: Config, time_ms: int, lose: Lose) -> None:
         self._log = _log.Log(directory, new_segment_id=new_segment_id, segment_size_bytes=config.segment_size_bytes)
         self._reader = _log.LogReader(directory)
         self._directory = directory
         self._sequence = 0
+        self._lose = lose
+        self._unchecked: list[tuple[int, str, str]] = []
+        """The commands that are not applied yet: index, and what is lost where if the state refuses them."""
         self.config = config
         self.time_ms = time_ms
         """The time of the entries that follow."""
         self.digest = xxhash.xxh3_64()
         """Of all entries. Nodes that imported different things must not form a cluster."""
         self.state = ChatState()
-        """As of the last `commit`."""
+        """As of the last `apply`."""
 
     @property
     def last_index(self) -> int:
         return self._log.last_index
 
-    def append(self, command: Command) -> int:
-        record = _log.pack(*command)
-        self.digest.update(b"%d%b" % (self.time_ms, record))
-        return self._log.append(record, _TERM, self.time_ms)[0]
+    def append_post(self, key: bytes, value: bytes) -> int:
+        return self._write(Command(KIND_POST, key, value))
 
-    def commit(self, command: Command) -> str | None:
-        """Append and apply a command. Returns why it had no effect, or None."""
-        index = self.append(command)
+    def append(self, command: Command, what: str, where: str = "") -> int:
+        """Append a command, and return its index. A later `apply` reports `what` as lost if the state refuses it."""
+        index = self._write(command)
+        self._unchecked.append((index, what, where))
+        if len(self._unchecked) >= _UNCHECKED_MAX:
+            self.apply()
+        return index
+
+    def commit(self, command: Command, what: str, where: str = "") -> None:
+        """Append and apply a command, and report `what` as lost if the state refuses it."""
+        self.append(command, what, where)
+        self.apply()
+
+    def refusal_of(self, command: Command) -> str | None:
+        """Append and apply a command. Returns why it had no effect, which the caller must report, or None."""
+        index = self._write(command)
+        self.apply()
+        return self.state.refusal(index)
+
+    def apply(self) -> None:
+        """Apply all entries to the state, and report the commands that it refuses."""
         if self._sequence != self._log.active_sequence:
             for segment in self._log.segments():
                 if segment.sequence > self._sequence:
                     self._reader.add_segment(segment.sequence, segment.base_index)
             self._sequence = self._log.active_sequence
-        advance_spilling(self.state, self._reader, index, self._directory)
-        return self.state.refusal(index)
+        advance_spilling(self.state, self._reader, self.last_index, self._directory)
+        for index, what, where in self._unchecked:
+            if refusal := self.state.refusal(index):
+                self._lose(f"{what}: {refusal}", where)
+        self._unchecked.clear()
+
+    def _write(self, command: Command) -> int:
+        record = _log.pack(*command)
+        self.digest.update(b"%d%b" % (self.time_ms, record))
+        return self._log.append(record, _TERM, self.time_ms)[0]
 
     def close(self) -> None:
         self._reader.close()

@@ -30,4 +30,4 @@ def add_push_policy(log: NewLog, given: Iterable[Any], lose: Lose) -> None:
     except ValueError as error:
         lose("settings of pushes: invalid, so pushes are off", str(error))
         policy = SetPolicy(LOCAL_ADMIN, on=False)
-    log.append(policy.command())
+    log.append(policy.command(), "settings of pushes")

@@ -6,7 +6,7 @@ whose room is gone stays private, or keeps its settings.
 
 from __future__ import annotations
 
-from raftchat.chat.commands import KIND_POST, Command, remove_room
+from raftchat.chat.commands import remove_room
 from raftchat.chat.errors import Refused
 from raftchat.chat.messages.message import encode_post
 from raftchat.chat.rooms.settings import ChangeSettings, fitted_title
@@ -42,6 +42,7 @@ class ReservedNames:
     def _keep_settings(self, key: bytes, room: Room) -> None:
         """Give settings to a name without a room: make the room, set them, and remove it as retention would."""
         if room.title or room.announcements:
-            post = self._log.append(Command(KIND_POST, key, encode_post("", "")))
-            self._log.append(ChangeSettings(fitted_title(room.title), announcements=room.announcements).command(key))
-            self._log.commit(remove_room(key, post))
+            post = self._log.append_post(key, encode_post("", ""))
+            settings = ChangeSettings(fitted_title(room.title), announcements=room.announcements)
+            self._log.append(settings.command(key), "settings of an emptied room", room.name)
+            self._log.commit(remove_room(key, post), "removal of an emptied room", room.name)

@@ -39,7 +39,7 @@ from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.team.commands import set_closed, set_name
 from raftchat.config import NAME_SIZE_MAX_BYTES
 from raftchat.import_export.attention import Attention
-from raftchat.import_export.factors import add_factors, add_rule
+from raftchat.import_export.factors import Factors, add_factors, add_rule, checked_factors
 from raftchat.import_export.look_alikes import look_alikes
 from raftchat.import_export.memberships import Memberships
 from raftchat.import_export.model import (
@@ -81,7 +81,9 @@ class Roster:
         """The end of each one's access. They get their role last, so that their earlier reactions count."""
         self._guests: dict[tuple[int, int], set[bytes]] = {}
         """By the number of an export and an account that is external in it: the keys of its rooms there."""
-        self._memberships = Memberships(log)
+        self._factors: list[tuple[Account, Factors]] = []
+        """They are written after the marks, which need a login without a proof."""
+        self._memberships = Memberships(log, lose)
         self._stand_ins = StandIns(log, _IMPORT)
         self._visitors: list[tuple[bytes, int]] = []
         self._own = {source for source, team in staging.items(Team) if not team.ref}
@@ -124,20 +126,22 @@ class Roster:
                 self.accounts[source, person.name] = by_name[person.name] = account
                 self._add_profile(account, person)
                 self._note_external(source, account, person)
-                if person.factors and (why := add_factors(self._log, account, person.factors)):
-                    self._lose(f"second factor: {why}", account.name)
+                if person.factors:
+                    self._factors.append((account, checked_factors(account, person.factors)))
                 if person.sign_on:
                     self._add_sign_on(account, *person.sign_on)
                 if person.types_slack_marks:
-                    self._log.append(SetWriting(account.id, "slack").command())
+                    self._log.append(SetWriting(account.id, "slack").command(), "choice of Slack's marks", account.name)
                 if person.preferences and account.id not in self._state.preferences.by_account:
                     self._add_preferences(account, person)
                 if person.quiet_hours:
                     self._add_quiet_hours(account, *person.quiet_hours)
                 if person.paused_until_ms > self._state.quiet.of(account.id).paused_until_ms:
-                    self._log.commit(quiet.SetQuiet(account.id, paused_until_ms=person.paused_until_ms).command())
+                    pause = quiet.SetQuiet(account.id, paused_until_ms=person.paused_until_ms)
+                    self._log.commit(pause.command(), "pause of notifications", account.name)
                 if person.quiet_days and not self._state.quiet.of(account.id).quiet_days:
-                    self._log.commit(quiet.SetQuiet(account.id, quiet_days=person.quiet_days).command())
+                    days = quiet.SetQuiet(account.id, quiet_days=person.quiet_days)
+                    self._log.commit(days.command(), "quiet days", account.name)
 
         # A person keeps a name that a bot has too. Bots of raft-chat's exports are never merged with each other.
         # Older exports of Mattermost list a bot as a person in no team, who is disabled here.
@@ -168,18 +172,27 @@ class Roster:
 
     def _add_externals(self) -> None:
         for id, until_ms in self._externals.items():
-            self._log.append(account_commands.set_role(id, Role.EXTERNAL, _IMPORT, until_ms))
+            role = account_commands.set_role(id, Role.EXTERNAL, _IMPORT, until_ms)
+            self._restrict(role, f"make {self._name(id)} an external person")
         people = {(source, account.id) for (source, _), account in self.accounts.items()}
         sources = {source for source, _ in self._public}
         for id, key in self._memberships.listed:
             if id not in self._externals or key in self._state.access.rooms:
                 continue
             parts = [(source, id) for source in sources if (source, key) in self._public]
+            where = f"{self._name(id)} in {key.decode()}"
             if all(part in people and key in self._guests.get(part, (key,)) for part in parts):
-                self._log.append(externals.AddToRoom(id, *_IMPORT).command(key))
+                self._log.append(externals.AddToRoom(id, *_IMPORT).command(key), "room of an external person", where)
             else:
-                where = f"{self._state.accounts.by_id[id].name} in {key.decode()}"
                 self._lose("external person: left out of a room that also has another export's messages", where)
+
+    def _name(self, account: int) -> str:
+        return self._state.accounts.by_id[account].name
+
+    def _restrict(self, command: commands.Command, purpose: str) -> None:
+        """Write a command that takes rights away. Raises BadExport if it is refused: a report would close no door."""
+        if refusal := self._log.refusal_of(command):
+            raise BadExport(f"the import could not {purpose}: {refusal}")
 
     def _add_preferences(self, account: Account, person: Person) -> None:
         try:
@@ -187,12 +200,12 @@ class Roster:
         except msgspec.ValidationError:
             self._lose("language, keywords and other choices of notifications: not valid", account.name)
         else:
-            self._log.commit(chosen.command())
+            self._log.commit(chosen.command(), "language, keywords and other choices of notifications", account.name)
 
     def _add_quiet_hours(self, account: Account, begin: str, end: str) -> None:
         known = self._state.quiet.of(account.id)
         if not known.quiet_from and all(re.fullmatch(quiet.TIME_OF_DAY, time) for time in (begin, end)):
-            self._log.commit(quiet.SetQuiet(account.id, begin, end).command())
+            self._log.commit(quiet.SetQuiet(account.id, begin, end).command(), "quiet hours", account.name)
         elif known[:2] != (begin, end):
             self._lose("quiet hours: invalid, or the person has others", f"{account.name}: {begin} to {end}")
 
@@ -200,7 +213,7 @@ class Roster:
         if self._state.sign_on.identities.get(account.id) == sign_on.Identity(issuer, subject):
             return
         is_valid = 0 < len(issuer) <= URL_SIZE_MAX and 0 < len(subject) <= sign_on.SUBJECT_MAX_CHARACTERS
-        if not is_valid or self._log.commit(sign_on.Import(account.id, issuer, subject).command()):
+        if not is_valid or self._log.refusal_of(sign_on.Import(account.id, issuer, subject).command()):
             self._lose("single sign-on: invalid, or the account or the person has another", account.name)
 
     def _add_profile(self, account: Account, person: Person) -> None:
@@ -216,7 +229,8 @@ class Roster:
                 text if text not in ("", old) else None for old, text in zip(known, texts, strict=True)
             )
             until_ms = (status and person.status_until_ms) or None
-            self._log.commit(profiles.SetProfile(account.id, name, title, status, email, new_zone, until_ms).command())
+            profile = profiles.SetProfile(account.id, name, title, status, email, new_zone, until_ms)
+            self._log.commit(profile.command(), "profile", account.name)
         for member, wanted, text in zip(profiles.MEMBERS, given, texts, strict=True):
             if wanted.split() and wanted.split() != text.split():
                 self._lose(
@@ -235,7 +249,7 @@ class Roster:
                     "account with only single sign-on: gets no password link, so set up the same provider", account.name
                 )
             code = people.add(account, self._state.profiles.of(id), role, gets_link=not only_signs_on)
-            if code and self._log.commit(reset_links.import_link(id, code)) is not None:
+            if code and self._log.refusal_of(reset_links.import_link(id, code)) is not None:
                 raise BadExport("two people in the list of people have the same link; delete the list")
 
     def _register(self, person: Person, hash_of: Callable[[str, str], str]) -> Account | None:
@@ -255,7 +269,7 @@ class Roster:
             registration = CreateSender(name, guards(name)).command()
         else:
             registration = self._bot(name, person.bot_commands, person.bot_options, person.bot_urls)
-        if refusal := self._log.commit(registration):
+        if refusal := self._log.refusal_of(registration):
             self._lose(f"account: {refusal}", person.name)
             return None
         account = accounts.by_id[self._log.last_index]
@@ -290,7 +304,7 @@ class Roster:
     def _set_picture(self, owner: int, file: dict[str, Any] | None) -> None:
         if file is None:
             return
-        if not self._staging.is_picture(file) or self._log.commit(set_picture(owner, file["Hash"], file["Size"])):
+        if not self._staging.is_picture(file) or self._log.refusal_of(set_picture(owner, file["Hash"], file["Size"])):
             self._lose("avatar or logo that is no picture", file["Name"])
 
     def author(self, source: int, name: str, *, is_program: bool) -> str:
@@ -454,13 +468,13 @@ class Roster:
             key = next(key for key in keys if not state.is_listed(key))
         if is_direct:
             deleted = self._stand_ins.beside(members, room.deleted_members)
-            return key, self._log.commit(direct.open_direct(key, [*members, *deleted]))
+            return key, self._log.refusal_of(direct.open_direct(key, [*members, *deleted]))
         if key.decode() != room.name:
             self._lose("name of a room: invalid or taken", f"{room.name} is now {key.decode()}")
         if room.kind == "implied":
             self._lose("who may read a room: the export does not say, so it is public", room.name)
         if is_public:
-            return key, self._log.commit(my_rooms.create_room(key))
+            return key, self._log.refusal_of(my_rooms.create_room(key))
         if not members:
             return key, "it is private, and none of its members has an account"
         if room.kind == "direct":
@@ -477,7 +491,7 @@ class Roster:
             first, refusal = None, self._stand_ins.make_private(key)
         else:
             first = min(able, key=lambda id: (id not in self._enabled, not members[id].owner, id in self._externals))
-            refusal = self._log.commit(access_commands.make_private(key, _IMPORT._replace(account=first)))
+            refusal = self._log.refusal_of(access_commands.make_private(key, _IMPORT._replace(account=first)))
             if source in self._own and not (refusal or members[first].owner):
                 self._lose(
                     "private room that names no owner: a member owns it", f"{members[first].user} in {room.name}"
@@ -486,7 +500,7 @@ class Roster:
             return refusal
         for id, member in members.items():
             role = RoomRole.OWNER if member.owner or id == first else RoomRole.MEMBER
-            if refusal := self._log.commit(access_commands.set_member(key, id, role, _IMPORT)):
+            if refusal := self._log.refusal_of(access_commands.set_member(key, id, role, _IMPORT)):
                 self._lose(f"member: {refusal}", f"{member.user} in {room.name}")
         return None
 
@@ -504,44 +518,50 @@ class Roster:
 
     def _describe(self, key: bytes, room: Room) -> None:
         if room.topic and not self._state.topics.text(key):
-            self._log.commit(topics.set_topic(key, topics.fitted(room.topic)))
+            self._log.commit(topics.set_topic(key, topics.fitted(room.topic)), "topic", room.name)
         if self._state.topics.text(key).split() != room.topic.split() and room.topic:
             self._lose("topic: too long, or the room has another one", f"{room.name}: {room.topic}")
 
     def admit(self, key: bytes, account: int) -> None:
         """Let a former member into a private room until `finish`, so that its reactions count."""
         access = self._state.access
-        if key in access.rooms and access.role(key, account) is None:
-            self._log.commit(access_commands.set_member(key, account, RoomRole.MEMBER, _IMPORT))
+        if key not in access.rooms or access.role(key, account) is not None:
+            return
+        # If this is refused, so is the reaction, which is reported.
+        if self._log.refusal_of(access_commands.set_member(key, account, RoomRole.MEMBER, _IMPORT)) is None:
             self._visitors.append((key, account))
 
     def finish(self, *, retention: bool, closed: bool) -> None:
         """Call it after the messages."""
         log = self._log
         for key, id in self._visitors:
-            log.append(access_commands.remove_member(key, id, _IMPORT))
+            removal = access_commands.remove_member(key, id, _IMPORT)
+            self._restrict(removal, f"take the former member {self._name(id)} out of {key.decode()}")
         self._stand_ins.delete_all()
         self._memberships.add_records()
         self.attention.add_unread(self._memberships.sessions)
+        for account, factors in self._factors:
+            if why := add_factors(log, account, factors):
+                self._lose(f"second factor: {why}", account.name)
         for key, room in self._settings.items():
             if room != settings.DEFAULT:
-                log.append(settings.ChangeSettings(*room).command(key))
+                log.append(settings.ChangeSettings(*room).command(key), "title, archive or announcements", key.decode())
         for what, names in (("rooms", map(bytes.decode, self.keys.values())), ("authors", self._authors.values())):
             for pair in look_alikes(names):
                 self._lose(f"two {what} whose names look alike: both are kept", pair)
         for id in sorted(self._state.accounts.by_id.keys() - self._enabled):
-            log.append(account_commands.disable(id, _IMPORT))
+            self._restrict(account_commands.disable(id, _IMPORT), f"disable {self._name(id)}")
         team = next((team for _, team in self._staging.items(Team)), Team())
         if team.name:
-            log.append(set_name(_readable(team.name), _IMPORT))
+            log.append(set_name(_readable(team.name), _IMPORT), "name of the team", team.name)
         closed = closed or any(each.closed for _, each in self._staging.items(Team))
         if guests := self._externals.keys() & self._enabled if not closed else ():
             self._lose("open team: it is closed, because it has external people", f"{len(guests)} guests")
         if closed or guests:
-            log.append(set_closed(_IMPORT, closed=True))
+            self._restrict(set_closed(_IMPORT, closed=True), "close the team")
         self._add_externals()
         for digest in (digest for _, each in self._staging.items(Team) for digest in each.barred_sign_ons):
-            log.append(sign_on.Bar([digest]).command())
+            self._restrict(sign_on.Bar([digest]).command(), "bar the single sign-on of a deleted account")
         add_rule(log, (each.require_factor for _, each in self._staging.items(Team)))
         self._set_picture(LOGO, team.logo)
         for name in dict.fromkeys(other.name for _, other in self._staging.items(Team)):
@@ -562,7 +582,7 @@ class Roster:
                 self._lose("retention policy: it could remove the other exports", key.decode() or "the cluster's")
                 continue
             policy = replace(Policy.from_json(limits, cluster=not key), by_owner=bool(by_owner))
-            self._log.append(commands.set_retention(key, policy))
+            self._log.append(commands.set_retention(key, policy), "retention policy", key.decode() or "the cluster's")
             cluster_ms = cluster_ms if key else policy.max_age_ms
             if by_owner is None and cluster_ms and (policy.max_age_ms or 0) > cluster_ms:
                 self._lose(

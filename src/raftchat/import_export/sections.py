@@ -30,10 +30,10 @@ def add_sections(log: NewLog, staging: Staging, roster: Roster, lose: Lose) -> N
             except (msgspec.ValidationError, Refused):
                 lose("section: section_invalid", person.name)
                 continue
-            if refusal := log.commit(AddSection(account.id, name, section.collapsed).command()):
+            if refusal := log.refusal_of(AddSection(account.id, name, section.collapsed).command()):
                 lose(f"section: {refusal}", person.name)
                 continue
             for room in section.rooms:
                 key = roster.keys.get((source, room))
-                if key is None or log.commit(MoveRoom(account.id, name).command(key)):
+                if key is None or log.refusal_of(MoveRoom(account.id, name).command(key)):
                     lose("room of a section: room_not_found", f"{room}, {person.name}")

@@ -17,6 +17,8 @@ from raftchat.chat.rooms.access import MADE_MAX
 from raftchat.chat.rooms.access_commands import make_private
 from raftchat.import_export.new_log import NewLog
 
+_WHAT = "stand-in for a deleted account"
+
 
 class StandIns:
     def __init__(self, log: NewLog, by: By) -> None:
@@ -29,7 +31,7 @@ class StandIns:
     def _account(self, number: int) -> int:
         while len(self._ids) <= number:
             name = next(name for name in self._names if not self._log.state.accounts.is_taken(name))
-            self._log.commit(account_commands.register(name, ""))
+            self._log.commit(account_commands.register(name, ""), _WHAT, name)
             self._ids.append(self._log.last_index)
         return self._ids[number]
 
@@ -37,7 +39,7 @@ class StandIns:
         """Make a private room that will have no owner. Returns why that was refused, or None."""
         owner = self._account(self._private_rooms // MADE_MAX)
         self._private_rooms += 1
-        return self._log.commit(make_private(key, self._by._replace(account=owner)))
+        return self._log.refusal_of(make_private(key, self._by._replace(account=owner)))
 
     def beside(self, members: Collection[int], deleted: int) -> list[int]:
         """Stand-ins for the deleted people of a direct room. No other room of these members gets the same ones."""
@@ -47,4 +49,4 @@ class StandIns:
 
     def delete_all(self) -> None:
         for id in self._ids:
-            self._log.commit(account_commands.delete(id, self._by))
+            self._log.commit(account_commands.delete(id, self._by), f"removal of a {_WHAT}", f"account {id}")
