@@ -10,6 +10,8 @@ from typing import Any
 
 import pytest
 
+from raftchat.chat.attention.threads import KEEP_UNREAD_LEVEL
+from raftchat.chat.feature_level import raise_level
 from raftchat.server.mcp import reading
 from raftchat.server.mcp.bounds import ROWS_MAX_BYTES, TEXT_MAX
 from tests.assistants.support import Office, office_in
@@ -39,6 +41,15 @@ def test_a_reply_and_a_reaction_appear_in_room_thread_search_and_inbox(office: O
     assert office.found(office.zoe, "inbox", "Reason", Unread=True) == ["reply"]
     office.call(office.yan, "react", RoomName="hall", ID=root, Emoji="👍", On=False)
     assert "Reactions" not in office.ask("GET", f"/rooms/hall/messages/{root}").json()
+
+
+@pytest.mark.parametrize(("more", "unread"), [({}, []), ({"KeepUnread": True}, ["What now, @yan?"])])
+def test_a_reply_takes_its_thread_out_of_the_unread_inbox_unless_it_keeps_it(office: Office, more, unread) -> None:
+    office.commit(raise_level(KEEP_UNREAD_LEVEL))
+    root = office.call(office.zoe, "post", RoomName="hall", Message="Lunch?")["ID"]
+    asked = office.call(office.zoe, "post", RoomName="hall", Message="What now, @yan?", ReplyTo=root)["ID"]
+    office.call(office.yan, "post", RoomName="hall", Message="Soup", ReplyTo=asked, **more)
+    assert office.found(office.yan, "inbox", Unread=True) == unread
 
 
 def test_a_thread_is_read_and_answered_by_the_id_of_its_deleted_first_message(office: Office) -> None:

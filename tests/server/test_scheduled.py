@@ -406,12 +406,3 @@ def test_retry_that_adds_keep_unread_posts_the_reply_only_once(desk):
     answers = [desk.ask("POST", "/rooms/hall", key, **reply, **more).json() for more in ({}, {"KeepUnread": True})]
     assert answers[0] == answers[1]
     assert [post["ID"] for post in desk.posts() if post["Message"] == "hi"] == [answers[0]["ID"]]
-
-
-def test_the_reply_of_a_persons_assistant_leaves_their_mention_unread(desk):
-    is_unread = mentioned_in_thread(desk)
-    token = desk.ask("POST", "/me/tokens", Label="assistant").json()["Token"]
-    arguments = {"RoomName": "hall", "Message": "She is away.", "ReplyTo": desk.first}
-    call = {"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": {"name": "post", "arguments": arguments}}
-    desk.team.ask("POST", "/mcp", token, call)
-    assert (desk.posts()[-1]["Message"], is_unread()) == ("She is away.", True)

@@ -23,6 +23,10 @@ from raftchat.server.mcp.tool import Context, Id, RoomKey, Tool
 from raftchat.slack_text.emoji_names import emoji_of
 
 _MESSAGE = Rule(lambda config: f"Markdown, at most {config.message_size_max_bytes:,} bytes. @name notifies a person.")
+_KEEP_UNREAD = Rule(
+    "With ReplyTo. A reply marks its thread as read for your account. true: the thread stays unread, and in the inbox,"
+    " for a person who has not seen it."
+)
 _KEY = Rule(
     lambda config: (
         f"A new random text for each message. For {config.key_age_ms // 3_600_000} hours, a call that is repeated with"
@@ -36,6 +40,7 @@ class _Post(Shape):
     message: Annotated[str, _MESSAGE]
     reply_to: Annotated[Id | UnsetType, Rule("The ID of a message in this room, to reply in its thread.")] = UNSET
     thread_only: Annotated[bool, Rule("With ReplyTo. false: the reply is also shown in the room.")] = True
+    keep_unread: Annotated[bool, _KEEP_UNREAD] = False
     key: Annotated[Annotated[str, Meta(min_length=1, max_length=200)] | UnsetType, _KEY] = UNSET
 
 
@@ -53,9 +58,7 @@ async def _post(context: Context, wish: _Post, writer: Writer) -> Json:
     if wish.reply_to is not UNSET:
         if not thread_of(services, wish.room, wish.reply_to):
             raise message_not_found(wish.room, wish.reply_to)
-        # A person has not seen what their assistant has read.
-        is_for_person = not context.session.account.is_bot
-        body |= {"ReplyTo": wish.reply_to, "ThreadOnly": wish.thread_only, "KeepUnread": is_for_person}
+        body |= {"ReplyTo": wish.reply_to, "ThreadOnly": wish.thread_only, "KeepUnread": wish.keep_unread}
     key = None if wish.key is UNSET else _own_key(context.session.account.id, wish.key)
     posted = await post(services, writer, wish.room, body, key)
     return {"ID": posted.id, "PostedAt": posted.posted_at.decode(), "Repeated": bool(posted.before)}
