@@ -412,6 +412,7 @@ class FullStory(Story):
         ]
         return [
             *(repeating if state.level >= 5 else ()),
+            *([schedule.Change(item.account, item.id, drops_preview=True).command()] if state.level >= 6 else ()),
             *(schedule.Add(self.account, at_ms, content).command(room) for room in (key, key, b"")),
             schedule.Add(self.account, at_ms, schedule.Content(), saved_id).command(saved_key),
             schedule.Change(item.account, item.id, pick((None, 0, at_ms)), pick((None, "x"))).command(pick((key, b""))),

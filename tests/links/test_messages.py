@@ -131,6 +131,18 @@ def test_answer_tells_a_program_that_its_preview_was_dropped(team):
             assert ["x-link-preview" in each.headers for each in (scheduled, posted)] == [is_dropped] * 2
 
 
+@pytest.mark.parametrize("level", [5, 6])
+def test_scheduled_message_loses_its_preview_with_the_link(team, level):
+    team.commit(raise_level(level))
+    later = {"RoomName": NAME, "Message": NEWS, "At": "2030-01-01T00:00Z", "LinkPreview": fetch(team)["Token"]}
+    id = team.ask("POST", "/me/scheduled", team.yan, later).json()["ID"]
+    for change, preview in ({"Message": f"see {NEWS}", "RoomName": NAME}, PREVIEW), ({"Message": "no link"}, None):
+        team.ask("PATCH", f"/me/scheduled/{id}", team.yan, change).raise_for_status()
+        assert team.ask("GET", "/me/scheduled", team.yan).json()[0].get("LinkPreview") == preview
+    stored = team.worker.call(lambda: team.state.schedule.rows.content(id).link_preview)
+    assert (bool(stored), is_kept(team)) == (level < 6, level < 6)
+
+
 def test_edits_hooks_and_slacks_api_cannot_write_a_preview(team):
     hook = team.ask("POST", f"/rooms/{NAME}/hooks", team.zoe, {"Label": "ci"}).json()["URL"]
     edited = f"/rooms/{NAME}/messages/{team.message}"

@@ -14,6 +14,7 @@ from raftchat.chat.values import Natural, Omittable, Positive, Requested, Value
 KIND_SCHEDULE = 61
 LEVEL = 4
 TOLD_LEVEL = 5
+DROPS_PREVIEW_LEVEL = 6
 FAILURE_PATTERN = "[a-z0-9_]{1,64}"
 NOW = 0
 """As the time of a change: the time of its entry."""
@@ -71,6 +72,8 @@ class Change(ScheduleAct, tag="change"):
     once: bool = False
     """Whether to end the reminder's repetition."""
     counted_ms: _Time = 0
+    drops_preview: bool = False
+    """The new text lacks the preview's link. The proposer decides that: versions may parse Markdown differently."""
 
 
 class Cancel(ScheduleAct, tag="cancel"):

@@ -32,7 +32,7 @@ from raftchat.chat.events import (
 from raftchat.chat.files.attachments import EXPORTED_PATHS
 from raftchat.chat.journal import Journal
 from raftchat.chat.keyspaces import Space
-from raftchat.chat.links.preview import pictures_of
+from raftchat.chat.links.preview import if_linked, pictures_of
 from raftchat.chat.messages.saved import SavedChanged
 from raftchat.chat.part import TablePart, command, on
 from raftchat.chat.remains import Remains
@@ -126,7 +126,7 @@ class Schedule(TablePart):
         if item.at_ms <= now_ms and not item.failure:
             return "scheduled_due"
         if isinstance(given, Change):
-            return self._change(entry, item, given, now_ms)
+            return self._change(state, entry, item, given, now_ms)
         self._remove(state, item)
         return None
 
@@ -150,7 +150,7 @@ class Schedule(TablePart):
             state.files.end_upload(digest, given.by)
         return None
 
-    def _change(self, entry: Entry, item: Item, given: Change, now_ms: int) -> str | None:
+    def _change(self, state: ChatState, entry: Entry, item: Item, given: Change, now_ms: int) -> str | None:
         at_ms = item.at_ms if given.at_ms is None else given.at_ms
         if at_ms <= now_ms and given.at_ms != NOW:
             return "time_in_past"
@@ -160,6 +160,9 @@ class Schedule(TablePart):
         repeat = None if given.once else given.repeat or content.repeat
         if given.message not in (None, content.message):  # As in an edit, a new text replaces the layout too.
             content = replace(content, message=given.message or "", layout=[], fallback=False, source="")
+        if given.drops_preview:
+            content = replace(content, link_preview={})
+            self._keep_files(state, item.id, item.account, content.file_sizes())
         if entry.key and not item.is_reminder:
             content, key = replace(content, reply_to=0, thread_only=False), entry.key
         self.rows.put_content(item.id, replace(content, repeat=repeat))
@@ -196,8 +199,7 @@ class Schedule(TablePart):
         self.rows.put(item)
         self.rows.put_content(item.id, content)
         self._counts[item.account] += 1
-        if sizes := content.file_sizes():
-            self._keep_files(state, item.id, item.account, sizes)
+        self._keep_files(state, item.id, item.account, content.file_sizes())
         self._note(item)
 
     def _replace(self, old: Item, new: Item) -> None:
@@ -218,9 +220,12 @@ class Schedule(TablePart):
         self._journal.note(ScheduleChanged(item.account, item.id))
 
     def _keep_files(self, state: ChatState, id: int, account: int, sizes: dict[str, int]) -> None:
-        self._files[id] = account, sizes
+        """Keep these files for an item, in place of those that it had."""
         for digest in sizes:
             state.files.keep(digest)
+        self._release_files(state, id)
+        if sizes:
+            self._files[id] = account, sizes
 
     def _release_files(self, state: ChatState, id: int) -> None:
         for digest in self._files.pop(id, (0, {}))[1]:
@@ -328,6 +333,8 @@ def described(item: Item, content: Content) -> dict[str, Any]:
     """As it is served and exported, without what is empty."""
     optional = {"RoomName": item.key.decode(), "SavedID": item.saved_id, "Error": item.failure.decode()}
     optional["ForRoom"] = bool(item.for_room)
+    # A change below feature level 6 has kept the preview of a removed link.
+    content = replace(content, link_preview=if_linked(content.link_preview, content.message, len(content.message)))
     return {
         "ID": item.id,
         "Kind": "reminder" if item.is_reminder or item.for_room else "message",

@@ -11,7 +11,7 @@ from raftchat.chat.errors import Refused
 from raftchat.chat.files.attachments import sizes_of
 from raftchat.chat.links.preview import if_linked
 from raftchat.chat.messages.message import checked_text
-from raftchat.chat.schedule.commands import LEVEL, Add, Cancel, Change, Content
+from raftchat.chat.schedule.commands import DROPS_PREVIEW_LEVEL, LEVEL, Add, Cancel, Change, Content
 from raftchat.chat.schedule.repeat import LEVEL as REPEAT_LEVEL
 from raftchat.chat.schedule.repeat import Repeat
 from raftchat.chat.schedule.rows import Item
@@ -144,7 +144,7 @@ async def change(
         content = content if text is None else msgspec.structs.replace(content, message=text)
         if room is not None:
             require_room(session, room)
-            content = Content(content.message, files=content.files)
+            content = Content(content.message, files=content.files, link_preview=content.link_preview)
         elif item.failure.decode() in ROOM_GONE:
             raise Problem(
                 "room_not_found", "The room that this was written for is gone or public. Choose a room for it."
@@ -152,8 +152,15 @@ async def change(
         value = post_value_of(services, item._replace(key=room or item.key), content)
         text = text if item.for_room else orjson.loads(b"{%b}" % value)["Message"]
     at_ms, repeat, counted_ms = when or (None, None, 0)
-    given = Change(item.account, id, at_ms, text, repeat, once and bool(item.repeats), counted_ms)
+    drops_preview = _loses_preview(services, content)
+    given = Change(item.account, id, at_ms, text, repeat, once and bool(item.repeats), counted_ms, drops_preview)
     await commit_account_change(services, session, given.command(room or b""))
+
+
+def _loses_preview(services: Services, content: Content) -> bool:
+    """Whether a changed message no longer has the link of its preview, and all nodes can drop that."""
+    is_linked = if_linked(content.link_preview, content.message, services.config.message_size_max_bytes)
+    return bool(content.link_preview) and not is_linked and services.replica.state.level >= DROPS_PREVIEW_LEVEL
 
 
 async def cancel(services: Services, writer: Writer, id: int) -> None:
