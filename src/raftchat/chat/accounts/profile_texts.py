@@ -7,10 +7,12 @@ from __future__ import annotations
 
 import re
 import unicodedata
+from datetime import UTC
 
 from raftchat.chat import invisible
 from raftchat.chat.errors import Refused
 from raftchat.chat.patterns import lazy_pattern
+from raftchat.chat.time_zones import zone_named
 
 DISPLAY_NAME_MAX = 80
 TITLE_MAX = 100
@@ -60,16 +62,9 @@ def fitted_email(text: str) -> str:
 
 def fitted_time_zone(text: str) -> str:
     """The name of an IANA time zone, or an empty text if it is none."""
-    # Imported late: it is rarely needed, and would delay every start.
-    from zoneinfo import ZoneInfo
-
     if len(text) > TIME_ZONE_MAX or not _TIME_ZONE.fullmatch(text) or text in ("localtime", "posixrules", "Factory"):
         return ""
-    try:
-        ZoneInfo(text)
-    except (KeyError, ValueError, OSError):
-        return ""
-    return text
+    return "" if zone_named(text) is UTC else text
 
 
 def _fitted(text: str, length_max: int) -> str:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from datetime import UTC, datetime, tzinfo
+from datetime import datetime
 from typing import TYPE_CHECKING, Annotated, Any, NamedTuple
 
 import msgspec
@@ -21,6 +21,7 @@ from raftchat.chat.events import (
 from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import in_order
 from raftchat.chat.part import Part, command, on
+from raftchat.chat.time_zones import zone_named
 from raftchat.chat.values import Natural, Omittable, Positive, Requested
 from raftchat.units import rfc3339
 
@@ -69,17 +70,6 @@ class Quiet(NamedTuple):
 
 
 NEVER = Quiet()
-
-
-def zone_named(name: str) -> tzinfo:
-    """UTC without a name, and for one that this machine does not know."""
-    # Imported late: it is rarely needed, and would delay every start.
-    from zoneinfo import ZoneInfo
-
-    try:
-        return ZoneInfo(name) if name else UTC
-    except (KeyError, ValueError, OSError):
-        return UTC
 
 
 class SetQuiet(Requested):

@@ -13,7 +13,8 @@ from typing import Annotated, Literal
 
 from msgspec import Meta
 
-from raftchat.chat.attention.quiet import DAYS, TIME_OF_DAY, zone_named
+from raftchat.chat.attention.quiet import DAYS, TIME_OF_DAY
+from raftchat.chat.time_zones import zone_named
 from raftchat.chat.values import Value
 
 LEVEL = 5

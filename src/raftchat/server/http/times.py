@@ -5,7 +5,7 @@ from __future__ import annotations
 from datetime import datetime
 from typing import Annotated
 
-from raftchat.chat.attention.quiet import zone_named
+from raftchat.chat.time_zones import zone_named
 from raftchat.server.http.problems import Kind, Problem, declare
 from raftchat.server.http.shape import Rule
 

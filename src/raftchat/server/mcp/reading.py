@@ -2,14 +2,12 @@
 
 from __future__ import annotations
 
-from datetime import UTC
 from typing import Annotated, Literal
-from zoneinfo import ZoneInfo
 
 import orjson
 from msgspec import UNSET, Meta, UnsetType, field
 
-from raftchat.chat.accounts.profile_texts import fitted_time_zone
+from raftchat.chat.time_zones import zone_named
 from raftchat.server.actions.reach import message_not_found, reach_room
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
@@ -139,8 +137,8 @@ class _Inbox(Shape):
 async def _search(context: Context, wish: _Search) -> Json:
     services, session = context.services, context.session
     await services.wait_current()
-    zone = fitted_time_zone(services.replica.state.profiles.of(session.account.id).time_zone)
-    wanted = parse_search(services, session, wish.query, ZoneInfo(zone) if zone else UTC, wish.match)
+    zone = zone_named(services.replica.state.profiles.of(session.account.id).time_zone)
+    wanted = parse_search(services, session, wish.query, zone, wish.match)
     limit = min(wish.limit, LIMIT_MAX)
     body, before, _ = await search_page(services, session, context.client, wanted, given(wish.before), limit)
     return _found(body, before)

@@ -14,6 +14,7 @@ from starlette.responses import Response
 
 from raftchat.chat.accounts.profile_texts import fitted_time_zone
 from raftchat.chat.messages.pagination import Undeleted
+from raftchat.chat.time_zones import zone_named
 from raftchat.config import Config
 from raftchat.search import query as language
 from raftchat.search.find import index_at
@@ -165,10 +166,8 @@ def _zone(given: Query) -> tzinfo:
     """A browser may know a newer zone than this machine does, so it also sends its offset."""
     offset = timedelta(minutes=_utc_offset(given))
     if name := given.text("time_zone"):
-        from zoneinfo import ZoneInfo  # It would delay every start.
-
         if fitted_time_zone(name):
-            return ZoneInfo(name)
+            return zone_named(name)
         if given.text("utc_offset") is None:
             raise Problem("invalid_search", "time_zone must be the name of a time zone, such as Europe/Berlin.")
     return timezone(max(-_OFFSET_MAX, min(offset, _OFFSET_MAX)))

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from datetime import datetime
-from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
 
 from raftchat.chat.accounts.accounts import Account
+from raftchat.chat.time_zones import zone_named
 from raftchat.server.slack import ids
 from raftchat.server.slack.shapes import Json, Shapes, time_ms_of
 from raftchat.server.views.people import people_json, sees_email
@@ -67,8 +67,5 @@ def user(shapes: Shapes, id: str, row: Json, account: Account | None) -> Json:
 
 
 def _offset_s(zone: str, time_ms: int) -> int:
-    try:
-        offset = datetime.fromtimestamp(time_ms // 1000, ZoneInfo(zone)).utcoffset()
-    except (ZoneInfoNotFoundError, ValueError):
-        return 0  # Another node, with a newer list of zones, took the name.
+    offset = datetime.fromtimestamp(time_ms // 1000, zone_named(zone)).utcoffset()
     return 0 if offset is None else int(offset.total_seconds())

@@ -5,7 +5,8 @@ from __future__ import annotations
 from datetime import datetime, time, timedelta
 from itertools import pairwise
 
-from raftchat.chat.attention.quiet import Quiet, zone_named
+from raftchat.chat.attention.quiet import Quiet
+from raftchat.chat.time_zones import zone_named
 from raftchat.server.access.rights import require_all_rooms
 from raftchat.server.slack.calls import Call, method
 from raftchat.server.slack.errors import SlackError
