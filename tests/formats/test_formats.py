@@ -6,7 +6,8 @@ edited. From format 2 on, `N/answers.json` has its answers to the administrator 
 and an invite. Sample 2 has replies, reactions, pins and files both in its snapshot and after it. Sample 3 also has
 a compacted segment, a file of the table, bots, a device, reset links, and tokens that bob made for ann. Sample 4 has
 buttons, streamed answers, threads whose first message is deleted, a scheduled message, a group, an external account,
-ann's second factor, a room in the trash, and cy's pause that ends after the year 9999.
+ann's second factor, a room in the trash, and cy's pause that ends after the year 9999. Sample 5 is
+sample 4 after an upgrade, with polls, keywords, sections, link previews, members' rights and a repeating reminder.
 """
 
 from __future__ import annotations
