@@ -10,6 +10,7 @@ import click
 
 from raftchat.cli import api, output
 from raftchat.cli.api import example
+from raftchat.cli.grants import is_interactive
 from raftchat.console import terminal
 from raftchat.console.exits import RUNTIME
 
@@ -74,7 +75,10 @@ def _replace(url: str, revoke: bool) -> None:
         raise api.RequestFailed(f"nothing was replaced: --force needs version 0.5.0 on all nodes, and {url} is older")
     if not before["Names"]:
         raise api.RequestFailed("there are no certificates to replace; a node with --domain orders them")
-    api.send(url, "/team/certificates/replace", "POST", {"Revoke": revoke})
+    if _continues(before, revoke):
+        api.send(url, "/team/certificates/order", "POST")
+    else:
+        api.send(url, "/team/certificates/replace", "POST", {"Revoke": revoke})
     output.echo("Waiting for the certificate authority, for two minutes at most.", err=True)
     found = _outcome(url)
     for each in found["Names"]:
@@ -94,6 +98,20 @@ def _replace(url: str, revoke: bool) -> None:
     else:
         output.echo("The old certificates are not revoked: they stay valid until they expire.")
         output.echo("If their keys were stolen: raft-chat certificate order --force --revoke")
+
+
+def _continues(found: dict[str, Any], revoke: bool) -> bool:
+    """Ask on a terminal whether to continue an unfinished replacement, rather than spend new certificates again."""
+    done = [each["Name"] for each in found["Names"] if each["ExpiresAt"] and not each["Replacing"]]
+    # Only a replacement that revokes has revocations. A plain one must not stand in for it.
+    if not (done and _unfinished(found) and (found["Revoking"] or not revoke) and is_interactive()):
+        return False
+    text = (
+        f"An earlier replacement is not finished. Beginning anew replaces {', '.join(done)} once more, and Let's "
+        "Encrypt issues only five certificates a week for a name. That is needed only if keys were stolen since."
+    )
+    output.echo(textwrap.fill(text, _WIDTH), err=True)
+    return click.confirm("Continue the earlier one?", default=True, err=True)
 
 
 def _outcome(url: str) -> dict[str, Any]:

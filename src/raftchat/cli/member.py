@@ -48,6 +48,10 @@ DOWN = """
 Node {node} is down. It still counts as a voter, so adding a server does not make
 up for it. If it is lost, replace it instead:
   raft-chat member invite --replace {node}"""
+STILL_DOWN = """
+Node {node} is down. It still counts as a voter, so the new node does not make up
+for it. If it is lost, remove it:
+  raft-chat member remove {node}"""
 LOCAL_ONLY = """
 This cluster listens only on loopback, so the token works only on this machine:
   raft-chat serve --join-token TOKEN --port 22380
@@ -151,12 +155,23 @@ def add(url: str, node: int, peer_url: str, learner: bool, as_json: bool) -> Non
 
     The ID is the node's position in --cluster, so use the lowest free one. The ID of a removed node may be reused.
     """
+    down = [] if learner or as_json else [other for other in _voters_down(url) if other != node]
     _change(url, f"/raft/{node}" + ("?role=learner" if learner else ""), body=peer_url.encode())
     later = "" if learner else "; it votes once it has caught up"
     done = {"Change": "add", "ID": node, "URL": peer_url, "Role": "learner" if learner else "voter"}
     _report(as_json, f"Node {node} is a member. Start it with --id {node} --join{later}.", done)
     if not as_json:
         click.echo("Give it the other nodes' options too, above all --auth.", err=True)
+    for other in down:
+        click.echo(STILL_DOWN.format(node=other), err=True)
+
+
+def _voters_down(url: str) -> list[int]:
+    """Return the voters to which the node has no connection. Empty if it does not tell them."""
+    with contextlib.suppress(api.RequestFailed):
+        members = api.require_objects(url, api.require_object(url, api.ask(url, "/raft"), "Members")["Members"], "ID")
+        return [int(each["ID"]) for each in members if each.get("Role") == "voter" and each.get("Connected") is False]
+    return []
 
 
 @member.command(epilog=example("raft-chat member remove 3"), short_help="Remove node ID permanently.")
