@@ -1046,6 +1046,7 @@ export type Member = {
     Cluster?: string;
     SignOn?: string;
     Domain?: string;
+    Shared?: Record<string, string>;
   };
   Version?: string;
   TimeMs?: number;

@@ -6,7 +6,6 @@ from dataclasses import replace
 
 import pytest
 
-from raftchat import __version__
 from raftchat._log import CorruptLog
 from raftchat.chat.attention.push import AddDevice
 from raftchat.chat.events import Restored, Restoring
@@ -21,24 +20,17 @@ from raftchat.ipc.frames import Refusal
 from raftchat.server.health import notices
 from raftchat.server.health.checks import CODES
 from raftchat.server.health.onsets import Onsets
-from raftchat.server.health.watch import HealthWatch
 from raftchat.server.http.problems import Problem
 from raftchat.server.services.setbacks import Setbacks, Work
 from raftchat.server.timer.timer import Timer
 from tests.support.repository import ROOT
 from tests.support.server.clock import time_passes
+from tests.support.server.health import DAY_MS, MINUTE_S, Watched, now_ms
 from tests.support.server.people import FAST, PASSWORD, member
-from tests.support.server.team import ADMIN, Office
+from tests.support.server.team import ADMIN
 from tests.support.server.worker import running
 from tests.support.translations import translated
 from tests.support.waiting import wait_for
-
-DAY_MS = 86_400_000
-MINUTE_S = 60
-
-
-def now_ms():
-    return int(time.time() * 1000)
 
 
 def disk(free_percent, percent_per_day=0):
@@ -47,54 +39,6 @@ def disk(free_percent, percent_per_day=0):
 
 def failed_read(ago_ms=0):
     return {"FailedRead": {"TimeMs": now_ms() - ago_ms, "File": "a", "UntilMs": now_ms() + DAY_MS}}
-
-
-class Watched(Office):
-    """ada administers three healthy members. `reports` changes what they say; None: that member is down."""
-
-    def __init__(self, worker):
-        self.ada = member(worker, "ada", Role="admin")
-        super().__init__(worker)
-        self.commit(raise_level(4))
-        self.reports = {1: {}, 2: {}, 3: {}}
-        self.leader = 1
-        usual = worker.raft.status
-        worker.raft.status = lambda: usual() | {"Leader": self.leader, "Members": [*map(self._member, self.reports)]}
-        self.elect()
-
-    def _member(self, node):
-        known = {"ID": node, "Role": "voter", "URL": f"http://node{node}:12379"}
-        if self.reports[node] is None:
-            return known | {"Connected": False}
-        return (
-            known | {"Version": __version__, "TimeMs": now_ms(), "Options": {"Auth": "optional"}} | self.reports[node]
-        )
-
-    def elect(self):
-        self.watch = HealthWatch(self.worker.server._services)
-
-    def check(self, after_s=0, times=1):
-        """Returns the notices that ada gets meanwhile."""
-        before = len(self.notices())
-        time_passes(self.worker, after_s)
-        self.worker.raft.time_ms = int(self.worker.server._replica.log_time_ms)
-        for _ in range(times):
-            asyncio.run_coroutine_threadsafe(self.watch.check(), self.worker._loop).result(30)
-        return self.notices()[before:]
-
-    def announce(self):
-        assert self.check() == []
-        (notice,) = self.check(5 * MINUTE_S)
-        return notice
-
-    def notices(self, token=""):
-        return [item["Post"]["Message"] for item in reversed(self.ask("GET", "/me/inbox", token or self.ada).json())]
-
-    def health(self):
-        return self.ask("GET", "/team/health", self.ada).json()
-
-    def problems(self):
-        return [(problem["Code"], problem["Node"]) for problem in self.health()["Problems"]]
 
 
 @pytest.fixture

@@ -11,7 +11,7 @@ import pytest
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts import sign_on
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role
-from raftchat.chat.accounts.profiles import set_profile
+from raftchat.chat.accounts.profiles import SetProfile, set_profile
 from raftchat.chat.accounts.reset_links import create_link
 from raftchat.config import Config
 from raftchat.server.oidc.failures import Failed
@@ -68,6 +68,14 @@ def test_same_sub_counts_at_the_former_issuer_but_at_no_other(new_office: NewOff
         office.commit(sign_on.Import(imported(office, name, name), issuer, sub).command())
     assert [who(office.person(sub, preferred_username="new")) for sub in "12"] == ["ann", "new"]
     assert office.state.sign_on.identities[who(office.person("1"), "ID")].issuer == office.provider.issuer
+
+
+@pytest.mark.parametrize(("sub", "email"), [("1", "Ann@example.org"), ("f81d4fae-7dec-11d0-a765", "new@example.org")])
+def test_person_of_an_issuer_that_the_options_lack_gets_no_second_account(office: Office, sub: str, email: str) -> None:
+    office.commit(sign_on.Import(ann := imported(office, "ann", "ann"), "https://old.example.org", sub).command())
+    office.commit(SetProfile(ann, email="ann@example.org").command())
+    assert code_of(office.sign_on(office.browser(), sub, email=email)) == "sign_on_unavailable"
+    assert list(office.state.sign_on.identities) == [ann]
 
 
 def test_account_is_linked_by_logging_in_to_both(office: Office) -> None:

@@ -18,6 +18,8 @@ const HEADLINES = {
   port_closed: t("A server cannot listen on port 80 or 443."),
   uploads_failing: t("A server cannot store or copy uploaded files."),
   sign_on_failing: t("Single sign-on logins are not being renewed."),
+  sign_on_issuer_changed: t("Single sign-on does not find most accounts."),
+  sign_on_admits_all: t("Single sign-on lets anybody in."),
   notices_failing: t("Notices to administrators cannot be posted."),
   internal_error: t("A server had an unexpected error."),
   files_gone: t("Some uploaded files are lost."),
@@ -53,6 +55,8 @@ const HEADLINES = {
   no_backup: t("There is no known backup."),
   backups_on_same_disk: t("Backups share a disk with the chat."),
   no_alarm: t("An outage could go unnoticed."),
+  options_differ: t("The servers have different settings."),
+  proxy_misconfigured: t("A server cannot tell a proxy's visitors apart."),
   no_notices: t("Nobody is notified of problems."),
 };
 

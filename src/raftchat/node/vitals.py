@@ -18,7 +18,7 @@ import xxhash
 
 from raftchat import __version__
 from raftchat.certificates import expiries
-from raftchat.config import Config
+from raftchat.config import FLAGS, Config
 from raftchat.datadir import crashes, failing_disk, last_backup, last_offsite, pings, upgrade_note
 from raftchat.maintenance.interfaces import Counters
 from raftchat.node.disk_trend import DiskTrend
@@ -39,8 +39,13 @@ class Vitals:
         self._certificates = certificates
         self._store = store
         self._threads: list[WatchedThread] = []
-        self._options = {"Auth": config.auth, "Cluster": ",".join(cluster), "SignOn": _sign_on_digest(config)}
-        self._options["Domain"] = config.domain and f"{config.domain} {config.acme_directory}"
+        self._options = {
+            "Auth": config.auth,
+            "Cluster": ",".join(cluster),
+            "SignOn": _sign_on_digest(config),
+            "Domain": config.domain and f"{config.domain} {config.acme_directory}",
+            "Shared": _shared_digests(config),
+        }
         self._trend = DiskTrend(data_dir, config.disk_sample_interval_ms)
         self._from_files = self._read()
 
@@ -124,6 +129,19 @@ def _sign_on_digest(config: Config) -> str:
         if name.startswith("oidc_") and name not in _LOCAL_SIGN_ON_OPTIONS
     }
     return xxhash.xxh32_hexdigest(msgspec.json.encode(options))
+
+
+def _shared_digests(config: Config) -> dict[str, str]:
+    """Return a digest of each other option that should be equal on all members. Of a path, only its presence counts."""
+    values = {flag.name: getattr(config, flag.field) for flag in FLAGS} | {
+        "--max-upload": config.upload_max_bytes,
+        "--allow-origins": sorted(config.allow_origins),
+        "--public-urls": sorted(config.public_urls),
+        "--ca-file": bool(config.ca_file),
+        "--backup-overdue": config.backup_overdue_ms,
+        "--election-timeout": config.election_timeout_ms,
+    }
+    return {flag: xxhash.xxh32_hexdigest(msgspec.json.encode(value)) for flag, value in values.items()}
 
 
 def _wall_ms() -> int:

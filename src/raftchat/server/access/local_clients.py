@@ -55,7 +55,7 @@ def is_local_client(scope: Scope) -> bool:
     check_host = scope.get("method", "GET") in ("GET", "HEAD") and not is_tls(scope.get("scheme"))
     if any(
         name.startswith(_PROXY_HEADERS)
-        or (name == b"origin" and not _is_loopback_origin(value))
+        or (name == b"origin" and not is_loopback_origin(value))
         or (name == b"host" and check_host and not is_loopback_host(value))
         for name, value in scope["headers"]
     ):
@@ -93,7 +93,7 @@ def _is_loopback(host: str) -> bool:
     return address.is_loopback
 
 
-def _is_loopback_origin(origin: bytes) -> bool:
+def is_loopback_origin(origin: bytes) -> bool:
     try:
         host = urlsplit(origin.decode("latin-1")).hostname
     except ValueError:
@@ -103,4 +103,4 @@ def _is_loopback_origin(origin: bytes) -> bool:
 
 def is_loopback_host(host: bytes) -> bool:
     """`host`: the header's value, with or without a port."""
-    return _is_loopback_origin(b"http://" + host)
+    return is_loopback_origin(b"http://" + host)

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from itertools import pairwise
 from typing import Annotated
 
 from raftchat.server.health.facts import COPY_AGE_MAX_INTERVALS, Facts
 from raftchat.server.http.shape import Rule, Shape
+from raftchat.server.services.setbacks import Work
 
 DISMISSIBLE_RULE = Rule("Whether `POST /team/health/dismiss` takes its code.")
 
@@ -16,7 +18,9 @@ class HealthHint(Shape):
         str,
         Rule(
             "`no_backup`; `backups_on_same_disk`: a single server has no copy elsewhere; `no_notices`: nobody can be"
-            " told of problems; `no_alarm`: nobody would be told of an outage. Later versions may add more."
+            " told of problems; `no_alarm`: nobody would be told of an outage; `options_differ`: members differ in"
+            " options that should be equal; `proxy_misconfigured`: a proxy does not fit `--trusted-proxies`."
+            " Later versions may add more."
         ),
     ]
     detail: str
@@ -48,12 +52,36 @@ def hints(facts: Facts, auth: str) -> Iterator[HealthHint]:
             "`raft-chat dismiss no_alarm`.",
             True,
         )
+    yield from _options(facts)
+    yield from _proxy(facts)
     if not facts.state.accounts.admins:
         detail = "There is no administrator who could be told of problems."
         yield HealthHint("no_notices", detail, "Open the setup link in the node's log.", False)
     elif auth == "open":
         detail = "With --auth open there are no direct messages, so administrators are not told of problems."
         yield HealthHint("no_notices", detail, "Restart the nodes with `--auth optional` or `--auth required`.", False)
+
+
+def _options(facts: Facts) -> Iterator[HealthHint]:
+    """Yield a hint if the members that report their shared options differ in one."""
+    shared = {each.id: each.options.shared for each in facts.status.members if each.options and each.options.shared}
+    for (node, own), (other, theirs) in pairwise(shared.items()):
+        if flags := [flag for flag, digest in own.items() if theirs.get(flag, digest) != digest]:
+            detail = f"Nodes {node} and {other} differ in {', '.join(flags)}, so the chat depends on which one answers."
+            remedy = "Give all nodes the same values, and run `raft-chat restart`."
+            yield HealthHint("options_differ", detail, remedy, False)
+            return
+
+
+def _proxy(facts: Facts) -> Iterator[HealthHint]:
+    if setback := next((each for each in facts.setbacks if each.work == Work.PROXY), None):
+        yield HealthHint(
+            "proxy_misconfigured",
+            f"On node {setback.node}, {setback.reason}.",
+            "If that is your proxy, let it set `X-Forwarded-For`, list it in `--trusted-proxies`, and run "
+            "`raft-chat restart`.",
+            False,
+        )
 
 
 def _would_miss_outage(facts: Facts) -> bool:

@@ -81,6 +81,7 @@ class Options(Shape):
     auth: str
     sign_on: str = ""
     domain: str = ""
+    shared: dict[str, str] = field(default_factory=dict)
 
 
 class Files(Shape):

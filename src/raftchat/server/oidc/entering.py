@@ -8,17 +8,21 @@ from typing import NamedTuple
 from raftchat.chat.accounts import names, renewals, sign_on
 from raftchat.chat.accounts.account_commands import Role
 from raftchat.chat.accounts.accounts import Session
+from raftchat.chat.state import ChatState
 from raftchat.server.access.caller import Caller
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.actions.login import new_login
 from raftchat.server.http.problems import Problem
 from raftchat.server.oidc.attempt import Attempt, Purpose
 from raftchat.server.oidc.externals import may_be_external, refusal_for_likeness
-from raftchat.server.oidc.failures import Failed
+from raftchat.server.oidc.failures import Failed, quoted, unavailable
 from raftchat.server.oidc.people import Person
 from raftchat.server.services.services import Services
 
 log = logging.getLogger(__name__)
+
+_UNIQUE_SUBJECT_MIN_CHARACTERS = 16
+"""Two providers may give the same short `sub`, such as a row number, to different people."""
 
 
 class Entered(NamedTuple):
@@ -90,6 +94,7 @@ async def _continue(services: Services, attempt: Attempt, arrival: sign_on.Arriv
 async def _register(services: Services, arrival: sign_on.Arrival, person: Person, invite: str) -> bool:
     """Returns whether the name got a suffix."""
     state = services.replica.state
+    _require_newcomer(state, arrival)
     refusal = refusal_for_likeness(state, person)
     if refusal is not None and not invite:
         raise refusal
@@ -109,6 +114,19 @@ async def _register(services: Services, arrival: sign_on.Arrival, person: Person
         else:
             return tried > 0
     raise AssertionError("there is no last name")
+
+
+def _require_newcomer(state: ChatState, arrival: sign_on.Arrival) -> None:
+    """Raise Failed if the person has an account under another issuer: the provider's URL has changed."""
+    for id, identity in state.sign_on.identities.items():
+        if identity.subject != arrival.subject or identity.issuer in (arrival.issuer, arrival.former_issuer):
+            continue
+        has_address = arrival.email and arrival.email.casefold() == state.profiles.of(id).email.casefold()
+        if has_address or len(arrival.subject) >= _UNIQUE_SUBJECT_MIN_CHARACTERS:
+            raise unavailable(
+                f"sub {quoted(arrival.subject)} gets no second account: {quoted(state.accounts.by_id[id].name)} has it "
+                f"at the issuer {quoted(identity.issuer)}. Give that URL as --oidc-former-issuer"
+            )
 
 
 def _log_arrival(services: Services, arrival: sign_on.Arrival, person: Person, purpose: Purpose) -> None:

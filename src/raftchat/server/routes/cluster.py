@@ -69,6 +69,11 @@ _FILES: Json = {
         "Error": {"type": "string", "description": "Only while files cannot be fetched or cleaned up: the reason."},
     },
 }
+_SHARED = {
+    "type": "object",
+    "additionalProperties": {"type": "string"},
+    "description": "By flag: a digest of each further option that should be equal. Missing before version 0.6.",
+}
 _DISK, _DAMAGE, _BACKUP = api.ref(MemberDisk), api.ref(MemberDamage), api.ref(MemberBackup)
 _PING = api.ref(MemberPing)
 _UPGRADE = api.ref(MemberUpgrade)
@@ -351,7 +356,7 @@ def _member_shape() -> Json:
             "Options": {
                 "type": "object",
                 "description": "Its `--auth` and `--cluster`. Missing: it did not answer, or is older than 0.4.",
-                "properties": {"Auth": text, "Cluster": text, "SignOn": digest, "Domain": domain},
+                "properties": {"Auth": text, "Cluster": text, "SignOn": digest, "Domain": domain, "Shared": _SHARED},
             },
             "Version": {"type": "string", "description": "This and the next six are missing if `Options` is."},
             "TimeMs": number | {"description": "Its clock, in milliseconds since 1970."},

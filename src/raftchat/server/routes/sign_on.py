@@ -23,6 +23,7 @@ from raftchat.server.access.administration import require_password_login
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import caller_of, credential_in, identify, login_cookies, session_of
 from raftchat.server.access.origins import is_own
+from raftchat.server.access.proxy_check import check_proxy
 from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.access.rights import login_required, refuse_api_token
 from raftchat.server.actions.login import account_of_link
@@ -218,6 +219,7 @@ class SignOnRoutes:
             self._report(request, problem, logging.INFO if problem.code == "sign_on_refused" else logging.WARNING)
             entered = Entered("")
         if entered.token:
+            check_proxy(services, request.scope)
             cookies += login_cookies(services, request.scope, entered.token, cookie_age_ms(services) // 1000)
         # Relative, so that it is right behind any prefix, and can never lead to another host.
         return _SeeOther("../../" + ("#//sign-on/name_taken" if entered.is_name_taken else attempt.fragment), cookies)

@@ -22,6 +22,7 @@ class Work(StrEnum):
     HTTP_PORT = "port 80"
     HTTPS_PORT = "port 443"
     NOTICES = "notices"
+    PROXY = "proxy"
     SIGN_ON = "sign-on"
     UPLOADS = "uploads"
 

@@ -1,0 +1,43 @@
+"""Notices a reverse proxy that does not fit `--trusted-proxies`, for a hint of the cluster's health.
+
+Only successful logins count, so a stranger's headers bring no hint about.
+"""
+
+from __future__ import annotations
+
+from ipaddress import ip_address
+
+from starlette.types import Scope
+
+from raftchat.server.access.local_clients import is_loopback_origin
+from raftchat.server.http.trusted_proxies import ForwardedClient, TrustedProxies
+from raftchat.server.services.services import Services
+from raftchat.server.services.setbacks import Setbacks, Work
+
+
+def check_proxy(services: Services, scope: Scope) -> None:
+    """Note whether the request of a successful login has told the client's own address."""
+    client, headers, setbacks = scope.get("client"), dict(scope["headers"]), Setbacks.of(services)
+    if client is None:
+        return
+    host, origin = client[0], headers.get(b"origin")
+    if b"x-forwarded-for" not in headers:
+        # Without an origin elsewhere, it may be a script or a browser on the proxy's own machine.
+        if origin and not is_loopback_origin(origin) and host in TrustedProxies(services.config.trusted_proxies):
+            reason = f"the trusted proxy {host} sets no X-Forwarded-For, so its visitors can claim any address"
+            setbacks.failed(Work.PROXY, reason)
+    elif isinstance(client, ForwardedClient):
+        setbacks.succeeded(Work.PROXY)
+    elif _is_private(host):  # A public address is rather the proxy of a visitor's own network.
+        reason = (
+            f"the proxy {host} is not in --trusted-proxies, so all its visitors count as one, and a stranger's wrong "
+            "passwords lock an account for everybody"
+        )
+        setbacks.failed(Work.PROXY, reason)
+
+
+def _is_private(host: str) -> bool:
+    try:
+        return ip_address(host).is_private
+    except ValueError:  # The admin socket's client has a name.
+        return False

@@ -1,0 +1,93 @@
+"""Health tells of options that do not fit the accounts, the proxy, or the other members."""
+
+from contextlib import ExitStack
+from dataclasses import replace
+
+import httpx2
+import pytest
+
+from raftchat.chat.accounts import account_commands, sign_on
+from raftchat.chat.team.commands import set_closed
+from raftchat.config import Config
+from raftchat.maintenance.interfaces import Counters
+from raftchat.node.vitals import Vitals
+from tests.support.plain import NO_TLS
+from tests.support.server.health import DAY_MS, Watched
+from tests.support.server.people import FAST, PASSWORD
+from tests.support.server.team import ADMIN
+from tests.support.server.worker import running
+
+OLD, NEW, GOOGLE = "https://old.example.org", "https://new.example.org", "https://accounts.google.com"
+
+
+@pytest.fixture
+def team_with(tmp_path):
+    def start(**options):
+        config = replace(FAST, health_interval_ms=DAY_MS, **options)
+        return Watched(stack.enter_context(running(tmp_path, config=config)))
+
+    with ExitStack() as stack:
+        yield start
+
+
+def sign_on_at(issuer, **more):
+    return {"oidc_issuer": issuer, "oidc_client_id": "chat", "oidc_client_secret_file": "unused", **more}
+
+
+def hint(team, code):
+    return next((each["Detail"] for each in team.health()["Hints"] if each["Code"] == code), "")
+
+
+@pytest.mark.parametrize(("former", "problems"), [("", [("sign_on_issuer_changed", None)]), (OLD, [])])
+def test_changed_issuer_is_a_problem_until_it_is_named_or_most_people_have_moved(team_with, former, problems):
+    team = team_with(**sign_on_at(NEW, oidc_former_issuer=former))
+    for name, issuer in (("zoe", OLD), ("yan", OLD), ("bob", NEW)):
+        team.commit(sign_on.Import(team.account(name), issuer, name).command())
+    assert team.problems() == problems
+    team.commit(account_commands.disable(team.account("yan"), ADMIN))
+    assert team.problems() == []
+
+
+@pytest.mark.parametrize(
+    ("options", "is_told"),
+    [
+        (sign_on_at(GOOGLE), True),
+        (sign_on_at(GOOGLE, oidc_allowed_domains=["example.org"]), False),
+        (sign_on_at(NEW), False),
+    ],
+)
+def test_public_provider_without_a_rule_is_a_problem_of_a_closed_team(team_with, options, is_told):
+    team = team_with(**options)
+    assert team.problems() == []
+    team.commit(set_closed(ADMIN, closed=True))
+    assert team.problems() == [("sign_on_admits_all", None)] * is_told
+
+
+def test_hint_names_the_options_that_differ_and_ignores_an_older_member(team_with, tmp_path):
+    def report(**options):
+        return {"Options": Vitals(Config(**options), str(tmp_path), [], {}, Counters()).fields()["Options"]}
+
+    team = team_with()
+    team.reports |= {1: report(public_urls=[OLD, NEW]), 3: report(public_urls=[NEW, OLD])}
+    assert hint(team, "options_differ") == ""
+    team.reports[3] = report(public_urls=[NEW, OLD], login_attempts_max=3, upload_max_bytes=1000)
+    assert hint(team, "options_differ").startswith("Nodes 1 and 3 differ in --login-attempts, --max-upload,")
+    assert team.health()["Verdict"] == "ok"
+
+
+@pytest.mark.parametrize(
+    ("trusted", "headers", "password", "told"),
+    [
+        ([], {"X-Forwarded-For": "203.0.113.7"}, PASSWORD, "the proxy 127.0.0.1 is not in --trusted-proxies"),
+        ([], {"X-Forwarded-For": "203.0.113.7"}, "a stranger's guess", ""),
+        (["127.0.0.1"], {"X-Forwarded-For": "203.0.113.7"}, PASSWORD, ""),
+        (["127.0.0.1"], {"Origin": NEW}, PASSWORD, "the trusted proxy 127.0.0.1 sets no X-Forwarded-For"),
+        (["127.0.0.1"], {}, PASSWORD, ""),
+    ],
+)
+def test_login_through_a_proxy_that_hides_its_visitors_brings_a_hint(team_with, trusted, headers, password, told):
+    team = team_with(trusted_proxies=trusted, public_urls=[NEW])
+    url = f"http://127.0.0.1:{team.worker.port}/login"
+    answer = httpx2.post(url, json={"User": "ada", "Password": password}, headers=headers, verify=NO_TLS)
+    assert answer.is_success == (password == PASSWORD)
+    assert hint(team, "proxy_misconfigured").partition(", ")[2].partition(", so")[0] == told

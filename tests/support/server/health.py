@@ -1,0 +1,66 @@
+"""One worker whose health is checked against members' reports that the test writes."""
+
+import asyncio
+import time
+
+from raftchat import __version__
+from raftchat.chat.feature_level import raise_level
+from raftchat.server.health.watch import HealthWatch
+from tests.support.server.clock import time_passes
+from tests.support.server.people import member
+from tests.support.server.team import Office
+
+DAY_MS = 86_400_000
+MINUTE_S = 60
+
+
+def now_ms():
+    return int(time.time() * 1000)
+
+
+class Watched(Office):
+    """ada administers three healthy members. `reports` changes what they say; None: that member is down."""
+
+    def __init__(self, worker):
+        self.ada = member(worker, "ada", Role="admin")
+        super().__init__(worker)
+        self.commit(raise_level(4))
+        self.reports = {1: {}, 2: {}, 3: {}}
+        self.leader = 1
+        usual = worker.raft.status
+        worker.raft.status = lambda: usual() | {"Leader": self.leader, "Members": [*map(self._member, self.reports)]}
+        self.elect()
+
+    def _member(self, node):
+        known = {"ID": node, "Role": "voter", "URL": f"http://node{node}:12379"}
+        if self.reports[node] is None:
+            return known | {"Connected": False}
+        return (
+            known | {"Version": __version__, "TimeMs": now_ms(), "Options": {"Auth": "optional"}} | self.reports[node]
+        )
+
+    def elect(self):
+        self.watch = HealthWatch(self.worker.server._services)
+
+    def check(self, after_s=0, times=1):
+        """Returns the notices that ada gets meanwhile."""
+        before = len(self.notices())
+        time_passes(self.worker, after_s)
+        self.worker.raft.time_ms = int(self.worker.server._replica.log_time_ms)
+        for _ in range(times):
+            asyncio.run_coroutine_threadsafe(self.watch.check(), self.worker._loop).result(30)
+        return self.notices()[before:]
+
+    def announce(self):
+        assert self.check() == []
+        (notice,) = self.check(5 * MINUTE_S)
+        return notice
+
+    def notices(self, token=""):
+        return [item["Post"]["Message"] for item in reversed(self.ask("GET", "/me/inbox", token or self.ada).json())]
+
+    def health(self):
+        return self.ask("GET", "/team/health", self.ada).json()
+
+    def problems(self):
+        return [(problem["Code"], problem["Node"]) for problem in self.health()["Problems"]]
