@@ -1046,7 +1046,7 @@ export type Member = {
     Cluster?: string;
     SignOn?: string;
     Domain?: string;
-    Shared?: Record<string, string>;
+    Shared?: string;
   };
   Version?: string;
   TimeMs?: number;

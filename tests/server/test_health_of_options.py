@@ -11,6 +11,7 @@ from raftchat.chat.team.commands import set_closed
 from raftchat.config import Config
 from raftchat.maintenance.interfaces import Counters
 from raftchat.node.vitals import Vitals
+from raftchat.peers.member_fields import decode_members, encode_members
 from tests.support.plain import NO_TLS
 from tests.support.server.health import DAY_MS, Watched
 from tests.support.server.people import FAST, PASSWORD
@@ -65,7 +66,8 @@ def test_public_provider_without_a_rule_is_a_problem_of_a_closed_team(team_with,
 
 def test_hint_names_the_options_that_differ_and_ignores_an_older_member(team_with, tmp_path):
     def report(**options):
-        return {"Options": Vitals(Config(**options), str(tmp_path), [], {}, Counters()).fields()["Options"]}
+        fields = Vitals(Config(**options), str(tmp_path), [], {}, Counters()).fields()
+        return {"Options": decode_members(memoryview(encode_members({"1": fields})))["1"]["Options"]}
 
     team = team_with()
     team.reports |= {1: report(public_urls=[OLD, NEW]), 3: report(public_urls=[NEW, OLD])}

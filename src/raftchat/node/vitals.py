@@ -131,8 +131,8 @@ def _sign_on_digest(config: Config) -> str:
     return xxhash.xxh32_hexdigest(msgspec.json.encode(options))
 
 
-def _shared_digests(config: Config) -> dict[str, str]:
-    """Return a digest of each other option that should be equal on all members. Of a path, only its presence counts."""
+def _shared_digests(config: Config) -> str:
+    """Return `flag=digest` for each further option that should be equal. One text, as reports nest only once."""
     values = {flag.name: getattr(config, flag.field) for flag in FLAGS} | {
         "--max-upload": config.upload_max_bytes,
         "--allow-origins": sorted(config.allow_origins),
@@ -141,7 +141,7 @@ def _shared_digests(config: Config) -> dict[str, str]:
         "--backup-overdue": config.backup_overdue_ms,
         "--election-timeout": config.election_timeout_ms,
     }
-    return {flag: xxhash.xxh32_hexdigest(msgspec.json.encode(value)) for flag, value in values.items()}
+    return " ".join(f"{flag}={xxhash.xxh32_hexdigest(msgspec.json.encode(value))}" for flag, value in values.items())
 
 
 def _wall_ms() -> int:

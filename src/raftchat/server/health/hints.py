@@ -64,7 +64,8 @@ def hints(facts: Facts, auth: str) -> Iterator[HealthHint]:
 
 def _options(facts: Facts) -> Iterator[HealthHint]:
     """Yield a hint if the members that report their shared options differ in one."""
-    shared = {each.id: each.options.shared for each in facts.status.members if each.options and each.options.shared}
+    members = facts.status.members
+    shared = {each.id: each.options.shared_digests for each in members if each.options and each.options.shared}
     for (node, own), (other, theirs) in pairwise(shared.items()):
         if flags := [flag for flag, digest in own.items() if theirs.get(flag, digest) != digest]:
             detail = f"Nodes {node} and {other} differ in {', '.join(flags)}, so the chat depends on which one answers."

@@ -81,7 +81,11 @@ class Options(Shape):
     auth: str
     sign_on: str = ""
     domain: str = ""
-    shared: dict[str, str] = field(default_factory=dict)
+    shared: str = ""
+
+    @property
+    def shared_digests(self) -> dict[str, str]:
+        return dict(each.partition("=")[::2] for each in self.shared.split())
 
 
 class Files(Shape):

@@ -70,9 +70,8 @@ _FILES: Json = {
     },
 }
 _SHARED = {
-    "type": "object",
-    "additionalProperties": {"type": "string"},
-    "description": "By flag: a digest of each further option that should be equal. Missing before version 0.6.",
+    "type": "string",
+    "description": "`flag=digest` for each further option that should be equal. Missing before version 0.6.",
 }
 _DISK, _DAMAGE, _BACKUP = api.ref(MemberDisk), api.ref(MemberDamage), api.ref(MemberBackup)
 _PING = api.ref(MemberPing)
