@@ -1103,6 +1103,7 @@ export type MemberDisk = {
   BytesPerDay: number;
   ReserveBytes?: number;
   UploadMaxBytes?: number;
+  LacksInodes?: boolean;
 };
 
 export type MemberOffsite = {

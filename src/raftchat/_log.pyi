@@ -232,12 +232,14 @@ def compact(
     blanked: Collection[int] = (),
     edits: Collection[int] = (),
     on_progress: Callable[[int, int], None] | None = None,
+    size_bytes: int = 0,
 ) -> Compacted:
     """Write the live records of adjacent sealed segments to one flushed `.tmp` file. In any thread, mostly without the
     GIL.
 
     A post is live if `floors` has its key and its index is not below that floor. Posts in `blanked` lose their text. Of
-    the other records only those in `edits` are kept. Both are ascending indexes.
+    the other records only those in `edits` are kept. Both are ascending indexes. `size_bytes`: the most that the
+    file will have, if known. It may then be made from a part of the ballast.
 
     `on_progress(bytes done, bytes in all)` is called every MiB and may sleep or raise. Raises CorruptLog, OSError, and
     ValueError for 2**32 entries or more; then no file remains.

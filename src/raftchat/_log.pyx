@@ -112,7 +112,7 @@ cdef class Log:
 
     cdef int _continue_after(self, uint64_t last_index, uint64_t term, uint64_t time_ms, bint keep, bint cut) except -1:
         """Continue after `last_index` in a new segment. Unlinks the superseded segments; all, unless `keep`."""
-        self.directory.continue_after(last_index, term, time_ms, self.directory.spares(1), 0, keep)
+        self.directory.continue_after(last_index, term, time_ms, self.directory.spare_without_batch(), 0, keep)
         self._at(last_index, term, time_ms)
         self.generation += cut
         self.directory.unlink_dead()

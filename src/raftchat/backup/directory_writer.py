@@ -74,13 +74,14 @@ def _keys_of(reader: _log.LogReader, first_index: int, last_index: int) -> list[
 
 
 def segment_size_of(log_directory: str) -> int:
-    """The size of the newest plain segment, or the default."""
-    for path in reversed(segment_files.paths(log_directory)):
+    """The size of the largest plain segment, or the default. The newest may be a short one from a full disk."""
+    sizes_bytes = []
+    for path in segment_files.paths(log_directory):
         with contextlib.suppress(_log.LogError, OSError):
             file = segment_files.read_header(path)
             if not file.revision:
-                return file.size_bytes
-    return Config().segment_size_bytes
+                sizes_bytes.append(file.size_bytes)
+    return max(sizes_bytes, default=Config().segment_size_bytes)
 
 
 class DirectoryWriter:

@@ -15,7 +15,8 @@ import click
 from raftchat import text_files
 from raftchat.cli import installed, systemd
 from raftchat.cli.settings import PREFIX, normalized_name
-from raftchat.datadir import lock
+from raftchat.datadir import lock, writable
+from raftchat.datadir.errors import explain_os_error
 from raftchat.supervisor.supervisor import REEXEC_SIGNAL
 
 _CHECK_TIMEOUT_S = 60
@@ -93,7 +94,7 @@ class NodeProcess(NamedTuple):
         if done.returncode and not re.search("No such option.*--check", done.stderr):
             logged = "\n".join(re.findall(r"^\S+ CRITICAL \S+ +(?:.*? ends: )?(.*)", done.stderr, re.MULTILINE))
             reason = logged or done.stderr.strip().rpartition("\n")[2].removeprefix("Error: ")
-            raise click.ClickException(f"The node is left running, because it would not start again: {reason}")
+            raise would_not_start(reason)
         return done.stdout.strip().rpartition(" ")[2]
 
     def _strings(self, name: str) -> list[str]:
@@ -127,6 +128,18 @@ def find(data_dir: str) -> NodeProcess | None:
                 if os.path.samestat(descriptor.stat(), status):
                     return process
     return None
+
+
+def require_writable(data_dir: str) -> None:
+    """Raise ClickException if the running node could not open its directory again."""
+    try:
+        writable.require_writable(data_dir)
+    except OSError as error:
+        raise would_not_start(explain_os_error(error)) from None
+
+
+def would_not_start(reason: str) -> click.ClickException:
+    return click.ClickException(f"The node is left running, because it would not start again: {reason}")
 
 
 def is_installed(data_dir: str) -> bool:

@@ -23,7 +23,7 @@ from raftchat.cli.serve_options import peer_files_of
 from raftchat.cli.settings import option
 from raftchat.config import Config
 from raftchat.console.exits import NodeFailed
-from raftchat.datadir import joined
+from raftchat.datadir import joined, writable
 from raftchat.datadir.cluster_view import Standing
 from raftchat.datadir.ownership import log_directory
 from raftchat.node.takeover import survivor
@@ -93,6 +93,7 @@ def recover(data_dir: str | None, yes: bool, wait_ms: int, lost: tuple[int, ...]
             found = survivor.read(data_dir)
             options = _options(data_dir, node, files)
             if not found.is_alone:
+                writable.require_writable(data_dir)
                 _recover(data_dir, found, options, wait_ms, lost, yes=yes, is_service=is_service)
             elif found.own.takeover is not None and not is_service:  # The service finishes it when it starts below.
                 output.say("Finishing the interrupted recovery.")

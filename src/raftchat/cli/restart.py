@@ -11,7 +11,10 @@ from raftchat.cli.node_options import existing_data_dir
 from raftchat.cli.param_types import Age, GivenPath, Number
 from raftchat.cli.settings import option
 from raftchat.cli.turns import ask_node, restart_in_turn
+from raftchat.datadir.files import free_bytes
 
+_NEEDING_A_BLOCK = "0.5."
+"""This release passes its own check on a disk that root has filled, and then cannot write its lock."""
 EPILOG = """
 \b
 Examples:
@@ -52,6 +55,8 @@ def restart(node_id: int | None, data_dir: str | None, timeout_ms: int, now: boo
     try:
         process = node_process.find(data_dir)
         version = "" if process is None else process.check_options()
+        if process is not None and process.uid and version.startswith(_NEEDING_A_BLOCK) and not free_bytes(data_dir):
+            raise node_process.would_not_start(f"version {version} needs free space on the disk of {data_dir}")
     except PermissionError:
         raise click.ClickException(f"You may not restart the node of {data_dir}: run this command with sudo.") from None
     except OSError:

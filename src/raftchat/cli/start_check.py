@@ -20,7 +20,7 @@ from raftchat.cli.domain_options import PORT_TAKEN
 from raftchat.cli.join_options import needs_new_key
 from raftchat.cli.node_ports import Addresses, bind_http, bind_peer
 from raftchat.console.exits import CANNOT_START, NodeFailed
-from raftchat.datadir import identity, incarnation, joined, lock, ownership
+from raftchat.datadir import identity, incarnation, joined, lock, ownership, writable
 from raftchat.datadir.errors import StorageError
 from raftchat.node.membership.cluster_list import ClusterList
 from raftchat.node.repair.at_start import newest_membership
@@ -36,7 +36,7 @@ def check(data_dir: str, own: Addresses, domain: str, *, authenticates: bool, jo
 
     `authenticates`: the options name a cluster key or peer certificates.
     """
-    _check_directory(data_dir, own.node_id, own.cluster)
+    _check_directory(data_dir, own.node_id, own.cluster, authenticates=authenticates)
     nodes, others = _ports_in_use(data_dir)
     untried = {*nodes, *_PRIVILEGED_PORTS}
     authenticates = authenticates or _would_have_key(data_dir, own.cluster)
@@ -61,12 +61,16 @@ def _overlap(one: str, other: str) -> bool:
     return one == other or ((":" in one) == (":" in other) and not {one, other}.isdisjoint(("0.0.0.0", "::")))
 
 
-def _check_directory(data_dir: str, node_id: int, cluster: Sequence[str]) -> None:
-    """Raise NodeFailed if the directory belongs to another node, or does not fit --cluster."""
+def _check_directory(data_dir: str, node_id: int, cluster: Sequence[str], *, authenticates: bool) -> None:
+    """Raise NodeFailed if the directory belongs to another node, cannot be written, or does not fit --cluster."""
     with ownership.as_node_failure(data_dir):
         if (stored := identity.load(data_dir)) is None:
             return
         identity.check(stored, data_dir, node_id)
+        writable.require_writable(data_dir)
+        lacks_key = not (authenticates or os.path.exists(os.path.join(data_dir, joined.KEY_NAME)))
+        if cluster[node_id - 1] != stored.own_url or (lacks_key and needs_new_key(data_dir, cluster)):
+            writable.require_room_for_file(data_dir)
     with contextlib.suppress(StorageError, LogError, OSError, ValueError):  # A running node may replace these files.
         membership, is_recovering = newest_membership(data_dir, stored), bool(incarnation.why_recovering(data_dir))
         ClusterList(cluster, node_id, data_dir).check(stored, membership, recovering=is_recovering)

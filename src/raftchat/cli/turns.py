@@ -131,6 +131,8 @@ class _Restart:
             self._warn_of_pause(process)
         try:
             if now:
+                if process is not None:
+                    node_process.require_writable(self.data_dir)
                 before_restart()
             else:
                 process = self._hold_turn(prepare, before_restart, is_service=is_service)
@@ -219,6 +221,7 @@ class _Restart:
                     prepare()
                     began_s = _now_s()
                 self._require_valid(process, until_s)
+                node_process.require_writable(self.data_dir)  # The disk may have failed during the wait.
                 before_restart()
                 self._require_valid(process, until_s)
             except _MustWait as wait:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import ctypes
+import errno
 import fcntl
 import os
 import signal
@@ -19,6 +20,7 @@ _KEEP_SIZE, _PUNCH_HOLE = 1, 2
 """linux/falloc.h"""
 _OVERLAYFS = 0x794C7630
 """statfs(2). A container's file system where no volume is mounted."""
+_EXT4 = 0xEF53
 
 
 @contextlib.contextmanager
@@ -43,19 +45,48 @@ def freed_in_steps(path: str, pause: Callable[[], bool], step_bytes: int = STEP_
 
 def free_unused_tail(path: str, used_bytes: int) -> None:
     """Punch a hole into the zeros after `used_bytes`, if possible. Readers see no difference. Raises nothing."""
-    fallocate = getattr(ctypes.CDLL(None), "fallocate", None)
-    if fallocate is None:
-        return
-    fallocate.argtypes = [ctypes.c_int, ctypes.c_int, ctypes.c_int64, ctypes.c_int64]
     with contextlib.suppress(OSError):
         fd = os.open(path, os.O_RDWR | os.O_CLOEXEC)
         try:
             start = used_bytes + -used_bytes % _BLOCK_BYTES  # Round up to a block.
             left_bytes = os.fstat(fd).st_size - start
             if left_bytes > 0:
-                fallocate(fd, _PUNCH_HOLE | _KEEP_SIZE, start, left_bytes)
+                _fallocate(fd, _PUNCH_HOLE | _KEEP_SIZE, start, left_bytes)
         finally:
             os.close(fd)
+
+
+def make_empty_with_blocks(path: str, size_bytes: int) -> None:
+    """Create an empty file that has blocks for that size. Raises OSError; then there is no file."""
+    with contextlib.suppress(FileNotFoundError):
+        os.unlink(path)  # A copy may have a hard link to it.
+    fd = os.open(path, os.O_RDWR | os.O_CREAT | os.O_EXCL | os.O_CLOEXEC, 0o600)
+    try:
+        _fallocate(fd, _KEEP_SIZE, 0, size_bytes)
+    except OSError:
+        os.unlink(path)
+        raise
+    finally:
+        os.close(fd)
+
+
+def _fallocate(fd: int, mode: int, offset: int, size_bytes: int) -> None:
+    """Raises OSError."""
+    fallocate = getattr(ctypes.CDLL(None, use_errno=True), "fallocate", None)
+    if fallocate is None:
+        raise OSError(errno.ENOSYS, "fallocate")
+    fallocate.argtypes = [ctypes.c_int, ctypes.c_int, ctypes.c_int64, ctypes.c_int64]
+    if fallocate(fd, mode, offset, size_bytes):
+        raise OSError(ctypes.get_errno(), "fallocate")
+
+
+def is_on_ext4(directory: str) -> bool:
+    """Raises OSError."""
+    fd = os.open(directory, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
+    try:
+        return _file_system(fd) == _EXT4
+    finally:
+        os.close(fd)
 
 
 def _file_system(fd: int) -> int:

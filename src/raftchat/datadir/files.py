@@ -2,9 +2,13 @@
 
 from __future__ import annotations
 
+import contextlib
 import errno
 import os
 from collections.abc import Iterable
+
+from raftchat.datadir.errors import DISK_FULL
+from raftchat.log import ballast_parts
 
 Buffer = bytes | memoryview
 
@@ -17,7 +21,7 @@ def write_durably(path: str, *pieces: Buffer, read_back: bool = False) -> None:
     `pieces` are concatenated. `read_back`: before the rename, read the file from the disk and compare it.
     """
     temporary = path + ".tmp"
-    fd = os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_TRUNC | os.O_CLOEXEC, 0o600)
+    fd = ballast_parts.create(temporary, os.O_WRONLY | os.O_TRUNC, sum(memoryview(each).nbytes for each in pieces))
     try:
         waiting_bytes = 0
         for piece in pieces:
@@ -31,6 +35,11 @@ def write_durably(path: str, *pieces: Buffer, read_back: bool = False) -> None:
                     os.fdatasync(fd)
                     waiting_bytes = 0
         os.fsync(fd)
+    except OSError as error:
+        if error.errno in DISK_FULL:  # If root leaves this file behind, the node can never write it.
+            with contextlib.suppress(OSError):
+                os.unlink(temporary)
+        raise
     finally:
         os.close(fd)
     if read_back:

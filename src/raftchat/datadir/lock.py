@@ -43,8 +43,8 @@ class DirectoryLock:
         if _is_copy_without_life_file(directory):
             incarnation.begin(directory, incarnation.MISSING)
         inode, born_ns = fingerprint_of(os.path.join(directory, FILE_NAME))
-        os.ftruncate(self.fd, 0)
-        os.pwrite(self.fd, f"{os.getpid()} {inode} {born_ns}\n".encode(), 0)
+        # Overwritten in place: on a full disk, the file would not get its block back after being emptied.
+        os.ftruncate(self.fd, os.pwrite(self.fd, f"{os.getpid()} {inode} {born_ns}\n".encode(), 0))
 
     def _try(self) -> bool:
         try:

@@ -26,6 +26,7 @@ import contextlib
 import os
 from collections import namedtuple
 
+from raftchat.log import ballast_parts
 from raftchat.log.header import CorruptLog, Header, LogError
 
 cdef extern from "unistd.h" nogil:
@@ -286,12 +287,13 @@ cdef int copy_live(
     return 0
 
 
-def compact(str directory, segments, floors, *, new_segment_id, blanked=(), edits=(), on_progress=None):
+def compact(str directory, segments, floors, *, new_segment_id, blanked=(), edits=(), on_progress=None, size_bytes=0):
     """Write the live records of adjacent sealed segments to one flushed `.tmp` file. In any thread, mostly without the
     GIL.
 
     A post is live if `floors` has its key and its index is not below that floor. Posts in `blanked` lose their text. Of
-    the other records only those in `edits` are kept. Both are ascending indexes.
+    the other records only those in `edits` are kept. Both are ascending indexes. `size_bytes`: the most that the
+    file will have, if known. It may then be made from a part of the ballast.
 
     `on_progress(bytes done, bytes in all)` is called every MiB and may sleep or raise. Raises CorruptLog, OSError, and
     ValueError for 2**32 entries or more; then no file remains.
@@ -308,7 +310,7 @@ def compact(str directory, segments, floors, *, new_segment_id, blanked=(), edit
     salt_start(&writer.salt, hash_function(), segment_id)
     writer.synced = segments[0].base_index - 1
     path = f"{directory}/compact-{segment_id:016x}.tmp"
-    writer.file = hold(os.open(path, os.O_RDWR | os.O_CREAT | os.O_EXCL | os.O_CLOEXEC, 0o600))
+    writer.file = hold(ballast_parts.create_compacted(path, size_bytes))
     try:
         done, total = 0, sum([source.size for source in sources])
         for source, info in zip(sources, segments):
@@ -319,6 +321,7 @@ def compact(str directory, segments, floors, *, new_segment_id, blanked=(), edit
         header = header_of(sources, segments, segment_id, writer.offset, writer.records, writer.edits)
         packed = pack_header(header)
         writer.write(PyBytes_AS_STRING(packed), PyBytes_GET_SIZE(packed), 0)
+        ballast_parts.free_rest(writer.file.fd, header.size_bytes)
         writer.sync()
         if on_progress is not None:
             on_progress(total, total)

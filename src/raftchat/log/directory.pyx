@@ -17,6 +17,7 @@ import errno
 import os
 import threading
 
+from raftchat.log import ballast_parts
 from raftchat.log.author_index import AUTHORS_SUFFIX
 from raftchat.log.header import CorruptLog, Header
 from raftchat.log.record import BadBatch
@@ -109,6 +110,18 @@ cdef class Directory:
 
     # Creating
 
+    def spare_without_batch(self):
+        """Like `spares(1)`, for a segment that no batch waits for. On a full disk it may be a short one."""
+        path, size_bytes = f"{self.path}/spare.tmp", ballast_parts.short_segment_bytes(self.segment_size_bytes)
+        try:
+            return self.spares(1) if self.prepared else [make_spare(path, self.segment_size_bytes, False)]
+        except OSError as error:
+            if error.errno != errno.ENOSPC or not ballast_parts.is_spent(os.path.dirname(self.path)):
+                raise
+            if not ballast_parts.listed(os.path.dirname(self.path)):
+                raise
+        return [make_spare(path, size_bytes, True)]
+
     cdef list spares(self, size_t count):
         """Allocate `count` files, all or none: (path, Descriptor) of each. A full disk fails here, before any
         change."""
@@ -119,7 +132,7 @@ cdef class Directory:
         try:
             for number in range(len(spares), count):
                 name = f"spare-{number}.tmp" if number else "spare.tmp"
-                spares.append(make_spare(f"{self.path}/{name}", self.segment_size_bytes))
+                spares.append(make_spare(f"{self.path}/{name}", self.segment_size_bytes, True))
         except OSError:
             self.discard(spares, 0)
             raise
@@ -140,7 +153,7 @@ cdef class Directory:
             if self.prepared is None and self.failure is None and not self.closed:
                 self.prepared_count += 1
                 # A unique name: the previous spare may be about to be renamed.
-                spare = make_spare(f"{self.path}/prepared-{self.prepared_count}.tmp", self.segment_size_bytes)
+                spare = make_spare(f"{self.path}/prepared-{self.prepared_count}.tmp", self.segment_size_bytes, False)
                 try:
                     os.fdatasync((<Descriptor>spare[1]).fd)
                 except OSError:
@@ -171,13 +184,12 @@ cdef class Directory:
         live = [known for known in self.live if keep and known.base_index <= last_index]
         segment_id, sequence = self.new_segment_id(), self.sequence + 1
         prev_sequence = live[-1].sequence if live else 0
-        header = Header(
-            segment_id, sequence, prev_sequence, last_index + 1, last_term, last_time_ms, self.segment_size_bytes
-        )
         path = segment_path(self.path, sequence, last_index + 1)
         try:
             require_id(segment_id)
             spare, file = spares[number]
+            size_bytes = os.fstat(file.fd).st_size
+            header = Header(segment_id, sequence, prev_sequence, last_index + 1, last_term, last_time_ms, size_bytes)
             segment = make_segment(path, file, header)
             os.fdatasync(file.fd)
             if self.active is not None and self.active.file is not None:
@@ -327,9 +339,10 @@ cdef class Directory:
         return good, faults
 
 
-cdef tuple make_spare(str path, size_t size_bytes):
+cdef tuple make_spare(str path, size_t size_bytes, bint may_take_ballast):
     """(path, Descriptor) of a file with all its blocks reserved. On OSError there is none."""
-    file = hold(os.open(path, os.O_RDWR | os.O_CREAT | os.O_TRUNC | os.O_CLOEXEC, 0o600))
+    is_part = may_take_ballast and ballast_parts.take(path, size_bytes)
+    file = hold(os.open(path, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC | (0 if is_part else os.O_TRUNC), 0o600))
     try:
         os.posix_fallocate(file.fd, 0, size_bytes)
     except OSError:

@@ -15,6 +15,7 @@ from raftchat.log.segment cimport Segment as SegmentFile, open_file
 import contextlib
 import os
 
+from raftchat.log import ballast_parts
 from raftchat.log.header import CorruptLog
 
 cdef int by_key(const void *left, const void *right) noexcept nogil:
@@ -116,10 +117,11 @@ def write_index(segment):
     path = index_path(segment.path)
     temporary = f"{path}.tmp"
     try:
-        with open(os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_TRUNC | os.O_CLOEXEC, 0o600), "wb", 0) as written:
+        with open(ballast_parts.create(temporary, os.O_WRONLY | os.O_TRUNC, len(image)), "wb", 0) as written:
             left = memoryview(image)
             while left:
                 left = left[written.write(left):]
+            ballast_parts.free_rest(written.fileno(), len(image))
         os.rename(temporary, path)
     except OSError:
         with contextlib.suppress(OSError):

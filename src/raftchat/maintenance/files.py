@@ -18,6 +18,7 @@ from raftchat.datadir.files import free_bytes, make_directory_durably
 from raftchat.datadir.segment_files import new_segment_id, read_header
 from raftchat.datadir.snapshot import Snapshot
 from raftchat.maintenance import old_text
+from raftchat.maintenance.compaction import HEADER_MAX_BYTES
 from raftchat.maintenance.interfaces import Segment, Stopping, Unreadable
 from raftchat.maintenance.io_throttle import FlushTimes, IoThrottle
 
@@ -66,6 +67,8 @@ class StoreFiles:
         self._reader = reader
         self._stopping = stopping
         self._made_ballast = False
+        self._segment_size_bytes = config.segment_size_bytes
+        ballast.divide(self._data_dir, self._segment_size_bytes)  # An earlier version's is in one piece.
 
     def has_index(self, segment: _log.Segment) -> bool:
         return _log.has_index(segment)
@@ -115,6 +118,7 @@ class StoreFiles:
                 blanked=blanked,
                 edits=edits,
                 on_progress=self._throttle(),
+                size_bytes=self._compacted_bytes(segments, floors, edits),
             )
             try:
                 _log.write_index(made)
@@ -122,6 +126,15 @@ class StoreFiles:
                 self.discard(made)
                 raise
             return made
+
+    def _compacted_bytes(
+        self, segments: Sequence[_log.Segment], floors: Mapping[bytes, int], edits: Sequence[int]
+    ) -> int:
+        """Return a bound of the result's size if it may need a part of the ballast, and otherwise 0."""
+        if not ballast.is_spent(self._data_dir):
+            return 0
+        posts_bytes = self._reader.live_bytes(floors, segments[0].base_index, segments[-1].last_index)
+        return posts_bytes + old_text.bytes_of(self._reader, edits) + HEADER_MAX_BYTES
 
     def _throttle(self) -> Callable[[int, int], None]:
         throttle = IoThrottle(self._flushes, *self._rates)
@@ -167,6 +180,8 @@ class StoreFiles:
     def make_ballast(self, wanted_bytes: int, beside_bytes: int) -> bool:
         made = ballast.make(self._data_dir, wanted_bytes, beside_bytes)
         self._made_ballast |= made
+        if made:
+            ballast.divide(self._data_dir, self._segment_size_bytes)
         return made
 
     def spend_ballast(self) -> None:

@@ -19,6 +19,7 @@ from raftchat.chat.commands import Command
 from raftchat.chat.state import ChatState
 from raftchat.chat.team.commands import new_code
 from raftchat.config import Config
+from raftchat.datadir import ballast
 from raftchat.datadir.deallocation import STEP_BYTES, free_unused_tail, freed_in_steps
 from raftchat.datadir.identity import Identity
 from raftchat.datadir.mapping_limit import MappingMonitor
@@ -179,6 +180,7 @@ class LogOwnerProxy:
     def unlink(self, retired: Sequence[_log.Segment]) -> None:
         # Not on the loop: flushing the directory waits for the file system's journal.
         for segment in retired:
+            ballast.keep_retired(segment.path)
             with freed_in_steps(segment.path, self._unlink_pause):
                 self._log.unlink([segment])
 

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import contextlib
 import dataclasses
+import os
 import shutil
 import threading
 import time
@@ -25,6 +26,7 @@ from raftchat.node.disk_trend import DiskTrend
 from raftchat.watched_threads import WatchedThread
 
 INTERVAL_S = 1.0
+_INODES_MIN = 256
 _LOCAL_SIGN_ON_OPTIONS = ("oidc_client_secret_file", "oidc_timeout_ms", "oidc_label")
 """These may differ between members."""
 
@@ -102,6 +104,9 @@ class Vitals:
                 "ReserveBytes": self._config.file_reserve_bytes,
                 "UploadMaxBytes": self._config.upload_max_bytes,
             }
+            inodes = os.statvfs(self._data_dir)
+            if inodes.f_files and inodes.f_favail < _INODES_MIN:
+                fields["Disk"]["LacksInodes"] = True
         return fields
 
     def _backup(self) -> dict[str, Any]:

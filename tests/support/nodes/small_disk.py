@@ -3,6 +3,9 @@
 from __future__ import annotations
 
 import contextlib
+import itertools
+import os
+import shutil
 import subprocess
 from collections.abc import Iterator
 from pathlib import Path
@@ -13,6 +16,7 @@ from tests.support.nodes.cluster import Cluster
 
 DISK_BYTES = 8 << 20
 TEXT = "m" * 30_000
+NODE_USER = 54321
 
 
 @contextlib.contextmanager
@@ -37,3 +41,41 @@ def fill_all(cluster: Cluster) -> None:
         if refused == 5:
             return
     raise AssertionError("the disks were never full")
+
+
+@contextlib.contextmanager
+def mounted_ext4(scratch: Path, size_bytes: int, reserved_percent: int) -> Iterator[Path]:
+    """Mount a new ext4 below `scratch`, with a folder `node` that belongs to `NODE_USER`."""
+    image, directory = scratch / "ext4.image", scratch / "ext4"
+    if not (shutil.which("mkfs.ext4") and os.geteuid() == 0 and os.path.exists("/dev/loop-control")):
+        pytest.skip("this needs root, mkfs.ext4 and loop devices")
+    directory.mkdir()
+    with image.open("wb") as file:
+        file.truncate(size_bytes)
+    subprocess.run(["mkfs.ext4", "-q", "-b", "4096", "-N", "1024", "-m", str(reserved_percent), image], check=True)
+    subprocess.run(["mount", "-t", "ext4", "-o", "loop,errors=remount-ro", image, directory], check=True)
+    try:
+        (directory / "node").mkdir()
+        os.chown(directory / "node", NODE_USER, NODE_USER)
+        yield directory
+    finally:
+        subprocess.run(["umount", "-l", directory], check=True)
+        image.unlink()
+
+
+def fill_as_root(directory: Path) -> Path:
+    """Take every free block, also those that ext4 reserves for root. Returns the file that has them."""
+    with (filler := directory / "filler").open("ab") as file:
+        for step_bytes in (1 << 20, 4096):
+            with contextlib.suppress(OSError):
+                while True:
+                    os.posix_fallocate(file.fileno(), filler.stat().st_size, step_bytes)
+    assert os.statvfs(directory).f_bavail == 0
+    return filler
+
+
+def use_up_inodes(directory: Path) -> None:
+    with contextlib.suppress(OSError):
+        for number in itertools.count():
+            (directory / f"empty-{number}").touch()
+    assert os.statvfs(directory).f_ffree == 0

@@ -20,6 +20,7 @@ class MemberDisk(Shape):
     bytes_per_day: Annotated[int, Rule("How fast the free space shrinks; 0: not at all, or it is too early to tell.")]
     reserve_bytes: Annotated[int, Rule("Free space that uploads must leave for messages; 0: not reported.")] = 0
     upload_max_bytes: Annotated[int, Rule("The member's `--max-upload`; 0: not reported.")] = 0
+    lacks_inodes: Annotated[bool, Rule("Hardly any more files can be made, whatever space is free.")] = False
 
 
 class MemberDamage(Shape):

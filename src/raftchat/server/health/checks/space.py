@@ -17,9 +17,17 @@ _HYSTERESIS = 1.2
 def _disk(facts: Facts, member: Member) -> Iterator[Finding]:
     config, disk = facts.config, member.disk
     remedy = "Enlarge the disk, delete old backups on it, or keep less history (Team settings › Retention)."
+    if disk is not None and disk.lacks_inodes:
+        remedy = "Delete small files on it, such as old backups. `du --inodes -x / | sort -n | tail` finds them."
+    elif disk is not None and disk.size_bytes and not disk.free_bytes:
+        remedy += " Go on until `df` shows space as available: ext4 first refills its reserve for root, usually 5 %."
     if member.disk_full:
         yield Finding("disk_full", member.id, f"The disk of node {member.id} has no space for posts.", remedy, True)
     if disk is None or not disk.size_bytes:
+        return
+    if disk.lacks_inodes:
+        detail = f"The disk of node {member.id} has hardly any inodes left, so no more files can be made."
+        yield Finding("disk_low", member.id, detail, remedy)
         return
     factor = _HYSTERESIS if ("disk_low", member.id) in facts.state.health.open else 1
     is_low = 100 * disk.free_bytes < factor * config.disk_free_min_percent * disk.size_bytes
