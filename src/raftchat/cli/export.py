@@ -8,9 +8,10 @@ import click
 
 from raftchat.cli import output
 from raftchat.cli.node_options import existing_data_dir, source_id_option
-from raftchat.cli.param_types import GivenPath
+from raftchat.cli.param_types import GivenPath, Number
 from raftchat.cli.settings import option
 from raftchat.console.exits import CORRUPT
+from raftchat.datadir import identity
 from raftchat.import_export import exporting
 
 EPILOG = """
@@ -39,15 +40,32 @@ applied and was left out.
 )
 @click.option("--as", "account", metavar="NAME", help="Only the rooms that this account may read.")
 @click.option("--public", is_flag=True, help="Only the public rooms.")
-def export(destination: str, node_id: int, data_dir: str | None, account: str | None, public: bool) -> None:
+@click.option("--after", type=Number(0), default=0, metavar="ID", help="Only the messages with a higher ID.")
+@click.option(
+    "--epoch",
+    type=Number(1),
+    metavar="N",
+    help="Refuse a directory of another epoch. If the node has started afresh, DIRECTORY.old is read instead.",
+)
+def export(
+    destination: str,
+    node_id: int,
+    data_dir: str | None,
+    account: str | None,
+    public: bool,
+    after: int,
+    epoch: int | None,
+) -> None:
     """Write people, rooms and messages to FILE, and their files to a folder beside it. The node may be running."""
     output.setup_logging("export")
+    if epoch:
+        data_dir = _of_epoch(data_dir, epoch)
     source = existing_data_dir(data_dir, node_id)
     if destination == "-" or destination.lower().endswith((".zip", ".gz")):
         raise click.UsageError("an export is a plain file with a folder beside it; name it like team.jsonl")
     with output.exit_on_error(), output.progress(f"Exporting {source}") as on_progress:
         counts, missing, left_out, losses = exporting.export(
-            source, destination, on_progress, seen_by="" if public else account
+            source, destination, on_progress, seen_by="" if public else account, after=after
         )
     output.echo(f"{destination}: {counts}" + (f" in {exporting.files_folder(destination)}" if counts.files else ""))
     for what, count in Counter(loss.what for loss in losses).items():
@@ -58,3 +76,14 @@ def export(destination: str, node_id: int, data_dir: str | None, account: str | 
         output.echo(f"left out: {entry}, which cannot be applied", is_bad=True)
     if missing or left_out:
         raise SystemExit(CORRUPT)
+
+
+def _of_epoch(data_dir: str | None, epoch: int) -> str:
+    """Return the directory, or the one to which an ended node's log says to move it. Raises UsageError."""
+    if data_dir is None:
+        raise click.UsageError("--epoch needs --data-dir")
+    with output.exit_on_error():
+        for path in (data_dir, f"{data_dir.rstrip('/')}.old"):
+            if (found := identity.load(path)) is not None and found.epoch == epoch:
+                return path
+    raise click.UsageError(f"{data_dir} has no data of epoch {epoch}; if you have moved that, name it with --data-dir")

@@ -54,10 +54,12 @@ def files_folder(destination: str) -> Path:
     return Path(destination.removesuffix(".jsonl") + ".files")
 
 
-def export(data_dir: str, destination: str, on_progress: OnProgress, *, seen_by: str | None = None) -> Written:
+def export(
+    data_dir: str, destination: str, on_progress: OnProgress, *, seen_by: str | None = None, after: int = 0
+) -> Written:
     """The node may be running. Raises StorageError, LogError, OSError, BadEntry.
 
-    `seen_by`: only what this account may read; empty: only public rooms.
+    `seen_by`: only what this account may read; empty: only public rooms. `after`: only the messages with a higher ID.
     """
     for path in (destination, files_folder(destination)):
         if os.path.lexists(path):
@@ -66,7 +68,7 @@ def export(data_dir: str, destination: str, on_progress: OnProgress, *, seen_by:
     failure: Exception | None = None
     for candidate in _candidates(copy):
         try:
-            written = _write(copy, candidate, destination, on_progress, seen_by)
+            written = _write(copy, candidate, destination, on_progress, seen_by, after)
         except (CorruptFile, _log.LogError) as error:
             failure = failure or error  # In a copy of a running node, a snapshot may be ahead of the log.
             continue
@@ -84,7 +86,7 @@ def _candidates(copy: Copy) -> Iterator[RecoveryCandidate]:
 
 
 def _write(
-    copy: Copy, candidate: RecoveryCandidate, destination: str, on_progress: OnProgress, seen_by: str | None
+    copy: Copy, candidate: RecoveryCandidate, destination: str, on_progress: OnProgress, seen_by: str | None, after: int
 ) -> Written:
     store = FileStore(copy.directory)
     with closing(_log.LogReader(copy.log_directory)) as reader:
@@ -97,7 +99,7 @@ def _write(
         writer = _Export(state, reader, store, files_folder(destination), seen_by)
         try:
             with open(destination + ".tmp", "wb", opener=private_opener) as file:
-                for line in writer.lines(on_progress):
+                for line in writer.lines(on_progress, after):
                     file.write(orjson.dumps(line, option=orjson.OPT_APPEND_NEWLINE))
                 file.flush()
                 os.fsync(file)
@@ -142,7 +144,7 @@ class _Export:
     def _accounts(self) -> list[Account]:
         return [one for id, one in self._state.accounts.by_id.items() if self._people is None or id in self._people]
 
-    def lines(self, on_progress: OnProgress) -> Iterator[dict[str, Any]]:
+    def lines(self, on_progress: OnProgress, after: int) -> Iterator[dict[str, Any]]:
         state = self._state
         head = {"Export": VERSION, "ReservedNames": list(self._reserved_names()), "LeftOut": self.left_out}
         team = self._line(TeamExported(head, self._is_whole, self._copy))
@@ -155,7 +157,7 @@ class _Export:
         total, size_bytes = sum(state.rooms[key].count for key in keys), sum(state.rooms[key].bytes for key in keys)
         done = 0
         for done, (id, key) in enumerate(heapq.merge(*map(self._ids, keys)), 1):
-            if not state.changes.is_deleted(id):
+            if id > after and not state.changes.is_deleted(id):
                 yield from self._message(key, id)
             if done % 1000 == 0 or done == total:
                 on_progress(size_bytes * done // total, size_bytes)
