@@ -43,6 +43,7 @@ MAY_IMPORT = {
     "spreadsheet": set(),
     "join_token": set(),
     "way_back": set(),
+    "probe_answer": set(),
     "dns_steps": {"chat", "dialling"},
     "public_ports": set(),
     "retry_after": set(),
@@ -140,7 +141,7 @@ MAY_IMPORT = {
     "server.websocket": BELOW_DRIVERS | {"_log"},
     "server.mcp": BELOW_DRIVERS,
     "server.oauth": BELOW_DRIVERS,
-    "server.health": BELOW_DRIVERS | {"server.hooks", "server.domain", "datadir", "_log"},
+    "server.health": BELOW_DRIVERS | {"server.hooks", "server.domain", "server.files", "datadir", "_log"},
     "server.outage": BELOW_DRIVERS | {"datadir", "server.files", "server.health", "server.outgoing", "server.push"},
     "server.turns": BELOW_DRIVERS | {"server.health"},
     "server.timer": BELOW_DRIVERS | {"_log"},
@@ -172,6 +173,7 @@ FOR_ALL = {
     "url_handler",
     "join_token",
     "way_back",
+    "probe_answer",
     "public_ports",
 }
 NEVER_ASYNCIO = {"raft", "chat", "slack_text", "table", "log", "_log", "config", "units"}

@@ -616,7 +616,7 @@ export type DirectRoom = {
 };
 
 export type Dismissal = {
-  Code: "backups_on_same_disk" | "no_alarm" | "off_since_restore" | "offsite_ended";
+  Code: "backups_on_same_disk" | "history_ended" | "no_alarm" | "off_since_restore" | "offsite_ended";
 };
 
 export type DnsRecord = {
@@ -1074,6 +1074,7 @@ export type Member = {
   Contradicts?: string;
   DiffersIn?: "cluster" | "key";
   CalledBy?: string;
+  OtherHistories?: OtherHistory[];
   RemovalHeldBack?: RemovalHeldBack;
   Snapshot?: {
     SentBytes?: number;
@@ -1335,6 +1336,18 @@ export type NotificationsFrame = {
 export type OfferResult = {
   Mistakes: Record<string, string>;
   Closes: "" | "all" | "form";
+};
+
+export type OtherHistory = {
+  Epoch: number;
+  Node: number;
+  URL: string;
+  Presence: string;
+  Holds?: string | null;
+  Posts?: number;
+  After?: number;
+  DataDir?: string;
+  OwnHolds?: string | null;
 };
 
 export type OwnRights = {

@@ -49,14 +49,19 @@ def test_an_original_that_has_lost_entries_is_refused_and_a_copy_that_has_nobody
     assert refused.value.code == CORRUPT
 
 
-def test_a_removed_member_does_not_start_again_and_is_told_how_to_come_back(tmp_path: Path) -> None:
+@pytest.mark.parametrize("is_service", [False, True])
+def test_removed_or_replaced_member_does_not_start_and_is_not_restarted_by_systemd(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, is_service: bool
+) -> None:
+    monkeypatch.setenv("NOTIFY_SOCKET", "") if is_service else monkeypatch.delenv("NOTIFY_SOCKET", raising=False)
     directory = DataDir(tmp_path / "node", THREE)
     directory.close()
     assert examine(str(directory.path), 1, THREE) == directory.identity
     removed.store(str(directory.path), 57)
-    with pytest.raises(NodeFailed, match=f"entry 57.*member add 1 {THREE[0]} .*an empty --data-dir") as refused:
+    with pytest.raises(NodeFailed, match=r"(?s)entry 57.*systemctl disable.*mv -T.*member invite") as refused:
         examine(str(directory.path), 1, THREE)
-    assert refused.value.code == CANNOT_START
+    assert "member add" not in str(refused.value)  # Its id may be another server's by now.
+    assert refused.value.code == (CORRUPT if is_service else CANNOT_START)
 
 
 # Which node's, and where

@@ -48,7 +48,7 @@ def test_a_removed_node_stays_away_and_comes_back_with_an_empty_directory(three_
     assert "was removed from the cluster" in gone.tail()
     gone.start()
     assert gone.process.wait(30) == 3
-    assert "an empty --data-dir" in gone.tail()
+    assert "`raft-chat member invite`" in gone.tail()
     assert others[0].get("/raft").json()["Term"] == term
     url = cluster.peers[gone.id - 1]
     assert httpx2.post(f"{others[0].url}/raft/{gone.id}", content=url, timeout=30, verify=NO_TLS).status_code == 204

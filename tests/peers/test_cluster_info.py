@@ -152,9 +152,7 @@ def test_it_may_be_started_again_with_other_peers_but_not_as_somebody_else(joine
 
 def test_one_that_was_removed_does_not_start_again(joined: str) -> None:
     removed.store(joined, 57)
-    with pytest.raises(
-        NodeFailed, match=r"as of entry 57.*member add 4 http://127.0.0.1:42379 .*an empty --data-dir"
-    ) as failed:
+    with pytest.raises(NodeFailed, match="as of entry 57") as failed:
         ownership.examine(joined, 4, URLS)
     assert failed.value.code == CANNOT_START
 

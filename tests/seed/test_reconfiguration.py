@@ -51,7 +51,7 @@ def test_a_node_joins_and_another_is_removed(terminal: Terminal) -> None:
     again = terminal.run(THREE[2])
     assert again.returncode == 3
     assert "was removed from its cluster" in again.stderr
-    assert "--join and an empty --data-dir" in again.stderr
+    assert "`raft-chat member invite`" in again.stderr
 
 
 @pytest.mark.parametrize("command", [ADD, JOIN, REMOVE])

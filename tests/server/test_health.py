@@ -621,3 +621,29 @@ def test_upgrade_is_told_when_it_has_waited_long_or_its_backup_has_failed(team):
     notice = team.announce()
     assert notice.count("**Warning:**") == 1
     assert "has stopped. The backup has failed." in notice
+
+
+def other_history(node, presence, holds, posts=0, **fields):
+    known = {"Epoch": 9, "Node": node, "URL": f"http://old{node}:1", "Presence": presence, "Holds": holds}
+    return known | {"Posts": posts, "After": 7, "DataDir": "/data/a b"} | fields
+
+
+def test_another_history_is_told_at_once_and_again_when_a_node_of_it_holds_more(team):
+    team.reports[2] = {"OtherHistories": [other_history(4, "running", "1 post", 1, OwnHolds="")]}
+    (notice,) = team.check()
+    assert ("Critical" in notice, "Only there: 1 post. Only here: nothing." in notice) == (True, True)
+    team.reports[2] = {"OtherHistories": [ended := other_history(4, "ended", "2 posts", 2)]}
+    team.reports[3] = {"OtherHistories": [other_history(4, "silent", "1 post", 1)]}
+    (notice,) = team.check()
+    assert "has ended. Only there: 2 posts." in notice
+    assert "`raft-chat export lost.jsonl --epoch 9 --after 7 --data-dir '/data/a b'`" in notice
+    team.reports[2] = {"OtherHistories": [ended, other_history(5, "ended", "3 posts", 3, DataDir="/`<b>")]}
+    assert "<b>" not in (notice := team.check()[0])
+    assert "Only there: 3 posts." in notice
+    assert [(each["Code"], each["Dismissible"]) for each in team.health()["Problems"]] == [("history_ended", True)]
+
+
+@pytest.mark.parametrize(("presence", "is_told"), [("ended", False), ("stopped", False), ("silent", True)])
+def test_history_that_holds_nothing_is_a_problem_only_while_it_may_run(team, presence, is_told):
+    team.reports[2] = {"OtherHistories": [other_history(4, presence, "")]}
+    assert team.problems() == [("history_ended", None)] * is_told

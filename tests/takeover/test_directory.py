@@ -130,9 +130,9 @@ def test_empty_or_damaged_directory_and_backup_are_refused(directory: Path, tmp_
 
 def test_verify_says_that_a_former_member_lacks_the_recovered_history(directory: Path) -> None:
     make_node_2(directory)
-    removed.store_recovered(str(directory), URLS[3])
+    removed.store_ended(str(directory), removed.Ended(URLS[3]))
     said = invoke("verify", str(directory)).output
-    assert f"recovered without this node, and goes on at {URLS[3]}" in said
+    assert f"goes on without this node at {URLS[3]}" in said
     assert "entry 0" not in said
 
 

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import subprocess
+
 import pytest
 
 from tests.support.nodes.internet import DOMAIN, Internet, needs_internet
@@ -27,3 +29,34 @@ def test_survivor_keeps_both_certificates_and_is_healthy_once_dns_is_changed() -
             wait_for(f"HTTPS at {name}", lambda name=name: net.is_served(survivor, name), 30)
         wait_for("health", lambda: {code for code, _ in survivor.problems()} <= {"disk_low"}, 30)
         assert net.issued() == issued
+
+
+def block(net: Internet, *ports: int) -> None:
+    """Keep the third machine and the others from each other's ports. Without any, lift that."""
+    listed = ", ".join(map(str, ports))
+    rules = f"tcp dport {{ {listed} }} drop; tcp sport {{ {listed} }} drop;"
+    table = f"table ip t {{ chain c {{ type filter hook input priority 0; {rules} }}; }}" if ports else ""
+    subprocess.run([*net.machines[2].inside, "nft", "-f", "-"], input=f"flush ruleset\n{table}", text=True, check=True)
+
+
+def test_blocked_peer_port_hides_no_majority_and_dns_shows_two_histories_to_both() -> None:
+    with Internet() as net:
+        first, _, third = net.three().machines
+        assert third.node.stop() == 0
+        net.request(first, "POST", "/rooms/ops", json={"Message": "kept"}).raise_for_status()
+        command = ["recover", "--data-dir", third.node.data_dir, "--wait", "0", "--yes"]
+        for ports, refusal in (((12379, 80), "serves at https://10.0.0."), ((12379, 443), "runs at http://10.0.0.")):
+            block(net, *ports)
+            with pytest.raises(AssertionError, match=refusal.replace(" ", r"\s+")):
+                third.run(*command)
+        block(net, 12379, 80, 443)
+        third.run(*command)
+        block(net, 12379)
+        third.start()
+        for machine in (first, third):
+            wait_for("the alarm", lambda machine=machine: ("two_histories", None) in machine.problems(), 90)
+            assert machine.ask("/team/dns")["Verdict"] == "wrong"
+        block(net)
+        wait_for("the survivor ends", lambda: not third.node.running(), 60)
+        assert [each["Message"] for each in first.ask("/rooms/ops")] == ["kept"]
+        wait_for("the alarm ends", lambda: ("two_histories", None) not in first.problems(), 90)

@@ -70,6 +70,7 @@ def test_survivor_keeps_logins_hooks_and_streams_and_grows_to_three_again(cluste
     for node in former:
         require_left_behind(node)
         assert " ready on " not in node.said()
+        assert "Only here: 30 posts" in node.said()
         join_again(cluster, admin, node)
     assert survivor.stop() == 0
     other.must_post("ops", "without the survivor")
@@ -174,9 +175,8 @@ def test_of_two_survivors_among_five_the_more_recent_takes_over(new_cluster: New
 
 
 @deep
-@pytest.mark.parametrize("is_old", [False, True], ids=["this version", "0.4.0"])
-def test_former_members_that_have_a_leader_stop_when_they_reach_the_survivor(cluster: Cluster, is_old: bool) -> None:
-    for node in cluster if is_old else ():
+def test_former_members_of_0_4_0_that_have_a_leader_stop_when_they_reach_the_survivor(cluster: Cluster) -> None:
+    for node in cluster:
         node.command = [*released.FOURTH.command(), *node.command[1:]]
     *former, survivor = cluster.start()
     survivor.must_post("ops", "kept")

@@ -7,6 +7,8 @@ const HEADLINES = {
   no_leader: t("This server cannot find the cluster's leader."),
   upgrade_failed: t("An upgrade failed."),
   member_down: t("A server cannot be reached."),
+  two_histories: t("Two separate copies of this chat are running."),
+  history_ended: t("Another copy of this chat may have messages that are missing here."),
   second_chat: t("A server belongs to another cluster or has a different cluster key."),
   member_recovering: t("A server is recovering its data."),
   member_behind: t("A server is lagging behind."),

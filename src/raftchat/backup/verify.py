@@ -243,7 +243,7 @@ class _Verifier:
             with self._recording_errors(name):
                 index = removed.decode(self._read(name), path)
                 if url := removed.recovered_at(self._directory):
-                    self._note(name, None, f"the cluster was recovered without this node, and goes on at {url}")
+                    self._note(name, None, f"after `raft-chat recover`, the chat goes on without this node at {url}")
                 else:
                     self._note(name, None, f"this node was removed from its cluster, as of entry {index}")
 

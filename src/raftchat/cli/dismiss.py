@@ -21,4 +21,5 @@ def dismiss(url: str, code: str) -> None:
     """
     with api.exit_on_error():
         api.send(url, "/team/health/dismiss", "POST", {"Code": code})
-    output.echo(f"Dismissed {code}, until {'it happens again' if code == 'offsite_ended' else 'the next restore'}.")
+    until = "it happens again" if code in ("offsite_ended", "history_ended") else "the next restore"
+    output.echo(f"Dismissed {code}, until {until}.")

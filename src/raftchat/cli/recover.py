@@ -7,6 +7,7 @@ import os
 import sys
 import time
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from math import ceil
 from pathlib import Path
 from typing import Any
@@ -18,15 +19,18 @@ from raftchat.backup.directory_writer import segment_size_of
 from raftchat.backup.recency import Recency, recency_of
 from raftchat.cli import installed, output, stopped_node, systemd
 from raftchat.cli.dns import echo_steps
+from raftchat.cli.node_options import DEFAULT_PORT
 from raftchat.cli.param_types import Age, GivenPath, Number
 from raftchat.cli.serve_options import peer_files_of
 from raftchat.cli.settings import option
 from raftchat.config import Config
 from raftchat.console.exits import NodeFailed
-from raftchat.datadir import joined, writable
+from raftchat.datadir import joined, notes, writable
 from raftchat.datadir.cluster_view import Standing
+from raftchat.datadir.histories import ADDRESSES, Addresses
 from raftchat.datadir.ownership import log_directory
 from raftchat.node.takeover import survivor
+from raftchat.node.takeover.signs import signs_of_life, ways_to
 from raftchat.node.takeover.survey import survey
 from raftchat.node.takeover.survivor import Survivor
 from raftchat.node.takeover.verdict import Place, Verdict
@@ -45,8 +49,8 @@ Examples:
 The node keeps its id, options and certificates. Logins, tokens, hooks and pushes go on. The command refuses if it finds
 a majority, a node with a more recent copy, or one that may only be slow. If it is interrupted, repeat it.
 
-It cannot tell lost servers from a broken network. Make sure that they are off: two that still run keep taking posts
-until they reach this node, and these posts are lost.
+It asks the other nodes at their peer ports, and wherever people reach them. If a broken network hides a majority that
+keeps serving, that majority goes on when it meets this node, and the administrators are told what only one side holds.
 
 Exit codes: 0 done, 1 refused, 2 wrong usage, 3 the directory is in use or not a member's, 4 corrupt data.
 """
@@ -71,7 +75,7 @@ Exit codes: 0 done, 1 refused, 2 wrong usage, 3 the directory is in use or not a
     type=Number(1),
     multiple=True,
     metavar="ID",
-    help="Count this node as lost, although its port is open and stays silent, or has another key. Can be repeated.",
+    help="Count this node as lost, although something answers at its addresses. Can be repeated.",
 )
 @option(
     "--cluster-key-file",
@@ -111,7 +115,7 @@ def recover(data_dir: str | None, yes: bool, wait_ms: int, lost: tuple[int, ...]
     except NodeFailed as failure:
         output.say(f"Error: {failure}.", err=True)
         raise SystemExit(failure.code) from None
-    _say_what_is_left(found, options.get("domain", ""), is_service=is_service)
+    _say_what_is_left(found, _addresses(data_dir, options).domain, is_service=is_service)
 
 
 def _chosen(data_dir: str | None) -> tuple[str, installed.InstalledNode | None]:
@@ -157,10 +161,17 @@ def _recover(
     # The options may name members that a node which is still catching up has not met in its log.
     urls = {url: node for node, url in (*enumerate(options["cluster"], 1), *found.membership.members.items())}
     places = [Place(node, url) for url, node in urls.items() if url and url != own.own_url and node != own.member_id]
-    answers = survey(places, own.member_id, security)
+    ways = ways_to(places, _addresses(data_dir, options), int(options.get("port", DEFAULT_PORT)))
+
+    def ask(verdict: Verdict) -> None:
+        with ThreadPoolExecutor(1) as pool:
+            signs = pool.submit(signs_of_life, ways, own)
+            verdict.note(survey(places, own.member_id, security))
+            verdict.note_signs(signs.result())
+
     # The files of a working cluster change while they are read, so its majority is looked for first.
-    verdict = Verdict(own, found.membership, Standing(sys.maxsize, 0, bool(found.recovering)))
-    verdict.note(answers)
+    verdict = Verdict(own, found.membership, Standing(sys.maxsize, 0, bool(found.recovering)), lost)
+    ask(verdict)
     _refuse(verdict.early_refusal())
     if not is_service:
         with stopped_node.locked(data_dir):
@@ -176,14 +187,13 @@ def _recover(
     if not recency.last_index:
         _refuse("This node has no data. Run this command on another server, or `raft-chat restore` a backup.")
     standing = Standing(recency.last_term, recency.last_index, bool(found.recovering))
-    verdict = Verdict(own, found.membership, standing, lost)
-    verdict.note(answers)
+    verdict.standing = standing
     _say_how_recent(found, recency)
-    _watch(verdict, lambda: verdict.note(survey(places, own.member_id, security)), wait_ms)
+    _watch(verdict, lambda: ask(verdict), wait_ms)
     output.say(
         "",
-        f"Node {own.member_id} will become the only member. The other nodes stop for good when they reach it. Make "
-        "sure that they are lost, and not just cut off from this server.",
+        f"Node {own.member_id} will become the only member. If the others are only cut off from this server, and keep "
+        "serving, there are two chats until they meet again.",
     )
     if warning := verdict.warning():
         output.say(f"Warning: {warning}")
@@ -191,11 +201,19 @@ def _recover(
         _refuse("The answer was no.")
 
     with stopped_node.service_stopped() if is_service else contextlib.nullcontext():
-        verdict.note(survey(places, own.member_id, security))  # The question may have been open for long.
+        ask(verdict)  # The question may have been open for long.
         _refuse(verdict.refusal())
         output.say("Recovering.")
         with stopped_node.locked(data_dir):
-            survivor.take_over(_config_of(data_dir), data_dir, standing.log_end, recency.complete_time_ms)
+            former = [place.url for place in places]
+            survivor.take_over(_config_of(data_dir), data_dir, standing.log_end, recency.complete_time_ms, former)
+
+
+def _addresses(data_dir: str, options: dict[str, Any]) -> Addresses:
+    """Return what the node has noted while it ran. Its options stand in if an older version ran last."""
+    listed = options.get("public-urls", ())
+    urls = listed.split(",") if isinstance(listed, str) else listed
+    return notes.read(data_dir, ADDRESSES, Addresses) or Addresses(options.get("domain", ""), [*filter(None, urls)])
 
 
 def _config_of(data_dir: str) -> Config:

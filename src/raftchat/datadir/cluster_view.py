@@ -6,6 +6,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from typing import NamedTuple
 
+from raftchat.datadir.histories import History
+
 
 class Standing(NamedTuple):
     """What `raft-chat recover` must know of a node: how far its log goes, and whether it could help to elect."""
@@ -41,6 +43,8 @@ class ClusterView:
     """None: the node is of an older version."""
     is_serving: bool | None = None
     """The node has caught up with a leader, and answers clients. None: it is older than 0.5.0, and does not say."""
+    history: History | None = None
+    """None: the node is older than 0.6.0."""
 
     @property
     def has_begun(self) -> bool:

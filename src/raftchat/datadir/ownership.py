@@ -58,7 +58,7 @@ def examine(data_dir: str, node_id: int, urls: Sequence[str], ask: Ask = _ask_no
         if (stored.member_id, list(stored.members.values())) != (node_id, list(urls)) and _is_unused(data_dir):
             return None  # The first start had wrong flags, and stored nothing.
         identity.check(stored, data_dir, node_id)
-        _refuse_removed(data_dir, node_id, urls)
+        removed.require_member(data_dir, node_id)
         url = urls[node_id - 1]
         if url != stored.own_url and (at := _has_moved(stored, url, urls, ask)) is not None:
             stored = identity.moved(stored, url, at)
@@ -131,20 +131,6 @@ def _finish_discarding(data_dir: str) -> None:
         sync_directory(directory)
         os.unlink(marker)
         sync_directory(data_dir)
-
-
-def _refuse_removed(data_dir: str, node_id: int, urls: Sequence[str]) -> None:
-    if url := removed.recovered_at(data_dir):
-        raise removed.left_behind(data_dir, url)
-    index = removed.load(data_dir)
-    if index is not None:
-        raise NodeFailed(
-            CANNOT_START,
-            f"node {node_id} was removed from its cluster (as of entry {index}) and {data_dir} is that member's. To "
-            f"bring it back, add it at any node that serves (raft-chat member add {node_id} {urls[node_id - 1]} --url "
-            "http://HOST:PORT), then start it with --join and an empty --data-dir; what is in this directory is not "
-            "needed for it. `raft-chat member invite` is the shorter way",
-        )
 
 
 @contextlib.contextmanager

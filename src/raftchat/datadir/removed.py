@@ -1,7 +1,7 @@
 """The file `removed`: this directory's node was removed from its cluster, and must not start again as that member.
 
-One line of JSON: `{"Index":57}`, the index from which the node is no member. If the cluster was recovered without
-the node, that is `{"Index":0,"RecoveredAt":URL}`, with the peer that has said so.
+One line of JSON: `{"Index":57}`, the index from which the node is no member. If its history has ended after a
+takeover, the index is 0, and the members of `Ended` follow.
 """
 
 from __future__ import annotations
@@ -9,14 +9,28 @@ from __future__ import annotations
 import os
 import shlex
 
+import msgspec
 import orjson
 
-from raftchat.console.exits import CORRUPT, NodeFailed
+from raftchat.console.exits import CANNOT_START, CORRUPT, NodeFailed
 from raftchat.datadir import notes
 from raftchat.datadir.errors import CorruptFile
 from raftchat.datadir.files import write_durably
+from raftchat.datadir.histories import what_only_it_holds
 
 FILE_NAME = "removed"
+
+
+class Ended(msgspec.Struct, rename="pascal"):
+    recovered_at: str
+    """The peer URL of a node of the chat that goes on."""
+    holds: str | None = None
+    """What only this directory has, in words. None: that is not known."""
+    epoch: int = 0
+    after: int = 0
+    """The last entry that both histories share."""
+    was_survivor: bool = False
+    """This node was the recovered one, and has given way to the majority."""
 
 
 def store(directory: str, index: int) -> None:
@@ -24,25 +38,54 @@ def store(directory: str, index: int) -> None:
     write_durably(os.path.join(directory, FILE_NAME), orjson.dumps({"Index": index}) + b"\n")
 
 
-def store_recovered(directory: str, url: str) -> None:
-    """Record that the cluster of the node at `url` was recovered without this one. Raises OSError."""
-    write_durably(os.path.join(directory, FILE_NAME), orjson.dumps({"Index": 0, "RecoveredAt": url}) + b"\n")
+def store_ended(directory: str, ended: Ended) -> None:
+    """Record that this node's history has ended in favour of another. Raises OSError."""
+    record = {"Index": 0, **msgspec.to_builtins(ended)}
+    write_durably(os.path.join(directory, FILE_NAME), orjson.dumps(record) + b"\n")
 
 
 def recovered_at(directory: str) -> str:
-    """Return the URL that `store_recovered` was given, or an empty string."""
-    return str((notes.read(directory, FILE_NAME, dict[str, object]) or {}).get("RecoveredAt", ""))
+    """Return the URL at which the chat goes on after a takeover, or an empty string."""
+    ended = notes.read(directory, FILE_NAME, Ended)
+    return ended.recovered_at if ended else ""
 
 
-def left_behind(directory: str, url: str) -> NodeFailed:
-    """Return the error for a node without which its cluster was recovered. systemd does not restart after it."""
-    return NodeFailed(
-        CORRUPT,
-        f"its cluster was recovered without it (`raft-chat recover`), and goes on at {url}.\n"
-        f"To make this server a member again, run `{shlex.join(['mv', '-T', directory, f'{directory}.old'])}`, or "
-        "give it an empty volume. Then run `raft-chat member invite` on a member, and the printed command here.\n"
-        "The old directory may have messages and files that the cluster lacks. `raft-chat export` can read it",
+def require_member(directory: str, node_id: int) -> None:
+    """Raise NodeFailed if the directory's node is no member any more. Raises CorruptFile, OSError."""
+    if (ended := notes.read(directory, FILE_NAME, Ended)) is not None:
+        raise left_behind(directory, ended)
+    if (index := load(directory)) is not None:
+        # systemd restarts a node after every exit code but USAGE and CORRUPT.
+        raise NodeFailed(
+            CORRUPT if "NOTIFY_SOCKET" in os.environ else CANNOT_START,
+            f"node {node_id} was removed from its cluster (as of entry {index}), or replaced by another server.\n"
+            f"{how_to_return(directory)}",
+        )
+
+
+def how_to_return(directory: str) -> str:
+    """Return the advice for a former member. It names no id, because another server may have that by now."""
+    return (
+        "If this server is no longer needed, turn its node off (`systemctl disable --now raft-chat`, if it is a "
+        f"service). To make it a member again, {_move_away(directory)}. Then run `raft-chat member invite` on a "
+        "member, and the printed command here"
     )
+
+
+def _move_away(directory: str) -> str:
+    return f"run `{shlex.join(['mv', '-T', directory, f'{directory}.old'])}`, or give it an empty volume"
+
+
+def left_behind(directory: str, ended: Ended) -> NodeFailed:
+    """Return the error for a node whose history has ended. systemd does not restart after it."""
+    if ended.was_survivor:
+        reason = "it was recovered (`raft-chat recover`), but the other nodes never stopped serving. The chat goes on"
+        advice = f"To make this server a member again, {_move_away(directory)}, and start the node"
+    else:
+        reason = "its cluster was recovered without it (`raft-chat recover`), and goes on"
+        advice = how_to_return(directory)
+    held = what_only_it_holds(directory, ended.holds, ended.epoch, ended.after)
+    return NodeFailed(CORRUPT, f"{reason} at {ended.recovered_at}.\n{held}.\n{advice}")
 
 
 def load(directory: str) -> int | None:

@@ -327,6 +327,12 @@ class MaintenanceThread:
         return [self._thread, self._indexer]
 
     @property
+    def state(self) -> ChatState:
+        """Another thread may read single values of it, but must not iterate."""
+        state: ChatState = self._maintenance.state
+        return state
+
+    @property
     def repairs(self) -> Repairs:
         return self._maintenance.repairs
 

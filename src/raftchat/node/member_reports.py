@@ -28,6 +28,7 @@ OWN = frozenset(
     (
         "FailedRead",
         "Upgrade",
+        "OtherHistories",
         *("Crashes", "StalledThread"),
         *("FlushingMs", "Ping"),
         *("Files", "Options", "Recovering", "Waiting", "Version", "TimeMs", "Disk", "Damage", "Stuck"),

@@ -26,7 +26,7 @@ from raftchat import __version__, _log
 from raftchat.chat.feature_level import FIRST, KNOWN
 from raftchat.console import logs
 from raftchat.console.exits import CORRUPT, RUNTIME, NodeFailed
-from raftchat.datadir import failing_disk, removed
+from raftchat.datadir import failing_disk
 from raftchat.datadir.cluster_view import Standing
 from raftchat.datadir.identity import Identity
 from raftchat.datadir.ownership import discard_log, join, join_instead, log_directory, snapshots_directory
@@ -65,7 +65,8 @@ from raftchat.node.repair.donors import Donors
 from raftchat.node.repair.running import Repairer, RunningNode
 from raftchat.node.status import status_of
 from raftchat.node.step_down import ShutdownTransfer, StepDownReason
-from raftchat.node.takeover.former_members import FormerMembers
+from raftchat.node.takeover.addresses import MemberAddresses
+from raftchat.node.takeover.histories import Histories, Host
 from raftchat.node.turn_scheduler import TurnScheduler
 from raftchat.node.vitals import Vitals
 from raftchat.node.workers import Workers
@@ -212,7 +213,7 @@ class RaftProcess:
             url=opened.identity.own_url,
             epoch=opened.identity.epoch,
             members_at=removal.members_at,
-            describe=lambda: removal.describe(self._standing()),
+            describe=lambda: removal.describe(self._standing(), self._histories.history()),
             is_new=lambda: self._raft.is_new,
             joined_at=opened.identity.joined_at,
             ended_epochs=opened.identity.ended_epochs,
@@ -220,6 +221,15 @@ class RaftProcess:
         ask = partial(fetch, node_id=child.node_id, security=self._security)
         self._existing = ExistingCluster(opened.identity, ask)
         self._second_chat = SecondChat(opened.identity, ask, self._is_unused)
+        self._addresses = MemberAddresses(self._config, child.data_dir, ask)
+        host = Host(
+            opened.log,
+            self._raft,
+            lambda: self._maintenance.state,
+            lambda: setattr(self._driver, "stopping", True),
+            lambda failure: control.fail(self._channel, failure.code, str(failure)),
+        )
+        self._histories = Histories(self._config, opened.identity, child.data_dir, self._security, host)
         events = PeerEvents(
             self._received,
             self._broken,
@@ -227,8 +237,9 @@ class RaftProcess:
             self._heard,
             removal.on_not_member,
             self._called,
-            self._epoch_ended,
-            FormerMembers(opened.identity, self._security).called,
+            self._histories.refused_by,
+            self._histories.called,
+            self._histories.told,
         )
         new_throttle = partial(transfer_throttle, self._config, self._flushes)
         self._peers = Peers(
@@ -393,6 +404,8 @@ class RaftProcess:
         self._repair_thread.start()
         self._vitals.start(self._log_owner.stopping, [*self._maintenance.threads, self._repair_thread])
         self._spawn(self._second_chat.watch(self._rejoin))
+        self._spawn(self._histories.run())
+        self._spawn(self._addresses.run())
         self._spawn(self._existing.find(lambda: self._raft.is_new and self._recovery.may_join_instead, self._restart))
         self._spawn(answer_backups(self._child.data_dir, self._raft, self._driver, self._turns.wake))
         await self._stopped.wait()
@@ -451,6 +464,7 @@ class RaftProcess:
     def _heard(self, peer: int, is_new: bool) -> None:
         """Called after a handshake with a peer."""
         self._recovery.heard(peer, is_new)
+        self._addresses.heard(self._peers.url(peer))
         self._maintenance.committed()  # The peer may have been upgraded to a higher feature level.
 
     def _called(self, call: Call) -> None:
@@ -462,15 +476,6 @@ class RaftProcess:
     def _standing(self) -> Standing:
         entries = self._opened.log
         return Standing(entries.last_term, entries.last_index, self._raft.recovering, bool(self._raft.leader))
-
-    def _epoch_ended(self, url: str) -> None:
-        """Exit at once. During a graceful stop, this node and another former member could still acknowledge posts."""
-        try:
-            removed.store_recovered(self._child.data_dir, url)
-        except OSError as error:  # After another start, the peer tells it again.
-            log.error("This node is no longer a member, but cannot record that on disk", extra={"error": str(error)})
-        failure = removed.left_behind(self._child.data_dir, url)
-        control.fail(self._channel, failure.code, str(failure))
 
     def _is_unused(self) -> bool:
         return self._log_owner.taken is None and is_unused(self._opened.log)
@@ -529,7 +534,10 @@ class RaftProcess:
             self._catch_up.status,
             self._recovery,
             self._files.status(),
-            self._vitals.fields() | self._second_chat.as_member() | {"FlushingMs": round(flushing_s * 1000)},
+            self._vitals.fields()
+            | self._second_chat.as_member()
+            | self._histories.as_member()
+            | {"FlushingMs": round(flushing_s * 1000)},
             now_ms(),
             self._config.election_timeout_ms,
         )
@@ -607,6 +615,7 @@ class RaftProcess:
         self._catch_up.close()
         await self._maintenance.close()
         self._turns.turn()
+        await self._histories.stop()
         self._disk.close()
         last = self._raft.hard_state
         self._opened.hard_state_file.write(last.term, last.vote, last.commit)

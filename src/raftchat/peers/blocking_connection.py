@@ -9,6 +9,7 @@ from urllib.parse import urlsplit
 
 from msgspec.structs import replace
 
+from raftchat.datadir.histories import History
 from raftchat.dialling import create_connection
 from raftchat.peers import handshake
 from raftchat.peers.handshake import ClusterInfo, Dialled, Welcome
@@ -67,12 +68,12 @@ def dial(url: str, timeout_s: float, security: PeerSecurity, dialled: Callable[[
     return PeerStream(sock, outcome)
 
 
-def ask(url: str, timeout_s: float, security: PeerSecurity, node_id: int) -> bytes:
+def ask(url: str, timeout_s: float, security: PeerSecurity, node_id: int, history: History | None = None) -> bytes:
     """Return the JSON of `GET /raft/cluster` from the node at `url`. Raises OSError, HandshakeFailed."""
 
     def dialled(host: str) -> Dialled:
         keys, nonce = security.keys, security.nonce()
-        return Dialled("", node_id, 0, host, handshake.CLUSTER, keys=keys, nonce=nonce)
+        return Dialled("", node_id, 0, host, handshake.CLUSTER, keys=keys, nonce=nonce, history=history)
 
     sock, outcome = _handshake(url, timeout_s, security, dialled)
     with closing(sock):

@@ -15,6 +15,7 @@ import orjson
 
 from raftchat.console.exits import CANNOT_START, NodeFailed
 from raftchat.datadir.cluster_view import ClusterView, Standing, latest
+from raftchat.datadir.histories import History
 from raftchat.peers import blocking_connection
 from raftchat.peers.handshake import HandshakeFailed
 from raftchat.peers.listen import is_loopback
@@ -40,6 +41,7 @@ def encode(view: ClusterView) -> bytes:
             "Founders": {str(node): url for node, url in view.founders.items()},
             "EndedEpochs": view.ended_epochs,
             "Standing": view.standing and tuple(view.standing),
+            "History": view.history and orjson.Fragment(msgspec.json.encode(view.history)),
         }
     )
 
@@ -62,15 +64,16 @@ def decode(data: bytes) -> ClusterView:
             ended_epochs=tuple(map(int, fields.get("EndedEpochs", ()))),
             standing=msgspec.convert(fields.get("Standing"), Standing | None),
             is_serving=None if fields.get("Serving") is None else fields["Serving"] is True,
+            history=msgspec.convert(fields.get("History"), History | None, str_keys=True),
         )
     except (KeyError, TypeError, AttributeError, ValueError) as error:
         raise ValueError(f"not the answer of a node: {error!r}") from None
 
 
-def fetch(url: str, node_id: int, security: PeerSecurity) -> ClusterView:
-    """Ask one node. `node_id` is this node's id. Raises OSError, ValueError."""
+def fetch(url: str, node_id: int, security: PeerSecurity, history: History | None = None) -> ClusterView:
+    """Ask one node, and tell it `history` if that is given. `node_id` is this node's id. Raises OSError, ValueError."""
     try:
-        return decode(blocking_connection.ask(url, TIMEOUT_S, security, node_id))
+        return decode(blocking_connection.ask(url, TIMEOUT_S, security, node_id, history))
     except HandshakeFailed as error:
         raise ValueError(str(error)) from None
 

@@ -35,22 +35,27 @@ the membership entry. But if it knows a later configuration, this node is behind
 until its own log has caught up. Until then, the URL in the request also overrides the log's (`address_book.py`).
 
 A node of an epoch that `raft-chat recover` has ended is refused with `Raft-Chat-Epoch-Ended`, whoever has its id or the
-dialled address by now. It then stops for good.
+dialled address by now. A node before 0.6.0 then stops for good, so it gets that header only if it does not serve. A
+later one compares the two histories (`node/takeover/histories.py`).
 
 `GET /raft/cluster` without an upgrade returns the cluster's id and members (`cluster_info.py`). If the cluster has a
-key, this requires the proof too.
+key, this requires the proof too. A node of another epoch describes itself in the request's `Raft-Chat-History`.
 
 Both sides are fed bytes and say what to write; sockets, timers and randomness are the caller's. h11 does the HTTP.
 """
 
 from __future__ import annotations
 
+import base64
+import contextlib
 import re
 import ssl
 from collections.abc import Callable, Container
 
 import h11
+import msgspec
 
+from raftchat.datadir.histories import History
 from raftchat.peers.address_book import Announcement
 from raftchat.peers.handshake_messages import (
     AFTER_ALL_ENTRIES,
@@ -58,6 +63,8 @@ from raftchat.peers.handshake_messages import (
     CLUSTER,
     EPOCH_ENDED,
     FILES,
+    HISTORY,
+    HISTORY_LEVEL,
     JOIN,
     LOOKS_FOR_ITS_CLUSTER,
     NONCE,
@@ -118,6 +125,7 @@ class Dialled:
         keys: ClusterKeys | None = None,
         nonce: bytes = b"",
         process: int = 0,
+        history: History | None = None,
     ) -> None:
         """`url` is this node's. `members_at`: index of the last membership known to be committed. `epoch`: the
         cluster's, 0 skips the comparison. `is_new`: this node has no term and no entry. `nonce`: random bytes, required
@@ -147,6 +155,7 @@ class Dialled:
                 *node_headers(epoch, is_new, process),
                 *([(NONCE.decode(), nonce.hex())] if self._key is not None else []),
                 *([(TLS.decode(), ONE_MAC.decode())] if self._tls is not None else []),
+                *([(HISTORY.decode(), base64.b64encode(msgspec.json.encode(history)).decode())] if history else []),
             ]
         )
         self.request = self._send(self._headers)
@@ -267,13 +276,16 @@ class Accepted:
         on_call: Callable[[Call], None] = lambda call: None,
         url_of: Callable[[int], str | None] = lambda node: None,
         ended_epochs: Container[int] = (),
-        on_former_member: Callable[[Call, int], None] = lambda call, level: None,
+        on_former_member: Callable[[Call, int], bool] = lambda call, level: True,
+        on_history: Callable[[History], None] = lambda history: None,
     ) -> None:
         """`members()`: the nodes of every configuration that may be in force. `describe()`: the answer to `GET
         /raft/cluster`. `process_at(node, announcement)`: the process that answers at that member's URL, 0 if unknown.
         `for_newcomers()`: the context for servers with a join token. `on_call` is told of a call from another cluster.
         `url_of(node)`: that member's URL in the log. `on_former_member` is told of a call from one of the
-        `ended_epochs`, and of the caller's feature level. The other arguments are as in `Dialled`."""
+        `ended_epochs`, and of the caller's feature level. It returns whether to say that the epoch has ended.
+        `on_history` is told how a caller describes itself. The other arguments are as in `Dialled`."""
+        self._on_history = on_history
         self._ended_epochs = ended_epochs
         self._on_former_member = on_former_member
         self._on_call = on_call
@@ -338,6 +350,9 @@ class Accepted:
                 self._report_call(headers, is_proved=False)
             return unproved
         if target == CLUSTER:
+            if HISTORY in headers:
+                with contextlib.suppress(ValueError):
+                    self._on_history(msgspec.json.decode(base64.b64decode(headers[HISTORY]), type=History))
             return Answered(self._answer(200, self._describe(), "application/json"))
         if headers.get(b"upgrade") != PROTOCOL.encode() or event.http_version != b"1.1":
             return self._refuse(426, "This port speaks raft-chat/1 only.", "upgrade", [("Upgrade", PROTOCOL)])
@@ -453,14 +468,16 @@ class Accepted:
         return None
 
     def _refuse_former_member(self, sender: int, headers: dict[bytes, bytes]) -> Refused:
-        text = f"This cluster was recovered without node {sender}, which can join again by `raft-chat member invite`."
+        text = f"This cluster was recovered without node {sender}"
+        advised = f"{text}, which can join again by `raft-chat member invite`."
         if b"raft-chat-new" in headers:  # It has nothing of that epoch, and joins this one if it is added.
-            return self._refuse(503, text, LOOKS_FOR_ITS_CLUSTER)
-        if is_peer_url(url := headers.get(b"raft-chat-url", b"").decode("ascii", "replace")):
-            self._on_former_member(Call(sender, url, True), level_of(headers))
+            return self._refuse(503, advised, LOOKS_FOR_ITS_CLUSTER)
+        url = headers.get(b"raft-chat-url", b"").decode("ascii", "replace")
+        if is_peer_url(url) and not self._on_former_member(Call(sender, url, True), level_of(headers)):
+            return self._refuse(403, f"{text}: `raft-chat status` here says what to do.", "other history")
         # Version 0.4.0 understands only the second header.
         ended = [(EPOCH_ENDED.decode(), "1"), (NOT_MEMBER_AT.decode(), str(AFTER_ALL_ENTRIES))]
-        return self._refuse(403, text, "former member", ended)
+        return self._refuse(403, advised if level_of(headers) < HISTORY_LEVEL else f"{text}.", "former member", ended)
 
     def _welcome(self, headers: dict[bytes, bytes], target: str) -> Welcome:
         tls = self._tls.accepts if self._tls is not None and TLS in headers else None

@@ -34,6 +34,9 @@ UNPROVED_MAX_BYTES = 16 * 1024
 NONCE, CHALLENGE, PROOF = b"raft-chat-nonce", b"raft-chat-challenge", b"raft-chat-proof"
 NOT_MEMBER_AT = b"raft-chat-not-member-at"
 EPOCH_ENDED = b"raft-chat-epoch-ended"
+HISTORY = b"raft-chat-history"
+HISTORY_LEVEL = 6
+"""From this feature level on, a former member decides by itself whether it ends."""
 AFTER_ALL_ENTRIES = 10**17
 """An index that no log reaches. A former member's log may be longer than that of the cluster which left it behind."""
 LEVEL = b"raft-chat-level"

@@ -2,6 +2,7 @@
 
 A value is a scalar, or an object of scalars. Version 0.1.0 sends such objects, but closes a connection on which it
 receives one. So `{"Snapshot": {"SentBytes": 5}}` is sent as `{"Snapshot.SentBytes": 5}`, which that version ignores.
+A list is sent as its JSON text, under its name with `[]`, which versions before 0.6.0 ignore.
 """
 
 from __future__ import annotations
@@ -15,7 +16,12 @@ FieldsByNode = dict[str, dict[str, Any]]
 
 
 def encode_members(members: FieldsByNode) -> bytes:
-    return orjson.dumps({node: dict(_flattened(fields)) for node, fields in members.items()})
+    return orjson.dumps({node: dict(map(_as_scalar, _flattened(fields))) for node, fields in members.items()})
+
+
+def _as_scalar(field: tuple[str, Any]) -> tuple[str, Any]:
+    name, value = field
+    return (f"{name}[]", orjson.dumps(value).decode()) if isinstance(value, list) else field
 
 
 def decode_members(data: memoryview) -> FieldsByNode:
@@ -41,5 +47,7 @@ def _nested(fields: dict[str, Any]) -> dict[str, Any]:
         parent = nested.setdefault(name, {}) if dot else nested
         if isinstance(value, dict | list) or not isinstance(parent, dict):
             raise ValueError("a member's field must be a scalar, or an object of scalars")
+        if not dot and name.endswith("[]") and isinstance(value, str):
+            name, value = name.removesuffix("[]"), orjson.loads(value)
         parent[part if dot else name] = value
     return nested

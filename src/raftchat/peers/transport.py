@@ -18,6 +18,7 @@ from msgspec import Struct
 
 from raftchat.config import Config
 from raftchat.console.logs import LogThrottle
+from raftchat.datadir.histories import History
 from raftchat.dialling import resolve
 from raftchat.maintenance.io_throttle import FlushTimes, IoThrottle, transfer_throttle
 from raftchat.peers import handshake
@@ -77,8 +78,10 @@ class PeerEvents(Struct):
     """A node of another cluster expects its member here. While this node is new, another epoch counts too."""
     on_epoch_ended: Callable[[str], None] = lambda url: None
     """The node at this URL says that the cluster was recovered without this node."""
-    on_former_member: Callable[[Call, int], None] = lambda call, level: None
-    """A node of an ended epoch has called, which understands this feature level."""
+    on_former_member: Callable[[Call, int], bool] = lambda call, level: True
+    """A node of an ended epoch has called, which understands this feature level. True: tell it of the end."""
+    on_history: Callable[[History], None] = lambda history: None
+    """A node of another epoch has described itself."""
 
 
 class Peers(SendQueues):
@@ -223,6 +226,7 @@ class Peers(SendQueues):
             lambda peer: self._node.members().get(peer),
             self._node.ended_epochs,
             self._events.on_former_member,
+            self._events.on_history,
         )
         connection = Incoming(
             self._config,

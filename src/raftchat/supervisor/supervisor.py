@@ -26,7 +26,7 @@ from typing import Any
 from raftchat.certificates import latest_expiry, renewed_server_context
 from raftchat.config import CRASH_LOOP_MIN, Config
 from raftchat.console.exits import CANNOT_START, CORRUPT, DONE, RUNTIME, Damaged, NodeFailed
-from raftchat.datadir import crashes
+from raftchat.datadir import crashes, removed
 from raftchat.datadir.files import memory_file
 from raftchat.datadir.lock import still_locks
 from raftchat.ipc import control, damaged_table
@@ -404,13 +404,8 @@ class Supervisor:
 
     def _removed(self, index: int) -> None:
         if not self._stopping.is_set():
-            node = self._settings.node_id
-            log.warning(
-                "Node %d was removed from the cluster and ends. To bring it back: add it again, then start it with an "
-                "empty --data-dir",
-                node,
-                extra={"as_of": index},
-            )
+            node, advice = self._settings.node_id, removed.how_to_return(self._settings.data_dir)
+            log.warning("Node %d was removed from the cluster and ends. %s", node, advice, extra={"as_of": index})
             self._stop_requested_s = self._loop.time()
             self._stop_signal = REMOVED_SIGNAL
             self._stopping.set()

@@ -2,11 +2,18 @@
 
 from __future__ import annotations
 
+import contextlib
+import json
 import re
+import shlex
 import subprocess
+import tempfile
+from collections.abc import Iterator
+from pathlib import Path
 
 from tests.support.nodes.administrator import Admin
 from tests.support.nodes.cluster import Cluster, Node, raft_chat
+from tests.support.nodes.third_party import require
 from tests.support.waiting import wait_for
 
 
@@ -47,3 +54,24 @@ def join_again(cluster: Cluster, admin: Admin, node: Node) -> None:
     node.start()
     node.wait_ready()
     assert admin.run("status", "--wait").returncode == 0
+
+
+@contextlib.contextmanager
+def peer_ports_blocked(cluster: Cluster) -> Iterator[None]:
+    """Refuse new connections to all peer ports, so that only a node which restarts is cut off. For `own_machine`."""
+    require("nft")
+    ports = ", ".join(url.rpartition(":")[2] for url in cluster.peers)
+    rule = f"tcp dport {{ {ports} }} tcp flags & (syn | ack) == syn reject with tcp reset"
+    table = f"table ip peers {{ chain c {{ type filter hook input priority 0; {rule}; }}; }}"
+    subprocess.run(["nft", "-f", "-"], input=table, text=True, check=True)
+    yield
+    subprocess.run(["nft", "delete table ip peers"], check=True)
+
+
+def named_messages(told: str, directory: Path) -> list[str]:
+    """Type the `export` command of a notice, a remedy or a log, and return the texts of the messages that it writes."""
+    command = shlex.split(re.findall(r"`raft-chat (export [^`]*)`", told)[-1])
+    with tempfile.TemporaryDirectory(dir=directory) as folder:
+        subprocess.run([*raft_chat(), *command], cwd=folder, check=True, capture_output=True)
+        lines = [json.loads(line) for line in Path(folder, "lost.jsonl").read_text().splitlines()]
+    return [line["Message"] for line in lines if "Message" in line and line["User"] != "raft-chat"]

@@ -12,6 +12,7 @@ from dataclasses import replace
 
 from raftchat.datadir import removed
 from raftchat.datadir.cluster_view import ClusterView, Standing
+from raftchat.datadir.histories import History
 from raftchat.datadir.identity import Identity
 from raftchat.peers import cluster_info
 from raftchat.raft import Membership
@@ -45,14 +46,14 @@ class RemovalDetector:
     def members_at(self) -> int:
         return self._committed()[0]
 
-    def describe(self, standing: Standing | None = None) -> bytes:
+    def describe(self, standing: Standing | None = None, history: History | None = None) -> bytes:
         """The answer to `GET /raft/cluster`."""
         index, membership = self._committed()
         identity = self._identity
         view = ClusterView(
             identity.cluster_id, identity.epoch, index, membership.members, self._api, self._is_new(), identity.members
         )
-        view = replace(view, ended_epochs=identity.ended_epochs, standing=standing)
+        view = replace(view, ended_epochs=identity.ended_epochs, standing=standing, history=history)
         return cluster_info.encode(replace(view, is_serving=self._is_serving()))
 
     def on_not_member(self, peer: int, index: int) -> None:

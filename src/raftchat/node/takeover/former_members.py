@@ -13,7 +13,6 @@ import threading
 import time
 from functools import partial
 
-from raftchat.chat.takeovers import LEVEL
 from raftchat.datadir.identity import Identity
 from raftchat.peers import blocking_connection, cluster_info
 from raftchat.peers.handshake import Dialled
@@ -32,9 +31,9 @@ class FormerMembers:
         self._security = security
         self._calling: set[int] = set()
 
-    def called(self, call: Call, level: int) -> None:
+    def called(self, call: Call) -> None:
         """Handle a call from an ended epoch, whose caller has proved the cluster's credentials."""
-        if level < LEVEL and call.node not in self._calling:
+        if call.node not in self._calling:
             self._calling.add(call.node)
             threading.Thread(target=self._call_back, args=(call,), name="former member", daemon=True).start()
 

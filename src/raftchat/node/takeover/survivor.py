@@ -9,12 +9,16 @@ from __future__ import annotations
 import os
 import secrets
 import time
+from collections.abc import Iterable
 from contextlib import closing
 from typing import NamedTuple
 
+import msgspec
+
 from raftchat.config import Config
-from raftchat.datadir import identity, incarnation, lock, removed
+from raftchat.datadir import histories, identity, incarnation, lock, removed
 from raftchat.datadir.errors import StorageError
+from raftchat.datadir.files import write_durably
 from raftchat.datadir.identity import Identity
 from raftchat.node.open_directory import open_directory
 from raftchat.node.repair.at_start import newest_membership
@@ -53,16 +57,21 @@ def read(data_dir: str) -> Survivor:
     return Survivor(own, newest_membership(data_dir, own), incarnation.why_recovering(data_dir))
 
 
-def take_over(config: Config, data_dir: str, log_end: tuple[int, int], complete_time_ms: int) -> None:
+def take_over(
+    config: Config, data_dir: str, log_end: tuple[int, int], complete_time_ms: int, former_urls: Iterable[str] = ()
+) -> None:
     """Make the node its cluster's only member. The caller holds the lock. Raises NodeFailed, StorageError, OSError.
 
     The operator was told `log_end`, the last entry's term and index, and the time up to which nothing is lost.
+    `former_urls`: the peer URLs of the members that are left behind.
     """
     opened = open_directory(config, data_dir)
     with closing(opened.log) as log:
         if (log.last_term, log.last_index) != log_end:
             raise StorageError("This node's log has changed meanwhile, so it may have a leader: see `raft-chat status`")
         plan = entries.plan(log, opened.hard_state_file, complete_time_ms, time.time_ns() // 1_000_000)
+    former = histories.FormerMembers(plan.time_ms, list(former_urls))
+    write_durably(os.path.join(data_dir, histories.FORMER), msgspec.json.encode(former))
     epoch = opened.identity.epoch + 1 + secrets.randbelow(_EPOCHS)
     identity.store(data_dir, identity.taking_over(opened.identity, epoch, plan))
     finish(config, data_dir)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Container, Mapping
+from collections.abc import Container, Iterable, Mapping
 from enum import Enum
 from typing import NamedTuple
 
@@ -20,6 +20,16 @@ class Place(NamedTuple):
 
     def __str__(self) -> str:
         return f"Node {self.node} at {self.url}"
+
+
+class Sign(NamedTuple):
+    """An answer at an address where people reach the chat."""
+
+    node: int
+    """0: the address is that of all members."""
+    url: str
+    is_serving: bool
+    """The node has a leader."""
 
 
 class NoView(Enum):
@@ -40,12 +50,16 @@ class Verdict:
     """Collects the answers of several rounds. A node that once seemed alive counts as alive if it falls silent."""
 
     def __init__(self, own: Identity, membership: Membership, standing: Standing, lost: Container[int] = ()) -> None:
-        """`lost`: the nodes that the operator declares lost, although something silent or foreign has their port."""
+        """`lost`: the nodes that the operator declares lost, although something answers at their addresses."""
         self._own = own
         self._voters = membership.voters.keys()
-        self._standing = standing
+        self.standing = standing
         self._lost = lost
         self._answers: dict[Place, Answer] = {}
+        self._signs: set[Sign] = set()
+
+    def note_signs(self, signs: Iterable[Sign]) -> None:
+        self._signs.update(signs)
 
     def note(self, answers: Mapping[Place, Answer]) -> None:
         for place, answer in answers.items():
@@ -70,7 +84,8 @@ class Verdict:
 
     def _state_of(self, place: Place) -> str:
         if isinstance(answer := self._answers[place], NoView):
-            return answer.value
+            sign = min((each for each in self._signs if each.node == place.node), default=None)
+            return f"{answer.value}, but it answers at {sign.url}" if sign else answer.value
         return "runs" if place in self.members() else "runs, but without this chat's data"
 
     def warning(self) -> str:
@@ -80,7 +95,7 @@ class Verdict:
             return ""
         return (
             f"the machine of node {' and of node '.join(map(str, stopped))} answers. If the data is still there, it "
-            "may be more recent: start that node first. Never recover on two servers, because that makes two chats."
+            "may be more recent: start that node first."
         )
 
     def early_refusal(self) -> str:
@@ -90,15 +105,31 @@ class Verdict:
                 return f"{place} has the chat, which was recovered already. Start this node: its log says how to join."
         members = self.members()
         able = {place.node for place, view in members.items() if not (view.standing and view.standing.is_recovering)}
-        able |= set() if self._standing.is_recovering else {self._own.member_id}
+        able |= set() if self.standing.is_recovering else {self._own.member_id}
         if (count := len(able & self._voters)) >= majority(len(self._voters)):
             return (
                 f"The majority is not lost: {count} of {len(self._voters)} voters are there. `raft-chat status` says "
                 "what else is needed. If this node is stopped, start it first."
             )
         ends = [(view.standing.log_end, place) for place, view in members.items() if view.standing]
-        if ends and max(ends)[0] > self._standing.log_end:
+        if ends and max(ends)[0] > self.standing.log_end:
             return f"{max(ends)[1]} has a more recent copy. Run `raft-chat recover` there, unless it has a leader."
+        return self._refusal_by_signs(is_serving=True)
+
+    def _refusal_by_signs(self, *, is_serving: bool) -> str:
+        """A node that has described itself at its peer port is judged by that."""
+        unseen = {place.node for place in self._answers} - {
+            place.node for place, answer in self._answers.items() if isinstance(answer, ClusterView)
+        }
+        for sign in sorted(self._signs, reverse=True):
+            suspects = sorted(node for node in unseen if sign.node in (0, node) and node not in self._lost)
+            if sign.is_serving == is_serving and suspects:
+                who, flags = f"Node {sign.node}" if sign.node else "A node", (f"--lost {node}" for node in suspects)
+                state = "The majority is not lost. " * is_serving + f"{who} {'serves' if is_serving else 'runs'}"
+                return (
+                    f"{state} at {sign.url}, and only its peer port cannot be reached. Check the firewalls and the "
+                    f"network between the servers. If that is another chat, repeat this command with {' '.join(flags)}."
+                )
         return ""
 
     def refusal(self) -> str:
@@ -120,4 +151,4 @@ class Verdict:
                     f"{place} {self._state_of(place)}. {cure}. If it is lost for good, switch it off, or repeat this "
                     f"command with --lost {place.node}."
                 )
-        return ""
+        return self._refusal_by_signs(is_serving=False)

@@ -13,10 +13,11 @@ from http import HTTPStatus
 
 import h11
 
+from raftchat import probe_answer
 from raftchat.chat.domain_names import former_domain_of
 from raftchat.public_ports import HTTP_PORT, listening
 from raftchat.server.access.former_requests import host_of
-from raftchat.server.domain.probes import PROBE_PATH, Probes
+from raftchat.server.domain.probes import Probes
 from raftchat.server.domain.schedule import is_valid
 from raftchat.server.services.services import Services
 from raftchat.server.services.setbacks import Setbacks, Work
@@ -86,8 +87,10 @@ class HttpPort:
         """With the body, or the target of a redirect."""
         services, path = self._services, request.target.decode("latin-1")
         domain = services.config.domain
-        if path == PROBE_PATH:
-            return HTTPStatus.OK, f"raft-chat {services.replica.cluster_id} {services.link.node_id or 0}\n"
+        if path == probe_answer.PATH:
+            replica, node = services.replica, services.link.node_id or 0
+            epoch = replica.epoch if replica.applied_index else 0
+            return HTTPStatus.OK, str(probe_answer.ProbeAnswer(replica.cluster_id, node, epoch))
         if path.startswith(_CHALLENGES):
             token = path.removeprefix(_CHALLENGES)
             if not self._challenge(token):

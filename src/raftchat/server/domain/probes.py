@@ -6,19 +6,18 @@ One node's view would mislead: it may lack IPv6, or sit behind a NAT that hides 
 from __future__ import annotations
 
 import asyncio
-import re
 from collections.abc import Collection, Sequence
 from contextlib import closing, suppress
 from typing import NamedTuple
 from uuid import uuid4
 
+from raftchat import probe_answer
 from raftchat.public_ports import HTTP_PORT
 from raftchat.server.services.feature import Feature
 from raftchat.server.services.services import Services
 
-PROBE_PATH = "/.well-known/raft-chat"
 SILENT, STRANGER, OTHER_CLUSTER = 0, -1, -2
-"""What may answer at an address, if no member does."""
+"""What may answer at an address, if no member does. Another history of this cluster counts as another cluster."""
 _TIMEOUT_S = 2.0
 _ASK, _REPLY = "probe", "probed"
 
@@ -63,7 +62,7 @@ class Probes(Feature):
     async def _reply(self, round_id: str, addresses: list[str]) -> None:
         services, domain = self._services, self._services.config.domain
         with services.faults.contained("probing the addresses of --domain"):
-            found = await asyncio.gather(*(_probe(each, domain, services.replica.cluster_id) for each in addresses))
+            found = await asyncio.gather(*(_probe(each, domain, services) for each in addresses))
             answers = dict(zip(addresses, found, strict=True))
             services.signals.send(_REPLY, round_id, services.link.node_id, domain, answers)
 
@@ -72,17 +71,23 @@ class Probes(Feature):
             self._rounds[round_id].put_nowait((node, View(domain, answers)))
 
 
-async def _probe(address: str, host: str, cluster_id: str) -> int:
+async def _probe(address: str, host: str, services: Services) -> int:
     try:
         async with asyncio.timeout(_TIMEOUT_S):
             reader, writer = await asyncio.open_connection(address, HTTP_PORT)
             with closing(writer):
-                writer.write(f"GET {PROBE_PATH} HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\n\r\n".encode())
+                writer.write(f"GET {probe_answer.PATH} HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\n\r\n".encode())
                 answer = await reader.read(1024)
     except OSError:
         return SILENT
-    if (found := re.search(rb"\r\n\r\nraft-chat ([0-9a-f]*) ([0-9]{1,18})\n", answer)) is None:
+    if (found := probe_answer.parse(answer.partition(b"\r\n\r\n")[2])) is None:
         return STRANGER if answer else SILENT
-    if not found[1]:
-        return SILENT  # That node is still starting.
-    return int(found[2]) if found[1].decode() == cluster_id else OTHER_CLUSTER
+    return who_answers(found, services.replica.cluster_id, services.replica.epoch, services.replica.state.level)
+
+
+def who_answers(found: probe_answer.ProbeAnswer, cluster_id: str, epoch: int, level: int) -> int:
+    """Return the member's id, or one of the constants above. The other arguments describe the node that has asked."""
+    if not found.cluster_id:
+        return SILENT
+    has_other_epoch = level >= probe_answer.EPOCH_LEVEL if found.epoch is None else found.epoch not in (0, epoch)
+    return OTHER_CLUSTER if found.cluster_id != cluster_id or has_other_epoch else found.node

@@ -68,6 +68,18 @@ class MemberUpgrade(Shape):
     reason: Annotated[str, Rule("What the upgrade waits for, or why it was abandoned.")]
 
 
+class OtherHistory(Shape):
+    epoch: int
+    node: Annotated[int, Rule("The id that the node has in its own history.")]
+    url: Annotated[str, Rule("Its peer URL.")]
+    presence: Annotated[str, Rule("`running`, `silent`, `stopped`, or `ended`: it refuses to start.")]
+    holds: Annotated[str | None, Rule("What only its history has, in words. null: that is not known.")] = None
+    posts: Annotated[int, Rule("The number of posts among that.")] = 0
+    after: Annotated[int, Rule("The last entry that both histories share; 0: that is not known.")] = 0
+    data_dir: Annotated[str, Rule("Its data directory. Empty: that is not known.")] = ""
+    own_holds: Annotated[str | None, Rule("What only this cluster's history has.")] = None
+
+
 class LastError(Shape):
     summary: str
     ago_ms: int
@@ -132,6 +144,7 @@ class Member(Shape):
     backup: MemberBackup = field(default_factory=MemberBackup)
     offsite: MemberOffsite = field(default_factory=MemberOffsite)
     upgrade: MemberUpgrade | None = None
+    other_histories: list[OtherHistory] = field(default_factory=list)
     certificates: dict[str, int] = field(default_factory=dict)
 
     @property

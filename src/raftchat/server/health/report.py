@@ -12,6 +12,7 @@ from raftchat.chat.health import ProblemID
 from raftchat.server.bot_endpoints.status import failing_bots
 from raftchat.server.domain.names import DnsFaults
 from raftchat.server.health.checks import CODES, findings
+from raftchat.server.health.checks.histories import HISTORY_ENDED
 from raftchat.server.health.facts import Facts, Finding
 from raftchat.server.health.hints import DISMISSIBLE_RULE, HealthHint, hints
 from raftchat.server.health.members import ClusterStatus, Member
@@ -104,7 +105,7 @@ def health_of(services: Services, assessment: Assessment) -> ClusterHealth:
             rfc3339(onsets[each.id]).decode(),
             each.detail,
             each.remedy,
-            each.code in DISMISSIBLE,
+            each.code in (*DISMISSIBLE, HISTORY_ENDED),
         )
         for each in found
     ]

@@ -21,6 +21,7 @@ from raftchat.server.access.commits import commit_change
 from raftchat.server.health import notices
 from raftchat.server.health.causes import AFTER_RESTORE, is_consequence
 from raftchat.server.health.checks.background import cause_of_crashes
+from raftchat.server.health.checks.histories import HISTORY_ENDED
 from raftchat.server.health.facts import Facts, Finding
 from raftchat.server.health.members import Crashes
 from raftchat.server.health.obstacles import lacks_working_disks
@@ -33,10 +34,11 @@ from raftchat.server.services.setbacks import Setbacks, Work
 log = logging.getLogger(__name__)
 
 _DELAY_FACTORS = {"two_voters": 6, "versions_differ": 6, "internal_error": 0, "crash_loop": 0, "upgrade_failed": 0}
+_DELAY_FACTORS |= {"two_histories": 0, HISTORY_ENDED: 0}
 """How many times `health_delay_ms` a problem must last before it is announced; once, if it is not listed.
 Adding a server and upgrading take a while. An internal error is announced at once, because a restart clears it.
 So is a crash loop, because the worker that counts the minutes may be the one that crashes. A failed upgrade has
-had the time of its turn."""
+had the time of its turn. Two histories grow apart with every post."""
 _EARLY_SHARE = 1 / 8
 """A new worker looks for a crash loop after this share of the interval, in case it does not live for a whole one."""
 _FROM_ALL_MEMBERS = (
@@ -154,7 +156,10 @@ class HealthWatch:
         new = [
             finding
             for finding in self._lasting(assessment)
-            if finding.id not in health.open or finding.is_critical > health.open[finding.id].is_critical
+            if finding.id not in health.open
+            or finding.is_critical > health.open[finding.id].is_critical
+            # A further node of an ended history may hold more than was told.
+            or (finding.code == HISTORY_ENDED and finding.detail != health.open[finding.id].detail)
         ]
         now_ms = services.replica.log_time_ms
         is_reminder_due = now_ms >= max(health.reminded_ms, self._reminded_ms) + services.config.health_reminder_ms

@@ -11,6 +11,7 @@ from raftchat.chat.addresses import target_of
 from raftchat.config import Config
 from raftchat.datadir import pings
 from raftchat.server.files.worker_files import WorkerFiles
+from raftchat.server.health.checks.histories import has_two_histories
 from raftchat.server.outage.check import PostCheck
 from raftchat.server.outgoing.client import Failed, calling, connect
 from raftchat.server.services.services import Services
@@ -22,6 +23,7 @@ _ATTEMPTS = 3
 _RETRY_SHARE = 1 / 30
 """The pause before a failed check or request is repeated, as a share of the time between pings."""
 _PAUSED = "No pings are sent since a restore. `raft-chat status` says how to resume them"
+_SPLIT = "No pings are sent while another history of this chat runs. `raft-chat status` says what to do"
 _WORKING = "Pings reach the monitor again"
 
 
@@ -40,6 +42,8 @@ class Pinging:
                 # One member's pause holds for all, since a server may have joined the restored copy.
                 if any(member.ping.paused for member in check.status.members):
                     self._log_change(_PAUSED)
+                elif has_two_histories(self._services.config, self._services.replica.state, check.status):
+                    self._log_change(_SPLIT)
                 else:
                     await self._ping()
                     await asyncio.sleep(max(0, began_s + self._interval_s - loop.time()))

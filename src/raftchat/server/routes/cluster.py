@@ -29,6 +29,7 @@ from raftchat.server.health.members import (
     MemberOffsite,
     MemberPing,
     MemberUpgrade,
+    OtherHistory,
 )
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
@@ -76,6 +77,7 @@ _SHARED = {
 _DISK, _DAMAGE, _BACKUP = api.ref(MemberDisk), api.ref(MemberDamage), api.ref(MemberBackup)
 _PING = api.ref(MemberPing)
 _UPGRADE = api.ref(MemberUpgrade)
+_OTHER_HISTORY = api.ref(OtherHistory)
 _OFFSITE = api.ref(MemberOffsite)
 _FAILED_READ = api.ref(FailedRead)
 _PEER_URL: Json = {
@@ -392,6 +394,11 @@ def _member_shape() -> Json:
             },
             "DiffersIn": {"enum": ["cluster", "key"], "description": "Why the node at its URL refuses this one."},
             "CalledBy": text | {"description": "A node of another cluster that takes this single node for its member."},
+            "OtherHistories": {
+                "type": "array",
+                "items": _OTHER_HISTORY,
+                "description": "The nodes that it has met, and whose history has parted from its own by a takeover.",
+            },
             "RemovalHeldBack": api.ref("RemovalHeldBack"),
             "Snapshot": {
                 "type": "object",

@@ -15,6 +15,7 @@ from raftchat.server.health.checks import (
     deliveries,
     dns,
     former_domains,
+    histories,
     outages,
     sign_on,
     space,
@@ -27,6 +28,8 @@ CODES = {
     "no_leader": "This node knows no leader.",
     "upgrade_failed": "A new version did not get ready on a member, so no other member follows.",
     "member_down": "A member cannot be reached.",
+    "two_histories": "Another history of this chat runs, or another cluster answers at an address of `--domain`.",
+    "history_ended": "Another history of this chat has ended or fallen silent, and may hold what this one lacks.",
     "second_chat": "The node at a member's address belongs to another cluster, or has another cluster key.",
     "member_recovering": "A member has lost its data, and fetches it from the others.",
     "member_behind": "A member lacks entries that are no longer new.",
@@ -77,6 +80,7 @@ CODES = {
 
 _SUBJECTS = (
     availability,
+    histories,
     damage,
     space,
     background,

@@ -6,6 +6,7 @@ import asyncio
 from importlib import import_module
 from typing import Annotated, Literal
 
+import msgspec
 from starlette.requests import Request
 from starlette.responses import Response
 
@@ -18,6 +19,8 @@ from raftchat.server.domain.corrections import Corrections, DnsRecord
 from raftchat.server.domain.failures import OF_ADDRESSES
 from raftchat.server.domain.names import judged_survey, members_of
 from raftchat.server.domain.survey import Survey
+from raftchat.server.health.checks.histories import two_histories_detail
+from raftchat.server.health.members import ClusterStatus
 from raftchat.server.http import api
 from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.routes.cluster import raft_status
@@ -50,7 +53,8 @@ async def _get_dns(services: Services, request: Request) -> Response:
 
 
 async def _report(services: Services) -> DnsReport:
-    rows = (await raft_status(services, services.config.status_timeout_ms, "raft_process_silent"))["Members"]
+    status = await raft_status(services, services.config.status_timeout_ms, "raft_process_silent")
+    rows = status["Members"]
     state, domain = services.replica.state, services.config.domain
     members, formers = members_of(state, domain, rows), former_domains(state.domain, domain)
     names = [domain, *(node_name(domain, node) for node in members.named), *formers]
@@ -77,6 +81,8 @@ async def _report(services: Services) -> DnsReport:
     problems += [
         f"The former domain {each} is failing. {why}" for each in formers if (why := found.why_elsewhere(each))
     ]
+    # NAT may hide the other history's address from the survey.
+    problems += filter(None, [two_histories_detail(msgspec.convert(status, ClusterStatus))])
     to_mend = dict.fromkeys(each.name for each in records if each.action != "keep")
     notes = [*filter(None, await asyncio.gather(*(_note_on(name, found) for name in to_mend)))]
     if not found.views:

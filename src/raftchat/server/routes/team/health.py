@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import Literal
+
 from starlette.requests import Request
 from starlette.responses import Response
 
@@ -10,6 +12,7 @@ from raftchat.server.access.administration import cluster_manager
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import caller_of
 from raftchat.server.access.respond import json_response
+from raftchat.server.health.ended_histories import EndedHistories
 from raftchat.server.health.report import ClusterHealth, assess, health_of
 from raftchat.server.http import api
 from raftchat.server.http.body import read_shape
@@ -19,7 +22,7 @@ from raftchat.server.services.services import Services
 
 
 class Dismissal(Shape):
-    code: Dismissible
+    code: Literal[Dismissible, "history_ended"]
 
 
 @api.Route(
@@ -51,5 +54,8 @@ async def _dismiss(services: Services, request: Request) -> Response:
     given = await read_shape(request, services.config, Dismissal)
     await services.require_level(LEVEL)
     await manager.audit(services, "dismiss", given.code, {"Code": given.code})
-    await commit_account_change(services, manager.session, Dismiss(manager.by.account, given.code).command())
+    if given.code == "history_ended":
+        EndedHistories.of(services).dismiss()
+    else:
+        await commit_account_change(services, manager.session, Dismiss(manager.by.account, given.code).command())
     return json_response(services, given)

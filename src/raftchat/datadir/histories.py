@@ -1,0 +1,146 @@
+"""What a node says of its history, and its notes on other histories of its cluster (`node/takeover/histories.py`).
+
+| file | content |
+|---|---|
+| `other-histories` | the nodes of other histories that this one has met, and what it has decided about them |
+| `other-histories-dismissed` | a worker asks the Raft process to forget those that no longer run |
+| `former-members` | the peer URLs that a takeover has left behind, where another history may appear |
+| `member-addresses` | where the members serve people, so that `raft-chat recover` can ask there |
+"""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Callable
+from typing import Literal
+
+from msgspec import Struct, field
+
+OTHERS, DISMISSED, FORMER, ADDRESSES = (
+    "other-histories",
+    "other-histories-dismissed",
+    "former-members",
+    "member-addresses",
+)
+NAMED_MAX = 10
+"""The most accounts that `Holdings` names."""
+_NOUNS = {
+    "posts": ("post", "posts"),
+    "edits": ("edit", "edits"),
+    "deletions": ("deletion of a message", "deletions of messages"),
+    "register": ("new account", "new accounts"),
+    "disable": ("disabled account", "disabled accounts"),
+    "delete": ("deleted account", "deleted accounts"),
+    "password": ("changed password", "changed passwords"),
+    "role": ("changed role", "changed roles"),
+    "revoke": ("ended login or token", "ended logins or tokens"),
+    "other": ("other change", "other changes"),
+}
+
+Presence = Literal["running", "silent", "stopped", "ended"]
+"""`stopped`: it may be started again. `ended`: it refuses to start."""
+
+
+class Fork(Struct, frozen=True):
+    """Where a takeover has left an epoch."""
+
+    kept_index: int
+    kept_term: int
+    """0: the log no longer has that entry."""
+    age_ms: int | None
+    """How long ago, so that no two clocks are compared. None: the log no longer tells, or is dated ahead."""
+
+
+class Holdings(Struct):
+    """What people have written in one history since it parted from another."""
+
+    after: int
+    """The last entry that both share."""
+    counts: dict[str, int] = field(default_factory=dict)
+    accounts: list[tuple[str, int]] = field(default_factory=list)
+    """Keys of `counts`, each with an account that it concerns. IDs, because this is sent without encryption."""
+    last_time_ms: int = 0
+    is_partial: bool = False
+    """Some of the entries could not be read."""
+
+    def in_words(self, name_of: Callable[[int], str]) -> str:
+        """Return "390 posts and 1 disabled account (bob)", for example. Empty if there is nothing."""
+        parts = []
+        for key, nouns in _NOUNS.items():
+            if count := self.counts.get(key):
+                # A later ID means another account in the other history, or none.
+                names = [name_of(id) for each, id in self.accounts if each == key and id <= self.after]
+                named = f" ({', '.join(filter(None, names))})" if any(names) else ""
+                parts.append(f"{count} {nouns[count != 1]}{named}")
+        if self.is_partial:
+            parts.append("older entries that were not counted")
+        return " and ".join(filter(None, (", ".join(parts[:-1]), *parts[-1:])))
+
+
+class History(Struct):
+    """What a node tells the nodes of another epoch of its cluster."""
+
+    cluster_id: str
+    node: int
+    url: str
+    epochs: tuple[int, ...]
+    """The ended epochs, and then the present one."""
+    forks: dict[int, Fork] = field(default_factory=dict)
+    """By ended epoch. One is missing until the node has applied its takeover."""
+    served_ms: int = 0
+    """For how long the node has had a leader, without a gap that is longer than a few elections. 0: it has none."""
+    data_dir: str = ""
+    holds: dict[int, Holdings] = field(default_factory=dict)
+    """By the other history's epoch."""
+    goes_on: dict[int, bool] = field(default_factory=dict)
+    """The epochs beside which this node has decided to go on. True: its majority never stopped serving."""
+    presence: Presence = "running"
+
+
+class OtherNode(Struct, rename="pascal"):
+    """A node of another history, as it was last heard."""
+
+    epoch: int
+    node: int
+    url: str = field(name="URL")
+    presence: Presence
+    holds: str | None = None
+    """What only its history has, in words. None: that is not known."""
+    posts: int = 0
+    after: int = 0
+    data_dir: str = ""
+    own_holds: str | None = None
+    """What only this node's history has."""
+
+
+class Others(Struct):
+    epoch: int
+    """This node's epoch. A note of another one is void."""
+    nodes: list[OtherNode] = field(default_factory=list)
+    goes_on: dict[int, bool] = field(default_factory=dict)
+
+
+class FormerMembers(Struct):
+    time_ms: int
+    urls: list[str]
+
+
+class Addresses(Struct):
+    domain: str = ""
+    public_urls: list[str] = field(default_factory=list)
+    apis: dict[str, str] = field(default_factory=dict)
+    """By peer URL, the URL of that member's HTTP API as it shows it to its own machine."""
+
+
+def export_command(data_dir: str, epoch: int, after: int) -> str:
+    """Return the command that writes the messages of that epoch which follow the entry `after`. 0: all of them."""
+    only = ["--epoch", str(epoch), "--after", str(after)] if after else []
+    return shlex.join(["raft-chat", "export", "lost.jsonl", *only, "--data-dir", data_dir])
+
+
+def what_only_it_holds(data_dir: str, holds: str | None, epoch: int, after: int) -> str:
+    """Return the sentences for the log of a node whose history ends."""
+    if holds == "":
+        return "This directory has no post or change that the other history lacks"
+    known = "This directory may have messages that the chat lacks" if holds is None else f"Only here: {holds}"
+    return f"{known}. `{export_command(data_dir, epoch, after)}` writes the messages to a file"

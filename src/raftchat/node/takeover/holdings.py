@@ -1,0 +1,110 @@
+"""Counts what people have written in this node's log since its history parted from another."""
+
+from __future__ import annotations
+
+import asyncio
+import copy
+from bisect import bisect_right
+from collections.abc import Iterable
+
+import orjson
+
+from raftchat import _log
+from raftchat.chat.accounts.account_commands import AccountAct, OfAccount
+from raftchat.chat.accounts.externals import KIND_EXTERNAL
+from raftchat.chat.accounts.factor_commands import KIND_FACTOR
+from raftchat.chat.accounts.profiles import KIND_PROFILE
+from raftchat.chat.accounts.purges import KIND_PURGE
+from raftchat.chat.bots.bots import KIND_BOT
+from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_POST, KIND_REMOVE_ROOM
+from raftchat.chat.conversation.commands import KIND_PIN, KIND_REACTION
+from raftchat.chat.files.commands import KIND_PICTURE
+from raftchat.chat.hooks.commands import KIND_HOOK
+from raftchat.chat.messages.saved import KIND_SAVE
+from raftchat.chat.rooms.access_commands import KIND_ACCESS
+from raftchat.chat.rooms.my_rooms import KIND_CREATE_ROOM
+from raftchat.chat.rooms.settings import KIND_SETTINGS
+from raftchat.chat.rooms.topics import KIND_TOPIC
+from raftchat.chat.rooms.trash import KIND_TRASH
+from raftchat.chat.schedule.commands import KIND_SCHEDULE
+from raftchat.chat.team.commands import KIND_TEAM
+from raftchat.chat.team.emoji import KIND_EMOJI
+from raftchat.chat.team.groups import KIND_GROUP
+from raftchat.chat.team.member_rights import KIND_MEMBER_RIGHTS
+from raftchat.datadir.histories import NAMED_MAX, Fork, Holdings
+
+_OTHER_KINDS = (
+    *(KIND_ACCESS, KIND_BOT, KIND_CREATE_ROOM, KIND_EMOJI, KIND_EXTERNAL, KIND_FACTOR),
+    *(KIND_GROUP, KIND_HOOK, KIND_MEMBER_RIGHTS, KIND_PICTURE, KIND_PIN, KIND_PROFILE),
+    *(KIND_PURGE, KIND_REACTION, KIND_REMOVE_ROOM, KIND_SAVE, KIND_SCHEDULE, KIND_SETTINGS),
+    *(KIND_TEAM, KIND_TOPIC, KIND_TRASH),
+)
+"""What people change, apart from messages and accounts. Read marks and a node's own entries do not count."""
+_KEYS = {KIND_POST: "posts", KIND_EDIT: "edits", KIND_DELETE: "deletions"} | dict.fromkeys(_OTHER_KINDS, "other")
+_ACTS = {act: act for act in ("register", "disable", "delete", "password", "role", "revoke")} | {"enable": "other"}
+_STEP_BYTES = 64 * 1024
+"""So much is counted between two turns of the event loop."""
+
+
+def last_shared(log: _log.Log, forks: Iterable[Fork]) -> int:
+    """Return the last entry of this log that the histories which began at these forks have too."""
+    shared = log.last_index
+    for fork in forks:
+        shared = min(shared, fork.kept_index)
+        if fork.kept_term and shared >= log.first_index:
+            # The survivor may have kept a deposed leader's entries, in whose place this log has those of a later term.
+            indexes = range(log.first_index, shared + 1)
+            shared = log.first_index - 1 + bisect_right(indexes, fork.kept_term, key=log.term_at)
+    return shared
+
+
+class Tally:
+    """Reads each committed entry once, however often it is asked."""
+
+    def __init__(self, log: _log.Log, after: int) -> None:
+        self._log = log
+        self.after = self._counted_index = after
+        self._committed = Holdings(after)
+
+    async def holdings(self, commit_index: int, sender: str) -> Holdings:
+        """Count up to the log's end, because others may have committed more. The notices of `sender` do not count."""
+        notice = b'"User":%b' % orjson.dumps(sender)
+        await self._count(self._committed, self._counted_index, commit_index, notice)
+        self._counted_index = max(self._counted_index, commit_index)
+        whole = copy.deepcopy(self._committed)
+        await self._count(whole, self._counted_index, self._log.last_index, notice)
+        return whole
+
+    async def _count(self, held: Holdings, index: int, last_index: int, notice: bytes) -> None:
+        log = self._log
+        while index < (last_index := min(last_index, log.last_index)):
+            if index < log.first_index - 1:
+                held.is_partial, index = True, log.first_index - 1
+                continue
+            try:
+                entries = log.entries(index + 1, last_index, _STEP_BYTES)
+            except _log.LogError:  # The scrub reports the damage.
+                held.is_partial = True
+                return
+            for entry in entries:
+                if entry.kind == AccountAct.kind:
+                    _count_account(held, entry)
+                elif entry.kind in _KEYS and not (entry.kind == KIND_POST and notice in entry.value):
+                    _add(held, _KEYS[entry.kind], entry)
+            index = entries[-1].index
+            await asyncio.sleep(0)
+
+
+def _count_account(held: Holdings, entry: _log.Entry) -> None:
+    given = AccountAct.parse(entry)
+    if key := _ACTS.get(given.act):
+        _add(held, key, entry)
+        if isinstance(given, OfAccount) and key != "other" and (key, given.account) not in held.accounts:
+            # Logouts are frequent, and must not displace a disabled account.
+            named = sorted([*held.accounts, (key, given.account)], key=lambda each: each[0] == "revoke")
+            held.accounts = named[:NAMED_MAX]
+
+
+def _add(held: Holdings, key: str, entry: _log.Entry) -> None:
+    held.counts[key] = held.counts.get(key, 0) + 1
+    held.last_time_ms = entry.time_ms

@@ -1,0 +1,28 @@
+"""The text with which port 80 of a node with `--domain` says which node it is, and of which history."""
+
+from __future__ import annotations
+
+import re
+from typing import NamedTuple
+
+PATH = "/.well-known/raft-chat"
+EPOCH_LEVEL = 6
+"""From this feature level on, every member names its epoch."""
+_TEXT = re.compile(rb"raft-chat ([0-9a-f]*) ([0-9]{1,18})\n(?:epoch ([0-9]{1,18})\n)?")
+
+
+class ProbeAnswer(NamedTuple):
+    cluster_id: str
+    """Empty: the node is still starting."""
+    node: int
+    epoch: int | None
+    """0: the node has no entries yet. None: it is older than 0.6.0."""
+
+    def __str__(self) -> str:
+        return f"raft-chat {self.cluster_id} {self.node}\nepoch {self.epoch}\n"
+
+
+def parse(body: bytes) -> ProbeAnswer | None:
+    """Return None if this is not the answer of a node."""
+    found = _TEXT.match(body)
+    return found and ProbeAnswer(found[1].decode(), int(found[2]), None if found[3] is None else int(found[3]))

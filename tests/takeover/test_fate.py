@@ -1,0 +1,147 @@
+"""Which of two histories ends by itself, what is counted of each, and which signs of life forbid a takeover."""
+
+from __future__ import annotations
+
+import asyncio
+import itertools
+from contextlib import closing
+
+import pytest
+from msgspec.structs import replace
+
+from raftchat import _log, probe_answer
+from raftchat.chat.accounts.account_commands import Disable, requester
+from raftchat.chat.commands import KIND_NOOP, KIND_POST
+from raftchat.chat.messages.message import encode_post
+from raftchat.datadir import identity
+from raftchat.datadir.cluster_view import ClusterView, Standing
+from raftchat.datadir.histories import Addresses, Fork, History, Holdings
+from raftchat.datadir.segment_files import new_segment_id
+from raftchat.node.takeover import fate
+from raftchat.node.takeover.fate import Fate
+from raftchat.node.takeover.holdings import Tally, last_shared
+from raftchat.node.takeover.signs import ways_to
+from raftchat.node.takeover.verdict import NoView, Place, Sign, Verdict
+from raftchat.peers import cluster_info
+from raftchat.peers.member_fields import decode_members, encode_members
+from raftchat.raft import Membership
+from raftchat.server.domain.probes import OTHER_CLUSTER, SILENT, who_answers
+
+NOW_MS, AGE_MS = 1_000_000, 60_000
+URLS = [f"http://10.0.0.{node}:12379" for node in (1, 2, 3)]
+BEFORE = Holdings(5, {"posts": 2}, last_time_ms=NOW_MS - AGE_MS - 1)
+SINCE = replace(BEFORE, last_time_ms=NOW_MS - 1)
+FORMER = History("c", 1, URLS[0], (1,), holds={9: BEFORE})
+SURVIVOR = History("c", 3, URLS[2], (1, 9), {1: Fork(5, 1, AGE_MS)}, holds={1: Holdings(5, {"posts": 2})})
+
+
+def fellow(history: History | None, *, has_leader: bool = False) -> ClusterView:
+    return ClusterView("c", 1, 0, {}, "", False, standing=Standing(1, 7, has_leader=has_leader), history=history)
+
+
+@pytest.mark.parametrize(
+    ("own", "fellows", "survivor", "expected"),
+    [
+        (FORMER, [], SURVIVOR, Fate.ENDS),
+        (replace(FORMER, served_ms=AGE_MS - 1), [fellow(FORMER, has_leader=True)], SURVIVOR, Fate.ENDS),
+        (replace(FORMER, served_ms=AGE_MS + 1), [], SURVIVOR, Fate.NEVER_STOPPED),
+        (FORMER, [fellow(replace(FORMER, served_ms=AGE_MS + 1))], SURVIVOR, Fate.NEVER_STOPPED),
+        (FORMER, [fellow(replace(FORMER, goes_on={9: True}))], SURVIVOR, Fate.NEVER_STOPPED),
+        (FORMER, [fellow(replace(FORMER, goes_on={9: False}))], SURVIVOR, Fate.GOES_ON),
+        (replace(FORMER, holds={9: SINCE}), [], SURVIVOR, Fate.GOES_ON),
+        (FORMER, [], replace(SURVIVOR, forks={1: Fork(5, 0, None)}), Fate.GOES_ON),
+        (FORMER, [fellow(None, has_leader=True)], SURVIVOR, Fate.GOES_ON),
+        (FORMER, [fellow(None)], None, Fate.ENDS),
+        (replace(FORMER, served_ms=1), [], None, Fate.GOES_ON),
+    ],
+)
+def test_former_member_ends_only_if_its_side_was_down_and_unused_since(own, fellows, survivor, expected) -> None:
+    assert fate.of_former_member(own, fellows, survivor, NOW_MS) is expected
+
+
+def test_survivor_ends_only_for_a_majority_that_never_stopped_and_has_decided_to_go_on() -> None:
+    cases = itertools.product(({}, {9: False}, {9: True}), (0, 1), (1, 2), (False, True), ("running", "stopped"))
+    ending = []
+    for case in cases:
+        goes_on, served_ms, posts, is_alone, presence = case
+        holds = {9: Holdings(5, {"posts": posts})}
+        former = replace(FORMER, goes_on=goes_on, served_ms=served_ms, holds=holds, presence=presence)
+        ending += [case] * (fate.of_survivor(SURVIVOR, former, is_alone=is_alone) is Fate.ENDS)
+    assert ending == [({9: True}, 1, 2, True, "running")]
+
+
+def test_holdings_count_what_people_wrote_after_the_last_shared_entry(tmp_path) -> None:
+    def post(user: str, term: int, count: int = 1) -> None:
+        for _ in range(count):
+            log.append(_log.pack(KIND_POST, b"ops", encode_post(user, '"User":"raft-chat"')), term, NOW_MS)
+
+    def words(commit_index: int) -> str:
+        return asyncio.run(tally.holdings(commit_index, "raft-chat")).in_words({2: "bob", 900: "namesake"}.get)
+
+    with closing(_log.Log(str(tmp_path), new_segment_id=new_segment_id, segment_size_bytes=1 << 20)) as log:
+        post("ada", 1, 3)
+        log.append(_log.pack(KIND_NOOP, b"", b""), 2, NOW_MS)
+        post("ada", 2, 389)
+        post("raft-chat", 2)
+        for account in (2, 900):
+            log.append(_log.pack(*Disable(account, **requester(None)).command()), 2, NOW_MS)
+        # The survivor had led term 1, and has kept two entries that no other node got.
+        assert [last_shared(log, [fork]) for fork in (Fork(5, 1, 0), Fork(5, 2, 0), Fork(999, 2, 0))] == [3, 5, 396]
+        tally = Tally(log, 3)
+        assert words(100) == "389 posts and 2 disabled accounts (bob)"
+        log.truncate_suffix(395)
+        post("ada", 3)
+        assert words(396) == words(396) == "390 posts and 1 disabled account (bob)"
+
+
+def test_history_and_other_histories_survive_the_wire() -> None:
+    view = fellow(replace(SURVIVOR, goes_on={1: True}))
+    assert cluster_info.decode(cluster_info.encode(view)) == view
+    fields = {"1": {"OtherHistories": [{"Node": 3}]}}
+    assert decode_members(memoryview(encode_members(fields))) == fields
+    assert b'"OtherHistories[]":"' in encode_members(fields)  # An older node closes the connection at a list.
+
+
+@pytest.mark.parametrize(
+    ("sign", "lost", "early", "late"),
+    [
+        (Sign(2, "https://a", True), (), "Node 2 serves at https://a", "not lost"),
+        (Sign(0, "https://a", True), (2,), "with --lost 3.", "not lost"),
+        (Sign(2, "http://a", False), (), "", "Node 2 runs at http://a"),
+        (Sign(2, "https://a", True), (2,), "", ""),
+        (Sign(0, "https://a", True), (2, 3), "", ""),
+    ],
+)
+def test_node_that_answers_people_is_not_lost(sign: Sign, lost: tuple[int, ...], early: str, late: str) -> None:
+    own = identity.bootstrap(1, URLS)
+    verdict = Verdict(own, Membership(own.members), Standing(1, 5), lost)
+    verdict.note({Place(node, URLS[node - 1]): NoView.DARK for node in (2, 3)})
+    verdict.note_signs([sign])
+    for expected, found in ((early, verdict.early_refusal()), (late, verdict.refusal())):
+        assert expected in found if expected else not found
+
+
+def test_recover_asks_at_every_address_of_the_cluster_and_at_no_other() -> None:
+    places = [Place(2, URLS[1]), Place(3, URLS[2]), Place(4, "http://127.0.0.1:42379")]
+    known = Addresses("", ["https://proxy.test"], {URLS[1]: "http://127.0.0.1:8000"})
+    plain = {("proxy.test", 443), ("10.0.0.2", 8000), ("10.0.0.3", 12380)}
+    assert {(way.host, way.port) for way in ways_to(places, known, 12380)} == plain
+    hosts = ("chat.test", "n2.chat.test", "n3.chat.test", "n4.chat.test", "10.0.0.2", "10.0.0.3")
+    ways = ways_to(places, replace(known, domain="chat.test"), 12380)
+    assert {(way.host, way.port) for way in ways} == plain | set(itertools.product(hosts, (80, 443)))
+
+
+@pytest.mark.parametrize(
+    ("text", "level", "who"),
+    [
+        (b"raft-chat c 2\nepoch 9\n", 6, 2),
+        (b"raft-chat c 2\nepoch 0\n", 6, 2),
+        (b"raft-chat c 2\nepoch 7\n", 6, OTHER_CLUSTER),
+        (b"raft-chat c 2\n", 5, 2),
+        (b"raft-chat c 2\n", 6, OTHER_CLUSTER),
+        (b"raft-chat d 2\nepoch 9\n", 6, OTHER_CLUSTER),
+        (b"raft-chat  0\nepoch 0\n", 6, SILENT),
+    ],
+)
+def test_address_of_another_history_counts_as_another_clusters(text: bytes, level: int, who: int) -> None:
+    assert who_answers(probe_answer.parse(text), "c", 9, level) == who
