@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from raftchat.chat.accounts.account_commands import SessionKind
 from raftchat.chat.accounts.accounts import Session
+from raftchat.chat.accounts.logins import login_of
 from raftchat.server.access.identity import require_current
 from raftchat.server.http.problems import Problem
 from raftchat.server.services.services import Services
 from raftchat.server.services.visibility import is_external
-from raftchat.server.services.web_sessions import login_of
 
 _HOW_TO_LOG_IN = (
     "POST /login with your account's User and Password as JSON, then send the answer's Token in the header "

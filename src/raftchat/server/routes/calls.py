@@ -8,6 +8,7 @@ from typing import Annotated
 from starlette.requests import Request
 from starlette.responses import Response
 
+from raftchat.chat.accounts.logins import login_of
 from raftchat.chat.errors import Refused
 from raftchat.chat.team.calls import LEVEL, PLACEHOLDER, TEMPLATE_MAX_CHARACTERS, set_calls
 from raftchat.server.access.administration import cluster_manager, settled_administrator
@@ -23,7 +24,6 @@ from raftchat.server.http.problems import Kind, Problem, declare
 from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.routes.request import own_session, query_of, room_of
 from raftchat.server.services.services import Services
-from raftchat.server.services.web_sessions import login_of
 from raftchat.slack_text.markdown import finished, link
 
 declare("calls_off", Kind(409, False, "No administrator has chosen a meeting service."))

@@ -10,6 +10,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.accounts.accounts import Session
+from raftchat.chat.accounts.logins import login_of
 from raftchat.chat.addresses import is_allowed, target_of
 from raftchat.chat.attention.push import LEVEL, OWN_DEVICES_MAX, AddDevice, Device, NoteProgress, Outcome, RemoveDevice
 from raftchat.chat.errors import Refused
@@ -34,7 +35,6 @@ from raftchat.server.routes.team.invites import own_address
 from raftchat.server.routes.team.push import ensure_key
 from raftchat.server.services.link.pending import rfc3339
 from raftchat.server.services.services import Services
-from raftchat.server.services.web_sessions import login_of
 from raftchat.server.services.wording import load_catalog_for
 
 problems.declare("device_not_found", problems.Kind(404, False, "The account has no such device."))

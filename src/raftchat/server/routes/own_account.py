@@ -15,6 +15,7 @@ from starlette.responses import Response
 from raftchat.chat.accounts import account_commands as commands
 from raftchat.chat.accounts.account_commands import By, Role
 from raftchat.chat.accounts.accounts import SESSIONS_MAX, Session
+from raftchat.chat.accounts.logins import lacks_factor, login_of
 from raftchat.chat.accounts.names import check_account_name
 from raftchat.chat.errors import Refused
 from raftchat.config import Config
@@ -52,7 +53,7 @@ from raftchat.server.routes.team.links import LinkCode, has_code, register_by_li
 from raftchat.server.services.feature import Feature
 from raftchat.server.services.link.pending import rfc3339
 from raftchat.server.services.services import Services
-from raftchat.server.services.web_sessions import lacks_factor, login_of, together
+from raftchat.server.services.web_sessions import together
 from raftchat.server.views.accounts import AccountShape, FactorRequired, Me, Token, UserName, me_of
 
 

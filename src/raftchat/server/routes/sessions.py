@@ -16,6 +16,7 @@ from raftchat.chat.accounts import account_commands as commands
 from raftchat.chat.accounts import renewals
 from raftchat.chat.accounts.account_commands import By, SessionKind
 from raftchat.chat.accounts.accounts import SESSIONS_MAX, Account, Session
+from raftchat.chat.accounts.logins import label_of, login_of
 from raftchat.chat.errors import Refused
 from raftchat.chat.text import check_label, room_key
 from raftchat.config import Config
@@ -45,7 +46,7 @@ from raftchat.server.routes.request import own_session, query_of
 from raftchat.server.routes.user_admin import admin_and_account
 from raftchat.server.services.link.pending import rfc3339
 from raftchat.server.services.services import Services
-from raftchat.server.services.web_sessions import label_of, login_of, together
+from raftchat.server.services.web_sessions import together
 from raftchat.server.views.accounts import ListedSession, SessionShape, Token, sessions_of
 from raftchat.units import parse_duration_ms
 

@@ -17,6 +17,7 @@ from starlette.responses import Response
 
 from raftchat.chat.accounts import renewals, sign_on
 from raftchat.chat.accounts.accounts import Session
+from raftchat.chat.accounts.logins import login_of
 from raftchat.chat.rate_limit import RateLimit
 from raftchat.chat.team.commands import code_digest
 from raftchat.server.access.administration import require_password_login
@@ -47,7 +48,6 @@ from raftchat.server.routes.second_factor import FactorCode, OptionalPasskey, se
 from raftchat.server.routes.user_admin import admin_and_account
 from raftchat.server.services.services import Services
 from raftchat.server.services.setbacks import Setbacks, Work
-from raftchat.server.services.web_sessions import login_of
 
 log = logging.getLogger(__name__)
 

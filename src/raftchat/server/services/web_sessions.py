@@ -7,25 +7,9 @@ login can have such a label: theirs are printable, and a no-break space is not.
 
 from __future__ import annotations
 
-from raftchat.chat.accounts.account_commands import SessionKind
 from raftchat.chat.accounts.accounts import Account, Session
-from raftchat.chat.accounts.factor_commands import Required
-from raftchat.chat.state import ChatState
+from raftchat.chat.accounts.logins import lacks_factor, login_of
 from raftchat.server.services.applying.replica import Replica
-
-_LABEL = "page of login\u00a0"
-
-
-def label_of(login: Session) -> str:
-    """The label of this login's page sessions."""
-    return f"{_LABEL}{login.id}"
-
-
-def login_of(session: Session) -> Session | None:
-    """The parent login of a page session, or None if that has ended. For other sessions, the session itself."""
-    if session.kind is not SessionKind.LOGIN or not session.label.startswith(_LABEL):
-        return session
-    return session.account.sessions.get(int(session.label.removeprefix(_LABEL)))
 
 
 def listed(account: Account) -> list[Session]:
@@ -50,16 +34,6 @@ def is_alive(replica: Replica, session: Session) -> bool:
         and replica.state.accounts.is_active(session)
         and login_of(session) is not None
     )
-
-
-def lacks_factor(state: ChatState, session: Session) -> bool:
-    """Whether it is a login by password, of an account that has yet to set up the second factor that it needs."""
-    factors = state.factors
-    if factors.required is Required.NOBODY or session.kind is not SessionKind.LOGIN:
-        return False
-    if factors.is_on(session.account.id) or not factors.is_required(session.account):
-        return False
-    return not state.sign_on.has_login(login_of(session) or session)
 
 
 def is_usable(replica: Replica, session: Session, *, before_factor: bool = False) -> bool:

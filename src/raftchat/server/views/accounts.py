@@ -8,13 +8,14 @@ from msgspec import UNSET, UnsetType
 
 from raftchat.chat.accounts.account_commands import Role, SessionKind
 from raftchat.chat.accounts.accounts import Account, Session
+from raftchat.chat.accounts.logins import lacks_factor, login_of
 from raftchat.chat.accounts.makers import UNKNOWN
 from raftchat.chat.state import ChatState
 from raftchat.server.http import api
 from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.services.link.pending import rfc3339
 from raftchat.server.services.services import Services
-from raftchat.server.services.web_sessions import lacks_factor, listed, login_of
+from raftchat.server.services.web_sessions import listed
 
 UserName = Annotated[
     str, Rule(lambda config: f"At most {config.name_size_max_bytes} bytes of UTF-8.", schema=api.name_shape)
