@@ -283,6 +283,8 @@ class KeyRun(NamedTuple):
     """Those of `indexes` that are posts whose value begins with another member than `User`."""
     referring: tuple[int, ...]
     """Those of `rich` with a member other than `Mentions` and `Guest`."""
+    principals: list[int]
+    """Those that its posts have (`chat/principals.py`), in order. One that repeats the one before is left out."""
 
 class Mapped(NamedTuple):
     """The bytes of a segment. They stay readable for as long as they are referenced."""

@@ -24,7 +24,7 @@ class Given:
     """A command as an entry."""
 
     def __init__(self, index: int, command: Command) -> None:
-        self.index, self.time_ms = index, 1_000 + index
+        self.index, self.time_ms, self.meta = index, 1_000 + index, b""
         self.kind, self.key, self.value = command
 
 

@@ -6,10 +6,21 @@ It adds to `random_story.py`, which may use only what the last release has. A ne
 from __future__ import annotations
 
 from collections import defaultdict
+from random import Random
 
 import orjson
 
-from raftchat.chat import commands, dismissals, domain, domain_names, health, join_tokens, restart_turns, values
+from raftchat.chat import (
+    commands,
+    dismissals,
+    domain,
+    domain_names,
+    health,
+    join_tokens,
+    principals,
+    restart_turns,
+    values,
+)
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts import names, profiles, purges, renewals, reset_links, sign_on
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, LOOPBACK, By, Role, SessionKind
@@ -87,9 +98,20 @@ class FullStory(Story):
                 pause_ms = random.choices((0, 1, 100, 3_600_000, DAY_MS), (300, 680, 15, 3, 2))[0]
                 if operation(command) == (trash.KIND_TRASH, "expire") and command.key in self.state.trash.rooms:
                     pause_ms = random.choice((pause_ms, trash.KEPT_MS))
-                self.log.command(command, self.state.applied_time_ms + pause_ms)
+                self.log.append(*command, self.state.applied_time_ms + pause_ms, self._principal(command))
                 yield self.log.all[-1]
             step += 1
+
+    def _principal(self, command):
+        """Mostly none, so that commands take effect. Its own generator leaves the rest of the story as it is."""
+        random, state = Random(self.log.last_index), self.state
+        if command.kind < KIND_POST or random.random() > (0.5 if command.kind == KIND_POST else 0.03):
+            return b""
+        sessions, known = state.accounts.sessions_by_id, [0, *state.accounts.by_id]
+        kind, ids = random.choice(
+            [*zip(principals.Kind, (known, sessions, sessions, known, state.hooks.by_id), strict=True)]
+        )
+        return principals.encode(state, kind, random.choice([*ids, self.log.last_index]))
 
     def _proposals(self):
         random, level = self.random, self.state.level

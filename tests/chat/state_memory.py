@@ -21,7 +21,6 @@ NOT_COMPARED = {
     "accounts._alike",  # A cache.
     "preferences.revision",  # It tells the index of keywords that it is stale.
     "accounts._expiries",  # A heap that may keep ended sessions.
-    "room_settings.refused_posts",  # Only for the answers to requests.
 }
 """In no snapshot, on purpose. The effect of an entry must not depend on them."""
 

@@ -41,7 +41,7 @@ def restarted(state, random):
 
 
 def refusals(state, indexes):
-    return {index: state.refusal(index) or state.room_settings.refused_posts.get(index) for index in indexes}
+    return {index: state.refusal(index) or state.refused_writes.get(index) for index in indexes}
 
 
 def check_seed(seed, unseen):

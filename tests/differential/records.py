@@ -7,6 +7,7 @@ import tempfile
 from collections import Counter
 from collections.abc import Callable
 from contextlib import closing
+from functools import partial
 from struct import Struct
 
 import orjson
@@ -15,6 +16,7 @@ from raftchat import _log
 from raftchat.chat.commands import KIND_DELETE, KIND_EDIT
 from raftchat.chat.messages.keys import META_SIZE_BYTES, Keyed, Keys, Known, digest_of, meta_of
 from raftchat.chat.messages.message import encode_post, members_in
+from raftchat.chat.principals import in_meta
 from raftchat.config import Config
 from tests.support.fuzz import Mutator
 
@@ -119,12 +121,14 @@ def fuzz_values(seed: int) -> Counter[str]:
         values.append(value if index in expected else mutator.one_of([value]))
     with tempfile.TemporaryDirectory(prefix="raft-chat-fuzz-") as name:
         log = _log.Log(name, new_segment_id=itertools.count(1).__next__, segment_size_bytes=1 << 20)
-        log.append(b"".join(_log.pack(_log.KIND_POST, b"a", value) for value in values), 1, 1)
+        metas = [random.randbytes(random.choice((0, 1, 3, 8, 9, 24, 25, 32, 33))) for _ in values]
+        log.append(b"".join(map(partial(_log.pack, _log.KIND_POST, b"a"), values, metas)), 1, 1)
         with closing(_log.LogReader(name)) as reader:
             for segment in log.segments():
                 reader.add_segment(segment.sequence, segment.base_index)
             (run,) = reader.scan(1, len(values))
         log.close()
+    assert run.principals == [each for each, _ in itertools.groupby(filter(None, map(in_meta, metas)))]
     for index, names_in_it in expected.items():
         assert (index in run.rich) == bool(names_in_it), values[index - 1]
         assert (index in run.referring) == bool(names_in_it - {"Mentions", "Guest"}), values[index - 1]

@@ -73,7 +73,7 @@ class _Story:
 
     async def run(self) -> None:
         random = self._random
-        if (level := random.choice((1, 2, 3, 4, 5, 5, 5))) > 1:
+        if (level := random.choice((1, 2, 3, 4, 5, 6, 6, 6))) > 1:
             await self._commit(raise_level(level))
         for name in _NAMES if random.random() < 0.9 else ():
             role = Role.ADMIN if name == "ann" and random.random() < 0.7 else Role.MEMBER

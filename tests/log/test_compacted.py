@@ -790,7 +790,8 @@ def test_what_was_changed_keeps_its_place_and_size_but_not_its_text(kit: Kit) ->
         if entry.index in (5, 9):
             was = before[entry.index]
             assert entry.value.rstrip(b" ") == b'"User":"","Message":""'
-            assert (len(entry.value), *entry[:6]) == (len(was.value), *was[:6])
+            assert (len(entry.value), *entry[:5]) == (len(was.value), *was[:5])
+            assert entry.meta == bytes(len(was.meta)) != was.meta, "so short a meta is a principal"
         elif entry.index < 13:
             assert entry == before[entry.index]
     assert list(reader.below(b"r0", 13, 100, 0)) == list(range(1, 13)), "what is counted stays the same"

@@ -15,7 +15,7 @@ from typing import NamedTuple
 from tests.reference_log.disk import Disk, OsDisk
 from tests.reference_log.lookup import Trim, live_bytes, nth_oldest, trim
 from tests.reference_log.part import Parts
-from tests.reference_log.records import KIND_POST, Entry, entry_at, key_at, render_post
+from tests.reference_log.records import KIND_POST, Entry, entry_at, key_at, principal_size, render_post
 
 _WITHOUT_REFERENCES = re.compile(rb'(?:"Mentions":\[(?:"(?:[^"\\]|\\.)*",?)*\],)?(?:"Guest":true,)?"User"')
 
@@ -34,6 +34,8 @@ class KeyRun(NamedTuple):
     """Those of `indexes` that are posts whose value begins with another member than `User`."""
     referring: tuple[int, ...] = ()
     """Those of `rich` with a member other than `Mentions` and `Guest`."""
+    principals: list[int] = []  # noqa: RUF012
+    """Those that its posts have, in order. One that repeats the one before is left out."""
 
 
 class Mapped(NamedTuple):
@@ -121,6 +123,7 @@ class LogReader:
         totals: dict[tuple[int, bytes], tuple[int, int]] = {}
         rich: dict[tuple[int, bytes], tuple[int, ...]] = {}
         referring: dict[tuple[int, bytes], tuple[int, ...]] = {}
+        principals: dict[tuple[int, bytes], list[int]] = {}
         while first_index <= last_index:
             part = self._parts.holder(first_index)
             if part.revision:
@@ -133,7 +136,12 @@ class LogReader:
                 name = (header.kind, key_at(data, 0, header))
                 runs.setdefault(name, []).append(index)
                 totals[name] = (totals.get(name, (0, 0))[0] + len(data), header.time_ms)
+                seen = principals.setdefault(name, [])
                 if header.kind == KIND_POST:
+                    end = 48 + header.key_size + header.meta_size
+                    principal = int.from_bytes(data[end - principal_size(header) : end], "little")
+                    if principal and seen[-1:] != [principal]:
+                        seen.append(principal)
                     value = data[48 + header.key_size + header.meta_size : 48 + header.body_size]
                     start = value[:6]
                     if start != b'"User"' and start[:1] == b'"' and len(start) == 6:
@@ -142,7 +150,9 @@ class LogReader:
                             referring[name] = (*referring.get(name, ()), index)
             first_index = last + 1
         return [
-            KeyRun(*name, array("Q", indexes), *totals[name], rich.get(name, ()), referring.get(name, ()))
+            KeyRun(
+                *name, array("Q", indexes), *totals[name], rich.get(name, ()), referring.get(name, ()), principals[name]
+            )
             for name, indexes in runs.items()
         ]
 

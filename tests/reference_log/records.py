@@ -138,13 +138,19 @@ BLANK_VALUE: Final = b'"User":"","Message":""'
 """What is left of a post whose text is to be gone, before the spaces that keep its size."""
 
 
+def principal_size(header: Header) -> int:
+    """How many bytes at the end of a record's meta are its principal."""
+    size = header.meta_size - 24 if header.meta_size >= 24 else header.meta_size
+    return size if size <= 8 else 0
+
+
 def blank(record: Buffer, segment_id: int) -> bytes:
-    """The record of a post without its text, else as it is; it is checksummed under the segment's id."""
+    """The record of a post without its text and principal, else as it is; it is checksummed under the segment's id."""
     header = read_header(record, 0)
     start = RECORD_HEADER_BYTES + header.key_size + header.meta_size
     size = RECORD_HEADER_BYTES + header.body_size - start
     value = BLANK_VALUE.ljust(size) if size >= len(BLANK_VALUE) else b" " * size
-    body = bytes(record[16:start]) + value
+    body = bytes(record[16 : start - principal_size(header)]) + bytes(principal_size(header)) + value
     checksum = xxh3_64_intdigest(body) ^ salt(segment_id, header.synced)
     return _SALT.pack(checksum, header.synced) + body + bytes(record[start + size :])
 
@@ -268,6 +274,7 @@ def check_unstamped(data: Buffer, record_size_max_bytes: int) -> int:
 def keyed(data: Buffer, meta_size_bytes: int) -> tuple[int, list[tuple[int, int, bytes]]]:
     """How many records these are, and (index, time_ms, meta) of those whose meta has that size.
 
+    A principal of up to 8 bytes may follow it, and is left out.
     Only posts, edits, deletes and commands about the schedule count.
 
     Index and time are 0 where they are unstamped. Checksums are not looked at. Raises BadBatch.
@@ -275,9 +282,10 @@ def keyed(data: Buffer, meta_size_bytes: int) -> tuple[int, list[tuple[int, int,
     data = as_bytes_view(data)
     records = list(split(data))
     return len(records), [
-        (header.index, header.time_ms, entry_at(data, offset, header).meta)
+        (header.index, header.time_ms, entry_at(data, offset, header).meta[:meta_size_bytes])
         for offset, header in records
-        if header.kind in (KIND_POST, KIND_EDIT, KIND_DELETE, KIND_SCHEDULE) and header.meta_size == meta_size_bytes
+        if header.kind in (KIND_POST, KIND_EDIT, KIND_DELETE, KIND_SCHEDULE)
+        and 0 <= header.meta_size - meta_size_bytes <= 8
     ]
 
 

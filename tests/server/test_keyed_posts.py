@@ -62,9 +62,12 @@ def test_what_was_posted_before_can_be_read_where_it_was_answered_again(worker: 
     assert int(response.headers["x-raft-index"]) >= number
 
 
-def test_what_was_posted_before_is_so_also_by_the_word_of_a_node_that_is_behind(worker: Worker) -> None:
+def test_a_repeated_post_is_confirmed_only_once_the_node_has_applied_it(worker: Worker) -> None:
+    """Until then it cannot know whether the log has refused the post."""
     number = posted_elsewhere(worker)
     worker.call(lambda: worker.raft.lead(2, behind=True))
+    problem(keyed(worker, "one"), 503, "outcome_unknown", retryable=True)
+    worker.call(worker.raft.commit)
     response = keyed(worker, "one")
     assert (response.status_code, response.json()["ID"]) == (201, number)
 

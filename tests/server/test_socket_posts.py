@@ -44,7 +44,7 @@ class Worker:
             counters=Counters(),
             faults=strict_faults(),
             clock_s=lambda: 0.0,
-            pack=lambda kind, key, value: key,
+            pack=lambda kind, key, value, meta: key,
             link=SimpleNamespace(propose=self._propose),
             catch_up_to_post=self._wait_current,
             auth="open",

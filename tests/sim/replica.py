@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, cast
 
 from raftchat.chat.apply import advance
 from raftchat.chat.commands import KIND_POST
+from raftchat.chat.principals import in_meta
 from raftchat.chat.state import ChatState
 from raftchat.datadir.snapshot import index_of
 from tests.reference_log.log import Entry, KeyRun, pack
@@ -80,6 +81,7 @@ class SimReplica:
                 sum(len(pack(kind, key, entry.value, entry.meta)) for entry in group),
                 group[-1].time_ms,
                 referring=tuple(one.index for one in group if kind == KIND_POST and _is_rich(one)),
+                principals=[in_meta(one.meta) for one in group if kind == KIND_POST and in_meta(one.meta)],
             )
             for (kind, key), group in groups.items()
         ]

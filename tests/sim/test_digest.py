@@ -173,7 +173,7 @@ def full_state() -> ChatState:
 def test_every_attribute_is_in_the_digest() -> None:
     state = ChatState()
     # How many commands a process applied, and what it keeps for its requests and sockets, is its own affair.
-    own = {"commands", "rare_commands", "journal", "_refusals"}
+    own = {"commands", "rare_commands", "journal", "_refusals", "refused_writes", "valid_principals"}
     assert state.dead is state.vacuum._dead
     assert (
         vars(state).keys()

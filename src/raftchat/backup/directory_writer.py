@@ -67,8 +67,8 @@ def _keys_of(reader: _log.LogReader, first_index: int, last_index: int) -> list[
     while first_index <= last_index:
         entries = reader.entries(first_index, last_index, _SLICE_BYTES)
         for entry in entries:
-            if len(entry.meta) == META_SIZE_BYTES:
-                keys.add(entry.index, entry.time_ms, entry.meta)
+            if len(entry.meta) >= META_SIZE_BYTES:
+                keys.add(entry.index, entry.time_ms, entry.meta[:META_SIZE_BYTES])
         first_index = entries[-1].index + 1
     return keys.encode(last_index)
 

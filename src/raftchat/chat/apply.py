@@ -7,6 +7,7 @@ from typing import Protocol
 
 import orjson
 
+from raftchat.chat import principals
 from raftchat.chat.attention.threads import KIND_THREAD
 from raftchat.chat.commands import KIND_POST, KINDS_IN_RUNS
 from raftchat.chat.conversation.commands import KIND_REACTION
@@ -14,8 +15,10 @@ from raftchat.chat.entries import Entry, Run
 from raftchat.chat.errors import BadCommand, UnknownKind, blame_entry
 from raftchat.chat.events import AccountCreated
 from raftchat.chat.messages.message import members_of
+from raftchat.chat.rooms._posts import are_rightful
 from raftchat.chat.rooms.my_rooms import KIND_MARKS
 from raftchat.chat.rooms.rooms import Replied, RichPost
+from raftchat.chat.rooms.settings import PostRefused
 from raftchat.chat.state import COMMANDS, OWNERS, ChatState
 
 _FREQUENT_KINDS = frozenset((KIND_REACTION, KIND_MARKS, KIND_THREAD))
@@ -38,11 +41,15 @@ def apply_command(state: ChatState, entry: Entry) -> None:
     if row is None:
         raise UnknownKind(entry.kind, entry.index)
     state.table.index = entry.index
+    commands = state.commands
     state.commands += row.may_change_rights
     state.rare_commands += entry.kind not in _FREQUENT_KINDS
     had_backlog = bool(state.dead)
     try:
-        refusal = row.apply(getattr(state, OWNERS[entry.kind]), state, entry)
+        if entry.meta and (refusal := principals.refusal(state, entry)):
+            state.refuse_write(entry.index, refusal)
+        else:
+            refusal = row.apply(getattr(state, OWNERS[entry.kind]), state, entry)
         if entry.index in state.accounts.by_id:  # Many kinds of commands create accounts.
             state.tell(AccountCreated(entry))
         state.audit.end_entry(state, entry.index)
@@ -52,6 +59,8 @@ def apply_command(state: ChatState, entry: Entry) -> None:
         raise BadCommand(entry.kind, entry.index, str(malformed)) from malformed
     except Exception as error:
         blame_entry(entry.kind, entry.index, error)
+    if entry.kind not in _FREQUENT_KINDS or state.commands != commands:
+        state.valid_principals.clear()
     if refusal is not None:
         state.refuse(entry.index, refusal)
     state.applied_index = entry.index
@@ -127,7 +136,7 @@ def advance(
 
 
 def leave_out(state: ChatState, source: Source, entry: Entry) -> None:
-    """Pass the next entry without its effect. Never for a node, whose state would differ from that of the others."""
+    """Pass the next entry without its effect. A node may do so only if all nodes do, or the states would differ."""
     assert entry.index == state.applied_index + 1, (entry.index, state.applied_index)
     room = state.room(entry.key) if entry.kind == KIND_POST else None
     if room is None:
@@ -145,6 +154,34 @@ def _advance_posts(state: ChatState, source: Source, last_index: int) -> None:
 
 
 def _apply_posts(state: ChatState, source: Source, last_index: int, runs: Sequence[Run]) -> None:
+    """No post changes a right, so all principals can be judged before the first post is applied."""
+    doubtful = sorted(index for run in runs if not are_rightful(state, run) for index in run.indexes)
+    if not doubtful:
+        _apply_rightful(state, source, last_index, runs)
+        return
+    for index in doubtful:
+        (post,) = source.entries(index, index)
+        if refusal := principals.refusal(state, post):
+            _advance_rightful(state, source, index - 1)
+            _refuse_post(state, source, post, refusal)
+    _advance_rightful(state, source, last_index)
+
+
+def _refuse_post(state: ChatState, source: Source, post: Entry, refusal: str) -> None:
+    leave_out(state, source, post)
+    if post.key not in state.rooms:
+        state.removed_rooms.add_refused(post)
+    state.applied_time_ms = max(state.applied_time_ms, post.time_ms)
+    state.refuse_write(post.index, refusal)
+    state.journal.note(PostRefused(post.index))
+
+
+def _advance_rightful(state: ChatState, source: Source, last_index: int) -> None:
+    if state.applied_index < last_index:
+        _apply_rightful(state, source, last_index, source.scan(state.applied_index + 1, last_index))
+
+
+def _apply_rightful(state: ChatState, source: Source, last_index: int, runs: Sequence[Run]) -> None:
     apply_runs(state, last_index, runs)
     rich = [index for run in runs for index in run.referring]
     if restricted := state.room_settings.restricted:

@@ -27,6 +27,10 @@ class Run(Protocol):
     def referring(self) -> Sequence[int]:
         """Those of `rich` with a member other than `Mentions` and `Guest`. Only they can change the state."""
 
+    @property
+    def principals(self) -> Sequence[int]:
+        """Those that its posts have (`principals.py`), each at least once."""
+
 
 class Entry(Protocol):
     """One entry. `_log.Entry` is one."""
@@ -39,5 +43,7 @@ class Entry(Protocol):
     def kind(self) -> int: ...
     @property
     def key(self) -> bytes: ...
+    @property
+    def meta(self) -> bytes: ...
     @property
     def value(self) -> bytes: ...

@@ -59,6 +59,7 @@ from raftchat.chat.messages.message_edits import Changes
 from raftchat.chat.messages.saved import Saved
 from raftchat.chat.offsite import OffsiteCopies
 from raftchat.chat.part import Handle, Part, TablePart
+from raftchat.chat.principals import ValidPrincipals
 from raftchat.chat.restart_turns import RestartTurns
 from raftchat.chat.retention.policies import Policies
 from raftchat.chat.rooms.access import Access
@@ -166,6 +167,9 @@ class ChatState:
         """Counts all applied commands but reactions and the marks of rooms and threads."""
         self.journal = Journal()
         self._refusals: dict[int, str] = {}
+        self.refused_writes: dict[int, str] = {}
+        """The codes of the latest entries that lacked a right, by ascending index. Only for their answers."""
+        self.valid_principals = ValidPrincipals()
         self.table = Table()
         """The rows of all `TablePart`s."""
         self.dead = DeadRows()
@@ -202,6 +206,12 @@ class ChatState:
         self._refusals[index] = why
         if len(self._refusals) > _REFUSALS_MAX:
             del self._refusals[next(iter(self._refusals))]
+
+    def refuse_write(self, index: int, why: str) -> None:
+        """Have the proposal of this entry fail with the `Failure` that is named after the code."""
+        self.refused_writes[index] = why
+        if len(self.refused_writes) > _REFUSALS_MAX:
+            del self.refused_writes[next(iter(self.refused_writes))]
 
     # What every feature asks
 

@@ -31,7 +31,24 @@ class Failure(Enum):
     """Its idempotency key was used for another message."""
     ROOM_ARCHIVED = auto()
     ANNOUNCEMENTS_ONLY = auto()
-    """These two are in the log, but without effect (`chat/rooms/settings.py`). Each is named after its code."""
+    ROOM_PRIVATE = auto()
+    ROOM_IN_TRASH = auto()
+    MESSAGE_NOT_FOUND = auto()
+    TOKEN_INVALID = auto()
+    FACTOR_REQUIRED = auto()
+    LOGIN_REQUIRED = auto()
+    NAME_REGISTERED = auto()
+    ADMIN_ONLY = auto()
+    ACCOUNT_DISABLED = auto()
+    HOOK_NOT_FOUND = auto()
+
+    @property
+    def is_refusal(self) -> bool:
+        """Whether the entry is in the log, but lacked a right there (`ChatState.refused_writes`).
+
+        That holds for ROOM_ARCHIVED and all after it. Each of these is named after its error code.
+        """
+        return self.value >= Failure.ROOM_ARCHIVED.value
 
 
 Outcome = Posted | Failure

@@ -184,11 +184,14 @@ cdef class Writer:
         return True
 
     cdef void blank_last(self, size_t size) noexcept nogil:
-        """Erase the text of the last buffered post, whose record has `size` bytes."""
+        """Erase the text and the principal of the last buffered post, whose record has `size` bytes."""
         cdef Record *record = <Record *>(self.data + self.used - size)
         cdef size_t start = HEADER_BYTES + <size_t>record.key_size + record.meta_size
         cdef size_t left = HEADER_BYTES + <size_t>record.body_size - start
         cdef char *value = <char *>record + start
+        cdef size_t principal_size = record.meta_size - (24 if record.meta_size >= 24 else 0)
+        if principal_size <= 8:
+            memset(value - principal_size, 0, principal_size)
         memset(value, b" ", left)
         if left >= BLANK_BYTES:
             memcpy(value, BLANK, BLANK_BYTES)

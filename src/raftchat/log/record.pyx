@@ -247,7 +247,7 @@ def parse_batch(data, uint64_t segment_id, uint64_t first_index):
 def keyed(data, unsigned int meta_size_bytes):
     """How many records these are, and (index, time_ms, meta) of those whose meta has that size.
 
-    Only posts, edits, deletes and commands about the schedule count.
+    A principal of up to 8 bytes may follow it, and is left out. Only posts, edits, deletes and commands about the schedule count.
 
     Index and time are 0 where they are unstamped. Checksums are not looked at. Raises BadBatch.
     """
@@ -267,7 +267,7 @@ def keyed(data, unsigned int meta_size_bytes):
             if fault != FINE:
                 raise BadBatch(f"record at byte {offset}: {REASONS[fault]}")
             if (
-                record.meta_size == meta_size_bytes
+                meta_size_bytes <= record.meta_size <= meta_size_bytes + 8
                 and record.kind in (KIND_POST_, KIND_EDIT_, KIND_DELETE_, KIND_SCHEDULE_)
             ):
                 meta = <const char *>record + HEADER_BYTES + record.key_size

@@ -14,11 +14,13 @@ cdef struct Run:
     uint64_t count
     uint64_t bytes
     uint64_t last_time_ms
+    uint64_t principal                  # the last one that its posts had
     uint64_t *next_index                # second pass: where the next index goes
 
 # Grouping of a range: for each entry the number of its run, and a hash table of the runs.
 cdef struct Groups:
     uint32_t *run_of
+    uint64_t *principal_of              # set only for the entries that are marked in `run_of`
     uint64_t entries
     Run *runs
     uint32_t count

@@ -15,19 +15,24 @@ import array
 from collections import namedtuple
 
 _new_tuple = tuple.__new__
-KeyRun = namedtuple("KeyRun", "kind key indexes bytes last_time_ms rich referring", module="raftchat._log")
+KeyRun = namedtuple("KeyRun", "kind key indexes bytes last_time_ms rich referring principals", module="raftchat._log")
 
 cdef array.array INDEXES = array.array("Q")
 cdef uint32_t RICH = 1U << 31           # in `Groups.run_of`, beside the number of the run
 cdef uint32_t REFERRING = 1U << 30
+cdef uint32_t NEW_PRINCIPAL = 1U << 29
+
+cdef enum:
+    KEY_META_BYTES = 24
 
 
 cdef void start_groups(Groups *groups) noexcept:
-    groups[0] = Groups(NULL, 0, NULL, 0, NULL, 0)
+    groups[0] = Groups(NULL, NULL, 0, NULL, 0, NULL, 0)
 
 
 cdef void free_groups(Groups *groups) noexcept:
     free(groups.run_of)
+    free(groups.principal_of)
     free(groups.runs)
     free(groups.table)
 
@@ -38,6 +43,10 @@ cdef int reserve(Groups *groups, uint64_t entries) except -1:
     if grown == NULL:
         raise MemoryError
     groups.run_of = <uint32_t *>grown
+    grown = realloc(groups.principal_of, entries * sizeof(uint64_t))
+    if grown == NULL:
+        raise MemoryError
+    groups.principal_of = <uint64_t *>grown
     return 0
 
 
@@ -101,6 +110,19 @@ cdef inline uint32_t marks_of(const Record *record) noexcept nogil:
     return RICH if begins(at, end, b'"User"', 6) else RICH | REFERRING
 
 
+cdef inline uint64_t principal_of(const Record *record) noexcept nogil:
+    """A post's principal: the number in its meta, after the idempotency key if there is one. 0: none."""
+    cdef const uint8_t *meta = <const uint8_t *>record + HEADER_BYTES + record.key_size
+    cdef size_t at = record.meta_size, start = KEY_META_BYTES if at >= KEY_META_BYTES else 0
+    cdef uint64_t principal = 0
+    if record.kind != KIND_POST_ or at - start > sizeof(principal):
+        return 0
+    while at > start:
+        at -= 1
+        principal = principal << 8 | meta[at]
+    return principal
+
+
 cdef int run_number(Groups *groups, const Record *record, HashFunction hash) noexcept nogil:
     """The number of the run that an entry belongs to, made if it is the first; -1: no memory."""
     cdef Run wanted
@@ -116,7 +138,7 @@ cdef int run_number(Groups *groups, const Record *record, HashFunction hash) noe
             return groups.table[at] - 1
         at = (at + 1) & (groups.table_size - 1)
     wanted.room = NOT_THERE
-    wanted.count = wanted.bytes = wanted.last_time_ms = 0
+    wanted.count = wanted.bytes = wanted.last_time_ms = wanted.principal = 0
     wanted.next_index = NULL
     groups.runs[groups.count] = wanted
     groups.count += 1
@@ -133,6 +155,7 @@ cdef Fault group(
     cdef Run *run
     cdef Fault fault
     cdef int number = -1
+    cdef uint64_t principal
     cdef uint32_t at
     if offset[0] > size:                # The index file may have been corrupted since its check.
         return HEADER_CUT
@@ -156,6 +179,10 @@ cdef Fault group(
         run.bytes += record_size(record)
         run.last_time_ms = record.time_ms
         groups.run_of[groups.entries] = number | marks_of(record)
+        principal = principal_of(record)
+        if principal and principal != run.principal:
+            groups.run_of[groups.entries] |= NEW_PRINCIPAL
+            groups.principal_of[groups.entries] = run.principal = principal
         groups.entries += 1
         offset[0] += record_size(record)
         index += 1
@@ -169,13 +196,16 @@ cdef list collect(Groups *groups, uint64_t first_index):
     cdef uint64_t at
     cdef uint32_t number
     cdef dict rich = {}, referring = {}
+    cdef list principals = [[] for number in range(groups.count)]
     for at in range(groups.entries):
+        number = groups.run_of[at] & ~(RICH | REFERRING | NEW_PRINCIPAL)
+        if groups.run_of[at] & NEW_PRINCIPAL:
+            (<list>principals[number]).append(groups.principal_of[at])
         if groups.run_of[at] & RICH:
-            number = groups.run_of[at] & ~(RICH | REFERRING)
             rich.setdefault(number, []).append(first_index + at)
             if groups.run_of[at] & REFERRING:
                 referring.setdefault(number, []).append(first_index + at)
-            groups.run_of[at] = number
+        groups.run_of[at] = number
     found = []
     for number in range(groups.count):
         run = &groups.runs[number]
@@ -184,7 +214,7 @@ cdef list collect(Groups *groups, uint64_t first_index):
         key = PyBytes_FromStringAndSize(run.key, run.key_size)
         rich_ones = tuple(rich.get(number, ())) if rich else ()
         referring_ones = tuple(referring.get(number, ())) if referring else ()
-        fields = run.kind, key, indexes, run.bytes, run.last_time_ms, rich_ones, referring_ones
+        fields = run.kind, key, indexes, run.bytes, run.last_time_ms, rich_ones, referring_ones, principals[number]
         found.append(_new_tuple(KeyRun, fields))
     with nogil:
         for at in range(groups.entries):

@@ -235,8 +235,6 @@ class Files(Protocol):
 class Entry(ChatEntry, Protocol):
     @property
     def term(self) -> int: ...
-    @property
-    def meta(self) -> bytes: ...
 
 
 class Reader(apply.Source, retention.Source, Protocol):

@@ -26,7 +26,7 @@ from raftchat.table.table import Table
 Rest = tuple[object, ...]
 
 _OWN = frozenset(
-    {"_audit", "revision", "_cached", "_expiries", "_journal", "has_old_limits", "_order", "refused_posts"}
+    {"_audit", "revision", "_cached", "_expiries", "_journal", "has_old_limits", "_order", "sessions_by_id"}
 )
 """What parts of the state keep for the process that they are in: it does not follow from the entries alone,
 or says again, with what has gone, what the sessions, or the changes, say."""

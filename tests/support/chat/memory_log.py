@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 from raftchat.chat.commands import KIND_NOOP, KIND_POST, Command
 from raftchat.chat.messages.message import members_in
+from raftchat.chat.principals import in_meta
 
 
 class Entry(NamedTuple):
@@ -16,10 +17,11 @@ class Entry(NamedTuple):
     kind: int
     key: bytes
     value: bytes
+    meta: bytes = b""
 
     @property
     def size(self) -> int:
-        size = 48 + len(self.key) + len(self.value)
+        size = 48 + len(self.key) + len(self.meta) + len(self.value)
         return size + -size % 8
 
 
@@ -32,6 +34,7 @@ class Run:
     last_time_ms: int = 0
     rich: list[int] = field(default_factory=list)
     referring: list[int] = field(default_factory=list)
+    principals: list[int] = field(default_factory=list)
 
 
 class Trim(NamedTuple):
@@ -49,11 +52,13 @@ class MemoryLog:
     def last_index(self) -> int:
         return len(self.all)
 
-    def append(self, kind: int, key: bytes = b"", value: bytes = b"", time_ms: int | None = None) -> int:
+    def append(
+        self, kind: int, key: bytes = b"", value: bytes = b"", time_ms: int | None = None, meta: bytes = b""
+    ) -> int:
         """Its index. Time goes on by a millisecond, or to `time_ms`, and never back."""
         last_ms = self.all[-1].time_ms if self.all else 0
         time_ms = last_ms + 1 if time_ms is None else max(last_ms, time_ms)
-        self.all.append(Entry(self.last_index + 1, time_ms, kind, key, value))
+        self.all.append(Entry(self.last_index + 1, time_ms, kind, key, value, meta))
         return self.last_index
 
     def post(self, key: bytes, text: str = "", time_ms: int | None = None) -> int:
@@ -83,6 +88,8 @@ class MemoryLog:
                 run.rich.append(entry.index)
                 if not members_in(entry.value).keys() <= {"Mentions", "Guest"}:
                     run.referring.append(entry.index)
+            if entry.kind == KIND_POST and in_meta(entry.meta):
+                run.principals.append(in_meta(entry.meta))
             run.bytes += entry.size
             run.last_time_ms = entry.time_ms
         return list(runs.values())

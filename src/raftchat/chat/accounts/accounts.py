@@ -279,6 +279,7 @@ class Accounts(Part):
         self._audit = audit
         self.sessions: dict[bytes, Session] = {}
         """By the digest of the token. An expired one may still be here."""
+        self.sessions_by_id: dict[int, Session] = {}
         self.reserved: frozenset[str] = frozenset()
         """The guards of groups, which share their names with accounts. Set and stored by `team/groups.py`."""
         self._by_id: dict[int, Account] = {}
@@ -303,6 +304,11 @@ class Accounts(Part):
     @property
     def by_id(self) -> Mapping[int, Account]:
         return self._by_id
+
+    @property
+    def newest_id(self) -> int:
+        """The highest ID of an account; 0 if there is none."""
+        return next(reversed(self._by_id), 0)
 
     def newer_than(self, account_id: int) -> list[Account]:
         """Those with a higher ID, the newest first."""
@@ -586,7 +592,7 @@ class Accounts(Part):
 
     def begin(self, session: Session) -> None:
         self.sessions[session.digest] = session
-        session.account.sessions[session.id] = session
+        session.account.sessions[session.id] = self.sessions_by_id[session.id] = session
         heapq.heappush(self._expiries, (session.expires_ms, session.id, session))
 
     def set_expiry(self, session: Session, expires_ms: int) -> None:
@@ -601,7 +607,7 @@ class Accounts(Part):
 
     def _end(self, session: Session) -> None:
         del self.sessions[session.digest]
-        del session.account.sessions[session.id]
+        del session.account.sessions[session.id], self.sessions_by_id[session.id]
         self.revision += 1
 
     def _expire(self, time_ms: int) -> None:

@@ -10,6 +10,9 @@ from raftchat.chat.state import ChatState
 def count_posts(rooms: Rooms, room: Room, run: Run) -> None:
     """Add a run of posts to its room's message count, size and ID range, and to the totals of all rooms."""
 
+def are_rightful(state: ChatState, run: Run) -> bool:
+    """Whether all principals of a run may post in its room up to its last entry's time. If not, judge each post."""
+
 def apply_plain_posts(state: ChatState, runs: Sequence[Run], last_index: int) -> bool:
     """Apply the next entries as `apply.advance` does, if all are posts that only need counting and cause no event.
 

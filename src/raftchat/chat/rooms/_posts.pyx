@@ -24,6 +24,26 @@ cpdef count_posts(rooms, Room room, run):
     rooms.size_bytes += size_bytes
 
 
+cdef bint is_cached(dict cache, key, int64_t time_ms) except -1:
+    cdef PyObject *until_ms = PyDict_GetItemWithError(cache, key)
+    return until_ms != NULL and time_ms < <double><object>until_ms
+
+
+cpdef bint are_rightful(state, run) except -1:
+    principals = run.principals
+    if not principals:
+        return True
+    key, valid = run.key, state.valid_principals
+    cdef int64_t time_ms = run.last_time_ms
+    cdef bint is_public = key not in state.access.rooms
+    for principal in principals:
+        if is_public and is_cached(valid.in_public, principal, time_ms):
+            continue
+        if not is_cached(valid.in_room, (principal, key), time_ms) and not valid.learn(state, principal, key, time_ms):
+            return False
+    return True
+
+
 def apply_plain_posts(state, runs, last_index):
     cdef PyObject *found
     cdef list posted_to = []
@@ -36,6 +56,8 @@ def apply_plain_posts(state, runs, last_index):
         if found == NULL:
             return False
         posted_to.append(<object>found)
+        if not are_rightful(state, run):
+            return False
     cdef Room room
     cdef Py_ssize_t at
     cdef int64_t time_ms = state.applied_time_ms

@@ -9,6 +9,7 @@ from collections import deque
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     OF_EVERY_PART,
 )
@@ -60,6 +61,14 @@ class RemovedRooms(Part):
         """Record the removal of a room. `time_ms`: log time."""
         if room.count > len(deleted):
             self._add(key, _Removal(room.floor, room.last_id, time_ms, tuple(deleted)))
+        self._expire(time_ms)
+
+    def add_refused(self, post: Entry) -> None:
+        """Record a refused post that would have been its room's first. No room can tell a retry that it is gone."""
+        self._add(post.key, _Removal(post.index, post.index, post.time_ms, ()))
+        self._expire(post.time_ms)
+
+    def _expire(self, time_ms: int) -> None:
         while self._order and (
             self._numbers > NUMBERS_MAX or self._of[self._order[0]][0].time_ms + REMEMBERED_MS < time_ms
         ):

@@ -42,8 +42,6 @@ if TYPE_CHECKING:
 KIND_SETTINGS = 41
 LEVEL = 3
 TITLE_MAX_CHARACTERS = 80
-_REFUSED_MAX = 100_000
-"""More posts than a worker has unanswered."""
 _CONTROL = re.compile("[\x00-\x1f\x7f-\x9f]")
 
 
@@ -141,8 +139,6 @@ class RoomSettings(Part):
         """By room key. Other rooms have `DEFAULT`."""
         self.restricted: set[bytes] = set()
         """The keys of the rooms that refuse some posts."""
-        self.refused_posts: dict[int, str] = {}
-        """The codes of the latest refused posts, by ascending ID. Only for their answers: no snapshot has them."""
         self._changed_at: dict[bytes, int] = {}
 
     def __bool__(self) -> bool:
@@ -182,9 +178,7 @@ class RoomSettings(Part):
         if refusal is None:
             return True
         state.changes.void(state.room(post.key), post.key, post.index)
-        self.refused_posts[post.index] = refusal
-        if len(self.refused_posts) > _REFUSED_MAX:
-            del self.refused_posts[next(iter(self.refused_posts))]
+        state.refuse_write(post.index, refusal)
         self._journal.note(PostRefused(post.index))
         return False
 

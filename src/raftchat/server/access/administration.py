@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from raftchat.chat import principals
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, LOOPBACK, By, record
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.audit.record import LEVEL, Values
@@ -145,6 +146,12 @@ class Manager(NamedTuple):
         by, room = self.by, self.owner_of
         command = record(what, of, by, values) if room is None else note(room, what, of, by, values)
         await commit_account_change(services, self.session, command)
+
+    def principal(self, services: Services) -> bytes:
+        """For the command after `audit`: the right may end between the two entries."""
+        if self.session is None or self.by.account != self.session.account.id:
+            return b""  # A local client's right comes from its connection.
+        return principals.encode(services.replica.state, principals.Kind.MANAGER, self.session.id)
 
 
 def cluster_manager(services: Services, caller: Caller) -> Manager:

@@ -36,18 +36,25 @@ def outcome_of(
     return decided
 
 
-async def commit_change(services: Services, command: Command, on_commit: _OnCommit = None) -> Posted:
-    """Commit a command. On return this worker has applied it. Raises Problem as a post does, or `upgrade_pending`."""
+async def commit_change(
+    services: Services, command: Command, on_commit: _OnCommit = None, *, principal: bytes = b""
+) -> Posted:
+    """Commit a command. On return this worker has applied it. Raises Problem as a post does, or `upgrade_pending`.
+
+    `principal`: for a command that does not itself check the right of who sent it (`chat/principals.py`).
+    """
     # If a route has missed a check, its request fails. Once committed, the command would halt every node.
     values.check(command)
     await services.require_level(COMMANDS[command.kind].since_level)
-    outcome = await outcome_of(services.link.propose_alone, services.pack(*command), on_commit)
+    outcome = await outcome_of(services.link.propose_alone, services.pack(*command, principal), on_commit)
     if isinstance(outcome, Failure):
         raise failed_change(outcome)
     return outcome
 
 
-async def commit_account_change(services: Services, session: Session | None, command: Command) -> int:
+async def commit_account_change(
+    services: Services, session: Session | None, command: Command, *, principal: bytes = b""
+) -> int:
     """Commit and apply a command about accounts or private rooms, and return its index.
 
     The command has no effect if `session` has ended when it is applied. Raises Problem as a post does, or with the
@@ -63,7 +70,7 @@ async def commit_account_change(services: Services, session: Session | None, com
         nonlocal refusal
         refusal = services.replica.state.refusal(posted.id)
 
-    posted = await commit_change(services, command, read_refusal)
+    posted = await commit_change(services, command, read_refusal, principal=principal)
     if refusal is not None:
         raise refused_command(refusal)
     return posted.id

@@ -17,7 +17,7 @@ from raftchat.server.actions import posting
 from raftchat.server.actions.changing import edit_command
 from raftchat.server.actions.message_fields import Draft, require_text
 from raftchat.server.actions.reach import message_not_found, reach_message, reach_room, stored_message, thread_of
-from raftchat.server.actions.writing import Writer, logged_in_bot
+from raftchat.server.actions.writing import Writer, logged_in_bot, principal_of
 from raftchat.server.feeds.answers import AnswersFeed, Hint
 from raftchat.server.http.problems import Kind, Problem, declare
 from raftchat.server.services.answer_tails import AnswerTails, Tail, TailLost
@@ -168,7 +168,9 @@ async def _end(services: Services, session: Session | None, id: int, draft: Draf
             draft.text if draft.text.strip() else found.text, draft.mentioning, {**draft.members, "Streaming": ending}
         )
         try:
-            await commit_change(services, edit_command(services, session, answer.key, found, answer.bot, last))
+            command = edit_command(services, session, answer.key, found, answer.bot, last)
+            principal = b"" if session is None else principal_of(services, session)
+            await commit_change(services, command, principal=principal)
             return
         except Problem as problem:
             if not (attempts_left and (problem.retryable or problem.code == "outcome_unknown")):

@@ -15,6 +15,7 @@ from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.commands import Command, delete_message, edit_message, parse_change
 from raftchat.chat.errors import Refused
 from raftchat.chat.links.preview import if_linked
+from raftchat.chat.messages.keys import key_after
 from raftchat.ipc.outcome import Failure, Posted
 from raftchat.server.access.administration import room_manager
 from raftchat.server.access.commits import outcome_of
@@ -22,7 +23,7 @@ from raftchat.server.access.identity import require_current
 from raftchat.server.access.rights import auth_open, login_required, require_room, require_unarchived
 from raftchat.server.actions.message_fields import Draft, conversation_members
 from raftchat.server.actions.reach import Message, find_message, message_not_found, reach_message, stored_message
-from raftchat.server.actions.writing import Writer, failed, logged_in, propose
+from raftchat.server.actions.writing import Writer, failed, logged_in, principal_of, propose
 from raftchat.server.http.problems import Kind, Problem, declare, refused_body, refused_command
 from raftchat.server.services.services import Services
 
@@ -108,7 +109,7 @@ async def delete(services: Services, writer: Writer, room: bytes, message_id: in
     session = writer.session
     found = await find_message(services, writer, room, message_id)
     if session is not None and found is not None and _is_author(services, session, found):
-        by = session.account.id
+        by, principal = session.account.id, None
     else:
         try:
             manager = await room_manager(services, writer, room)
@@ -123,7 +124,8 @@ async def delete(services: Services, writer: Writer, room: bytes, message_id: in
         if stored_message(services, room, message_id) is None:
             return
         await manager.audit(services, "delete message", f"{room.decode()} {message_id}")
-    await _commit(services, session, delete_message(room, message_id, by), key)
+        principal = manager.principal(services)
+    await _commit(services, session, delete_message(room, message_id, by), key, principal)
 
 
 def _is_author(services: Services, session: Session, found: Message) -> bool:
@@ -143,11 +145,15 @@ def _not_author(services: Services, session: Session | None) -> Problem:
     return Problem("not_author", "Only its author, an owner of its room, or an administrator may delete a message.")
 
 
-async def _commit(services: Services, session: Session | None, command: Command, key: bytes | None) -> Posted | None:
+async def _commit(
+    services: Services, session: Session | None, command: Command, key: bytes | None, principal: bytes | None = None
+) -> Posted | None:
     """Commit an edit or deletion; None if the message is gone. Raises Problem as a post does, and `token_invalid`,
-    `too_many_edits`, `too_many_own_changes`, `too_many_changes`."""
+    `too_many_edits`, `too_many_own_changes`, `too_many_changes`. `principal`: by default the session's."""
     change = parse_change(*command)
     require_current(services, session)
+    if principal is None:
+        principal = principal_of(services, session)
     took_effect = False
 
     def check_effect(posted: Posted) -> None:
@@ -157,16 +163,22 @@ async def _commit(services: Services, session: Session | None, command: Command,
         # Only the last change is known. An edit that another one has followed is as good as done.
         took_effect = last is not None and (last.entry >= posted.id if change.text else last.entry == posted.id)
 
-    outcome = await outcome_of(partial(propose, services, key), command, check_effect)
+    outcome = await outcome_of(partial(propose, services, principal, key), command, check_effect)
+    if outcome is Failure.MESSAGE_NOT_FOUND:
+        return None
     if isinstance(outcome, Failure):
         raise failed(services, outcome, keyed=key is not None)
     if key is not None and not took_effect:
         # This may repeat an earlier request, whose entry this worker has not applied yet.
         await services.wait_applied(outcome.id)
         check_effect(outcome)
-    if took_effect:
+    state = services.replica.state
+    if took_effect and outcome.id not in state.refused_writes:
         return outcome
-    if stored_message(services, command.key, change.id) is not None:
-        state = services.replica.state
-        raise refused_command(state.changes.change_refusal(state, command.key, change) or "too_many_changes")
-    return None
+    if stored_message(services, command.key, change.id) is None:
+        return None
+    refusal = state.changes.change_refusal(state, command.key, change)
+    if refusal is None and key is not None and outcome.before:
+        # The log refused the earlier request with this key, but this one has passed the checks.
+        return await _commit(services, session, command, key_after(key, outcome.id), principal)
+    raise refused_command(refusal or "too_many_changes")

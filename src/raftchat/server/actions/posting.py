@@ -3,20 +3,21 @@
 `post` does everything. The fast path and WebSockets cannot afford a task for each post. Unless a post must wait,
 they call `check` and propose its result at once.
 
-A repeated post usually gets the first answer. If somebody has removed the room since, or the room refused it, the
+A repeated post usually gets the first answer. If somebody has removed the room since, or the log refused it, the
 message is posted again. Its new key is derived from the old key and the old ID. So it is reposted only once, whichever
 nodes are asked and whatever version leads.
 """
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Awaitable, Sequence
 from contextlib import AbstractAsyncContextManager, suppress
 from functools import partial
 from typing import Any
 
 import orjson
 
+from raftchat.chat import principals
 from raftchat.chat.accounts.account_commands import SessionKind
 from raftchat.chat.accounts.accounts import Account, Session
 from raftchat.chat.commands import KIND_POST, Command
@@ -44,7 +45,7 @@ from raftchat.server.actions.message_fields import (
     needs_preparing,
     prepare_members,
 )
-from raftchat.server.actions.writing import Writer, failed, propose
+from raftchat.server.actions.writing import Writer, failed, principal_of, propose
 from raftchat.server.files.receiving import IncomingFile
 from raftchat.server.files.storing import require_file_limits, store_on_majority
 from raftchat.server.http.problems import Problem, refused_body
@@ -86,7 +87,7 @@ async def post_as_hook(
     except Refused as refused:
         raise refused_body(refused) from None
     _require_admitted(services, room, body["User"], members)
-    return await commit(services, None, room, value, key)
+    return await commit(services, None, room, value, key, hook["ID"])
 
 
 # The checks
@@ -228,41 +229,59 @@ async def prepare_upload(services: Services, writer: Writer, room: bytes, upload
 # The outcome
 
 
-async def commit(services: Services, session: Session | None, room: bytes, value: bytes, key: bytes | None) -> Posted:
-    """Commit the `value` of a checked post. Raises Problem."""
-    outcome = await outcome_of(partial(propose, services, key), Command(KIND_POST, room, value))
+async def commit(
+    services: Services, session: Session | None, room: bytes, value: bytes, key: bytes | None, hook: int = 0
+) -> Posted:
+    """Commit the `value` of a checked post. `hook`: the ID of the incoming hook that posts, if any. Raises Problem."""
+    outcome = await _propose(services, session, room, value, key, hook)
     if key is not None:
-        outcome = await final_outcome(services, session, room, value, key, outcome)
+        outcome = await final_outcome(services, session, room, value, key, outcome, hook)
     if isinstance(outcome, Failure):
         raise failed(services, outcome, keyed=key is not None)
     return outcome
 
 
+def _propose(
+    services: Services, session: Session | None, room: bytes, value: bytes, key: bytes | None, hook: int
+) -> Awaitable[Outcome]:
+    state = services.replica.state
+    principal = principals.encode(state, principals.Kind.HOOK, hook) if hook else principal_of(services, session)
+    return outcome_of(partial(propose, services, principal, key), Command(KIND_POST, room, value))
+
+
 def is_final(services: Services, room: bytes, outcome: Outcome) -> bool:
     """Whether the outcome of a keyed post to this room is final. If not, call `final_outcome`."""
     if not isinstance(outcome, Posted):
-        return True
+        return outcome is not Failure.TOKEN_INVALID
     return not outcome.before and not services.replica.state.removed_rooms.had(room, outcome.id)
 
 
 async def final_outcome(
-    services: Services, session: Session | None, room: bytes, value: bytes, key: bytes, outcome: Outcome
+    services: Services, session: Session | None, room: bytes, value: bytes, key: bytes, outcome: Outcome, hook: int = 0
 ) -> Outcome:
-    """The final outcome of a keyed post. Posts the record's `value` again if the message was removed with its room.
+    """The final outcome of a keyed post. Posts the record's `value` again if it was refused, or removed with its room.
 
-    On return this worker has applied the message, unless the node is behind. Raises Problem if the client may no longer
-    post it.
+    If it is `Posted`, this worker has applied the message. Raises Problem if the client may no longer post it.
     """
+    if outcome is Failure.TOKEN_INVALID:
+        # The refused entry may be that of an earlier request with this key, whose token has ended.
+        require_current(services, session)
+        outcome = await _propose(services, session, room, value, key, hook)
     while isinstance(outcome, Posted) and not is_final(services, room, outcome):
         with suppress(Problem):
             # The post, or the removal of its room, may just have happened through another node.
             await services.wait_readable(local=False, min_index=outcome.id)
         state = services.replica.state
+        if state.applied_index < outcome.id:
+            return Failure.UNKNOWN  # The entry is committed, but the log may have refused it.
         if not state.removed_rooms.had(room, outcome.id) and not state.changes.is_void(outcome.id):
             break
-        require_current(services, session)
-        _require_right(services, session, room)
-        require_name(services, orjson.loads(b"{%b}" % value)["User"], session)
+        if not hook:
+            require_current(services, session)
+            _require_right(services, session, room)
+            require_name(services, orjson.loads(b"{%b}" % value)["User"], session)
+        elif hook not in state.hooks.by_id:
+            raise Problem("hook_not_found")
         key = key_after(key, outcome.id)
-        outcome = await outcome_of(partial(propose, services, key), Command(KIND_POST, room, value))
+        outcome = await _propose(services, session, room, value, key, hook)
     return outcome

@@ -11,7 +11,7 @@ from raftchat.ipc.outcome import Failure, Posted
 from raftchat.server.access.commits import outcome_of
 from raftchat.server.access.rights import require_room
 from raftchat.server.actions.reach import Message, find_message
-from raftchat.server.actions.writing import Writer, logged_in
+from raftchat.server.actions.writing import Writer, logged_in, principal_of
 from raftchat.server.http.problems import Problem, failed_change, refused_command
 from raftchat.server.services.services import Services
 from raftchat.slack_text.emoji_names import emoji_of, usual_form
@@ -59,13 +59,13 @@ async def _toggle(services: Services, session: Session, found: Message | None, c
     elif services.replica.state.conversation.is_done(room, toggle):
         return False
     else:
-        refusal = await _commit(services, bind_to_session(command, session.account.id, session.id))
+        refusal = await _commit(services, session, command)
     if refusal is not None and (toggle.on or refusal != "message_not_found"):
         raise refused_command(refusal)
     return refusal is None
 
 
-async def _commit(services: Services, command: Command) -> str | None:
+async def _commit(services: Services, session: Session, command: Command) -> str | None:
     """Why the command had no effect, if so. Reactions are frequent, so they share batches with posts."""
     refusal = None
 
@@ -73,7 +73,11 @@ async def _commit(services: Services, command: Command) -> str | None:
         nonlocal refusal
         refusal = services.replica.state.refusal(posted.id)
 
-    outcome = await outcome_of(services.link.propose, services.pack(*command), read_refusal)
+    bound = bind_to_session(command, session.account.id, session.id)
+    record = services.pack(*bound, principal_of(services, session))
+    outcome = await outcome_of(services.link.propose, record, read_refusal)
+    if outcome is Failure.MESSAGE_NOT_FOUND:
+        return "message_not_found"
     if isinstance(outcome, Failure):
         raise failed_change(outcome)
     return refusal

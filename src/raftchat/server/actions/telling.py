@@ -42,6 +42,6 @@ async def post_once(services: Services, people: set[int], value: bytes, label: s
     room = await direct_room(services, people)
     # All clients share the idempotency keys. The room's name is random, so nobody else can use this one up.
     key = b"%b/%b" % (room, label.encode())
-    outcome = await outcome_of(partial(propose, services, key), Command(KIND_POST, room, value))
+    outcome = await outcome_of(partial(propose, services, b"", key), Command(KIND_POST, room, value))
     if isinstance(outcome, Failure) and outcome is not Failure.KEY_REUSED:
         raise failed_change(outcome)

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from raftchat.chat import values
+from raftchat.chat import principals, values
 from raftchat.chat.accounts.account_commands import bind_to_session
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.commands import Command
@@ -58,12 +58,26 @@ def logged_in(caller: Caller) -> Session:
     return caller.session
 
 
-def propose(services: Services, key: bytes | None, command: Command, decided: Callable[[Outcome], None]) -> None:
-    """Add a checked command to the next batch. `key`: the idempotency key as the client sent it."""
+def principal_of(services: Services, session: Session | None) -> bytes:
+    """Return the principal of whoever writes in a room. Call it right after the checks, before anything is awaited."""
+    state = services.replica.state
+    if session is None:
+        return principals.of_guest(state, may_use_any_name=services.auth == "open")
+    return principals.encode(state, principals.Kind.SESSION, session.id)
+
+
+def propose(
+    services: Services, principal: bytes, key: bytes | None, command: Command, decided: Callable[[Outcome], None]
+) -> None:
+    """Add a checked command to the next batch.
+
+    `principal`: by whose right (`chat/principals.py`); empty for the cluster's own. `key`: the idempotency key as the
+    client sent it.
+    """
     if key is None:
-        services.link.propose(services.pack(*command), decided)
+        services.link.propose(services.pack(*command, principal), decided)
     else:
-        meta = meta_of(key, command.key, repeatable(command.value))
+        meta = meta_of(key, command.key, repeatable(command.value)) + principal
         services.link.propose(services.pack(*command, meta), decided, digest_of(other_form(key)))
 
 
@@ -91,6 +105,6 @@ def failed(services: Services, failure: Failure, *, keyed: bool = False) -> Prob
     """Count a failed post and return its answer. `keyed`: it has an idempotency key, so a retry is always safe."""
     if failure is Failure.UNKNOWN:
         services.counters.posts_unknown += 1
-    elif failure not in (Failure.ROOM_ARCHIVED, Failure.ANNOUNCEMENTS_ONLY):  # These are no fault of the cluster.
+    elif not failure.is_refusal:  # That is no fault of the cluster.
         services.counters.posts_failed += 1
     return failed_post(failure, keyed=keyed)

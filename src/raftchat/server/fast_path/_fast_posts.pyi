@@ -44,6 +44,7 @@ class Permit:
         value_start: bytes,
         hashed_start: bytes,
         *,
+        principal: bytes,
         reply_flags: bytes,
         until_ms: float,
         must_catch_up: bool,

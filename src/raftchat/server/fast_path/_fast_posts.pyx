@@ -85,16 +85,17 @@ cdef class Permit:
     """The cached result of Python's checks, for all posts that differ only in text, idempotency key and `ReplyTo`."""
     cdef readonly object session
     cdef readonly bytes room
-    cdef bytes reply_flags, value_start, hashed_start
+    cdef bytes principal, reply_flags, value_start, hashed_start
     cdef double until_ms
     cdef bint must_catch_up, takes_mentions
 
     def __init__(
         self, session, bytes room not None, bytes value_start not None, bytes hashed_start not None, *,
-        bytes reply_flags not None, double until_ms, bint must_catch_up, bint takes_mentions
+        bytes principal not None, bytes reply_flags not None, double until_ms, bint must_catch_up, bint takes_mentions
     ):
         self.session = session
         self.room = room
+        self.principal = principal
         self.reply_flags = reply_flags
         self.value_start = value_start
         self.hashed_start = hashed_start
@@ -153,7 +154,7 @@ cdef class FastPost:
     cdef bytes record(self):
         """The unstamped record, as `actions.writing.propose` packs it."""
         cdef Permit permit = self.permit
-        cdef size_t meta_size = 0 if self.key is None else META_BYTES
+        cdef size_t meta_size = (0 if self.key is None else META_BYTES) + PyBytes_GET_SIZE(permit.principal)
         cdef size_t room_size = PyBytes_GET_SIZE(permit.room)
         cdef size_t size = room_size + meta_size + PyBytes_GET_SIZE(self.value_start) + self.text_size + 1
         cdef bytes packed = PyBytes_FromStringAndSize(NULL, HEADER_BYTES + ((size + 7) & ~<size_t>7))
@@ -166,10 +167,10 @@ cdef class FastPost:
         record.key_size = room_size
         record.meta_size = meta_size
         at = _put_bytes(at + HEADER_BYTES, permit.room)
-        if meta_size:
+        if self.key is not None:
             digest, content = digest_of(self.key), self.content_digest()
             at = _put(_put(at, PyBytes_AS_STRING(digest), DIGEST_BYTES), <const char *>&content, sizeof(content))
-        at = self.put_value(at, self.value_start)
+        at = self.put_value(_put_bytes(at, permit.principal), self.value_start)
         memset(at, 0, -size & 7)
         assert at + (-size & 7) == PyBytes_AS_STRING(packed) + PyBytes_GET_SIZE(packed)
         return packed

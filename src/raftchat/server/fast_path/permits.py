@@ -21,7 +21,7 @@ from raftchat.server.actions.posting import (
     must_wait,
 )
 from raftchat.server.actions.reach import thread_of
-from raftchat.server.actions.writing import admit
+from raftchat.server.actions.writing import admit, principal_of
 from raftchat.server.fast_path._fast_posts import FastPosts, Permit
 from raftchat.server.http.json_body import json_of
 from raftchat.server.http.problems import Problem
@@ -72,6 +72,7 @@ def permit(
         room,
         value_start,
         content_of(room, repeatable(value)).removesuffix(_TEXT_END),
+        principal=principal_of(services, session),
         reply_flags=reply_flags,
         until_ms=inf if session is None else end_of(session),
         must_catch_up=parent > 0 or (session is None and services.watches_guests),

@@ -26,7 +26,7 @@ from raftchat.server.actions.posting import (
     must_wait,
     prepare_caught_up,
 )
-from raftchat.server.actions.writing import Writer, admit, failed, propose
+from raftchat.server.actions.writing import Writer, admit, failed, principal_of, propose
 from raftchat.server.fast_path import permits
 from raftchat.server.fast_path._fast_posts import FastPosts, PostHead
 from raftchat.server.fast_path.cycle import NO_EVENT, Connection, FastCycle, lines
@@ -122,7 +122,8 @@ class PostCycle(FastCycle):
 
     def _propose(self, session: Session | None, room: bytes, value: bytes) -> None:
         decided = partial(self.end, session, room, value, self._began_s)
-        propose(self._services, self._key, Command(KIND_POST, room, value), decided)
+        principal = principal_of(self._services, session)
+        propose(self._services, principal, self._key, Command(KIND_POST, room, value), decided)
 
     def end(self, session: Session | None, room: bytes, value: bytes, began_s: float, outcome: Outcome) -> None:
         """Answer a post that was proposed with this record's `value`."""

@@ -389,8 +389,7 @@ _FAILURES = {
     Failure.DISK_FULL: "disk_full",
     Failure.SHUTTING_DOWN: "shutting_down",
     Failure.KEY_REUSED: "key_reused",
-    Failure.ROOM_ARCHIVED: "room_archived",
-    Failure.ANNOUNCEMENTS_ONLY: "announcements_only",
+    **{failure: failure.name.lower() for failure in Failure if failure.is_refusal},
 }
 
 

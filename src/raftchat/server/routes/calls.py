@@ -79,7 +79,7 @@ async def _put_service(services: Services, request: Request) -> Response:
         raise Problem(refused.code, refused.detail) from None
     await services.require_level(LEVEL)
     await manager.audit(services, "set calls", template[:200], {"URL": template})
-    await commit_account_change(services, manager.session, command)
+    await commit_account_change(services, manager.session, command, principal=manager.principal(services))
     return json_response(services, CallService(template))
 
 

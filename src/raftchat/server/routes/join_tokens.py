@@ -82,7 +82,11 @@ async def _create_join_token(services: Services, request: Request) -> Response:
         services.random_bytes(SECRET_SIZE_BYTES), bytes.fromhex(port["Fingerprint"]), tuple(urls[:_ADDRESSES_MAX])
     )
     await manager.audit(services, "create join token", "", {"Replaces": replaces} if replaces else {})
-    await commit_change(services, CreateToken(token.digest, manager.by.account, replaces or 0, replaced_url).command())
+    await commit_change(
+        services,
+        CreateToken(token.digest, manager.by.account, replaces or 0, replaced_url).command(),
+        principal=manager.principal(services),
+    )
     is_local = not port["HasKey"] or any(_is_loopback(url) for url in urls)
     ends_ms = services.replica.state.join_tokens.tokens[token.digest].created_ms + VALID_MS
     voters = sum(member.role == "voter" for member in members.values())

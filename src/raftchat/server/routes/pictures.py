@@ -95,7 +95,7 @@ async def _delete_avatar(services: Services, request: Request) -> Response:
     if (account := services.replica.state.accounts.resolve(user_of_segment(request.path_params["user"]))) is None:
         raise Problem("account_not_found")
     await manager.audit(services, "remove avatar", account.name)
-    return await _delete(services, request, account.id)
+    return await _delete(services, request, account.id, manager.principal(services))
 
 
 @api.Route(
@@ -144,8 +144,9 @@ async def _put_logo(services: Services, request: Request) -> Response:
 )
 async def _delete_logo(services: Services, request: Request) -> Response:
     await settle_read(services, request)
-    await cluster_manager(services, caller_of(request.scope)).audit(services, "remove logo", "")
-    return await _delete(services, request, LOGO)
+    manager = cluster_manager(services, caller_of(request.scope))
+    await manager.audit(services, "remove logo", "")
+    return await _delete(services, request, LOGO, manager.principal(services))
 
 
 @asynccontextmanager
@@ -171,12 +172,15 @@ async def stored_picture(
 
 async def _put(services: Services, request: Request, owner: int, manager: Manager | None = None) -> Response:
     async with stored_picture(services, request, manager, ("set logo", "")) as picture:
-        await commit_account_change(services, session_of(request.scope), set_picture(owner, *picture))
+        principal = manager.principal(services) if manager else b""
+        await commit_account_change(
+            services, session_of(request.scope), set_picture(owner, *picture), principal=principal
+        )
     return json_response(services, {"Hash": picture[0]})
 
 
-async def _delete(services: Services, request: Request, owner: int) -> Response:
-    await commit_account_change(services, session_of(request.scope), remove_picture(owner))
+async def _delete(services: Services, request: Request, owner: int, principal: bytes = b"") -> Response:
+    await commit_account_change(services, session_of(request.scope), remove_picture(owner), principal=principal)
     return no_content(services)
 
 

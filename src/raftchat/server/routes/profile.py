@@ -17,7 +17,7 @@ from raftchat.chat.commands import Command
 from raftchat.chat.errors import Refused
 from raftchat.server.access.administration import administrator, cluster_manager
 from raftchat.server.access.commits import commit_account_change
-from raftchat.server.access.identity import caller_of, require_current, session_of
+from raftchat.server.access.identity import caller_of, require_current
 from raftchat.server.access.respond import json_response
 from raftchat.server.access.rights import require_all_rooms
 from raftchat.server.actions.writing import admit
@@ -133,6 +133,7 @@ async def _put_other(services: Services, request: Request) -> Response:
     await services.require_level(LEVEL)
     # Not the texts themselves, which are erased when they are replaced.
     values: Values = {"Fields": list(to_builtins(new))}
-    await cluster_manager(services, caller_of(request.scope)).audit(services, "change profile", account.name, values)
-    await commit_account_change(services, session_of(request.scope), command)
+    manager = cluster_manager(services, caller_of(request.scope))
+    await manager.audit(services, "change profile", account.name, values)
+    await commit_account_change(services, manager.session, command, principal=manager.principal(services))
     return json_response(services, _shown(services, account))

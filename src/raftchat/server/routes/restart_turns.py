@@ -98,5 +98,5 @@ async def _retry_versions(services: Services, request: Request) -> Response:
     manager = cluster_manager(services, caller_of(request.scope))
     await services.require_level(LEVEL)
     await manager.audit(services, "retry upgrade", "")
-    await commit_account_change(services, None, ForgetFailures().command())
+    await commit_account_change(services, None, ForgetFailures().command(), principal=manager.principal(services))
     return no_content(services)

@@ -145,7 +145,7 @@ async def _put(services: Services, request: Request) -> Response:
     if policy.max_file_bytes is not None:
         await services.require_level(FILES_LEVEL)
     await manager.audit(services, "set retention", key.decode(), dict(policy.shown(cluster=not key)))
-    await commit_change(services, set_retention(key, policy))
+    await commit_change(services, set_retention(key, policy), principal=manager.principal(services))
     return json_response(services, {**_policy_json(services, key), **await _held_back(services, key, policy)})
 
 
@@ -216,7 +216,7 @@ async def _delete(services: Services, request: Request) -> Response:
         await services.wait_current()
     if _stored(services, key) is not None:
         await manager.audit(services, "remove retention", key.decode())
-        await commit_change(services, set_retention(key, None))
+        await commit_change(services, set_retention(key, None), principal=manager.principal(services))
     return no_content(services)
 
 

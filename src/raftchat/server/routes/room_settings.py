@@ -116,7 +116,9 @@ async def _put_settings(services: Services, request: Request) -> Response:
     what, values = audited_change(old, old.changed_by(change), is_private=key in state.access.rooms)
     if what:
         await manager.audit(services, what, key.decode(), values)
-        await commit_account_change(services, writer.session, change.command(key))
+        await commit_account_change(
+            services, writer.session, change.command(key), principal=manager.principal(services)
+        )
     title, *flags = state.room_settings.get(key)
     # Administrators also manage rooms that they may not read.
     if services.visibility.is_hidden(writer.session, key):

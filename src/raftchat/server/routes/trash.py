@@ -81,7 +81,9 @@ async def _trash_room(services: Services, request: Request) -> Response:
         raise Problem(refusal)
     if key not in state.trash.rooms:
         await manager.audit(services, "move room to trash", key.decode())
-        await commit_account_change(services, None, TrashRoom(manager.by.account).command(key))
+        await commit_account_change(
+            services, None, TrashRoom(manager.by.account).command(key), principal=manager.principal(services)
+        )
     return no_content(services)
 
 
@@ -102,7 +104,7 @@ async def _restore_room(services: Services, request: Request) -> Response:
     state = services.replica.state
     if key in state.trash.rooms:
         await manager.audit(services, "restore room", key.decode())
-        await commit_account_change(services, None, RestoreRoom().command(key))
+        await commit_account_change(services, None, RestoreRoom().command(key), principal=manager.principal(services))
     elif not state.is_listed(key) or state.access.is_vacant(key):
         raise Problem("room_not_found", "The trash has no such room.")
     return no_content(services)

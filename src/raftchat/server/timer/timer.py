@@ -13,6 +13,7 @@ from functools import partial
 from itertools import islice
 
 from raftchat._log import LogError
+from raftchat.chat import principals
 from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.messages.message import encode_post
 from raftchat.chat.schedule.clock import LIMIT_LEVEL, Tick
@@ -168,7 +169,8 @@ class Timer:
         if item.at_ms + LATE_MAX_HOURS * 3_600_000 < now_ms and not item.repeats:
             return "too_late"
         try:
-            await self._post(item, item.key, post_value_of(self._services, item, state.schedule.rows.content(item.id)))
+            value = post_value_of(self._services, item, state.schedule.rows.content(item.id))
+            await self._post(item, item.key, value, principals.encode(state, principals.Kind.ACCOUNT, item.account))
         except Problem as problem:
             if problem.retryable or problem.code == "unreadable":
                 raise
@@ -182,12 +184,12 @@ class Timer:
         if self._waits(item):
             await self._post(item, room, encode_post(sender.name, *notice_of(self._services, item)))
 
-    async def _post(self, item: Item, room: bytes, value: bytes) -> None:
+    async def _post(self, item: Item, room: bytes, value: bytes, principal: bytes = b"") -> None:
         """On return it is applied here. Raises Problem."""
         services = self._services
         # No client's key has a line feed.
         key = b"scheduled\n%d\n%d\n%b" % (item.id, item.changed_at, item.failure)
-        outcome = await outcome_of(partial(propose, services, key), Command(KIND_POST, room, value))
+        outcome = await outcome_of(partial(propose, services, principal, key), Command(KIND_POST, room, value))
         if isinstance(outcome, Failure) and outcome is not Failure.KEY_REUSED:
             raise failed_post(outcome, keyed=True)
         if self._waits(item):

@@ -15,12 +15,12 @@ from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.errors import Refused
 from raftchat.chat.text import room_key
-from raftchat.ipc.outcome import Failure, Outcome, Posted
+from raftchat.ipc.outcome import Failure, Outcome
 from raftchat.server.access.caller import Caller
 from raftchat.server.access.rights import may_be_refused
 from raftchat.server.actions.message_fields import needs_preparing
 from raftchat.server.actions.posting import check, final_outcome, is_final, prepare_caught_up
-from raftchat.server.actions.writing import Writer, admit, failed, propose
+from raftchat.server.actions.writing import Writer, admit, failed, principal_of, propose
 from raftchat.server.http.idempotency import check_key
 from raftchat.server.http.problems import Problem, refused_name
 from raftchat.server.services.fanout.hub import Sink
@@ -173,13 +173,13 @@ class SocketPosts:
         """Raises Problem `invalid_key`."""
         services = self._services
         decided = partial(self._decided, key, services.clock_s())
+        principal = principal_of(services, writer.session)
         if key is None:
-            services.link.propose(services.pack(KIND_POST, room, value), decided)
+            services.link.propose(services.pack(KIND_POST, room, value, principal), decided)
         else:
             command, idempotency = Command(KIND_POST, room, value), _checked(key, services.config.key_size_max_bytes)
-            propose(
-                services, idempotency, command, partial(self._settle, writer.session, command, idempotency, decided)
-            )
+            settle = partial(self._settle, writer.session, command, idempotency, decided)
+            propose(services, principal, idempotency, command, settle)
 
     def _end(self, key: str | None, problem: Problem | None) -> None:
         """Finish a post without an outcome. `problem` is None if the socket is closed."""
@@ -238,9 +238,6 @@ class SocketPosts:
         except Exception as error:
             self._end(idempotency.decode(), services.faults.problem_of("answering a post", error))
             return
-        if isinstance(outcome, Posted) and outcome.id > services.replica.applied_index:
-            # This node is behind, so lower IDs would follow the `Ack`. The client learns the ID when it retries.
-            outcome = Failure.UNKNOWN
         decided(outcome)
 
     def _decided(self, key: str | None, began_s: float, outcome: Outcome) -> None:

@@ -94,7 +94,7 @@ async def _order_certificates(services: Services, request: Request) -> Response:
     manager = cluster_manager(services, caller_of(request.scope))
     _require_domain(services)
     await manager.audit(services, "order certificates", "")
-    await commit_change(services, OrderNow().command())
+    await commit_change(services, OrderNow().command(), principal=manager.principal(services))
     return no_content(services)
 
 
@@ -125,7 +125,7 @@ async def _replace_certificates(services: Services, request: Request) -> Respons
         )
     await manager.audit(services, "revoke certificates" if revokes else "replace certificates", "")
     act = ReplaceStolen(new_key(), services.config.acme_directory) if revokes else Replace()
-    await commit_change(services, act.command())
+    await commit_change(services, act.command(), principal=manager.principal(services))
     return no_content(services)
 
 

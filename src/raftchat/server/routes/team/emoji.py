@@ -7,6 +7,7 @@ from typing import Annotated
 from starlette.requests import Request
 from starlette.responses import Response
 
+from raftchat.chat.commands import Command
 from raftchat.chat.team.emoji import (
     ANY_SCRIPT_LEVEL,
     EMOJI_MAX,
@@ -18,7 +19,7 @@ from raftchat.chat.team.emoji import (
     normal_name,
 )
 from raftchat.chat.team.member_rights import OWN_EMOJI_MAX, SetOwnEmoji
-from raftchat.server.access.administration import administrator_or_member, cluster_manager
+from raftchat.server.access.administration import Manager, administrator_or_member, cluster_manager
 from raftchat.server.access.caller import Caller
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import caller_of
@@ -94,7 +95,7 @@ async def _put_emoji(services: Services, request: Request) -> Response:
         _admit_member(services, caller, by.account, name)
     async with stored_picture(services, request, manager, ("set emoji", name)) as picture:
         change = SetOwnEmoji(*by, name, picture) if is_member else SetEmoji(name, picture)
-        await commit_account_change(services, caller.session, change.command())
+        await _commit(services, caller, manager, change.command())
     return json_response(services, Emoji(name, picture[0]))
 
 
@@ -117,8 +118,14 @@ async def _delete_emoji(services: Services, request: Request) -> Response:
         else:
             await manager.audit(services, "remove emoji", name)
         change = SetOwnEmoji(*by, name) if is_member else SetEmoji(name)
-        await commit_account_change(services, caller.session, change.command())
+        await _commit(services, caller, manager, change.command())
     return no_content(services)
+
+
+async def _commit(services: Services, caller: Caller, manager: Manager | None, command: Command) -> None:
+    """`manager`: None for a member, whose command checks their right itself."""
+    principal = manager.principal(services) if manager else b""
+    await commit_account_change(services, caller.session, command, principal=principal)
 
 
 def _admit_member(services: Services, caller: Caller, account: int, name: str) -> None:

@@ -86,7 +86,9 @@ async def _put_group(services: Services, request: Request) -> Response:
         "Removed": _names(services, before - after),
     }
     await manager.audit(services, "set group", name, values)
-    await commit_account_change(services, manager.session, set_group(name, after).command())
+    await commit_account_change(
+        services, manager.session, set_group(name, after).command(), principal=manager.principal(services)
+    )
     return json_response(services, Group(name, sorted(each.name for each in accounts)))
 
 
@@ -104,7 +106,9 @@ async def _delete_group(services: Services, request: Request) -> Response:
     manager = cluster_manager(services, caller_of(request.scope))
     if group := services.replica.state.groups.resolve(user_of_segment(request.path_params["name"])):
         await manager.audit(services, "remove group", group.name)
-        await commit_account_change(services, manager.session, set_group(group.name, None).command())
+        await commit_account_change(
+            services, manager.session, set_group(group.name, None).command(), principal=manager.principal(services)
+        )
     return no_content(services)
 
 

@@ -168,7 +168,7 @@ cdef class SliceLoop:
     def _decide(self, applied):
         state = self.state
         try:
-            self._pending.decide(state.applied_index, self._reader.term_at, state.room_settings.refused_posts)
+            self._pending.decide(state.applied_index, self._reader.term_at, state.refused_writes)
         except IndexError:
             # The acceptance came so late that the entry has been compacted away.
             self._pending.abandon()

@@ -27,6 +27,7 @@ from raftchat.chat.conversation.store import Changed
 from raftchat.chat.messages.message import fields_of
 from raftchat.chat.messages.rendering import name_json, render_messages
 from raftchat.chat.retention import retention
+from raftchat.chat.rooms.settings import PostRefused
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.ipc.frames import Leader
@@ -34,7 +35,7 @@ from raftchat.log.authors import Names
 from raftchat.server.services.applying._slices import SliceLoop, Subscription
 from raftchat.server.services.applying.applied import Slice, Stage, Subscriber
 from raftchat.server.services.fanout.conversation_frames import ConversationFrames, differences
-from raftchat.server.services.fanout.edited_frames import EditedFrames
+from raftchat.server.services.fanout.edited_frames import EditedFrames, FramesWithout
 from raftchat.server.services.fanout.hub import Detail, FrameSource, Hub
 from raftchat.server.services.faults import Faults, Recovery
 from raftchat.server.services.link.pending import PendingPosts
@@ -245,6 +246,8 @@ class Replica(SliceLoop):
             source: FrameSource = self.reader
             if applied.edits:
                 source = EditedFrames(self.state.changes, self.reader, self.messages, self._rendering)
+            if applied.all_events and (refused := applied.events(PostRefused)):
+                source = FramesWithout(source, [post.id for post in refused])
             conversation = self._conversation_frames(source, applied) if applied.all_events else None
             self._hub.publish(source, applied.first_index, applied.last_index, self.state.access.rooms, conversation)
 

@@ -17,6 +17,25 @@ class Reader(FrameSource, rendering.Reader, Protocol):
     """The part of `_log.LogReader` that is needed."""
 
 
+class FramesWithout:
+    """A FrameSource that skips refused posts. One that would have been its room's first is not listed as deleted."""
+
+    def __init__(self, source: FrameSource, skipped: Sequence[int]) -> None:
+        """`skipped`: ascending IDs."""
+        self._source = source
+        self._skipped = skipped
+
+    def frames(
+        self, first_index: int, last_index: int, names: Mapping[bytes, bytes] | None, floor_of: FloorOf | None = None
+    ) -> list[tuple[bytes, bytes]]:
+        found: list[tuple[bytes, bytes]] = []
+        for stop in (*(id for id in self._skipped if first_index <= id <= last_index), last_index + 1):
+            if first_index < stop:
+                found += self._source.frames(first_index, stop - 1, names, floor_of)
+            first_index = stop + 1
+        return found
+
+
 class EditedFrames:
     """A FrameSource that shows messages in their current form, and adds a frame for each message's last change."""
 

@@ -109,7 +109,7 @@ cdef class PendingPosts:
     cpdef decide(self, uint64_t applied_index, term_at, dict refused=None):
         """Resolve all proposals that the committed entries up to `applied_index` decide.
 
-        `refused`: the codes of the posts that their rooms did not take, by ascending index.
+        `refused`: the codes of the entries that lacked a right, by ascending index.
         """
         if not self._accepted:
             return

@@ -1,0 +1,170 @@
+"""Principals: by whose right an entry was proposed. The log judges that right again, at the entry's own place.
+
+A worker checks a write against its own state, which may lag. So from feature level 6 on, a record's `meta` ends with
+its principal (docs/log-format.md). If the right has ended by then, a post is applied as deleted, a command has no
+effect, and the writer gets the refusal. These rules must never be stricter than a worker's on the same state.
+"""
+
+from __future__ import annotations
+
+from enum import IntEnum
+from math import inf
+from typing import TYPE_CHECKING
+
+import orjson
+
+from raftchat.chat.accounts.accounts import Account, Session
+from raftchat.chat.accounts.logins import lacks_factor, login_of
+from raftchat.chat.commands import KIND_POST
+from raftchat.chat.entries import Entry
+from raftchat.chat.messages.keys import META_SIZE_BYTES
+from raftchat.chat.rooms.access_commands import RoomRole
+
+if TYPE_CHECKING:
+    from raftchat.chat.state import ChatState
+
+LEVEL = 6
+_KIND_BITS = 3
+_CACHED_MAX = 100_000
+
+
+class Kind(IntEnum):
+    """The lowest bits of a principal. The others hold an ID."""
+
+    GUEST = 1
+    """The ID is the lowest that an account unknown to the worker can have. 0: a guest may use any name."""
+    SESSION = 2
+    """A session that may read the entry's room."""
+    MANAGER = 3
+    """A session of an administrator, or of an owner of the entry's room."""
+    ACCOUNT = 4
+    """An account that may read the room, logged in or not, as for a scheduled message."""
+    HOOK = 5
+
+
+def encode(state: ChatState, kind: Kind, id: int = 0) -> bytes:
+    """Return a principal as the end of a record's `meta`. It is empty while an older node is a member."""
+    return (id << _KIND_BITS | kind).to_bytes(8, "little").rstrip(b"\0") if state.level >= LEVEL else b""
+
+
+def of_guest(state: ChatState, *, may_use_any_name: bool) -> bytes:
+    """`encode` for a guest whose name was checked against this state."""
+    return encode(state, Kind.GUEST, 0 if may_use_any_name else state.accounts.newest_id + 1)
+
+
+def in_meta(meta: bytes) -> int:
+    """Return the principal in a record's `meta`, or 0 if it has none. `log/scan.pyx` does the same."""
+    rest = meta[META_SIZE_BYTES:] if len(meta) >= META_SIZE_BYTES else meta
+    return int.from_bytes(rest, "little") if len(rest) <= 8 else 0
+
+
+def refusal(state: ChatState, entry: Entry) -> str | None:
+    """Return why the principal of the next entry may not write it, as an error code, or None."""
+    if not (principal := in_meta(entry.meta)):
+        return None
+    verdict = _judge(state, principal, entry.key, entry.time_ms)
+    if verdict in ("room_private", "room_in_trash") and entry.kind != KIND_POST:
+        return "message_not_found"  # As a worker answers an edit or a reaction in a hidden room.
+    if verdict == "name_registered" and not _has_new_accounts_name(state, principal >> _KIND_BITS, entry):
+        return None
+    return verdict if isinstance(verdict, str) else None
+
+
+class ValidPrincipals:
+    """A cache of the principals that may post, each with the log time before which that holds without a command.
+
+    `chat/rooms/_posts.pyx` reads it, so that a post costs one look-up.
+    """
+
+    def __init__(self) -> None:
+        self.in_public: dict[int, float] = {}
+        """Those that may post in every public room."""
+        self.in_room: dict[tuple[int, bytes], float] = {}
+
+    def clear(self) -> None:
+        self.in_public.clear()
+        self.in_room.clear()
+
+    def learn(self, state: ChatState, principal: int, key: bytes, time_ms: int) -> bool:
+        """Return whether the principal may post in a room up to that log time, and cache it if so."""
+        if isinstance(verdict := _judge(state, principal, key, time_ms), str):
+            return False
+        if len(self.in_public) + len(self.in_room) >= _CACHED_MAX:
+            self.clear()
+        until_ms, is_for_all_public = verdict
+        if is_for_all_public and key not in state.access.rooms:
+            self.in_public[principal] = until_ms
+        else:
+            self.in_room[principal, key] = until_ms
+        return True
+
+
+_Verdict = str | tuple[float, bool]
+"""An error code; or when the right ends by itself, and whether it is the same in all public rooms."""
+
+
+def _judge(state: ChatState, principal: int, key: bytes, time_ms: int) -> _Verdict:
+    id, kind = divmod(principal, 1 << _KIND_BITS)
+    match kind:
+        case Kind.GUEST:
+            return _guest_refusal(state, id, key) or (inf, True)
+        case Kind.SESSION | Kind.MANAGER:
+            return _judge_session(state, state.accounts.sessions_by_id.get(id), key, time_ms, kind == Kind.MANAGER)
+        case Kind.ACCOUNT:
+            account = state.accounts.by_id.get(id)
+            if account is None or account.disabled or account.has_ended(time_ms):
+                return "account_disabled"
+            return _hidden(state, account, key) or (account.until_ms or inf, not account.is_external)
+        case Kind.HOOK:
+            return _hook_refusal(state, id, key) or (inf, False)
+    return "token_invalid"  # No version halts at a malformed post.
+
+
+def _judge_session(state: ChatState, session: Session | None, key: bytes, time_ms: int, manages: bool) -> _Verdict:
+    if session is None or login_of(session) is None:
+        return "token_invalid"
+    account = session.account
+    if state.accounts.session_ended((account.id, session.id), time_ms) or account.has_ended(time_ms):
+        return "token_invalid"
+    if lacks_factor(state, session):
+        return "factor_required"
+    until_ms = min(session.expires_ms, account.until_ms or inf)
+    if not manages:
+        return _hidden(state, account, key) or (until_ms, not account.is_external)
+    is_manager = account.is_admin or state.access.role(key, account.id) is RoomRole.OWNER
+    return (until_ms, False) if is_manager else "admin_only"
+
+
+def _guest_refusal(state: ChatState, unknown_from: int, key: bytes) -> str | None:
+    """`name_registered` only means that an account is new. `refusal` then looks at the post's name."""
+    if state.team.closed:
+        return "login_required"
+    has_new_account = 0 < unknown_from <= state.accounts.newest_id
+    return _hidden(state, None, key) or ("name_registered" if has_new_account else None)
+
+
+def _has_new_accounts_name(state: ChatState, unknown_from: int, post: Entry) -> bool:
+    """Only equal names count: which ones look alike depends on a node's version of Unicode."""
+    try:
+        user = orjson.loads(b"{%b}" % post.value).get("User")
+    except ValueError:
+        return False
+    return any(account.name == user for account in state.accounts.newer_than(unknown_from - 1))
+
+
+def _hook_refusal(state: ChatState, id: int, key: bytes) -> str | None:
+    if (hook := state.hooks.by_id.get(id)) is None:
+        return "hook_not_found"
+    if key in state.trash.rooms:
+        return "room_in_trash"
+    creator = state.accounts.by_id.get(hook.by)
+    is_out = creator is not None and (creator.disabled or creator.is_external)
+    return "account_disabled" if is_out or _hidden(state, creator, key) else None
+
+
+def _hidden(state: ChatState, account: Account | None, key: bytes) -> str | None:
+    """Return the error code if the account, or a guest, may not read the room."""
+    if key not in state.access.rooms if account is None else state.may_read(account.id, key):
+        return None
+    # An external person gets one answer for all names, so that it does not tell which exist.
+    return "room_in_trash" if key in state.trash.rooms and not (account and account.is_external) else "room_private"
