@@ -20,6 +20,9 @@ from raftchat.log.segment cimport Segment as SegmentFile
 from raftchat.log.sync cimport SyncPoint as SyncPoint_
 
 import os
+
+cdef enum:
+    KIND_SET_TIME_BACK = 90             # the only entry that may be older than the one before it
 from collections import namedtuple
 
 from raftchat.log.compact import Compacted, compact, place
@@ -157,9 +160,9 @@ cdef class Log:
     def append(self, records, uint64_t term, uint64_t time_ms):
         """Stamp unstamped records and append them: first and last index. One pass, no copy but into the mapping.
 
-        `time_ms` below `last_time_ms` is raised to it. Raises OSError (ENOSPC) when no segment can be made; then,
-        unless `failed`, nothing was appended. Raises BadBatch if `records` are not whole records, or one is larger than
-        a segment.
+        `time_ms` below `last_time_ms` is raised to it, except for a single record that sets the time back. Raises
+        OSError (ENOSPC) when no segment can be made; then, unless `failed`, nothing was appended. Raises BadBatch if
+        `records` are not whole records, or one is larger than a segment.
         """
         cdef Py_buffer buffer
         cdef Source source
@@ -184,6 +187,8 @@ cdef class Log:
                 raise BadBatch(f"record at byte {at}: {reason_of(fault)}")
             if count == 0:
                 raise BadBatch("no records")
+            if count == 1 and (<const Record *>source.data).kind == KIND_SET_TIME_BACK:
+                source.time_ms = time_ms
             self._write(&source, count)
         finally:
             PyBuffer_Release(&buffer)
@@ -221,6 +226,8 @@ cdef class Log:
                     source.size -= at
                     at = 0
                     continue
+                if record.kind == KIND_SET_TIME_BACK:
+                    time_ms = 0
                 if record.index != index or record.term < term or record.time_ms < time_ms:
                     raise BadBatch(f"entry {index} does not follow the log: index, term or time goes back")
                 term = record.term

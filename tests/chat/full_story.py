@@ -52,6 +52,7 @@ from raftchat.chat.schedule import commands as schedule
 from raftchat.chat.schedule.clock import Tick
 from raftchat.chat.schedule.repeat import Repeat
 from raftchat.chat.schedule.rows import Item
+from raftchat.chat.set_backs import KIND_SET_TIME_BACK, SetTimeBack
 from raftchat.chat.state import COMMANDS
 from raftchat.chat.takeovers import TakeOver
 from raftchat.chat.team import commands as team
@@ -98,6 +99,8 @@ class FullStory(Story):
                 pause_ms = random.choices((0, 1, 100, 3_600_000, DAY_MS), (300, 680, 15, 3, 2))[0]
                 if operation(command) == (trash.KIND_TRASH, "expire") and command.key in self.state.trash.rooms:
                     pause_ms = random.choice((pause_ms, trash.KEPT_MS))
+                if command.kind == KIND_SET_TIME_BACK:
+                    pause_ms = -min(self.state.applied_time_ms // 2, random.choice((0, 150, DAY_MS)))
                 self.log.append(*command, self.state.applied_time_ms + pause_ms, self._principal(command))
                 yield self.log.all[-1]
             step += 1
@@ -124,6 +127,7 @@ class FullStory(Story):
             groups += [self._people, self._attention, self._bots, self._push, self._reset_links]
             groups += [self._sign_on, self._bot_sockets] * 2
         groups += [self._notifications, self._member_rights] * (level >= 5)
+        groups += [lambda: [SetTimeBack(random.random() < 0.5).command()]] * (level >= 6 and random.random() < 0.3)
         if level >= 4:
             groups += [self._health, self._trash, self._join_tokens, self._domain, self._habits, self._vacuum]
             groups += [self._schedule, self._externals, self._factors, self._answers] * 2

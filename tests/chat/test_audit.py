@@ -122,7 +122,7 @@ def test_audit_paging_and_time_search_work_before_and_after_the_upgrade(level):
     assert [each.id for each in audit.records(before=ids[3], limit=2, newest_first=True)] == [ids[2], ids[1]]
     assert [(each.id, each.values) for each in audit.records(ids[0], limit=1)] == [(ids[1], values or {})]
     for after_ms, first in ((-1, 0), (0, 0), (1, 1), (1000, 1), (1001, 3), (5001, 4)):
-        id = audit.first_id_at(start_ms + after_ms, story.state.applied_index)
+        id = audit.first_id_at(story.state, start_ms + after_ms)
         assert [each.id for each in audit.records(id - 1)] == ids[first:], after_ms
 
 

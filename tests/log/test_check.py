@@ -61,18 +61,18 @@ def test_another_segment_and_another_index(segment: tuple[bytes, int]) -> None:
     assert walk(data, begin(), segment_id + 1, LAST)[1] == "the checksum does not match"
     assert walk(data, begin(index=2), segment_id, LAST)[1] == "the index is not the expected one"
     assert walk(data, Place(64, 1, 9, 0, 0), segment_id, LAST)[1] == "the term goes back"
-    assert walk(data, Place(64, 1, 0, 10**9, 0), segment_id, LAST)[1] == "the time goes back or is out of range"
+    assert walk(data, Place(64, 1, 0, 10**9, 0), segment_id, LAST)[0].index > 1, "the time may have been set back"
 
 
 def by_the_reference(data: bytes, segment_id: int) -> tuple[int, int, str]:
     """Offset, index and reason of where the records end."""
-    offset, index, term, time_ms = 64, 1, 0, 0
+    offset, index, term = 64, 1, 0
     while True:
         try:
-            header = check_record(data, offset, segment_id, index, term, time_ms)
+            header = check_record(data, offset, segment_id, index, term)
         except BadRecord as error:
             return offset, index, str(error)
-        offset, index, term, time_ms = offset + header.size, index + 1, header.term, header.time_ms
+        offset, index, term = offset + header.size, index + 1, header.term
 
 
 def test_every_flip_ends_it_where_the_reference_ends(segment: tuple[bytes, int]) -> None:
@@ -101,6 +101,6 @@ def test_with_gaps(tmp_path: Path) -> None:
     place, reason = walk(some, begin(offset=0), only.segment_id, 20, gaps=True)
     assert (place.offset, place.records, reason) == (len(some), len(records[1::3]), None)
     place, reason = walk(records[3] + records[1], begin(offset=0), only.segment_id, 20, gaps=True)
-    assert (place.offset, reason) == (len(records[3]), "the time goes back or is out of range")
+    assert (place.offset, reason) == (len(records[3]), "the index is not the expected one")
     assert walk(records[3], begin(offset=0), only.segment_id, 3, gaps=True)[1] == "the index is not the expected one"
     assert len(data) == SEGMENT_SIZE_BYTES

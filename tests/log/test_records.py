@@ -155,8 +155,10 @@ def test_a_batch_has_one_term_and_its_time_does_not_go_back(kit: Kit) -> None:
         kit.module.parse_batch(both, log.slice(1, 1).segment_id, 1)
     backwards = patched(log.slice(2, 1).data, 32, "<Q", 1)
     backwards = patched(backwards, 40, "<Q", 999, log.slice(1, 1).segment_id)
+    batch = kit.module.parse_batch(bytes(log.slice(1, 1).data) + backwards, log.slice(1, 1).segment_id, 1)
+    log.truncate_suffix(0)
     with pytest.raises(kit.module.BadBatch, match="time"):
-        kit.module.parse_batch(bytes(log.slice(1, 1).data) + backwards, log.slice(1, 1).segment_id, 1)
+        log.append_batch(batch, 1)
 
 
 def test_a_membership_entry_travels_alone(kit: Kit) -> None:

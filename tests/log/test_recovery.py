@@ -256,7 +256,7 @@ def resealed(data: bytes, offset: int, layout: str, value: int, segment_id: int 
 
 
 @pytest.mark.parametrize(
-    ("offset", "layout", "value"), [(24, "<Q", 7), (32, "<Q", 0), (40, "<Q", 5), (8, "<Q", 4), (8, "<Q", 99)]
+    ("offset", "layout", "value"), [(24, "<Q", 7), (32, "<Q", 0), (40, "<Q", 2**60), (8, "<Q", 4), (8, "<Q", 99)]
 )
 def test_what_does_not_follow_is_not_taken(kit: Kit, offset: int, layout: str, value: int) -> None:
     unsynced(kit, 8).close()

@@ -159,7 +159,7 @@ def _living(
     living, found = [], 0
     while index <= last_index and not (header.revision and offset == len(data)):
         try:
-            record = source.check(data, offset, index, last_index, term, time_ms)
+            record = source.check(data, offset, index, last_index, term)
         except BadRecord as error:
             raise CorruptLog(source.path, offset, str(error)) from None
         floor = floors.get(key_at(data, offset, record))

@@ -81,6 +81,9 @@ __all__ = [
 
 UNLIMITED = 2**62
 
+KIND_SET_TIME_BACK = 90
+_KIND_OFFSET = 20
+
 
 class Log:
     def __init__(
@@ -201,7 +204,8 @@ class Log:
         parts = [data[offset : offset + header.size] for offset, header in split(data)]
         if not parts:
             raise BadBatch("no records")
-        time_ms = max(time_ms, self.last_time_ms)
+        if len(parts) > 1 or parts[0][_KIND_OFFSET] != KIND_SET_TIME_BACK:
+            time_ms = max(time_ms, self.last_time_ms)
         first_index = self.last_index + 1
 
         def stamped(part: Buffer, index: int) -> bytes:
@@ -222,7 +226,8 @@ class Log:
         for index, (offset, header) in enumerate(split(batch.data), batch.first_index):
             if index < from_index:
                 continue
-            if header.index != index or header.term < times[-1][0] or header.time_ms < times[-1][1]:
+            is_early = header.time_ms < times[-1][1] and header.kind != KIND_SET_TIME_BACK
+            if header.index != index or header.term < times[-1][0] or is_early:
                 raise BadBatch(f"entry {index} does not follow the log: index, term or time goes back")
             parts.append(batch.data[offset : offset + header.size])
             times.append((header.term, header.time_ms))

@@ -173,9 +173,7 @@ def read_header(data: Buffer, offset: int) -> Header:
     return header
 
 
-def check_record(
-    data: Buffer, offset: int, segment_id: int, index: int | None, term_min: int = 0, time_min_ms: int = 0
-) -> Header:
+def check_record(data: Buffer, offset: int, segment_id: int, index: int | None, term_min: int = 0) -> Header:
     """The header of the valid record at `offset`. `index` None: any. Raises BadRecord."""
     header = read_header(data, offset)
     hashed = xxh3_64_intdigest(data[offset + 16 : offset + RECORD_HEADER_BYTES + header.body_size])
@@ -187,8 +185,8 @@ def check_record(
         raise BadRecord("it was durable before it was written")
     if not max(term_min, 1) <= header.term <= INDEX_MAX:
         raise BadRecord("the term goes back")
-    if not time_min_ms <= header.time_ms <= TIME_MAX_MS:
-        raise BadRecord("the time goes back or is out of range")
+    if header.time_ms > TIME_MAX_MS:
+        raise BadRecord("the time is out of range")
     return header
 
 
@@ -239,10 +237,10 @@ def parse_batch(data: Buffer, segment_id: int, first_index: int) -> Batch:
     data = as_bytes_view(data)
     if not data:
         raise BadBatch("no records")
-    offset, index, term, time_ms, membership = 0, first_index, 0, 0, None
+    offset, index, term, membership = 0, first_index, 0, None
     while offset < len(data):
         try:
-            header = check_record(data, offset, segment_id, index, term, time_ms)
+            header = check_record(data, offset, segment_id, index, term)
             if term and header.term != term:
                 raise BadRecord("the term changes")
             if header.kind == KIND_MEMBERSHIP:
@@ -251,7 +249,7 @@ def parse_batch(data: Buffer, segment_id: int, first_index: int) -> Batch:
                 membership = entry_at(data, offset, header).value
         except BadRecord as error:
             raise BadBatch(f"record at byte {offset}: {error}") from None
-        term, time_ms = header.term, header.time_ms
+        term = header.term
         offset += header.size
         index += 1
     return Batch(first_index, index - 1, term, segment_id, data, membership)

@@ -151,11 +151,11 @@ class SegmentFile:
         faults = self.verify(last_index)[1]
         return faults[0] if faults else CorruptLog(self.path, self.end, "it does not read the same twice")
 
-    def check(self, data: bytes, offset: int, index: int, last_index: int, term: int = 0, time_ms: int = 0) -> Header:
+    def check(self, data: bytes, offset: int, index: int, last_index: int, term: int = 0) -> Header:
         """The header of the record at `offset`: of entry `index`, or if compacted from there on. Raises BadRecord."""
         if not self.header.revision:
-            return check_record(data, offset, self.header.segment_id, index, term, time_ms)
-        header = check_record(data, offset, self.header.segment_id, None, term, time_ms)
+            return check_record(data, offset, self.header.segment_id, index, term)
+        header = check_record(data, offset, self.header.segment_id, None, term)
         if not index <= header.index <= last_index:
             raise BadRecord("the index is not the expected one")
         if header.kind not in (KIND_POST, KIND_EDIT):
@@ -167,10 +167,10 @@ class SegmentFile:
         data, compacted = self.file.read(0, self.header.size_bytes), self.header.revision != 0
         good, faults = 0, list[CorruptLog]()
         offset, index = self.start, self.base_index
-        term, time_ms = self.header.prev_term, self.header.prev_time_ms
+        term = self.header.prev_term
         while index <= last_index and not (compacted and offset == len(data)):
             try:
-                header = self.check(data, offset, index, last_index, term, time_ms)
+                header = self.check(data, offset, index, last_index, term)
             except BadRecord as error:
                 faults.append(CorruptLog(self.path, offset, str(error)))
                 found = self.next_valid(data, offset, index - compacted, last_index)
@@ -178,7 +178,7 @@ class SegmentFile:
                     break
                 offset, header = found
             good += 1
-            index, term, time_ms = header.index + 1, header.term, header.time_ms
+            index, term = header.index + 1, header.term
             offset += header.size
         if compacted and not faults:
             if offset != len(data):
@@ -215,7 +215,7 @@ class SegmentFile:
         reason = ""
         while offset + RECORD_HEADER_BYTES <= len(data):
             try:
-                header = check_record(data, offset, self.header.segment_id, index, term, time_ms)
+                header = check_record(data, offset, self.header.segment_id, index, term)
             except BadRecord as error:
                 reason = str(error)
                 break

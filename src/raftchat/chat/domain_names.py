@@ -22,6 +22,7 @@ from raftchat.chat.events import (
     ReadersChanged,
     Restored,
     RoomRemoved,
+    TimeSetBack,
 )
 from raftchat.chat.journal import Journal
 from raftchat.chat.part import Part, command, on
@@ -165,6 +166,11 @@ class DomainNames(Part):
         """Keep only what it takes to notice that DNS still leads to the server from before the restore."""
         self.dns = DnsVerdict(self.dns.domain, ip_versions=self.dns.ip_versions)
         self.present, self.present_since_ms, self.uses = "", 0, {}
+
+    @on(TimeSetBack)
+    def _move_times(self, state: ChatState, back: TimeSetBack) -> None:
+        self.present_since_ms = back.past(self.present_since_ms)
+        self.uses = {use: back.past(time_ms) for use, time_ms in self.uses.items()}
 
     def to_json(self) -> Any:
         stored = self.dns, self.present, self.present_since_ms, sorted(self.uses.items())

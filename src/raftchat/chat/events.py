@@ -159,6 +159,40 @@ class TakenOver(NamedTuple):
     """What the administrators are told."""
 
 
+class SettingTimeBack(NamedTuple):
+    """`TimeSetBack` comes next, and all times in the state are still those of the wrong clock."""
+
+
+class TimeSetBack(NamedTuple):
+    """The log's time has gone back (`set_backs.py`). A part that compares a stored time with it must move that time.
+
+    What had ended by `from_ms` must stay ended, and nothing may last longer by the clock's error.
+    """
+
+    entry_index: int
+    from_ms: int
+    to_ms: int
+    is_certain: bool
+    """The log shows that its time had leapt ahead. Otherwise the clocks may be behind instead, and come back to
+    `from_ms`. Then a part keeps those ends whose early arrival would lose something."""
+
+    def past(self, time_ms: int) -> int:
+        """Return the date of something that has happened, so that it is not in the future."""
+        return min(time_ms, self.to_ms)
+
+    def shifted(self, time_ms: int) -> int:
+        """Return the time that is as far from the present as this one was. 0 stays 0."""
+        return min(time_ms, max(1, time_ms - (self.from_ms - self.to_ms)))
+
+    def end(self, ends_ms: int, made_ms: int) -> int:
+        """Return the end of something that was made at that time. Only the wrong clock's lifetimes are shifted."""
+        return self.shifted(ends_ms) if made_ms > self.to_ms else self.fixed_end(ends_ms)
+
+    def fixed_end(self, ends_ms: int) -> int:
+        """Return an end that keeps its date, unless that has been reached."""
+        return ends_ms if ends_ms > self.from_ms else self.past(ends_ms)
+
+
 class Exported(Struct, frozen=True):
     """A line of an export (docs/import.md), to which each part adds its members. Parts get one of the subclasses."""
 

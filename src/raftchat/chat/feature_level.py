@@ -15,9 +15,9 @@ from msgspec import convert
 
 from raftchat.chat.commands import Command
 from raftchat.chat.entries import Entry
-from raftchat.chat.events import OF_EVERY_PART
+from raftchat.chat.events import OF_EVERY_PART, TimeSetBack
 from raftchat.chat.journal import Journal
-from raftchat.chat.part import Part, command
+from raftchat.chat.part import Part, command, on
 from raftchat.chat.values import Value
 from raftchat.config import FEATURE_LEVEL, FEATURE_LEVEL_FIRST
 
@@ -76,6 +76,11 @@ class FeatureLevel(Part):
             self.fourth_ms = entry.time_ms
         state.follow_level()
         state.tell(LevelRaised(given.setup, before, entry))
+
+    @on(TimeSetBack)
+    def _move_times(self, state: ChatState, back: TimeSetBack) -> None:
+        if self.fourth_ms is not None:
+            self.fourth_ms = back.past(self.fourth_ms)
 
     def members(self) -> dict[str, Any]:
         return super().members() | ({} if self.fourth_ms is None else {"Level4Ms": self.fourth_ms})

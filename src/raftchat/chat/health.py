@@ -22,16 +22,26 @@ from raftchat.chat.events import (
     Restored,
     RoomRemoved,
     TakenOver,
+    TimeSetBack,
 )
 from raftchat.chat.journal import Journal
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.values import Filled, Natural, Positive, Value
+from raftchat.units import rfc3339
 
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_HEALTH = 57
 LEVEL = 4
+_SET_BACK_NOTICE = (
+    "**Time corrected:** A wrong clock had dated the chat ahead, up to {time} UTC. New messages have the right date "
+    "again, and earlier ones keep theirs.\nLogins, API tokens, invites and external people's access that had expired "
+    "by that date stay ended. Create them again where they are needed."
+)
+"""It becomes part of the state, so another wording needs a new feature level."""
+_UNDELIVERED_MAX = 3_000
+"""How many characters of an undelivered notice go before it, so that both fit into a message."""
 
 ProblemID = tuple[str, int]
 """A problem's code, and its member or 0."""
@@ -152,6 +162,15 @@ class Health(Part):
         told = [] if self.notice.text else self.open.values()
         self.open = _by_id([each for each in told if each.node in (0, taken.node) and each.code != "two_voters"])
         self.notice = Notice(taken.entry_index, taken.notice)
+
+    @on(TimeSetBack)
+    def _tell_of_set_back(self, state: ChatState, back: TimeSetBack) -> None:
+        self.reminded_ms = back.past(self.reminded_ms)
+        lasting = (each for each in self.open.values() if each.code != "log_time_ahead")
+        self.open = _by_id([each._replace(since_ms=back.past(each.since_ms)) for each in lasting])
+        text = _SET_BACK_NOTICE.format(time=rfc3339(back.from_ms)[:16].decode().replace("T", " "))
+        undelivered = self.notice.text[:_UNDELIVERED_MAX]
+        self.notice = Notice(back.entry_index, f"{undelivered}\n\n{text}".lstrip())
 
     @on(AccountExported)
     def _export(self, state: ChatState, exported: AccountExported) -> None:

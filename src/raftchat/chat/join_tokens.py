@@ -22,6 +22,7 @@ from raftchat.chat.events import (
     Restored,
     RoomRemoved,
     TakenOver,
+    TimeSetBack,
 )
 from raftchat.chat.journal import Journal
 from raftchat.chat.part import Part, command, on
@@ -122,6 +123,11 @@ class JoinTokens(Part):
                 by = "" if maker is None else maker.name
                 state.audit.join(AuditRecord(entry.index, entry.time_ms, by, given.address, "admit member", of))
         return None
+
+    @on(TimeSetBack)
+    def _move_times(self, state: ChatState, back: TimeSetBack) -> None:
+        for digest, token in self.tokens.items():
+            self.tokens[digest] = token._replace(created_ms=back.shifted(token.created_ms))
 
     @on(Restored)
     def _forget_all(self, state: ChatState, restored: Restored) -> None:

@@ -75,6 +75,7 @@ from raftchat.chat.rooms.topics import Topics
 from raftchat.chat.rooms.trash import Trash
 from raftchat.chat.schedule.clock import Clock
 from raftchat.chat.schedule.schedule import Schedule
+from raftchat.chat.set_backs import SetBacks
 from raftchat.chat.takeovers import Takeovers
 from raftchat.chat.team.calls import Calls
 from raftchat.chat.team.emoji import TeamEmoji
@@ -155,6 +156,7 @@ class ChatState:
     offsite_copies: OffsiteCopies
     dismissals: Dismissals
     restart_turns: RestartTurns
+    set_backs: SetBacks
 
     def __init__(self) -> None:
         self.applied_index = 0

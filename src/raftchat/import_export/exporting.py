@@ -33,7 +33,7 @@ from raftchat.import_export.jsonl import VERSION
 from raftchat.import_export.left_out import left_out_of, losses_in
 from raftchat.import_export.model import Counts, Loss
 from raftchat.import_export.passwords import private_opener
-from raftchat.units import rfc3339
+from raftchat.units import TIME_MAX_MS, rfc3339
 
 log = logging.getLogger(__name__)
 
@@ -192,6 +192,8 @@ class _Export:
             self._purged.add(id)
             return
         line = {"RoomName": key.decode(), **post}
+        if self._state.set_backs:
+            self._correct_dates(id, line)
         names = {post["User"], *post.get("Mentions", ())}
         # An import creates all accounts first, so their IDs no longer show that a name meant somebody else.
         if later := [name for name in names if (account := self._state.accounts.named(name)) and account.id > id]:
@@ -203,10 +205,20 @@ class _Export:
         self._messages += 1
         yield line
 
+    def _correct_dates(self, id: int, line: dict[str, Any]) -> None:
+        """Replace the dates of a clock that was ahead. An import orders messages by date, and refuses future ones."""
+        change = self._state.changes.of(id)
+        for name, index in (("PostedAt", id), ("EditedAt", change.entry if change else id)):
+            if line.get(name):
+                line[name] = min(line[name], self._date(index, TIME_MAX_MS))
+
+    def _date(self, index: int, time_ms: int) -> str:
+        return rfc3339(self._state.set_backs.ordered_ms(index, time_ms)).decode()
+
     def _gone(self, key: bytes, root: int) -> dict[str, str]:
         """Return `FirstMessage`: why a thread's first message is gone and, if deleted, when it was posted."""
         entries = self._reader.entries(root, root) if root >= self._state.rooms[key].floor else ()
-        return {"Gone": "deleted", "PostedAt": rfc3339(entries[0].time_ms).decode()} if entries else {"Gone": "expired"}
+        return {"Gone": "deleted", "PostedAt": self._date(root, entries[0].time_ms)} if entries else {"Gone": "expired"}
 
     def _thread_begun_by(self, key: bytes, id: int, root: int) -> int:
         """The thread that a line describes: its own, or for the first reply to a message that is gone, that one's."""

@@ -114,7 +114,7 @@ class Staging:
 
     def _add_message(self, source: int, reader: Reader, message: Message) -> None:
         where = f"{message.room}, message {message.ref}"
-        # Log time never goes back, so a message from the future would give its time to all new ones.
+        # A message from the future would put the log's time ahead.
         if not (0 < message.time_ms <= time.time() * 1000 and 0 <= message.edited_ms <= time.time() * 1000):
             self._add(source, reader, Loss("message dated before 1970 or in the future", where))
             return

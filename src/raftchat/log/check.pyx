@@ -36,7 +36,7 @@ def walk(data, place, uint64_t segment_id, uint64_t last_index, bint gaps=False)
         with nogil:
             while index <= last_index and not (gaps and offset == size):
                 record = <const Record *>(<const char *>buffer.buf + offset)
-                fault = record_fault(record, size - offset, &salt, 0 if gaps else index, term, time_ms)
+                fault = record_fault(record, size - offset, &salt, 0 if gaps else index, term, 0)
                 if fault == FINE and gaps:
                     if record.index < index or record.index > last_index:
                         fault = INDEX

@@ -247,14 +247,14 @@ cdef int copy_live(
     cdef Fault fault = FINE
     cdef Salt salt = source.salt
     cdef bint compacted = source.revision != 0, full
-    cdef uint64_t index = source.base_index, term = source.prev_term, time_ms = source.prev_time_ms, found = 0
+    cdef uint64_t index = source.base_index, term = source.prev_term, found = 0
     cdef size_t offset = source.start, size = 0, pause = STEP_BYTES
     while index <= last_index and not (compacted and offset == source.size):
         full = False
         with nogil:
             while index <= last_index and offset < pause and not (compacted and offset == source.size):
                 record = <const Record *>(source.data + offset)
-                fault = record_fault(record, source.size - offset, &salt, 0 if compacted else index, term, time_ms)
+                fault = record_fault(record, source.size - offset, &salt, 0 if compacted else index, term, 0)
                 if fault == FINE and not index <= record.index <= last_index:
                     fault = INDEX
                 if fault != FINE:
@@ -273,7 +273,6 @@ cdef int copy_live(
                     full = True
                     break
                 term = record.term
-                time_ms = record.time_ms
                 index = record.index + 1
                 offset += size
                 found += 1

@@ -128,7 +128,7 @@ cdef object read_header(str path, int fd):
             and header.edits <= header.records
             and header.base_index <= header.last_index <= INDEX_MAX
             and header.prev_term <= header.last_term <= INDEX_MAX
-            and header.prev_time_ms <= header.last_time_ms <= TIME_MAX_MS
+            and max(header.prev_time_ms, header.last_time_ms) <= TIME_MAX_MS
             and header.records <= header.last_index - header.base_index + 1
         ):
             raise CorruptLog(path, 0, "the segment header makes no sense")

@@ -37,7 +37,7 @@ REASONS = {
     INDEX: "the index is not the expected one",
     SYNCED: "it was durable before it was written",
     TERM: "the term goes back",
-    TIME: "the time goes back or is out of range",
+    TIME: "the time is out of range",
     TERM_CHANGES: "the term changes",
     NOT_ALONE: "a membership entry is not alone",
     STAMPED: "it is stamped",
@@ -193,12 +193,12 @@ cdef Fault _batch_fault(
 ) noexcept nogil:
     cdef const Record *record
     cdef size_t offset = 0
-    cdef uint64_t term = 0, time_ms = 0
+    cdef uint64_t term = 0
     cdef Fault fault
     while offset < size:
         at[0] = offset
         record = <const Record *>(data + offset)
-        fault = record_fault(record, size - offset, salt, index, term, time_ms)
+        fault = record_fault(record, size - offset, salt, index, term, 0)
         if fault != FINE:
             return fault
         if term != 0 and record.term != term:
@@ -206,7 +206,6 @@ cdef Fault _batch_fault(
         if record.kind == KIND_MEMBERSHIP_ and record_size(record) != size:
             return NOT_ALONE
         term = record.term
-        time_ms = record.time_ms
         offset += record_size(record)
         last_index[0] = index
         index += 1

@@ -351,7 +351,7 @@ cdef class Segment:
         `on_progress(bytes)`: so much of this file is done.
         """
         cdef size_t offset = self.start, pause
-        cdef uint64_t index = self.base_index, term = self.prev_term, time_ms = self.prev_time_ms, good = 0
+        cdef uint64_t index = self.base_index, term = self.prev_term, good = 0
         cdef const Record *record = NULL
         cdef Fault fault = FINE
         cdef Salt salt = self.salt
@@ -362,7 +362,7 @@ cdef class Segment:
             with nogil:
                 while index <= last_index and offset < pause and not (compacted and offset == self.size):
                     record = <const Record *>(self.data + offset)
-                    fault = record_fault(record, self.size - offset, &salt, 0 if compacted else index, term, time_ms)
+                    fault = record_fault(record, self.size - offset, &salt, 0 if compacted else index, term, 0)
                     if fault == FINE and compacted:
                         if not index <= record.index <= last_index:
                             fault = INDEX
@@ -373,7 +373,6 @@ cdef class Segment:
                     good += 1
                     index = record.index + 1
                     term = record.term
-                    time_ms = record.time_ms
                     offset += record_size(record)
             if fault != FINE:
                 faults.append(CorruptLog(self.path, offset, reason_of(fault)))
@@ -385,7 +384,6 @@ cdef class Segment:
                 good += 1
                 index = record.index + 1
                 term = record.term
-                time_ms = record.time_ms
                 offset += record_size(record)
                 fault = FINE
             elif index <= last_index and on_progress is not None:
@@ -429,7 +427,7 @@ cdef class Segment:
         with nogil:
             while self.end + HEADER_BYTES <= self.size:
                 record = <const Record *>(self.data + self.end)
-                fault = record_fault(record, self.size - self.end, &self.salt, self.walked, term, time_ms)
+                fault = record_fault(record, self.size - self.end, &self.salt, self.walked, term, 0)
                 if fault != FINE:
                     break
                 term = record.term

@@ -50,11 +50,12 @@ class Found(NamedTuple):
     """The post or edit that matched."""
 
 
-def index_at(reader: Reader, last_index: int, time_ms: int) -> int:
+def index_at(reader: Reader, state: ChatState, time_ms: int) -> int:
     """The index that divides the log at a time: entries below it are older, all others are not."""
+    last_index, ordered_ms = state.applied_index, state.set_backs.ordered_ms
 
     def is_reached(index: int) -> bool:
-        return all(entry.time_ms >= time_ms for entry in reader.entries(index, last_index, 0))
+        return all(ordered_ms(entry.index, entry.time_ms) >= time_ms for entry in reader.entries(index, last_index, 0))
 
     segments = reader.mapped(last_index)
     return bisect_left(range(last_index + 1), True, segments[0].base_index, key=is_reached) if segments else 1
@@ -87,9 +88,9 @@ class Search:
         self._last_index = last_index = state.applied_index
         self._first_id = query.first_id
         if query.since_ms is not None:
-            self._first_id = max(self._first_id, index_at(reader, last_index, query.since_ms))
+            self._first_id = max(self._first_id, index_at(reader, state, query.since_ms))
         if query.until_ms is not None:
-            before = min(before, index_at(reader, last_index, query.until_ms))
+            before = min(before, index_at(reader, state, query.until_ms))
         self._before = max(1, min(before, last_index + 1))
         self._matcher = Matcher(query.clauses, self._first_id, self._before - 1)
         self._best: list[Found] = []

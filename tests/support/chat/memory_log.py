@@ -9,6 +9,7 @@ from typing import NamedTuple
 from raftchat.chat.commands import KIND_NOOP, KIND_POST, Command
 from raftchat.chat.messages.message import members_in
 from raftchat.chat.principals import in_meta
+from raftchat.chat.set_backs import KIND_SET_TIME_BACK
 
 
 class Entry(NamedTuple):
@@ -55,8 +56,8 @@ class MemoryLog:
     def append(
         self, kind: int, key: bytes = b"", value: bytes = b"", time_ms: int | None = None, meta: bytes = b""
     ) -> int:
-        """Its index. Time goes on by a millisecond, or to `time_ms`, and never back."""
-        last_ms = self.all[-1].time_ms if self.all else 0
+        """Its index. Time goes on by a millisecond, or to `time_ms`, and back only as in the real log."""
+        last_ms = self.all[-1].time_ms if self.all and (kind != KIND_SET_TIME_BACK or time_ms is None) else 0
         time_ms = last_ms + 1 if time_ms is None else max(last_ms, time_ms)
         self.all.append(Entry(self.last_index + 1, time_ms, kind, key, value, meta))
         return self.last_index

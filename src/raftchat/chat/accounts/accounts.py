@@ -51,6 +51,7 @@ from raftchat.chat.events import (
     ReadersChanged,
     Restored,
     RoomRemoved,
+    TimeSetBack,
 )
 from raftchat.chat.journal import Journal
 from raftchat.chat.part import Part, command, on
@@ -621,6 +622,18 @@ class Accounts(Part):
         if len(self._expiries) > 2 * len(self.sessions) + SESSIONS_MAX:
             self._expiries = [(s.expires_ms, s.id, s) for s in self.sessions.values()]
             heapq.heapify(self._expiries)
+
+    @on(TimeSetBack)
+    def _move_times(self, state: ChatState, back: TimeSetBack) -> None:
+        self._expire(back.from_ms)
+        for account in self._by_id.values():
+            account.created_ms, account.until_ms = back.past(account.created_ms), back.fixed_end(account.until_ms)
+        for session in self.sessions.values():
+            if session.created_ms > back.to_ms:
+                session.created_ms = back.shifted(session.created_ms)
+                if back.is_certain and not session.account.is_bot:  # A bot's session has no end.
+                    self.set_expiry(session, back.shifted(session.expires_ms))
+        self.revision += 1
 
     @on(Restored)
     def _end_all_sessions(self, state: ChatState, restored: Restored) -> None:

@@ -23,6 +23,7 @@ from raftchat.chat.events import (
     Restored,
     RoomRemoved,
     TeamExported,
+    TimeSetBack,
 )
 from raftchat.chat.journal import Journal
 from raftchat.chat.part import Part, command, on
@@ -174,6 +175,14 @@ class Assistants(Part):
     @on(AccountDeleted)
     def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:
         self.by_account.pop(deleted.account, None)
+
+    @on(TimeSetBack)
+    def _move_times(self, state: ChatState, back: TimeSetBack) -> None:
+        for consents in self.by_account.values():
+            for id, each in consents.items():
+                consents[id] = each._replace(
+                    expires_ms=back.shifted(each.expires_ms), issued_ms=back.shifted(each.issued_ms)
+                )
 
     @on(Restored)
     def _forget_all(self, state: ChatState, restored: Restored) -> None:

@@ -30,6 +30,7 @@ from raftchat.chat.events import (
     Restored,
     RoomRemoved,
     TeamExported,
+    TimeSetBack,
 )
 from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import in_order
@@ -195,6 +196,16 @@ class Factors(Part):
     def _export_rule(self, state: ChatState, exported: TeamExported) -> None:
         if self.required is not Required.NOBODY:
             exported.line["RequireFactor"] = self.required
+
+    @on(TimeSetBack)
+    def _move_times(self, state: ChatState, back: TimeSetBack) -> None:
+        for own in self.by_account.values():
+            own.login_code = own.login_code[0], back.shifted(own.login_code[1])
+            own.guesses = own.guesses[0], own.guesses[1], back.shifted(own.guesses[2])
+            if own.unconfirmed is not None:
+                own.unconfirmed.created_ms = back.shifted(own.unconfirmed.created_ms)
+            for passkey in own.passkeys:
+                passkey.created_ms, passkey.used_ms = back.past(passkey.created_ms), back.past(passkey.used_ms)
 
     def to_json(self) -> dict[str, Any]:
         return {

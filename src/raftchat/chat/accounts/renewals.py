@@ -21,6 +21,7 @@ from raftchat.chat.events import (
     ReadersChanged,
     Restored,
     RoomRemoved,
+    TimeSetBack,
 )
 from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import in_order
@@ -157,6 +158,13 @@ class Renewals(Part):
     @on(AccountDeleted)
     def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:
         self.by_account.pop(deleted.account, None)
+
+    @on(TimeSetBack)
+    def _move_times(self, state: ChatState, back: TimeSetBack) -> None:
+        for account, each in self.by_account.items():
+            token = each.token._replace(due_ms=back.past(each.token.due_ms))
+            logins = {id: back.shifted(abandoned_ms) for id, abandoned_ms in each.logins.items()}
+            self.by_account[account] = Renewal(each.revision, token, back.shifted(each.until_ms), logins)
 
     @on(Restored)
     def _forget_all(self, state: ChatState, restored: Restored) -> None:

@@ -42,6 +42,7 @@ from raftchat.chat.events import (
     ReadersChanged,
     Restored,
     RoomRemoved,
+    TimeSetBack,
 )
 from raftchat.chat.journal import Journal
 from raftchat.chat.part import Part, command, on
@@ -269,6 +270,11 @@ class ResetLinks(Part):
     def _forget_reset(self, state: ChatState, reset: AccountReset) -> None:
         for link in [link for link in self.links.values() if link.by == reset.account]:
             self._drop(link.account)
+
+    @on(TimeSetBack)
+    def _move_times(self, state: ChatState, back: TimeSetBack) -> None:
+        for digest, link in self.links.items():
+            self.links[digest] = link._replace(expires_ms=back.shifted(link.expires_ms))
 
     @on(Restored)
     def _end_all(self, state: ChatState, restored: Restored) -> None:

@@ -39,6 +39,7 @@ from raftchat.chat.events import (
     Restored,
     RoomRemoved,
     TeamExported,
+    TimeSetBack,
 )
 from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import in_order
@@ -343,6 +344,10 @@ class SignOn(Part):
     def _export_barred(self, state: ChatState, exported: TeamExported) -> None:
         if exported.is_whole and self.barred:
             exported.line["BarredSignOns"] = sorted(self.barred)
+
+    @on(TimeSetBack)
+    def _move_times(self, state: ChatState, back: TimeSetBack) -> None:
+        self._attempts = {attempt: back.past(time_ms) for attempt, time_ms in self._attempts.items()}
 
     def to_json(self) -> dict[str, Iterable[Any]]:
         return {

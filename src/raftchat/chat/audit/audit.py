@@ -111,13 +111,14 @@ class Audit(TablePart):
         listed = [record for record in self._listed() if after < record.id < before]
         return (listed[::-1] if newest_first else listed)[:limit]
 
-    def first_id_at(self, time_ms: float, last_index: int) -> int:
-        """The ID below which all records are older than this time. The log's time never goes back."""
+    def first_id_at(self, state: ChatState, time_ms: float) -> int:
+        """The ID below which all records are older than this time."""
 
         def is_late(after: int) -> bool:
-            return all(record.time_ms >= time_ms for record in self.records(after, limit=1))
+            found = self.records(after, limit=1)
+            return all(state.set_backs.ordered_ms(record.id, record.time_ms) >= time_ms for record in found)
 
-        return bisect_left(range(last_index + 1), True, key=is_late) + 1
+        return bisect_left(range(state.applied_index + 1), True, key=is_late) + 1
 
     @on(AccountDeleted)
     def _forget_allowance(self, state: ChatState, deleted: AccountDeleted) -> None:

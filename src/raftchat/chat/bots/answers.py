@@ -23,6 +23,7 @@ from raftchat.chat.events import (
     ReadersChanged,
     Restored,
     RoomRemoved,
+    TimeSetBack,
 )
 from raftchat.chat.journal import Journal
 from raftchat.chat.part import Part, command, on
@@ -85,6 +86,11 @@ class Answers(Part):
         answer = self.open.get(given.id)
         if answer is not None and answer.key == entry.key and given.offset <= len(answer.text):
             answer.text += given.text[len(answer.text) - given.offset :]
+
+    @on(TimeSetBack)
+    def _move_times(self, state: ChatState, back: TimeSetBack) -> None:
+        for answer in self.open.values():
+            answer.begun_ms = back.shifted(answer.begun_ms)
 
     @on(MessageEdited)
     def _end(self, state: ChatState, edited: MessageEdited) -> None:

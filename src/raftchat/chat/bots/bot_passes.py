@@ -26,6 +26,7 @@ from raftchat.chat.events import (
     ReadersChanged,
     Restored,
     RoomRemoved,
+    TimeSetBack,
 )
 from raftchat.chat.journal import Journal
 from raftchat.chat.part import Part, command, on
@@ -130,6 +131,11 @@ class BotPasses(Part):
     def _forget_room(self, state: ChatState, removed: RoomRemoved) -> None:
         room = removed.key.decode()
         self._drop(lambda each: each.room == room)
+
+    @on(TimeSetBack)
+    def _move_times(self, state: ChatState, back: TimeSetBack) -> None:
+        for digest, each in self._by_digest.items():
+            self._by_digest[digest] = each._replace(issued_ms=back.shifted(each.issued_ms))
 
     @on(Restored)
     def _forget_all(self, state: ChatState, restored: Restored) -> None:

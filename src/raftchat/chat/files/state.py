@@ -24,6 +24,7 @@ from raftchat.chat.events import (
     Restored,
     RoomRemoved,
     TeamExported,
+    TimeSetBack,
     VacuumMessages,
 )
 from raftchat.chat.files.attachments import EXPORTED_PATHS, sizes_of
@@ -220,6 +221,11 @@ class Files(TablePart):
     @on(VacuumMessages)
     def _vacuum(self, state: ChatState, vacuum: VacuumMessages) -> None:
         self.references.forget(*vacuum)
+
+    @on(TimeSetBack)
+    def _move_times(self, state: ChatState, back: TimeSetBack) -> None:
+        self.uploads.expire(back.from_ms)
+        self.uploads.move_ends(back.shifted)
 
     @on(Restored)
     def _forget_uploads(self, state: ChatState, restored: Restored) -> None:

@@ -64,6 +64,12 @@ class Uploads:
             for upload in list(takewhile(lambda upload: upload.expires_ms <= now_ms, uploads.values())):
                 self._remove(upload.digest, upload.account)
 
+    def move_ends(self, moved: Callable[[int], int]) -> None:
+        for uploads in (self.waiting, self._posted):
+            for key, upload in uploads.items():
+                uploads[key] = upload._replace(expires_ms=moved(upload.expires_ms))
+                self._on_change(upload.digest)
+
     def has_expired(self, now_ms: int) -> bool:
         """Whether `expire` would drop anything."""
         oldest = (next(iter(uploads.values()), None) for uploads in (self.waiting, self._posted))

@@ -45,6 +45,8 @@ cdef class KeyRows:
     cdef uint64_t start                 # rows of the first block that were forgotten
     cdef uint64_t stop                  # rows in all blocks, those included
     cdef uint64_t dropped               # rows in blocks that are gone, modulo NUMBERS
+    cdef uint64_t set_back_index        # of the last row that is older than the one before it; 0: none
+    cdef uint64_t set_back_ms           # its time, which the earlier rows are at most
     cdef uint64_t salt[2]
     cdef Table tables[TABLES]
 
@@ -159,11 +161,17 @@ cdef class KeyRows:
         if slot[0] == 0 and (table.used + 1) * 4 > table.room * 3:
             self._grow(table)
             slot = self._slot(row.key, &table)
+        if self.stop > self.start and row.time_ms < self.row(self.stop - 1).time_ms:
+            self.set_back_index, self.set_back_ms = row.index, row.time_ms
         self.row(self.stop)[0] = row[0]
         table.used += slot[0] == 0
         slot[0] = self._number(self.stop)
         self.stop += 1
         return 0
+
+    cdef bint _is_older(self, const Row *row, uint64_t before_ms) noexcept:
+        """A row that a wrong clock has dated ahead must not keep all later ones from being forgotten."""
+        return row.time_ms < before_ms or (row.index < self.set_back_index and self.set_back_ms < before_ms)
 
     # For `chat/messages/keys.py`
 
@@ -249,7 +257,7 @@ cdef class KeyRows:
     cpdef Py_ssize_t forget(self, uint64_t before_ms, size_t keep, size_t at_most) except -1:
         """Drop the oldest rows from before `before_ms` while more than `keep` remain. Returns how many it dropped."""
         cdef size_t count = 0
-        while count < at_most and self.stop - self.start > keep and self.row(self.start).time_ms < before_ms:
+        while count < at_most and self.stop - self.start > keep and self._is_older(self.row(self.start), before_ms):
             self._unhook(self.start)
             self.start += 1
             count += 1
@@ -262,6 +270,8 @@ cdef class KeyRows:
 
     def cut(self, uint64_t last_index):
         """Drop the rows above `last_index`, after the log was truncated."""
+        if self.set_back_index > last_index:
+            self.set_back_index = 0
         while self.stop > self.start and self.row(self.stop - 1).index > last_index:
             self._unhook(self.stop - 1)
             self.stop -= 1

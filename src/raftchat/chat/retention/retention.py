@@ -245,8 +245,7 @@ class _Planner:
         own = ((key, rooms[key]) for key in self._policies if key in rooms)
         due = {key: room.first_id for key, room in self._staying(own) if self._exceeds(key, room)}
         if self._cluster.max_age_ms is not None:
-            before_ms = self._now_ms - self._cluster.max_age_ms
-            due |= {key: first_id for first_id, key in self._older_than(before_ms)}
+            due |= {key: first_id for first_id, key in self._older_than(self._cluster.max_age_ms)}
         oldest = self._least((first_id, key) for key, first_id in due.items())
         others = self._left // _CLUSTERS_SHARE if share and len(oldest) > self._left else 0
         self._left -= others
@@ -258,16 +257,17 @@ class _Planner:
         room, policy = self._state.rooms[key], self._policies.get(key, _NO_POLICY)
         own_age_ms = policy.own_age_ms(self._cluster)
         max_age_ms = self._cluster.max_age_ms if own_age_ms is None else own_age_ms
-        return _Limits(
-            messages=_beyond(room.count, policy.max_messages),
-            bytes=_beyond(room.bytes, policy.max_bytes),
-            before_ms=0 if max_age_ms is None else max(0, self._now_ms - max_age_ms),
-        )
+        by_age = (0, 0) if max_age_ms is None else self._too_old(max_age_ms)
+        return _Limits(_beyond(room.count, policy.max_messages), _beyond(room.bytes, policy.max_bytes), *by_age)
+
+    def _too_old(self, age_ms: int) -> tuple[int, int]:
+        """Return a date and an index. A message with an earlier date or a lower ID is older than `age_ms`."""
+        return self._state.set_backs.certainly_older(max(0, self._now_ms - age_ms), self._now_ms)
 
     def _look_at_waiting(self) -> None:
         """Measure what the deferred rooms will lose, so that the cluster's limits do not remove it elsewhere too."""
         ages = self._cluster.max_age_ms is not None
-        # Log time never goes back: all messages after a young enough one are young enough too.
+        # All messages after a young enough one are young enough too.
         young = (cut.first_id for key, cut in self._cuts.items() if cut.first_id and key not in self._policies)
         first_young = min(young, default=self._state.applied_index + 1) if ages else 0
         for key, room in self._staying(self._state.rooms.items()):
@@ -284,15 +284,15 @@ class _Planner:
         if own_age_ms is None:
             return False
         try:
-            return self._time_ms(room.first_id) < self._now_ms - own_age_ms
+            return self._is_older(room.first_id, own_age_ms)
         except self._faults as error:
             self._plan.unreadable[key] = error
             return False
 
-    def _older_than(self, before_ms: int) -> list[tuple[int, bytes]]:
+    def _older_than(self, age_ms: int) -> list[tuple[int, bytes]]:
         """(first ID, key) of the rooms under the cluster's age limit with an older message, limited by `_least`.
 
-        Log time never goes back, so a binary search over the first IDs needs few lookups.
+        Messages age in the order of their IDs, so a binary search over the first IDs needs few lookups.
         """
         others = {key for key, policy in self._policies.items() if policy.own_age_ms(self._cluster) is not None}
         oldest = self._oldest(others)
@@ -302,7 +302,7 @@ class _Planner:
             middle = (low + high) // 2
             first_id, key = oldest[middle]
             try:
-                too_old = self._time_ms(first_id) < before_ms
+                too_old = self._is_older(first_id, age_ms)
             except self._faults as error:
                 self._plan.unreadable[key] = error
                 del oldest[middle]
@@ -313,9 +313,10 @@ class _Planner:
         self._plan.more |= not are_all and low == len(oldest)
         return oldest[:low]
 
-    def _time_ms(self, index: int) -> int:
+    def _is_older(self, index: int, age_ms: int) -> bool:
+        before_ms, below = self._too_old(age_ms)
         (entry,) = self._source.entries(index, index)
-        return entry.time_ms
+        return entry.time_ms < before_ms or index < below
 
     def _cut_oldest(self) -> None:
         """Enforce the cluster's limits on what the other rules have left."""

@@ -44,7 +44,7 @@ class Doubt(enum.Enum):
     LEAPT_BACK = "the wall clock leapt back: messages that are too old stay until it has caught up"
     LOG_AHEAD = (
         "the log's time is ahead of the wall clock, as a leader's clock once was: messages posted since stay until "
-        "the wall clock has caught up and they are too old by it"
+        "the log's time has been set back"
     )
 
 
@@ -76,7 +76,8 @@ class RetentionClock:
     cannot be this node's own. If this node leads meanwhile, it uses the others' time for `clock_settle_ms`, then its
     own. A leap against the boot clock is accepted only if the others' timestamps confirm it.
 
-    This works because log time never goes back: a leader's timestamp is never earlier than its clock.
+    This works because a leader's timestamp is never earlier than its clock. A new object takes over when the log's time
+    is set back.
     """
 
     def __init__(

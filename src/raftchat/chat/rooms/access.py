@@ -30,6 +30,7 @@ from raftchat.chat.events import (
     Restored,
     RoomExported,
     RoomRemoved,
+    TimeSetBack,
 )
 from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import element, elements, in_order
@@ -371,6 +372,13 @@ class Access(Part):
         del keys[bisect_left(keys, key)]
         if not keys:
             del self._of[account]
+
+    @on(TimeSetBack)
+    def _move_times(self, state: ChatState, back: TimeSetBack) -> None:
+        for key, private in self.rooms.items():
+            members = {id: each._replace(since_ms=back.past(each.since_ms)) for id, each in private.members.items()}
+            if private.made_ms > back.to_ms or members != private.members:
+                self.rooms[key] = PrivateRoom(private.maker, back.past(private.made_ms), members)
 
     def to_json(self) -> dict[str, Any]:
         """For each room, in order of key: name, maker, time, and `[account, role, since]` of its members."""

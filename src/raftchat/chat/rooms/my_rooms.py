@@ -29,6 +29,7 @@ from raftchat.chat.events import (
     Restored,
     RoomExported,
     RoomRemoved,
+    TimeSetBack,
 )
 from raftchat.chat.journal import Journal
 from raftchat.chat.keyspaces import Space
@@ -363,6 +364,11 @@ class MyRooms(TablePart, RecordRows):
             "Appeared": ((key.decode(), self.appeared[key]) for key in in_order(self.appeared)),
             "Created": ((key.decode(), self.created[key]) for key in self._created_keys),
         }
+
+    @on(TimeSetBack)
+    def _move_times(self, state: ChatState, back: TimeSetBack) -> None:
+        for key, created_ms in self.created.items():
+            self.created[key] = back.past(created_ms)
 
     def to_json(self) -> dict[str, Any]:
         return self.summary() | {"Accounts": (self._account_json(each) for each in in_order(self.first_record))}

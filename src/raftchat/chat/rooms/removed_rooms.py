@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     OF_EVERY_PART,
+    TimeSetBack,
 )
 from raftchat.chat.journal import Journal
 from raftchat.chat.part import Part, on
@@ -56,6 +57,11 @@ class RemovedRooms(Part):
     def _remember(self, state: ChatState, discarding: Discarding) -> None:
         key, room = discarding
         self.add(key, room, state.changes.deleted_ids(key), state.applied_time_ms)
+
+    @on(TimeSetBack)
+    def _move_times(self, state: ChatState, back: TimeSetBack) -> None:
+        for removals in self._of.values():
+            removals[:] = [each._replace(time_ms=back.past(each.time_ms)) for each in removals]
 
     def add(self, key: bytes, room: Room, deleted: Sequence[int], time_ms: int) -> None:
         """Record the removal of a room. `time_ms`: log time."""

@@ -14,10 +14,10 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from raftchat.chat.commands import KIND_POST, KIND_REMOVE_ROOM, KIND_TRIM, RoomTrim, parse_remove, parse_trims
 from raftchat.chat.entries import Entry, Run
 from raftchat.chat.errors import BadCommand, blame_entry
-from raftchat.chat.events import OF_EVERY_PART, MessagesRemoved, RoomRemoved
+from raftchat.chat.events import OF_EVERY_PART, MessagesRemoved, RoomRemoved, TimeSetBack
 from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import elements
-from raftchat.chat.part import Part, command
+from raftchat.chat.part import Part, command, on
 from raftchat.chat.rooms._posts import count_posts
 from raftchat.chat.rooms.room import Room
 
@@ -225,6 +225,11 @@ class Rooms(Part, dict[bytes, Room]):
         state.tell(MessagesRemoved(key, None, room.last_id))
 
     # Snapshots: they always have this member.
+
+    @on(TimeSetBack)
+    def _move_times(self, state: ChatState, back: TimeSetBack) -> None:
+        for room in self.values():
+            room.last_time_ms, room.trimmed_time_ms = back.past(room.last_time_ms), back.past(room.trimmed_time_ms)
 
     def members(self) -> dict[str, Any]:
         rows = (

@@ -27,6 +27,7 @@ from raftchat.chat.events import (
     ReadersChanged,
     Restored,
     RoomRemoved,
+    TimeSetBack,
 )
 from raftchat.chat.feature_level import LevelRaised
 from raftchat.chat.journal import Journal
@@ -155,6 +156,13 @@ class Trash(Part):
         """Record that the entry, which nobody asked for, removes its room from the trash for good."""
         if state.level >= CHANGES_LEVEL:
             state.audit.append(AuditRecord(entry.index, entry.time_ms, "", "", what, entry.key.decode(), values))
+
+    @on(TimeSetBack)
+    def _move_times(self, state: ChatState, back: TimeSetBack) -> None:
+        for key, each in self.rooms.items():
+            # The rooms that the wrong clock has dated get their whole time again.
+            if back.is_certain and back.to_ms + KEPT_MS < each.expires_ms <= back.from_ms + KEPT_MS:
+                self.rooms[key] = each._replace(time_ms=back.past(each.time_ms), until_ms=back.to_ms + KEPT_MS)
 
     @on(Restored)
     def _keep_after_restore(self, state: ChatState, restored: Restored) -> None:

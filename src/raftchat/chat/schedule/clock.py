@@ -1,7 +1,7 @@
 """The entry that only carries the log's time (kind 62). The leader's timer commits it when something is due.
 
-Log time never goes back, so a wrong clock can leave it far ahead. The entry then carries the true time, which decides
-instead what is due.
+A wrong clock can leave the log's time far ahead. Until that is set back (`chat/set_backs.py`), which needs feature
+level 6 and a majority's clocks, the entry carries the true time, which decides instead what is due.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from msgspec import convert
 
 from raftchat.chat.entries import Entry
-from raftchat.chat.events import OF_EVERY_PART, Restored
+from raftchat.chat.events import OF_EVERY_PART, Restored, TimeSetBack
 from raftchat.chat.journal import Journal
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.values import Natural, Positive, Value
@@ -61,6 +61,10 @@ class Clock(Part):
 
     @on(Restored)
     def _forget_limit(self, state: ChatState, restored: Restored) -> None:
+        self.limit_ms = 0
+
+    @on(TimeSetBack)
+    def _forget_stand_in(self, state: ChatState, back: TimeSetBack) -> None:
         self.limit_ms = 0
 
     def to_json(self) -> int:

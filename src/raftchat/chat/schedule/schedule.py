@@ -28,6 +28,7 @@ from raftchat.chat.events import (
     ReadersChanged,
     Restored,
     RoomRemoved,
+    TimeSetBack,
 )
 from raftchat.chat.files.attachments import EXPORTED_PATHS
 from raftchat.chat.journal import Journal
@@ -248,6 +249,10 @@ class Schedule(TablePart):
     def _date_restore(self, state: ChatState, passed: TimePassed) -> None:
         if self.is_just_restored:
             self.is_just_restored, self.restored_ms = False, passed.time_ms
+
+    @on(TimeSetBack)
+    def _move_times(self, state: ChatState, back: TimeSetBack) -> None:
+        self.restored_ms = back.past(self.restored_ms)
 
     @on(Restored)
     def _note_restore(self, state: ChatState, restored: Restored) -> None:

@@ -32,7 +32,9 @@ from raftchat.chat.events import (
     ReadersChanged,
     Restored,
     RoomRemoved,
+    SettingTimeBack,
     TeamExported,
+    TimeSetBack,
 )
 from raftchat.chat.feature_level import LevelRaised
 from raftchat.chat.journal import Journal
@@ -155,6 +157,22 @@ class Team(Part):
     @on(AccountReset)
     def _forget_reset(self, state: ChatState, reset: AccountReset) -> None:
         self.invites = {digest: each for digest, each in self.invites.items() if each.by != reset.account}
+
+    @on(SettingTimeBack)
+    def _forget_newer_rooms(self, state: ChatState, setting: SettingTimeBack) -> None:
+        """Afterwards the dates no longer tell which rooms became private after an invite (`_join_rooms`)."""
+        for digest, invite in self.invites.items():
+            private = ((room, state.access.rooms.get(room.encode())) for room in invite.rooms)
+            rooms = [room for room, each in private if each is None or each.made_ms <= invite.created_ms]
+            self.invites[digest] = invite._replace(rooms=rooms)
+
+    @on(TimeSetBack)
+    def _move_times(self, state: ChatState, back: TimeSetBack) -> None:
+        for digest, each in self.invites.items():
+            expires_ms = back.end(each.expires_ms, each.created_ms)
+            if each.until_ms:
+                expires_ms = min(expires_ms, each.until_ms)
+            self.invites[digest] = each._replace(created_ms=back.past(each.created_ms), expires_ms=expires_ms)
 
     @on(Restored)
     def _end_invites(self, state: ChatState, restored: Restored) -> None:

@@ -154,4 +154,7 @@ def _challenge_in(services: Services, answer: Json, purpose: bytes) -> tuple[byt
     body = signed[: _TIME_SIZE_BYTES + _NONCE_SIZE_BYTES]
     if not hmac.compare_digest(signed, _signed(services, body, purpose)):
         raise Problem("passkey_invalid", "The passkey has answered another request.")
-    return signed, Challenge(body[_TIME_SIZE_BYTES:].hex(), int.from_bytes(body[:_TIME_SIZE_BYTES]))
+    expires_ms = int.from_bytes(body[:_TIME_SIZE_BYTES])
+    if services.replica.is_from_wrong_clock(expires_ms, CHALLENGE_AGE_MS):
+        raise Problem("passkey_invalid", "The passkey has answered another request.")
+    return signed, Challenge(body[_TIME_SIZE_BYTES:].hex(), expires_ms)

@@ -76,9 +76,27 @@ def _add_servers(words: Markdown) -> str:
     )
 
 
+# These two are the lines of the notice in `chat/health.py`.
+
+
+def _time_corrected(words: Markdown, time: str) -> str:
+    return words.t(
+        "<b>Time corrected:</b> A wrong clock had dated the chat ahead, up to {time}. New messages have the right date"
+        " again, and earlier ones keep theirs.",
+        time=time,
+    )
+
+
+def _stay_ended(words: Markdown) -> str:
+    return words.t(
+        "Logins, API tokens, invites and external people's access that had expired by that date stay ended. Create"
+        " them again where they are needed."
+    )
+
+
 _FRAMES: dict[int, list[Callable[..., str]]] = {
-    0: [healthy, no_spare_node, shortened, _lost_changes, _add_servers],
-    1: [critical, warning, resolved],
+    0: [healthy, no_spare_node, shortened, _lost_changes, _add_servers, _stay_ended],
+    1: [critical, warning, resolved, _time_corrected],
     2: [unresolved, outage_over, _recovered],
 }
 """All frames, by the number of their values."""

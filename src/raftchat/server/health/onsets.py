@@ -33,7 +33,7 @@ class Onsets(Feature):
         self._seen = {problem: seen for problem, seen in self._seen.items() if seen.last_s > oldest_s}
         now_ms, onsets = int(services.replica.log_time_ms), {}
         for problem in problems:
-            onsets[problem] = self._seen[problem].since_ms if problem in self._seen else now_ms
+            onsets[problem] = min(self._seen[problem].since_ms, now_ms) if problem in self._seen else now_ms
             self._heard(*problem, onsets[problem])
         announced = services.replica.state.health.open
         return onsets | {problem: announced[problem].since_ms for problem in onsets.keys() & announced.keys()}

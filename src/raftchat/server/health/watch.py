@@ -121,7 +121,8 @@ class HealthWatch:
         """The findings that have lasted long enough to be told, without another problem that explains them."""
         found, now_ms = assessment.findings, self._services.replica.log_time_ms
         self._explained_ms = {
-            each.id: now_ms if is_consequence(each, found) else self._explained_ms.get(each.id, 0) for each in found
+            each.id: now_ms if is_consequence(each, found) else min(self._explained_ms.get(each.id, 0), now_ms)
+            for each in found
         }
 
         def has_lasted(finding: Finding) -> bool:
@@ -162,6 +163,7 @@ class HealthWatch:
             or (finding.code == HISTORY_ENDED and finding.detail != health.open[finding.id].detail)
         ]
         now_ms = services.replica.log_time_ms
+        self._reminded_ms = min(self._reminded_ms, now_ms)  # The log's time may have been set back.
         is_reminder_due = now_ms >= max(health.reminded_ms, self._reminded_ms) + services.config.health_reminder_ms
         known = [finding for finding in assessment.findings if finding.id in health.open and finding not in new]
         reminded = known if is_reminder_due else []

@@ -70,7 +70,7 @@ class Backlog:
         self._keywords = keywords_of(services)
         self.queues: dict[int, Queue] = {}
         """By device ID."""
-        recent = index_at(self._replica.reader, state.applied_index, services.time_ms() - TTL_S * 1000)
+        recent = index_at(self._replica.reader, state, services.time_ms() - TTL_S * 1000)
         oldest_device = min((device.cursor for device in state.push.devices.values()), default=state.applied_index)
         self.read_index = max(state.push.cursor, oldest_device, recent - 1)
         self.last_considered = 0
@@ -210,9 +210,10 @@ class Backlog:
             wait_ms = UNREAD_FOR_S * 1000 if ActivePeople.of(self._services).is_active(device.account) else None
             since_ms = self._replica.log_time_ms
             for waiting in messages:
-                if wait_ms is not None and waiting.time_ms + wait_ms > since_ms:
+                posted_ms = state.set_backs.ordered_ms(waiting.id, waiting.time_ms)
+                if wait_ms is not None and posted_ms + wait_ms > since_ms:
                     break
-                if waiting.id in state.answers.open and waiting.time_ms + _ANSWER_WAIT_MS > since_ms:
+                if waiting.id in state.answers.open and posted_ms + _ANSWER_WAIT_MS > since_ms:
                     break
                 queue.due_id = max(queue.due_id, waiting.id)
         return messages[0].id <= queue.due_id

@@ -96,9 +96,10 @@ async def _get_audit(services: Services, request: Request) -> Response:
     if (form := query.text("format") or "json") not in ("json", "csv"):
         raise Problem("invalid_query", "format must be json or csv.")
     await settled_administrator(services, caller_of(request.scope), query)
-    audit, last_index = services.replica.state.audit, services.replica.state.applied_index
-    after = 0 if since_ms is None else audit.first_id_at(since_ms, last_index) - 1
-    end = last_index + 1 if until_ms is None else audit.first_id_at(until_ms, last_index)
+    state = services.replica.state
+    audit, last_index = state.audit, state.applied_index
+    after = 0 if since_ms is None else audit.first_id_at(state, since_ms) - 1
+    end = last_index + 1 if until_ms is None else audit.first_id_at(state, until_ms)
     wanted = _Filter(after, end if before is None else min(before, end), by, part)
     if form == "csv":
         response = StreamingResponse(_csv(_batches(services, request, wanted, newest_first=False)))

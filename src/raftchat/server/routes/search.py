@@ -156,7 +156,7 @@ async def _get_message_at(services: Services, request: Request) -> Response:
     if room is None or not services.visibility.sees(session, key):
         return json_response(services, {"ID": None})
     with reading():
-        index = max(room.floor, index_at(reader, state.applied_index, time_ms))
+        index = max(room.floor, index_at(reader, state, time_ms))
         live = Undeleted(reader, state.changes)
         ids = live.above(key, index - 1, 1, state.applied_index) or live.below(key, index, 1, room.floor)
     return json_response(services, {"ID": ids[0] if ids else None})

@@ -61,7 +61,7 @@ async def _shared(services: Services, request: Request) -> Response:
     # Otherwise another site could log its visitors in to an account of its own. After a redirect, Origin is "null".
     is_ours = is_of_domain(services, (header_of(scope, b"referer") or b"").removesuffix(b"/"))
     opened = unseal(ticket, _key(services), request_origin(services.config, scope), tuple[bytes, int])
-    if not is_ours or opened is None or opened[1] < services.replica.log_time_ms:
+    if not is_ours or opened is None or not services.replica.is_unexpired(opened[1], _TICKET_AGE_MS):
         raise Problem("origin_forbidden", "This ticket is not valid here.")
     login = await identify(services, Credential(digest_of(opened[0])))
     age_s = int(login.expires_ms - services.replica.log_time_ms) // 1000

@@ -95,7 +95,7 @@ def _verified(services: Services, secret: str) -> tuple[Session, _SignedUpload] 
     session = None if account is None else account.sessions.get(signed.session)
     if session is None or not hmac.compare_digest(signature.encode(), _signature(session, encoded).encode()):
         return None
-    is_alive = is_current(services, session) and signed.expires_ms > services.replica.log_time_ms
+    is_alive = is_current(services, session) and services.replica.is_unexpired(signed.expires_ms, _LIFETIME_MS)
     return (session, signed) if is_alive and signed.is_valid() else None
 
 

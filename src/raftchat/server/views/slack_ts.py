@@ -15,6 +15,7 @@ from __future__ import annotations
 
 import re
 from bisect import bisect_left
+from collections.abc import Callable
 
 from raftchat.chat.state import ChatState
 from raftchat.server.services.applying.replica import Replica
@@ -65,9 +66,12 @@ def _message_at(replica: Replica, room: bytes, us: int) -> int | None:
     if us < _TIMES_FROM_US:
         return us if microseconds(message_ts(replica, room, us)) == us else None
     step, digits = divmod(us, _STEP_US)
-    first = first_since(replica, room, step * _STEP_MS)
-    message_id = first + (digits * pow(_spacing(step, replica.state), -1, _STEP_US) - first) % _STEP_US
-    return message_id if (_posted_ms(replica, room, message_id) or 0) // _STEP_MS == step else None
+    for span in reversed(replica.state.set_backs.spans(1, replica.applied_index)):
+        first = _first_in(replica, room, span, lambda _, posted_ms: posted_ms >= step * _STEP_MS)
+        message_id = first + (digits * pow(_spacing(step, replica.state), -1, _STEP_US) - first) % _STEP_US
+        if (_posted_ms(replica, room, message_id) or 0) // _STEP_MS == step:
+            return message_id
+    return None
 
 
 def parent_of(replica: Replica, room: bytes, thread_ts: str) -> int | None:
@@ -89,19 +93,25 @@ def first_from(replica: Replica, room: bytes, ts: str, *, with_itself: bool) -> 
 
 
 def first_since(replica: Replica, room: bytes, time_ms: int) -> int:
-    """The ID of the room's first message from this time on; without one, an ID above all. Log time never goes back."""
+    """The ID of the room's first message from this time on; without one, an ID above all."""
+    ordered_ms, span = replica.state.set_backs.ordered_ms, range(1, replica.applied_index + 1)
+    return _first_in(replica, room, span, lambda id, posted_ms: ordered_ms(id, posted_ms) >= time_ms)
+
+
+def _first_in(replica: Replica, room: bytes, span: range, is_reached: Callable[[int, int], bool]) -> int:
+    """The room's first message in `span` for whose ID and date `is_reached` holds; without one, an ID above `span`."""
     found = replica.state.room(room)
     if found is None:
         return replica.applied_index + 1
-    last_id = found.last_id
+    last_id = min(found.last_id, span.stop - 1)
 
     def next_id(index: int) -> int:
         return next(iter(replica.reader.above(room, index - 1, 1, last_id)), last_id + 1)
 
     def is_late(index: int) -> bool:
-        return (message_id := next_id(index)) > last_id or (_posted_ms(replica, room, message_id) or 0) >= time_ms
+        return (id := next_id(index)) > last_id or is_reached(id, _posted_ms(replica, room, id) or 0)
 
-    indexes = range(max(1, found.floor), last_id + 1)
+    indexes = range(max(span.start, found.floor), last_id + 1)
     return next_id(indexes.start + bisect_left(indexes, True, key=is_late))
 
 

@@ -149,7 +149,9 @@ cdef class SliceLoop:
             last, events = state.applied_index, state.journal.take()
             if has_commands or events:
                 is_plain, edits = False, state.changes.between(first, last)
-        if <double>state.applied_time_ms != time_ms:
+        if <double>state.applied_time_ms < time_ms:     # The log's time was set back.
+            self._time_floor_ms, self._time_known_s = 0, now_s
+        elif <double>state.applied_time_ms != time_ms:
             self._time_floor_ms = max(self._time_floor_ms, time_ms + (now_s - self._time_known_s) * 1000)
             self._time_known_s = now_s
         applied = Slice(first, last, edits, events)

@@ -133,6 +133,15 @@ class Replica(SliceLoop):
         """The current time for scheduling. A new reminder or end of a status must be later."""
         return self.state.clock.due_ms(int(self.log_time_ms))
 
+    def is_unexpired(self, expires_ms: int, lifetime_ms: int) -> bool:
+        """Whether a signed ticket is still valid. One from before the log's time was set back is not."""
+        return self.log_time_ms < expires_ms and not self.is_from_wrong_clock(expires_ms, lifetime_ms)
+
+    def is_from_wrong_clock(self, expires_ms: int, lifetime_ms: int) -> bool:
+        """Whether a signed ticket lasts longer than a new one would, because the log's time has been set back."""
+        latest_ms = self.log_time_ms + lifetime_ms + self._config.clock_leap_max_ms
+        return any(latest_ms < expires_ms and self.log_time_ms < each.from_ms for each in self.state.set_backs.all)
+
     def count_downtime(self, time_ms: Callable[[], int], leads: Callable[[], bool]) -> None:
         """Make a leader's `log_time_ms` follow its wall clock until the first new entry, ignoring forward jumps.
 

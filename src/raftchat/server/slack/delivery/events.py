@@ -95,11 +95,11 @@ class Events:
 
     def expired_up_to(self) -> int:
         """A number up to which all events are too old, so that a bot that was away for a year reads a day."""
-        replica = self._replica
+        replica, ordered_ms = self._replica, self._replica.state.set_backs.ordered_ms
 
         def is_recent(index: int) -> bool:
             found = replica.entries(index, replica.applied_index, 0)
-            return not found or found[0].time_ms >= replica.log_time_ms - KEPT_MS
+            return all(ordered_ms(each.index, each.time_ms) >= replica.log_time_ms - KEPT_MS for each in found)
 
         return end_of(bisect_left(range(1, replica.applied_index + 1), True, key=is_recent))
 

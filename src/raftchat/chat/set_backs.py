@@ -1,0 +1,103 @@
+"""The entry that sets the log's time back to the present, after a wrong clock has left it ahead (kind 90).
+
+It is the only entry that may be older than the one before it. Messages keep their dates, so whoever searches the log by
+time orders entries by `SetBacks.ordered_ms`. `maintenance/time_correction.py` decides when the entry is written.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+import msgspec
+
+from raftchat.chat.audit.record import AuditRecord, time_value
+from raftchat.chat.entries import Entry
+from raftchat.chat.events import OF_EVERY_PART, SettingTimeBack, TimeSetBack
+from raftchat.chat.journal import Journal
+from raftchat.chat.part import Part, command
+from raftchat.chat.values import Natural, Positive, Value
+
+if TYPE_CHECKING:
+    from raftchat.chat.state import ChatState
+
+KIND_SET_TIME_BACK = 90
+LEVEL = 6
+SET_BACKS_MAX = 100
+"""How many are remembered."""
+
+
+class SetTimeBack(Value):
+    kind = KIND_SET_TIME_BACK
+    is_certain: bool
+    """As in `TimeSetBack`."""
+
+
+class SetBack(NamedTuple):
+    entry_index: Positive
+    from_ms: Positive
+    to_ms: Natural
+    is_certain: bool
+
+
+class SetBacks(Part):
+    member = "SetBacks"
+    # A restored log has the same dates.
+    unaffected_by = OF_EVERY_PART
+
+    def __init__(self, journal: Journal) -> None:
+        super().__init__(journal)
+        self.all: list[SetBack] = []
+        """The oldest first."""
+
+    def __len__(self) -> int:
+        return len(self.all)
+
+    @property
+    def last_index(self) -> int:
+        """The index of the last entry that set the time back; 0: none."""
+        return self.all[-1].entry_index if self.all else 0
+
+    def ordered_ms(self, index: int, time_ms: int) -> int:
+        """Return the latest time at which an entry with this date can have been written. It never goes back."""
+        for each in self.all:
+            if index < each.entry_index:
+                time_ms = min(time_ms, each.to_ms)
+        return time_ms
+
+    def spans(self, first_index: int, last_index: int) -> list[range]:
+        """Split these indexes into ranges in which the entries' dates never go back."""
+        starts = [first_index, *(each.entry_index for each in self.all if first_index < each.entry_index <= last_index)]
+        return [range(start, stop) for start, stop in zip(starts, [*starts[1:], last_index + 1], strict=True)]
+
+    def certainly_older(self, before_ms: int, now_ms: int) -> tuple[int, int]:
+        """Return a date and an index: an entry with an earlier date, or a lower index, is older than `before_ms`.
+
+        An uncertain correction may have come from a clock that was behind. So it makes no entry older once the
+        present has reached the former time, and the dates between its two times then prove nothing.
+        """
+        below = 0
+        for each in reversed(self.all):
+            if each.to_ms < before_ms:
+                if each.is_certain or now_ms < each.from_ms:
+                    below = max(below, each.entry_index)
+                elif before_ms <= each.from_ms:
+                    before_ms = each.to_ms
+        return before_ms, below
+
+    @command(KIND_SET_TIME_BACK, since_level=LEVEL)
+    def _apply(self, state: ChatState, entry: Entry) -> None:
+        given, from_ms = SetTimeBack.parse(entry), state.applied_time_ms
+        if entry.time_ms >= from_ms:
+            return
+        self.all = [*self.all, SetBack(entry.index, from_ms, entry.time_ms, given.is_certain)][-SET_BACKS_MAX:]
+        state.tell(SettingTimeBack())
+        state.applied_time_ms = entry.time_ms
+        state.tell(TimeSetBack(entry.index, from_ms, entry.time_ms, given.is_certain))
+        values = {"From": time_value(from_ms)}
+        state.audit.append(AuditRecord(entry.index, entry.time_ms, "", "", "set time back", "", values))
+
+    def to_json(self) -> Any:
+        return [list(each) for each in self.all]
+
+    def load(self, value: Any, state: ChatState) -> None:
+        self.all = msgspec.convert(value, list[SetBack])
