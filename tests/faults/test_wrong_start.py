@@ -8,6 +8,7 @@ import pytest
 
 from tests.support.nodes.clocks import needs_faketime, set_clock, with_settable_clock
 from tests.support.nodes.cluster import raft_chat, with_limits
+from tests.support.nodes.notices import INBOX, labels_in
 from tests.support.nodes.people import ask, asked, register, token_of
 from tests.support.waiting import wait_for
 
@@ -56,11 +57,13 @@ def test_start_with_a_wrong_clock_and_a_restore_destroy_nothing(new_cluster, tmp
     set_clock(node, "+0")
     assert asked(node, "GET", "/me", eve).status_code == 200
 
-    # A post leaves the log's time ahead for good.
+    # A post leaves the log's time ahead, until a start with the right clock sets it back.
     restart(node, "+10d")
     ask(node, ada, "POST", "/rooms/hall", {"Message": "from the future"})
     restart(node, "+0")
-    assert "log_time_ahead" in [each["Code"] for each in ask(node, ada, "GET", "/team/health")["Problems"]]
+    wait_for("the notice", lambda: labels_in(ask(node, ada, "GET", INBOX), "wrong clock") == ["Time corrected:"])
+    assert "log_time_ahead" not in [each["Code"] for each in ask(node, ada, "GET", "/team/health")["Problems"]]
+    assert asked(node, "GET", "/me", eve).status_code == 401
     soon = {"RoomName": "hall", "Message": "soon"}
     wait_for(
         "scheduling", lambda: asked(node, "POST", "/me/scheduled", ada, soon | {"At": in_time(seconds=6)}).is_success

@@ -11,6 +11,7 @@ import pytest
 
 from raftchat._log import CorruptLog
 from raftchat.datadir.ownership import log_directory, snapshots_directory
+from raftchat.ipc.cluster_time import ClusterTime
 from raftchat.maintenance.io_throttle import FlushTimes
 from raftchat.node.maintenance_thread import LogOwnerProxy, MaintenanceThread
 from raftchat.search.indexer import Extent
@@ -42,6 +43,7 @@ async def error_of(store: Store) -> Exception:
         cast("LogOwnerProxy", owner),
         failed.set_result,
         FlushTimes(),
+        ClusterTime(),
     )
     maintenance.start()
     try:

@@ -430,6 +430,12 @@ def test_backup_of_a_replaced_or_removed_server_is_neither_shown_nor_the_newest(
     assert [each["Node"] for each in team.health()["Backups"]] == [2], "also while its successor is down"
 
 
+def test_backup_that_a_wrong_clock_has_dated_ahead_does_not_hide_an_overdue_one(team):
+    team.reports[2] = {"Backup": {"TimeMs": now_ms() + 366 * DAY_MS, "Index": 5}}
+    team.reports[3] = {"Backup": {"TimeMs": now_ms() - 3 * DAY_MS, "Index": 5}}
+    assert team.problems() == [("backup_overdue", None)]
+
+
 def test_backup_is_still_overdue_after_the_only_server_that_made_any_was_replaced(team):
     team.reports[3] = {"Backup": {"TimeMs": now_ms() - 3 * DAY_MS, "Index": 5}}
     team.check()

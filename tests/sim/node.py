@@ -285,7 +285,7 @@ class SimNode:
         if self.driver.disk_state != self._disk_was:
             self._disk_was = self.driver.disk_state
             self.maintenance.wake()
-        if self.driver.clock_jumped:
+        if self.driver.clock.has_leapt:
             self._trace.reached["clock leap not followed"] += 1
         raft = self.raft
         # Nobody lies here, so the code would.

@@ -101,6 +101,7 @@ CASES: list[tuple[FrameType, bytes, Callable[[memoryview], object], object]] = [
     (FrameType.SIGNAL, frames.encode_signal(b"[1]", ordered=True), frames.decode_signal, (True, b"[1]")),
     (FrameType.FILES, encode_request(3, {"Want": "check"}), decode_request, (3, {"Want": "check"})),
     (FrameType.FILES_ARE, encode_answer(3, Holding.STORED, b"ab"), decode_answer, (3, (Holding.STORED, b"ab"))),
+    (FrameType.TIME, frames.encode_time(-5), frames.decode_time, -5),
     (FrameType.ATTEMPTED, frames.encode_attempted(9, 60_000), frames.decode_attempted, (9, 60_000)),
     (FrameType.CHANGED, frames.encode_changed(8, ENDED), frames.decode_changed, (8, ENDED)),
 ]

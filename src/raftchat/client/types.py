@@ -57,7 +57,7 @@ class Message:
     user: str
     text: str
     posted_at: datetime
-    """Timezone-aware UTC, from the leader's clock. It never goes back from one message to the next."""
+    """Timezone-aware UTC, from the servers' clocks. It goes back only after they were ahead."""
     edited_at: datetime | None = None
     """When it was edited last; None: never."""
     _: KW_ONLY

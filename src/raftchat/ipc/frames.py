@@ -39,6 +39,7 @@ stream, and the functions encode and decode bodies.
 | CHANGED   | raft   | u64 context, JSON (membership_requests.py): the result of a CHANGE |
 | FILES_ARE | raft   | u64 context, u8 result, bytes (file_requests.py) |
 | ATTEMPTED | raft   | u64 context, u32 milliseconds to wait before trying again; 0: allowed and counted |
+| TIME      | raft   | i64 `ClusterTime.offset_ms` (cluster_time.py), or nothing for None |
 
 Every PROPOSE gets exactly one ACCEPTED or REFUSED. An ACCEPTED comes before the COMMIT that covers it.
 
@@ -107,6 +108,7 @@ class FrameType(IntEnum):
     DROPPED = 25
     CHANGED = 26
     ATTEMPTED = 27
+    TIME = 28
     SIGNAL = 40
     JOIN = 41
     FILES = 44
@@ -168,6 +170,7 @@ _HEAD_U64 = Struct("<IBQ")
 _HEAD_2_U64 = Struct("<IBQQ")
 _HEAD_ACCEPTED = Struct("<IBQQQQ")
 _U64 = Struct("<Q")
+_I64 = Struct("<q")
 _2_U64 = Struct("<QQ")
 _3_U64 = Struct("<QQQ")
 _U64_U8 = Struct("<QB")
@@ -267,6 +270,10 @@ def encode_commit(index: int) -> bytes:
 
 def encode_leader(leader: Leader) -> bytes:
     return _frame(FrameType.LEADER, _LEADER.pack(*leader))
+
+
+def encode_time(offset_ms: int | None) -> bytes:
+    return _frame(FrameType.TIME, b"" if offset_ms is None else _I64.pack(offset_ms))
 
 
 def encode_accepted(accepted: Accepted) -> bytes:
@@ -386,6 +393,10 @@ def decode_segment(body: memoryview) -> tuple[int, int, int]:
 def decode_leader(body: memoryview) -> Leader:
     node_id, term, ready, behind = _unpack(_LEADER, body)
     return Leader(node_id, term, bool(ready), bool(behind))
+
+
+def decode_time(body: memoryview) -> int | None:
+    return cast("int", _unpack(_I64, body)[0]) if body else None
 
 
 def decode_accepted(body: memoryview) -> Accepted:

@@ -155,6 +155,9 @@ class LogOwner(Protocol):
         """Transfer leadership to a recently heard voter that has all committed entries. Returns its node id, or 0 if
         there is none or this node does not lead."""
 
+    def set_time_back(self, command: Command) -> bool:
+        """`Driver.set_time_back`."""
+
     def propose(self, commands: Sequence[Command]) -> int | None:
         """The first command's index, or None if the leader did not accept them. They are not committed yet."""
 
@@ -240,7 +243,7 @@ class Entry(ChatEntry, Protocol):
 class Reader(apply.Source, retention.Source, Protocol):
     """`_log.LogReader`."""
 
-    def entries(self, first_index: int, last_index: int) -> Sequence[Entry]: ...
+    def entries(self, first_index: int, last_index: int, max_bytes: int = ...) -> Sequence[Entry]: ...
 
     def mapped(self, last_index: int) -> Sequence[Mapped]: ...
     def add_segment(self, sequence: int, base_index: int, revision: int = 0) -> list[object]: ...
@@ -254,7 +257,9 @@ class Clock(Protocol):
     def monotonic_ms(self) -> float:
         """Has an arbitrary origin. Keeps running during suspend where possible."""
 
-    def wall_ms(self) -> int: ...
+    def wall_ms(self) -> int:
+        """The cluster's time of day (`ipc/cluster_time.py`)."""
+
     def pause(self) -> None:
         """Yield the GIL to other threads. Raises `Stopping` at shutdown."""
 

@@ -38,6 +38,7 @@ from raftchat.maintenance.retention import Retention
 from raftchat.maintenance.retry_tracker import RetryTracker
 from raftchat.maintenance.sweep import Sweep, may_erase
 from raftchat.maintenance.tables import Tables
+from raftchat.maintenance.time_correction import TimeCorrection
 from raftchat.maintenance.trusted_time import TrustedTime
 from raftchat.maintenance.vacuum import Vacuuming
 
@@ -87,6 +88,7 @@ class Maintenance:
         self._reclaim = Reclaim(config, files, owner, clock, self._retries, self.counters, sweep, self.repairs)
         self._tables = Tables(config, files, clock, self._retries, self.counters)
         self.time = TrustedTime(config, clock, start.log_time_ms)
+        self._time_correction = TimeCorrection(config, self.time, reader, files, owner, clock)
         self._leftovers = Leftovers(config, self.time, owner, clock)
         self._vacuuming = Vacuuming(config, owner, clock)
         self._ballast = Ballast(config, files, owner, clock, self._retries)
@@ -162,6 +164,7 @@ class Maintenance:
         self._drop_incoming(INDEX_MAX if full else view.commit_index)
         self._feature_level.round(view, self.state)
         self.counters.level = self.state.level
+        self._time_correction.round(view, self.state)
         self._expire_checks()
         crowded = not scarce and self._tables.is_crowded(self.state)
         self._retention.round(view, self.state, crowded=crowded and not self.state.dead)
@@ -195,6 +198,7 @@ class Maintenance:
         """When the next round is due even without a commit; inf: never."""
         dues = [
             self._feature_level.due_ms,
+            self._time_correction.due_ms,
             self._retention.due_ms,
             self._vacuuming.due_ms,
             self._leftovers.due_ms,

@@ -25,14 +25,20 @@ class Trust(NamedTuple):
 class TrustedTime:
     def __init__(self, config: Config, clock: Clock, log_time_ms: int) -> None:
         """`log_time_ms`: the time of the log's last entry at the start; 0: none."""
+        self._config = config
         self._clock = clock
         self._lock = threading.Lock()
-        self._rules = RetentionClock(
-            *self._clocks(),
-            clock_leap_max_ms=config.clock_leap_max_ms,
-            clock_settle_ms=config.clock_settle_ms,
-            log_time_ms=log_time_ms,
-        )
+        self.restart(log_time_ms)
+
+    def restart(self, log_time_ms: int) -> None:
+        """Begin as at the process's start, because the clock or the log's time has been corrected."""
+        with self._lock:
+            self._rules = RetentionClock(
+                *self._clocks(),
+                clock_leap_max_ms=self._config.clock_leap_max_ms,
+                clock_settle_ms=self._config.clock_settle_ms,
+                log_time_ms=log_time_ms,
+            )
 
     def _clocks(self) -> tuple[int, int]:
         return self._clock.wall_ms(), round(self._clock.monotonic_ms())

@@ -18,13 +18,13 @@ from raftchat.config import Config
 from raftchat.ipc.frames import Buffer, Leader
 from raftchat.ipc.membership_requests import Change
 from raftchat.node._short_turns import ShortTurns
+from raftchat.node.cluster_clock import ClusterClock
 from raftchat.node.commit_notices import CommitNotices
 from raftchat.node.driver_interfaces import Clients, Disk, IncarnationStore, Network, NodeLog, Snapshots
 from raftchat.node.forward import Forwards
 from raftchat.node.full_disk import FullDisk
 from raftchat.node.idempotency_keys import KeyTable
 from raftchat.node.leader_contact import LeaderContact
-from raftchat.node.log_clock import LogClock
 from raftchat.node.membership.requests import MembershipRequests, Requester
 from raftchat.node.proposals import Proposals
 from raftchat.node.reads import Reads
@@ -41,7 +41,7 @@ from raftchat.peers.codec import (
     ForwardRefused,
     WireMessage,
 )
-from raftchat.raft import Persisted, Raft, Ready, Role
+from raftchat.raft import NotLeader, Overloaded, Persisted, Raft, Ready, Role
 from raftchat.raft.fast_path import FAST_PATH_MESSAGES
 from raftchat.raft.messages import AppendReply, FastPathOutput, InstallSnapshot, Message
 
@@ -78,7 +78,7 @@ class Driver:
         self._keys = keys
         self._notices = CommitNotices(config, network)
         self._spare = SpareVoters(config, raft, self._notices.is_active)
-        self._log_clock = LogClock(config)
+        self.clock = ClusterClock(config, node_id, lambda: raft.membership.voters, lambda: node_log.last_time_ms)
         self._forwards = Forwards(config, network, request)
         self._membership_requests = MembershipRequests(config, node_id, raft, node_log, network, request, own_url)
         self._leader_contact = LeaderContact(config, node_id, raft, network)
@@ -174,7 +174,7 @@ class Driver:
         self._now_ms = self._leader_contact.now_ms = now_ms
         raft = self._raft
         leads = raft.leader == self._node_id
-        self.log_time_ms = self._log_clock.read(wall_ms, now_ms if boot_ms is None else boot_ms, leads=leads)
+        self.log_time_ms = self.clock.stamp(wall_ms, now_ms if boot_ms is None else boot_ms, leads=leads)
         try:
             raft.tick(now_ms)
         except OSError as error:
@@ -210,7 +210,7 @@ class Driver:
             self._recover()
         self._emit(raft.ready(self._spare.choose(now_ms, self.batches)))
         waits = min(self._membership_requests.deadline_ms, self._proposals.deadline_ms, self._reads.deadline_ms) < inf
-        is_usual = self._leader.ready and not (waits or self.stopping or self._log_clock.jump_ms)
+        is_usual = self._leader.ready and not (waits or self.stopping or self.clock.is_wrong)
         until_ms = self._forwards.deadline_ms if is_usual else -inf
         self.short.allow(until_ms, wall_ms - now_ms, raft.leader == self._node_id, self._proposals.batches)
 
@@ -238,10 +238,23 @@ class Driver:
         self.short.suspend()
         self._leader_contact.stopping = stopping
 
-    @property
-    def clock_jumped(self) -> bool:
-        """Whether the wall clock jumped and is not trusted."""
-        return self._log_clock.jump_ms != 0
+    def set_time_back(self, record: bytes, wall_ms: int, boot_ms: float) -> bool:
+        """As the leader, append the record that sets the log's time back, if a majority's clocks confirm the present.
+
+        Return whether it was appended; a turn must then follow. It is never forwarded: another clock would date it.
+        """
+        self.short.suspend()
+        time_ms = self.clock.stamp(wall_ms, boot_ms, leads=self._raft.leader == self._node_id)
+        if self.stopping or not (self._raft.is_ready and self.clock.is_confirmed):
+            return False
+        try:
+            self._raft.propose(record, time_ms)
+        except (NotLeader, Overloaded):
+            return False
+        except OSError as error:
+            self._full_disk.raise_unless_disk_full(error)
+            return False
+        return True
 
     @property
     def disk_state(self) -> tuple[bool, bool]:
@@ -311,7 +324,7 @@ class Driver:
     def _step_down_if_unfit(self) -> None:
         if self._full_disk.is_full:
             self._step_down.ask(StepDownReason.DISK_FULL)
-        if self._log_clock.jump_ms:
+        if self.clock.is_wrong:
             self._step_down.ask(StepDownReason.CLOCK)
 
     def step_down(self, why: StepDownReason) -> bool:

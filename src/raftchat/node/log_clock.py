@@ -1,6 +1,7 @@
-"""The clock that stamps entries. It protects log time from jumps of the wall clock.
+"""Protects log time from jumps of the clock that `cluster_clock.py` has chosen, here called the wall clock.
 
-Log time never goes back, so a jump ahead would permanently expire all sessions and idempotency keys.
+A jump ahead would permanently expire all sessions and idempotency keys. All servers may make it together, or there may
+be only one.
 
 The wall clock is trusted at process start. If it then differs from the boot clock by more than `clock_leap_max_ms`,
 time continues without the jump, and another node should lead. If this node still leads for `clock_settle_ms` with the

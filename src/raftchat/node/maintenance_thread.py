@@ -24,6 +24,7 @@ from raftchat.datadir.deallocation import STEP_BYTES, free_unused_tail, freed_in
 from raftchat.datadir.identity import Identity
 from raftchat.datadir.mapping_limit import MappingMonitor
 from raftchat.ipc import heap
+from raftchat.ipc.cluster_time import ClusterTime, boot_ms, wall_ms
 from raftchat.ipc.event_loop import call_on_loop
 from raftchat.ipc.frames import Accepted, Refusal
 from raftchat.maintenance.deleted_files import DeletedFileWatch
@@ -222,6 +223,13 @@ class LogOwnerProxy:
         self._wake()
         return to
 
+    def set_time_back(self, command: Command) -> bool:
+        return self._on_loop(lambda: self._set_time_back(_log.pack(*command)))
+
+    def _set_time_back(self, record: bytes) -> bool:
+        self._wake()
+        return self._driver.set_time_back(record, wall_ms(), boot_ms())
+
     def propose(self, commands: Sequence[Command]) -> int | None:
         records = b"".join(_log.pack(*command) for command in commands)
         answer: Future[int | None] = Future()
@@ -252,7 +260,8 @@ class _Proposer:
 
 
 class _Clock:
-    def __init__(self, pause_ms: int, stopping: threading.Event) -> None:
+    def __init__(self, pause_ms: int, stopping: threading.Event, time: ClusterTime) -> None:
+        self._time = time
         self._pause_s = pause_ms / 1000
         self._stopping = stopping
 
@@ -260,16 +269,11 @@ class _Clock:
         return boot_ms()
 
     def wall_ms(self) -> int:
-        return time.time_ns() // 1_000_000
+        return self._time.now_ms()
 
     def pause(self) -> None:
         if self._stopping.wait(self._pause_s):
             raise Stopping
-
-
-def boot_ms() -> float:
-    """A monotonic clock that keeps running during suspend, if the system has one."""
-    return time.clock_gettime_ns(getattr(time, "CLOCK_BOOTTIME", time.CLOCK_MONOTONIC)) / 1e6
 
 
 class MaintenanceThread:
@@ -283,6 +287,7 @@ class MaintenanceThread:
         owner: LogOwnerProxy,
         on_failed: Callable[[Exception], None],
         flushes: FlushTimes,
+        cluster_time: ClusterTime,
     ) -> None:
         """`on_failed(error)` is called on the loop after a corrupt record or a bug. The node cannot continue."""
         self._config = config
@@ -293,7 +298,7 @@ class MaintenanceThread:
         self._loop = asyncio.get_running_loop()
         reader = _log.LogReader(log_directory)
         files = StoreFiles(config, log_directory, snapshots_directory, reader, self._stopping, flushes)
-        clock = _Clock(config.store_pause_ms, self._stopping)
+        clock = _Clock(config.store_pause_ms, self._stopping, cluster_time)
         self._maintenance = Maintenance(
             config,
             (identity.cluster_id, identity.epoch),

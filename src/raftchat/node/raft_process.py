@@ -32,11 +32,13 @@ from raftchat.datadir.identity import Identity
 from raftchat.datadir.ownership import discard_log, join, join_instead, log_directory, snapshots_directory
 from raftchat.ipc import control, heap
 from raftchat.ipc.child import ChildConfig, read_child_config
+from raftchat.ipc.cluster_time import ClusterTime, boot_ms, wall_ms
 from raftchat.ipc.event_loop import call_on_loop
 from raftchat.ipc.frames import Hello
 from raftchat.maintenance.io_throttle import FlushTimes, IoThrottle, transfer_throttle
 from raftchat.maintenance.slow_disk import SlowDisk
 from raftchat.node.catch_up import CatchUp, FailedTransfers, MemberDiskSpace, SnapshotFetcher
+from raftchat.node.clock_watch import ClockWatch
 from raftchat.node.disk import Disk
 from raftchat.node.driver import Driver
 from raftchat.node.driver_interfaces import NodeLog
@@ -48,7 +50,7 @@ from raftchat.node.freshness import answer_backups
 from raftchat.node.idempotency_keys import KeyTable, follow_keys
 from raftchat.node.level_gate import LevelGate
 from raftchat.node.login_attempts import LoginLimiter
-from raftchat.node.maintenance_thread import LogOwnerProxy, MaintenanceThread, boot_ms
+from raftchat.node.maintenance_thread import LogOwnerProxy, MaintenanceThread
 from raftchat.node.member_reports import MemberReports
 from raftchat.node.membership import rules
 from raftchat.node.membership.cluster_list import ClusterList
@@ -149,6 +151,7 @@ class RaftProcess:
         self._wire_peers(snapshot_files, random)
         keys = follow_keys(self._config, opened.start, node_log, lambda: self._raft.commit_index)
         self._wire_driver(node_log, keys, random)
+        self._wire_clocks()
         self._wire_maintenance(snapshot_files, keys)
         self._wire_files()
         cluster, certificates = child.settings.get("cluster", ()), child.settings.get("certificates", {})
@@ -288,6 +291,24 @@ class RaftProcess:
         # A worker that connects before the first turn starts from the stored commit index.
         self._workers.commit(self._raft.commit_index)
 
+    def _wire_clocks(self) -> None:
+        def publish(offset_ms: int | None) -> None:
+            self._time.offset_ms = offset_ms
+            self._workers.cluster_time(offset_ms)
+            self._maintenance.committed()
+            self._driver.short.suspend()  # Short turns stamp with the wall clock as it is.
+            self._turns.wake()
+
+        self._time = ClusterTime()
+        self._clocks = ClockWatch(
+            self._child.node_id,
+            self._driver.clock,
+            self._peers,
+            lambda: self._raft.possible_members,
+            publish,
+            lambda: self._maintenance.time.restart(self._opened.log.last_time_ms),
+        )
+
     def _wire_maintenance(self, snapshot_files: SnapshotFiles, keys: KeyTable) -> None:
         child, opened = self._child, self._opened
         self._member_disk_space = MemberDiskSpace(self._config, lambda: self._maintenance.committed())
@@ -324,6 +345,7 @@ class RaftProcess:
             self._log_owner,
             self._maintenance_failed,
             self._flushes,
+            self._time,
         )
         self._failed_transfers = FailedTransfers(
             self._config,
@@ -340,6 +362,7 @@ class RaftProcess:
         members = Members(self._config, self._opened.identity, self._raft, self._driver, self._peers, self._security)
         files = FileService(self._config, self._child.data_dir, self._raft, self._driver, members, self._turns.wake)
         self._files = files.local
+        self._files.time_ms = self._time.now_ms
         self._files.wake = self._maintenance.committed
         self._files.on_flush_failed = lambda error: self._loop.call_soon_threadsafe(self._disk_failed, error)
         self._recovery.files = Completeness(self._raft, self._files.inventory)
@@ -403,6 +426,7 @@ class RaftProcess:
         self._maintenance.start()
         self._repair_thread.start()
         self._vitals.start(self._log_owner.stopping, [*self._maintenance.threads, self._repair_thread])
+        self._spawn(self._clocks.run())
         self._spawn(self._second_chat.watch(self._rejoin))
         self._spawn(self._histories.run())
         self._spawn(self._addresses.run())
@@ -416,7 +440,7 @@ class RaftProcess:
     def _turn(self, now: float) -> None:
         if self._maintenance.counters.level >= ENCRYPTED_LEVEL:
             self._peers.require_encryption()
-        self._driver.turn(now, time.time_ns() // 1_000_000, boot_ms())
+        self._driver.turn(now, wall_ms(), boot_ms())
         raft = self._raft
         self._event_logger.check(now, raft.role, raft.term, raft.leader, self._followers, raft.contradictions)
         if raft.recovering or now >= self._recovery_log_ms:
@@ -457,6 +481,8 @@ class RaftProcess:
         if isinstance(message, Signal):
             self._signals.from_peer(message)
             return
+        if self._clocks.take(sender, message):
+            return
         for_driver = self._reports.take(sender, message)
         if for_driver is not None and self._driver.receive(sender, for_driver, now_ms()):
             self._turns.wake()
@@ -465,6 +491,7 @@ class RaftProcess:
         """Called after a handshake with a peer."""
         self._recovery.heard(peer, is_new)
         self._addresses.heard(self._peers.url(peer))
+        self._loop.call_soon(self._clocks.ask, peer)  # A dialled connection can be used only after this call.
         self._maintenance.committed()  # The peer may have been upgraded to a higher feature level.
 
     def _called(self, call: Call) -> None:

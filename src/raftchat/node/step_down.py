@@ -27,7 +27,7 @@ class StepDownReason(Enum):
     """Why a leader steps down. The value appears in the log."""
 
     DISK_FULL = "its disk is full"
-    CLOCK = "its wall clock leapt"
+    CLOCK = "its wall clock leapt, or differs from the others'"
     FILES = "its files are damaged"
     WORKER = "the worker that does the leader's tasks keeps crashing"
 

@@ -89,6 +89,7 @@ class Workers:
         self._workers: list[Worker] = []
         self._commit_index = 0
         self._leader = Leader(0, 0, False)
+        self._time_offset_ms: int | None = None
         self._ended: Counter[str] = Counter()
         """Counters of workers that have ended, so that sums never decrease."""
         self._last_fault: tuple[str, float] | None = None
@@ -117,6 +118,12 @@ class Workers:
         self._leader = leader
         for worker in self._workers:
             worker.leader(leader)
+
+    def cluster_time(self, offset_ms: int | None) -> None:
+        """Announce a new `ClusterTime.offset_ms`."""
+        self._time_offset_ms = offset_ms
+        for worker in self._workers:
+            worker.put(frames.encode_time(offset_ms))
 
     def flush(self) -> None:
         """Write this turn's output, in one call per worker."""
@@ -173,6 +180,8 @@ class Workers:
         for segment in segments:
             if self._indexed(segment.sequence):
                 worker.put(frames.encode_indexed(segment.sequence))
+        if self._time_offset_ms is not None:
+            worker.put(frames.encode_time(self._time_offset_ms))
         worker.commit(self._commit_index)
         worker.leader(self._leader)
         self._workers.append(worker)

@@ -26,6 +26,7 @@ from raftchat.datadir.errors import CorruptFile
 from raftchat.datadir.ownership import snapshots_directory
 from raftchat.datadir.snapshot import newest_tables
 from raftchat.ipc import heap
+from raftchat.ipc.cluster_time import ClusterTime, wall_ms
 from raftchat.ipc.event_loop import serve_socket
 from raftchat.ipc.frames import Hello
 from raftchat.server.admin_listener import AdminListener
@@ -120,7 +121,7 @@ class WorkerServer:
         pack: Callable[..., bytes],
         web: Traversable,
         clock_s: Callable[[], float] = time.monotonic,
-        time_ms: Callable[[], int] = lambda: time.time_ns() // 1_000_000,
+        time_ms: Callable[[], int] = wall_ms,
         random_bytes: Callable[[int], bytes] = os.urandom,
         tls: tuple[str, str] | None = None,
         is_primary: bool = True,
@@ -140,6 +141,7 @@ class WorkerServer:
         self._tls_context = Renewable.of(server_context(*tls)) if tls is not None else None
         self.error: Exception | None = None
         self._config = config
+        self._time = ClusterTime(time_ms)
         self._loop = asyncio.get_running_loop()
         pending = PendingPosts()
         self._hub = Hub()
@@ -151,7 +153,7 @@ class WorkerServer:
         self._link = RaftLink(config, self._loop, pending, self._listener())
         self._counts_downtime = counts_downtime
         if counts_downtime:
-            replica.count_downtime(time_ms, lambda: self._link.leads)
+            self._count_downtime()
         self._signals: Signals = Signals(self._link, replica)
         self._sent: dict[str, int | float] = {}
         self._reported_indexes: set[int] = set()
@@ -176,7 +178,7 @@ class WorkerServer:
             pack=pack,
             room_of_segment=segment_decoder(config),
             clock_s=clock_s,
-            time_ms=time_ms,
+            time_ms=self._time.now_ms,
             random_bytes=random_bytes,
         )
         bots = HttpBots(services)
@@ -208,7 +210,16 @@ class WorkerServer:
             turn=replica.advance,
             lost=self._on_lost,
             join=lambda context, request: Admissions.of(self._services).answer(context, request),
+            time=self._on_time,
         )
+
+    def _on_time(self, offset_ms: int | None) -> None:
+        is_first, self._time.offset_ms = self._time.offset_ms is None, offset_ms
+        if is_first and self._counts_downtime:  # The start was dated by this node's clock alone.
+            self._count_downtime()
+
+    def _count_downtime(self) -> None:
+        self._replica.count_downtime(self._time.now_ms, lambda: self._link.leads)
 
     async def serve(
         self, http: list[socket.socket], ipc: socket.socket, url: str = "", admin: AdminListener | None = None

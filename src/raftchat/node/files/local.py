@@ -17,10 +17,10 @@ from raftchat.config import Config
 from raftchat.datadir import table_files
 from raftchat.datadir.deallocation import STEP_BYTES, freed_in_steps
 from raftchat.datadir.file_store import FileStore
+from raftchat.ipc.cluster_time import boot_ms, wall_ms
 from raftchat.ipc.file_requests import Holding
 from raftchat.node.files.inventory import Inventory
 from raftchat.node.files.puller import Puller, Sources
-from raftchat.node.maintenance_thread import boot_ms
 
 log = logging.getLogger(__name__)
 
@@ -53,6 +53,8 @@ class LocalFiles:
         self.puller = Puller(self._store, self.inventory, sources, commit_index, self.place)
         self.wake: Callable[[], None] = lambda: None
         """Asks for a maintenance round."""
+        self.time_ms: Callable[[], int] = wall_ms
+        """The cluster's time of day."""
         self.on_flush_failed: Callable[[OSError], object] = lambda error: None
         """Has to end the process. Called in any thread."""
         self._flush_error: OSError | None = None
@@ -61,7 +63,7 @@ class LocalFiles:
         self._shown = 0, 0
         self._failure = ""
         self._damaged_tables: set[str] = set()
-        self._scan_ms = self._check_ms = self._confirm_ms = self._retry_ms = -inf
+        self._offset_ms = self._scan_ms = self._check_ms = self._confirm_ms = self._retry_ms = -inf
         self._is_scarce = self._has_temporary = False
 
     # In any thread. Only `status` never blocks.
@@ -158,18 +160,21 @@ class LocalFiles:
 
     def _round(self, state: ChatState, now_ms: float) -> float:
         config, inventory = self._config, self.inventory
-        if scans := now_ms >= self._scan_ms:
+        time_ms = self.time_ms()
+        # The ends of unposted uploads were counted from the former time.
+        was_time_set = abs(time_ms - now_ms - self._offset_ms) > config.clock_leap_max_ms
+        if scans := now_ms >= self._scan_ms or was_time_set:
+            self._offset_ms = time_ms - now_ms
             self._scan_ms = now_ms + config.file_scan_interval_ms
         shown = len(state.files.references), state.files.pictures_revision
         is_news, self._shown = scans or state.files.changed != set() or shown != self._shown, shown
-        wall_ms = time.time_ns() // 1_000_000
-        inventory.follow(state, now_ms, wall_ms, scarce=self._is_scarce, everything=scans)
+        inventory.follow(state, now_ms, time_ms, scarce=self._is_scarce, everything=scans)
         while (walks_on := inventory.walk()) and boot_ms() - now_ms < _WALKING_MAX_MS:
             pass
         self._count, self._size_bytes = state.files.references.files, state.files.references.size_bytes
         self.puller.catch_up()
         # Storing a file sets the time by this node's clock, which may be behind the log's.
-        if is_news or wall_ms < state.applied_time_ms:
+        if is_news or wall_ms() < state.applied_time_ms:
             self._store.note_entries(state.applied_time_ms)
         if now_ms >= self._check_ms:
             self._check_ms = now_ms + config.store_retry_ms

@@ -13,6 +13,7 @@ from typing import Any, TypeVar
 
 from raftchat.config import Config
 from raftchat.datadir.errors import DISK_FULL
+from raftchat.ipc.cluster_time import boot_ms
 from raftchat.ipc.file_requests import Holding
 from raftchat.ipc.frames import Accepted, Refusal
 from raftchat.node.driver import Driver
@@ -20,7 +21,6 @@ from raftchat.node.files.local import LocalFiles
 from raftchat.node.files.majority import Majority
 from raftchat.node.files.members import Members, NotConnected
 from raftchat.node.files.membership_rules import why_not_leave
-from raftchat.node.maintenance_thread import boot_ms
 from raftchat.peers.file_transfer import FAILURES, FileServer
 from raftchat.raft import Raft
 

@@ -29,7 +29,7 @@ from raftchat.datadir.cluster_view import ClusterView
 from raftchat.datadir.files import write_durably
 from raftchat.datadir.histories import Fork, History, Holdings, OtherNode, Others, Presence, what_only_it_holds
 from raftchat.datadir.identity import Identity
-from raftchat.node.maintenance_thread import boot_ms
+from raftchat.ipc.cluster_time import boot_ms
 from raftchat.node.takeover import fate
 from raftchat.node.takeover.fate import Fate
 from raftchat.node.takeover.former_members import FormerMembers

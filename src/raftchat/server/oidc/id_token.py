@@ -23,10 +23,17 @@ class UnknownKey(Exception):
     """None of these keys has signed the token. The provider may have newer ones."""
 
 
-def verified_claims(token: str, keys: list[Any], *, issuer: str, client_id: str, nonce: str | None) -> dict[str, Any]:
+def verified_claims(
+    token: str, keys: list[Any], *, issuer: str, client_id: str, nonce: str | None, now_s: float
+) -> dict[str, Any]:
     """`keys`: the provider's JWKs. `nonce`: None after a refresh. Raises UnknownKey, and Failed `sign_on_invalid`."""
     try:
-        claims = _decoded(token, keys, issuer, client_id)
+        # The library reads this machine's clock, which may differ from the cluster's time `now_s`.
+        claims = _decoded(token, keys, issuer, client_id, _LEEWAY_S + abs(time.time() - now_s))
+        if int(claims["exp"]) <= now_s - _LEEWAY_S:
+            raise jwt.ExpiredSignatureError("Signature has expired")
+        if max(int(claims["iat"]), int(claims.get("nbf", 0))) > now_s + _LEEWAY_S:
+            raise jwt.ImmatureSignatureError("The token is not yet valid")
     except (jwt.ExpiredSignatureError, jwt.ImmatureSignatureError) as error:
         raise invalid(f"the ID token has expired or is not valid yet, or a clock is wrong: {error}") from None
     except (jwt.PyJWTError, ValueError, TypeError, OverflowError) as error:
@@ -35,14 +42,14 @@ def verified_claims(token: str, keys: list[Any], *, issuer: str, client_id: str,
         raise invalid("the ID token has no nonce, or the nonce of another attempt")
     if claims.get("azp", claims["aud"]) not in (client_id, [client_id]):
         raise invalid("the ID token is for several audiences, or another client, and its azp is not this client")
-    if float(claims["iat"]) < time.time() - AGE_S - _LEEWAY_S:
+    if float(claims["iat"]) < now_s - AGE_S - _LEEWAY_S:
         raise invalid("the ID token is older than this attempt")
     if not _SUBJECT.fullmatch(claims["sub"]):
         raise invalid("the ID token's sub is not 1 to 255 printable characters")
     return claims
 
 
-def _decoded(token: str, keys: list[Any], issuer: str, client_id: str) -> dict[str, Any]:
+def _decoded(token: str, keys: list[Any], issuer: str, client_id: str, leeway_s: float) -> dict[str, Any]:
     header = jwt.get_unverified_header(token)
     algorithm, kid = header.get("alg"), header.get("kid")
     if algorithm not in ALGORITHMS:
@@ -63,7 +70,7 @@ def _decoded(token: str, keys: list[Any], issuer: str, client_id: str) -> dict[s
                 algorithms=[algorithm],
                 issuer=[issuer],
                 audience=client_id,
-                leeway=_LEEWAY_S,
+                leeway=leeway_s,
                 options={"require": ["iss", "sub", "aud", "exp", "iat"], "enforce_minimum_key_length": True},
             )
         except (jwt.InvalidSignatureError, jwt.InvalidKeyError, jwt.PyJWKError):

@@ -65,8 +65,8 @@ def refresh_token_in(tokens: dict[str, Any]) -> str:
 
 
 class Provider:
-    def __init__(self, config: Config, clock_s: Callable[[], float]) -> None:
-        self._config, self._clock_s = config, clock_s
+    def __init__(self, config: Config, clock_s: Callable[[], float], time_ms: Callable[[], int]) -> None:
+        self._config, self._clock_s, self._time_ms = config, clock_s, time_ms
         self._issuer = target_of(config.oidc_issuer)
         self._fetcher = Fetcher(config)
         self._metadata: _Metadata | None = None
@@ -192,7 +192,7 @@ class Provider:
         from raftchat.server.oidc.id_token import UnknownKey, verified_claims
 
         expected: dict[str, Any] = {"issuer": metadata.issuer, "client_id": self._config.oidc_client_id, "nonce": nonce}
-        keys = self._keys
+        expected["now_s"], keys = self._time_ms() / 1000, self._keys
         try:
             return verified_claims(token, keys if self._are_keys_fresh else [], **expected)
         except UnknownKey:

@@ -35,7 +35,8 @@ _FINAL = ("sign_on_refused", "sign_on_not_admitted")
 class Refreshing:
     def __init__(self, services: Services) -> None:
         self._services = services
-        self._provider = Provider(services.config, services.clock_s) if services.config.oidc_issuer else None
+        config = services.config
+        self._provider = Provider(config, services.clock_s, services.time_ms) if config.oidc_issuer else None
         self._warnings = RateLimit(_WARNINGS_PER_S, _WARNINGS_BURST)
         self._retry_s: dict[int, float] = {}
         """By account: when an attempt that failed may be repeated."""

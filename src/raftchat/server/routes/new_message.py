@@ -134,6 +134,9 @@ def _schemas(config: Config) -> Json:
             {"Message": text_shape(config)}, User=api.name_shape(config) | user, **posted_schemas()
         ),
         "Posted": api.shape(
-            {"ID": api.ID, "PostedAt": api.TIME | {"description": "By the leader's clock. It never goes back."}}
+            {
+                "ID": api.ID,
+                "PostedAt": api.TIME | {"description": "It goes back only after a clock was ahead."},
+            }
         ),
     }

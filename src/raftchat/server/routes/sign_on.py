@@ -113,7 +113,7 @@ class SignOnRoutes:
     def _provider(self) -> Provider:
         if not self._services.config.oidc_issuer:
             raise Problem("sign_on_off")
-        return Provider(self._services.config, self._services.clock_s)
+        return Provider(self._services.config, self._services.clock_s, self._services.time_ms)
 
     @api.Route(
         "GET /login/oidc",

@@ -1,6 +1,6 @@
 """Asks the Raft process which time the leader trusts (`maintenance/trusted_time.py`).
 
-Log time is no safe measure for a step that cannot be undone: one entry with a wrong clock moves it ahead for good. So
+Log time is no safe measure for a step that cannot be undone: one entry with a wrong clock moves it far ahead. So
 a leader's worker asks here before it removes, sends or ends something because its time has come.
 """
 

@@ -6,6 +6,7 @@ from collections import Counter
 from collections.abc import Iterator, Mapping
 from statistics import median_low
 
+from raftchat.chat import set_backs
 from raftchat.config import AUTH_MODES, FEATURE_LEVEL
 from raftchat.server.health.facts import Facts, Finding, format_time
 
@@ -37,9 +38,10 @@ def _log_time(facts: Facts) -> Iterator[Finding]:
             "log_time_ahead",
             0,
             f"New messages are dated {format_time(log_ms)}, which is in the future by the servers' clocks.",
-            "Check the clocks with `timedatectl`. If they are right, one was ahead before, and may have ended logins, "
-            "invites and external people's access. Wait until that date, or restore a backup from before the wrong "
-            "clock.",
+            "Check the clocks with `timedatectl`. If most of them agree, the chat's time is set back to theirs "
+            "within ten minutes."
+            if facts.state.level >= set_backs.LEVEL
+            else "Check the clocks with `timedatectl`, and finish the upgrade. Then the chat's time is set back.",
         )
 
 

@@ -68,6 +68,7 @@ class Listener(NamedTuple):
     """The connection has ended."""
     join: Callable[[int, bytes], None] = lambda context, request: None
     """A newcomer asks. Answer with `answer_join`."""
+    time: Callable[[int | None], None] = lambda offset_ms: None
 
 
 class RaftLink(PostLink, asyncio.Protocol):
@@ -100,6 +101,7 @@ class RaftLink(PostLink, asyncio.Protocol):
             FrameType.DROPPED: lambda body: listener.dropped(frames.decode_u64(body)),
             FrameType.COMMIT: lambda body: listener.commit(frames.decode_u64(body)),
             FrameType.SIGNAL: lambda body: listener.signal(frames.decode_signal(body)[1]),
+            FrameType.TIME: lambda body: listener.time(frames.decode_time(body)),
             FrameType.JOIN: self._on_join,
             FrameType.LEADER: self._on_leader,
             FrameType.ACCEPTED: lambda body: self._on_accepted(bytes(body)),

@@ -1,0 +1,117 @@
+"""Real nodes: one server's wrong clock dates nothing, and a log that is ahead already is set back."""
+
+import time
+from datetime import datetime
+
+import pytest
+
+from tests import released
+from tests.support.nodes.administrator import QUICK, Admin
+from tests.support.nodes.clocks import needs_faketime, set_clock, with_settable_clock
+from tests.support.nodes.cluster import with_limits
+from tests.support.nodes.people import ask, asked, register, token_of
+from tests.support.waiting import wait_for
+
+pytestmark = [pytest.mark.process, needs_faketime]
+deep = pytest.mark.deep
+
+
+def error_s(text):
+    return datetime.fromisoformat(text).timestamp() - time.time()
+
+
+def use_release(node):
+    node.command = [*released.FIFTH.command(), *node.command[list(node.command).index("--id") :]]
+
+
+def post(node, token):
+    answer = asked(node, "POST", "/rooms/hall", token, {"Message": "now"})
+    assert answer.status_code == 201, answer.text
+    return error_s(answer.json()["PostedAt"])
+
+
+@pytest.mark.parametrize(
+    ("size", "offset", "beside_release"),
+    [
+        (3, "+366d", False),
+        pytest.param(3, "-366d", False, marks=deep),
+        pytest.param(3, "+366d", True, marks=deep),
+        pytest.param(2, "+366d", False, marks=deep),
+        pytest.param(2, "-366d", True, marks=deep),
+    ],
+)
+def test_server_that_boots_with_a_wrong_clock_and_leads_ends_no_login_and_misdates_nothing(
+    new_cluster, size, offset, beside_release
+):
+    wrong, other, *rest = cluster = new_cluster(size)
+    with_settable_clock(wrong)
+    for node in (other, *rest) if beside_release else ():
+        use_release(node)
+    cluster.start()
+    admin = Admin(cluster)
+    wrong.stop()
+    set_clock(wrong, offset)
+    for node in rest:
+        node.stop()
+    wrong.start()
+    wrong.wait_ready()
+
+    def leads():
+        asked(other, "POST", "/raft/transfer", admin.token, {"To": wrong.id})
+        assert abs(post(wrong, admin.token)) < 30
+        return asked(wrong, "GET", "/readyz").json()["Leader"] == wrong.id
+
+    def has_handed_over():
+        leads()
+        return "hands leadership over: its wall clock" in wrong.said()
+
+    wait_for("it hands over", has_handed_over, 60)
+    # After one handover it stays, since the other clock may be no better.
+    wait_for("it leads again", leads, 60)
+    assert abs(post(wrong, admin.token)) < 30
+    link = admin.ask("POST", "/users/ada/reset-link", {})
+    assert 0 < error_s(link["ExpiresAt"]) < 10 * 86_400
+    admin.post_file()
+    assert asked(other, "GET", "/me", admin.token).status_code == 200
+    assert "This server's clock differs from the other servers'" in wrong.said()
+    admin.problem("clocks_apart")
+
+
+@deep
+@pytest.mark.parametrize("size", [1, 3])
+def test_log_that_a_release_has_dated_ahead_is_set_back_by_the_upgrade(new_cluster, size):
+    cluster = new_cluster(size)
+    for node in cluster:
+        with_limits(node, **QUICK)
+        with_settable_clock(node)
+    commands = [node.command for node in cluster]
+    for node in cluster:
+        use_release(node)
+    cluster.start()
+    admin = Admin(cluster)
+    register(admin.node, "bob", token=admin.token)
+    bob = token_of(admin.node, "bob")
+
+    def restart(offset):
+        for node in cluster:
+            node.stop()
+            set_clock(node, offset)
+        cluster.start()
+
+    restart("+366d")
+    admin.token = token_of(admin.node, "ada")
+    restart("+0")
+    assert post(admin.node, admin.token) > 365 * 86_400
+    for node, command in zip(cluster, commands, strict=True):
+        node.stop()
+        node.command = command
+        node.start()
+        node.wait_ready()
+    wait_for("the notice", lambda: "Time corrected:" in admin.told("wrong clock"), 60)
+    for _ in range(2):
+        for node in cluster:
+            assert abs(post(node, admin.token)) < 30
+            assert asked(node, "GET", "/me", bob).status_code == 401
+        admin.post_file()
+        assert 0 < error_s(ask(admin.node, admin.token, "POST", "/invites", {})["ExpiresAt"]) < 10 * 86_400
+        restart("+0")

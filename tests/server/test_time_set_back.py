@@ -1,0 +1,174 @@
+"""A chat whose log was a year ahead works normally once its time is set back, and nothing that had ended returns."""
+
+import asyncio
+import time
+from datetime import UTC, datetime
+
+import pytest
+
+from raftchat.chat.feature_level import raise_level
+from raftchat.chat.set_backs import SetTimeBack
+from raftchat.ipc import frames
+from raftchat.ipc.cluster_time import boot_ms
+from raftchat.server.health import notices
+from raftchat.server.views import slack_ts
+from tests.support.server.fake_raft import TIME_MS
+from tests.support.server.people import FAST, PASSWORD, login, member
+from tests.support.server.team import Office
+from tests.support.server.worker import running
+from tests.support.waiting import wait_for
+
+DAY_MS = 86_400_000
+
+
+def day(number):
+    return TIME_MS + round(number * DAY_MS)
+
+
+def text_of(number):
+    return datetime.fromtimestamp(day(number) / 1000, UTC).strftime("%Y-%m-%dT%H:%M:%S.%f")[:-3] + "Z"
+
+
+class Chat(Office):
+    def __init__(self, worker):
+        self.ada, self.services = member(worker, "ada", Role="admin"), worker.server._services
+        super().__init__(worker)
+        self.commit(raise_level(6))
+
+    def on_day(self, number, command=None):
+        def append():
+            self.worker.raft.time_ms = day(number)
+            self.worker.raft.append(self.services.pack(*command or raise_level(6)), day(number))
+            self.worker.raft.commit()
+
+        self.worker.call(append)
+        self.ask("GET", "/rooms")
+
+    def leap(self):
+        self.on_day(366)
+        self.ada = login(self.worker, "ada")
+
+    def set_back(self, number=1, *, is_certain=True):
+        self.on_day(number, SetTimeBack(is_certain).command())
+
+    def get(self, path):
+        answer = self.ask("GET", path, self.ada)
+        assert answer.status_code == 200, answer.text
+        return answer.json()
+
+    def works(self, token):
+        return self.ask("GET", "/me", token).status_code == 200
+
+    def invite(self, **wish):
+        return self.ask("POST", "/invites", self.ada, wish).json()["URL"].rpartition("/")[2]
+
+    def joins(self, name, code):
+        return self.ask("POST", "/users", body={"User": name, "Password": PASSWORD, "Invite": code}).is_success
+
+
+@pytest.fixture
+def chat(tmp_path):
+    with running(tmp_path, config=FAST) as worker:
+        yield Chat(worker)
+
+
+def test_logins_and_invites_that_the_wrong_date_ended_stay_ended(chat):
+    code = chat.invite()
+    chat.on_day(366)
+    chat.set_back()
+    assert not chat.works(chat.zoe)
+    assert not chat.joins("kim", code)
+    chat.ada = login(chat.worker, "ada")
+    assert chat.joins("kim", chat.invite())
+
+
+def test_external_persons_last_day_stays_reached(chat):
+    assert chat.ask("PUT", "/team/profile", chat.ada, {"Closed": True}).is_success
+    assert chat.ask("PUT", "/users/bob/role", chat.ada, {"Role": "external", "Until": text_of(9)}).is_success
+    chat.on_day(366)
+    chat.set_back()
+    assert chat.state.accounts.named("bob").has_ended(day(1))
+
+
+def test_logins_and_invites_from_the_wrong_date_keep_their_lifetime(chat):
+    chat.leap()
+    codes = chat.invite(), chat.invite()
+    chat.set_back()
+    assert chat.joins("kim", codes[0])
+    chat.on_day(1 + FAST.session_age_ms / DAY_MS - 1)
+    assert chat.works(chat.ada)
+    assert not chat.joins("lou", codes[1])
+    chat.on_day(1 + FAST.session_age_ms / DAY_MS)
+    assert not chat.works(chat.ada)
+
+
+def test_uncertain_correction_ends_no_login_when_the_clock_comes_back(chat):
+    chat.leap()
+    chat.set_back(is_certain=False)
+    chat.on_day(367)
+    assert chat.works(chat.ada)
+
+
+def test_new_invite_opens_a_private_room_from_the_wrong_date_and_an_older_invite_does_not(chat):
+    chat.leap()
+    assert chat.create("plans", chat.ada).is_success
+    older = chat.invite(Rooms=["plans"])
+    chat.on_day(367)
+    assert chat.put(chat.ada, "plans").is_success
+    chat.set_back()
+    assert chat.joins("kim", older)
+    assert chat.joins("lou", chat.invite(Rooms=["plans"]))
+    assert [each["User"] for each in chat.get("/rooms/plans/members")] == ["ada", "lou"]
+
+
+def test_room_that_was_deleted_on_the_wrong_date_leaves_the_trash_a_week_later(chat):
+    chat.leap()
+    chat.write(chat.ada, "x", "old")
+    assert chat.ask("POST", "/rooms/old/trash", chat.ada).is_success
+    chat.set_back()
+    assert [each["ExpiresAt"] for each in chat.get("/team/trash")] == [text_of(8)]
+
+
+def test_messages_are_found_by_date_and_by_slacks_ts_on_both_sides(chat):
+    ids = [chat.write(chat.ada, "word")]
+    chat.leap()
+    ids += [chat.write(chat.ada, "word") for _ in range(20)]
+    chat.set_back()
+    for number in (2, 3):
+        chat.on_day(number)
+        ids.append(chat.write(chat.ada, "word"))
+    assert [each["PostedAt"] for each in chat.get("/rooms/a")[-3:]] == [text_of(366), text_of(2), text_of(3)]
+    replica = chat.services.replica
+    for number, id in ((0, ids[0]), (0.5, ids[1]), (1.5, ids[-2]), (2.5, ids[-1])):
+        assert chat.get(f"/rooms/a/at?time={text_of(number)}")["ID"] == id
+        assert chat.worker.call(lambda number=number: slack_ts.first_since(replica, b"a", day(number))) == id
+    found = chat.worker.call(
+        lambda: [slack_ts.message_of(replica, b"a", slack_ts.message_ts(replica, b"a", id)) for id in ids]
+    )
+    assert found == ids
+
+
+def test_signed_ticket_from_the_wrong_date_is_void(chat):
+    chat.leap()
+    chat.set_back()
+    assert [chat.services.replica.is_unexpired(day(number) + 60_000, 60_000) for number in (1, 366)] == [True, False]
+
+
+def test_administrators_are_told_in_a_notice_and_the_audit_log(chat):
+    chat.leap()
+    assert chat.ask("PUT", "/me/settings", chat.ada, {"Language": "de"}).is_success
+    chat.set_back()
+    delivery = notices.deliver(chat.services, chat.state.health.notice.text, "1")
+    asyncio.run_coroutine_threadsafe(delivery, chat.worker._loop).result(30)
+    text = chat.get("/me/inbox")[0]["Post"]["Message"]
+    assert "Zeit korrigiert" in text
+    assert f"{text_of(366)[:16].replace('T', ' ')} UTC" in text
+    assert "bleiben beendet" in text
+    assert chat.state.audit.records()[-1].what == "set time back"
+
+
+def test_worker_goes_by_the_time_that_the_raft_process_announces(chat):
+    chat.worker.call(lambda: chat.worker.raft.send(frames.encode_time(day(5) - int(boot_ms()))))
+    wait_for("the cluster's time", lambda: day(5) <= chat.services.time_ms() < day(6))
+    chat.worker.call(lambda: chat.worker.raft.send(frames.encode_time(None)))
+    wait_for("its own clock", lambda: chat.services.time_ms() / 1000 == pytest.approx(time.time(), abs=60))
