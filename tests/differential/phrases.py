@@ -34,6 +34,11 @@ def fuzz(seed: int) -> Counter[str]:
             known.discard(phrase)
         expected = {phrase for phrase in known if phrase in words}
         assert phrases.find(words) == expected, text
+        literals = Phrases(by_byte=True)
+        for each in (parts := {text[at : at + random.randint(1, 6)].encode() or b"a" for at in range(0, 40, 4)}):
+            literals.add(each)
+        other = "".join(random.sample(text, len(text))).encode()
+        assert literals.find(other) == {each for each in parts if each in other}, text
         value = encode_post("zoe", text)
         # Any answer is right for the damaged post. It is there for the sanitizer, and must not affect the next one.
         posts = [SimpleNamespace(index=1, value=mutator.one_of([value])), SimpleNamespace(index=2, value=value)]

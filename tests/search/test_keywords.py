@@ -1,5 +1,6 @@
 """Which texts have a keyword: for one account, in the index of everybody's, and in the web client."""
 
+import gc
 import json
 import subprocess
 import unicodedata
@@ -91,3 +92,50 @@ def test_phrases_equal_a_plain_search_while_they_come_and_go():
             known ^= {phrase}
         for text in map(words, (0, 1, 5, 60)):
             assert phrases.find(text) == {each for each in known if each in text}
+
+
+def index_of(*keywords_by_account):
+    index = KeywordIndex(Preferences(Journal()))
+    index.preferences.load([(id, [(each, 0) for each in own]) for id, own in enumerate(keywords_by_account, 1)], None)
+    list(index.catch_up())
+    return index
+
+
+def test_overlapping_keywords_match_as_in_a_plain_search_here_and_in_the_page():
+    random = Random(1)
+
+    def text(length):
+        return "".join(random.choices(("a ", "a ", "B ", "a#", "#"), k=length)).strip()
+
+    cases, expected = [], []
+    for _ in range(150):
+        keywords = [[f"{text(random.randrange(6))} a{random.choice('# ')}".strip() for _ in range(3)] for _ in range(3)]
+        index = index_of(*keywords)
+        for message in map(text, (3, 10, 30)):
+            for account, own in enumerate(keywords, 1):
+                patterns = map(Pattern.of, own)
+                is_found = any(each.words in words_of(message) and each.literal in message.lower() for each in patterns)
+                assert index.matches(account, 1, message) == is_found, (own, message)
+                assert account in index.owners_in(message) or not is_found
+                cases.append((own, message))
+                expected.append(is_found)
+    assert 0.2 < sum(expected) / len(expected) < 0.8
+    test = "([own, Message]) => keywordTest(own.map((Text) => ({ Text, After: 0 })))({ ID: 1, Message })"
+    assert in_the_page(test, cases) == expected
+
+
+def test_each_phrase_is_reported_once_however_often_a_text_has_it():
+    reported = []
+
+    class Counted(tuple):
+        def __iter__(self):
+            reported.append(self)
+            return super().__iter__()
+
+    phrases, nested = Phrases(), [words_of("a " * count) for count in range(1, 26)]
+    for phrase in nested:
+        phrases.add(phrase)
+    (known,) = [each for each in gc.get_referents(phrases) if type(each) is dict]
+    known.update({hash: Counted(same) for hash, same in known.items()})
+    assert phrases.find(words_of("a " * 8000)) == set(nested)
+    assert len(reported) == len(nested)

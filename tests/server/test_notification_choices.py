@@ -55,6 +55,7 @@ def test_keyword_counts_in_later_messages_of_others_in_joined_rooms(office):
 @pytest.mark.parametrize("seed", range(2))
 def test_keyword_counts_equal_a_plain_scan_under_edits_and_changed_keywords(office, monkeypatch, seed):
     monkeypatch.setattr(keyword_hits, "_STEP_POSTS", 3)
+    monkeypatch.setattr(keyword_hits, "_STEP_CHARACTERS", 1)
     monkeypatch.setattr(tails, "_STEP_POSTS", 4)
     random, texts, added, read_id = Random(seed), {}, {}, 0
     for _ in range(80):

@@ -1,6 +1,8 @@
 // Finds keywords in a text, by the rules of the server's search/keywords.py and search/folding.py.
 // tests/search/test_keywords.py compares the two.
 
+import { substringFinder } from "./substrings.js";
+
 // Accents, Hebrew and Arabic vowel signs, joiners, variants and skin tones.
 // eslint-disable-next-line no-misleading-character-class -- It is meant to match combining characters by themselves.
 const IGNORED = /[\u0300-\u036f\u1ab0-\u1aff\u1dc0-\u1dff\u20d0-\u20ff\u0591-\u05bd\u05bf\u05c1\u05c2\u05c7\u0640\u064b-\u065f\u0670\u093c\u00ad\u200c-\u200f\u2060\ufe00-\ufe0f\p{EMod}]/u;
@@ -34,8 +36,18 @@ function fold(character) {
   return /[\p{So}\u3131-\u318e]/u.test(character) ? ` ${folded.replace(/^[\b]/, "")} ` : folded;
 }
 
+/** @type {Map<string, string>} `fold` takes microseconds, and a long text repeats its characters. */
+const folds = new Map();
+
+/** @param {string} character */
+function cachedFold(character) {
+  const folded = folds.get(character) ?? fold(character);
+  if (folds.size < 10_000) folds.set(character, folded);
+  return folded;
+}
+
 /** The words of a text without case and accents, each between two spaces. @param {string} text */
-export const wordsOf = (text) => ` ${text.replace(/[^a-z0-9 ]/gu, fold).replace(/ +/g, " ").replace(/ ?[\b]/g, "").trim()} `;
+export const wordsOf = (text) => ` ${text.replace(/[^a-z0-9 ]/gu, cachedFold).replace(/ +/g, " ").replace(/ ?[\b]/g, "").trim()} `;
 
 /**
  * Returns a function that tells whether a message has one of the keywords.
@@ -45,13 +57,16 @@ export function keywordTest(keywords) {
   // Folding drops signs, so "C++" alone would match "plan C".
   const literalOf = (/** @type {string} */ text) => (/^[-#$.@]|[#+]$/.test(text) ? text.toLowerCase() : "");
   const patterns = keywords.map(({ Text, After }) => ({ After, words: wordsOf(Text), literal: literalOf(Text) }));
+  const findWords = substringFinder(patterns.map(({ words }) => words));
+  const findLiterals = substringFinder(patterns.map(({ literal }) => literal));
   /** @type {WeakMap<object, boolean>} Views ask again at each scroll. */
   const known = new WeakMap();
   return (/** @type {{ ID: number, Message?: string }} */ message) => {
     if (patterns.length && !known.has(message)) {
       const { ID, Message: text = "" } = message;
-      const all = wordsOf(text);
-      known.set(message, patterns.some(({ After, words, literal }) => ID > After && all.includes(words) && text.toLowerCase().includes(literal)));
+      const foundWords = findWords(wordsOf(text));
+      const foundLiterals = findLiterals(patterns.some(({ literal }) => literal) ? text.toLowerCase() : "");
+      known.set(message, patterns.some(({ After, words, literal }) => ID > After && foundWords.has(words) && foundLiterals.has(literal)));
     }
     return known.get(message) ?? false;
   };

@@ -1,13 +1,16 @@
-"""Finds which of many phrases a text has, in a time that does not depend on their number.
+"""Finds which of many phrases a text has, in a time that grows only with the text plus the phrases.
 
 A text becomes one 64-bit hash for each word. A post is hashed straight from its JSON, because writing its folded text
-first takes longer than the whole search. A Bloom filter knows each phrase, and each run of words that begins one, so
-few hashes are looked up in Python. The loops avoid branches on word ends, which a processor cannot predict.
+first takes longer than the whole search. That loop avoids branches on word ends, which a processor cannot predict.
+
+The hashes then run through an Aho-Corasick automaton, whose trie is a hash table of the runs of words that begin a
+phrase. A Bloom filter of these runs keeps most words out of the automaton.
 """
 
 cimport cython
 from cpython cimport array
 from libc.stdint cimport uint8_t, uint32_t, uint64_t
+from libc.stdlib cimport calloc, free
 
 from raftchat.search._terms cimport memmem
 
@@ -45,11 +48,22 @@ cdef struct Words:
     size_t count
     uint64_t current                    # the hash of the unfinished word; 0 between words
 
+# A run of words that begins a phrase, or is one.
+cdef struct Node:
+    uint64_t hashed
+    uint64_t word                       # the hash of its last word
+    uint64_t linked                     # the revision for which `fallback` and `match` hold
+    uint64_t found                      # the number of the last search that reported it
+    uint32_t parent
+    uint32_t fallback                   # the longest other node that it ends with
+    uint32_t match                      # the longest phrase that it is, or ends with; 0: none
+    bint is_phrase
+
 cdef Character KNOWN[CHARACTERS]
 cdef uint64_t BYTE_HASH[256]
 cdef uint64_t IN_WORD[256]              # all bits are set, unless the byte separates words
 cdef uint64_t POWER[256]                # the powers of BASE
-cdef uint64_t BITS[BIT_PATTERNS]        # the bits that a phrase can have in a block of the filter
+cdef uint64_t BITS[BIT_PATTERNS]        # the bits that a node can have in a block of the filter
 
 
 cdef inline uint64_t mixed(uint64_t value) noexcept nogil:
@@ -156,103 +170,195 @@ cdef Py_ssize_t hash_json(const uint8_t *at, const uint8_t *end, uint64_t *hashe
 
 # Finding phrases
 
-cdef inline uint64_t phrase_bits(uint64_t hashed) noexcept nogil:
+cdef inline uint64_t bits_of(uint64_t hashed) noexcept nogil:
     return BITS[hashed >> 54]
 
 
-cdef inline uint64_t beginning_bits(uint64_t hashed) noexcept nogil:
-    return phrase_bits(hashed) << 1 | phrase_bits(hashed) >> 63
+cdef inline uint64_t word_bits(uint64_t hashed) noexcept nogil:
+    """The further bits of a word that is a phrase by itself."""
+    return bits_of(hashed) << 1 | bits_of(hashed) >> 63
 
 
 @cython.final
 cdef class Phrases:
     cdef dict known                     # tuples of phrases, by their hash
-    cdef array.array blocks, scratch
-    cdef size_t mask, marked
+    cdef array.array blocks, slots, scratch
+    cdef Node *nodes                    # as many as `blocks`; the first is the root
+    cdef size_t mask, node_count
+    cdef bint by_byte
+    cdef uint64_t revision, searches
 
-    def __cinit__(self):
-        self.known, self.scratch = {}, array.array("Q")
+    def __cinit__(self, *, bint by_byte=False):
+        self.known, self.scratch, self.by_byte = {}, array.array("Q"), by_byte
         self.refill()
 
+    def __dealloc__(self):
+        free(self.nodes)
+
     cdef int refill(self) except -1:
-        """Make a filter with room to grow. It no longer has the bits of discarded phrases."""
-        cdef list phrases = [phrase for same in self.known.values() for phrase in same]
+        """Make a trie and a filter with room to grow. They no longer have the discarded phrases."""
+        cdef list phrases = [same[0] for same in self.known.values()]
         cdef size_t size = BLOCKS_MIN, words = sum([self.hash_folded(phrase) for phrase in phrases])
-        while size < words:
+        while size < words + words // 4 + 1:
             size *= 2
-        self.blocks, self.mask, self.marked = array.clone(array.array("Q"), size, True), size - 1, 0
+        blocks, slots = array.clone(array.array("Q"), size, True), array.clone(array.array("I"), 2 * size, True)
+        cdef Node *nodes = <Node *>calloc(size, sizeof(Node))
+        if nodes == NULL:
+            raise MemoryError
+        free(self.nodes)
+        self.nodes, self.blocks, self.slots, self.mask, self.node_count = nodes, blocks, slots, size - 1, 1
+        self.revision += 1
         for phrase in phrases:
-            self.hash_phrase(phrase, True)
+            self.insert(self.hash_folded(phrase))
         return 0
 
     cdef uint64_t *space_for(self, Py_ssize_t text_bytes) except NULL:
-        """Return `scratch`, large enough for the hashes of a text and for the two lists of `search` behind them."""
-        if len(self.scratch) < 3 * (text_bytes + 1):
-            array.resize(self.scratch, 3 * (text_bytes + 1))
+        """Return `scratch`, large enough for the hashes of a text and for `find_starts` behind them."""
+        if len(self.scratch) < 2 * (text_bytes + 1):
+            array.resize(self.scratch, 2 * (text_bytes + 1))
         return <uint64_t *>self.scratch.data.as_voidptr
 
     cdef Py_ssize_t hash_folded(self, bytes folded) except -1:
-        """Hash the words of a result of `words_of` into `scratch`, and return their number."""
+        """Hash the words of a result of `words_of`, or else each byte, into `scratch`. Return their number."""
         cdef Words words = Words(self.space_for(len(folded)), 0, 0)
         cdef uint8_t byte
         for byte in folded:
-            add_byte(&words, byte)
+            if self.by_byte:
+                words.current = mixed(mixed(byte + 1))
+                end_word(&words)
+            else:
+                add_byte(&words, byte)
         end_word(&words)
         return words.count
 
-    cdef object hash_phrase(self, bytes phrase, bint marks):
-        """Return a phrase's hash. With `marks`, also enter the phrase and its beginnings into the filter."""
-        cdef Py_ssize_t at, count = self.hash_folded(phrase)
-        cdef uint64_t hashed = 0, bits
+    cdef uint64_t hash_run(self, size_t count) noexcept:
+        """Return the hash of the `count` words in `scratch` together."""
+        cdef uint64_t hashed = 0
         for at in range(count):
-            hashed = mixed(hashed + (<uint64_t *>self.scratch.data.as_voidptr)[at])
-            if marks:
-                bits = phrase_bits(hashed) if at == count - 1 else beginning_bits(hashed)
-                self.blocks.data.as_ulonglongs[hashed >> 32 & self.mask] |= bits
-                self.marked += 1
+            hashed = mixed(hashed + self.scratch.data.as_ulonglongs[at])
         return hashed
 
+    cdef inline uint32_t *slot_of(self, uint64_t hashed) noexcept:
+        """Return the slot with the number of the node that has this hash, or the free slot for it."""
+        cdef uint32_t *slots = <uint32_t *>self.slots.data.as_voidptr
+        cdef size_t mask = 2 * self.mask + 1, at = hashed >> 24 & mask
+        while slots[at] and self.nodes[slots[at]].hashed != hashed:
+            at = (at + 1) & mask
+        return slots + at
+
+    cdef void insert(self, size_t count) noexcept:
+        """Add the `count` words in `scratch` to the trie as a phrase. There must be room for as many nodes."""
+        cdef uint32_t node = 0
+        cdef uint32_t *slot
+        cdef uint64_t word, hashed = 0
+        for at in range(count):
+            word = self.scratch.data.as_ulonglongs[at]
+            hashed = mixed(self.nodes[node].hashed + word)
+            slot = self.slot_of(hashed)
+            if not slot[0]:
+                self.nodes[self.node_count] = Node(hashed, word, 0, 0, node, 0, 0, False)
+                self.blocks.data.as_ulonglongs[hashed >> 32 & self.mask] |= bits_of(hashed)
+                slot[0] = self.node_count
+                self.node_count += 1
+            node = slot[0]
+        self.nodes[node].is_phrase = True
+        if count == 1:
+            self.blocks.data.as_ulonglongs[hashed >> 32 & self.mask] |= word_bits(hashed)
+
     def add(self, bytes phrase not None):
-        hashed = self.hash_phrase(phrase, False)
+        cdef size_t count = self.hash_folded(phrase)
+        hashed = self.hash_run(count)
         if phrase not in (same := self.known.get(hashed, ())):
             self.known[hashed] = (*same, phrase)
-            self.hash_phrase(phrase, True)
-            if self.marked > 2 * self.mask:
+            self.revision += 1
+            if self.node_count + count > self.mask:
                 self.refill()
+            else:
+                self.insert(count)
 
     def discard(self, bytes phrase not None):
-        hashed = self.hash_phrase(phrase, False)
+        hashed = self.hash_run(self.hash_folded(phrase))
+        self.revision += 1
         if others := [each for each in self.known.pop(hashed, ()) if each != phrase]:
             self.known[hashed] = tuple(others)
+        else:
+            self.nodes[self.slot_of(hashed)[0]].is_phrase = False
 
-    cdef int search(self, size_t count, set found) except -1:
-        """Add the phrases among the `count` words in `scratch` to `found`.
+    cdef inline uint32_t step(self, uint32_t node, uint64_t word) noexcept:
+        """Return the node of the longest run that ends with a linked node's words and this one. 0: there is none."""
+        cdef uint64_t hashed
+        cdef uint32_t child
+        while True:
+            hashed = mixed(self.nodes[node].hashed + word)
+            if not bits_of(hashed) & ~self.blocks.data.as_ulonglongs[hashed >> 32 & self.mask]:
+                child = self.slot_of(hashed)[0]
+                # Comparing both keeps each fallback shorter than its node, even if two hashes collide.
+                if child and self.nodes[child].parent == node and self.nodes[child].word == word:
+                    return child
+            if not node:
+                return 0
+            node = self.nodes[node].fallback
 
-        Each round extends by one word all runs of words that may still become a phrase.
+    cdef void link(self, uint32_t number) noexcept:
+        """Bring a node's `fallback` and `match` up to date, and those of the shorter nodes that they depend on.
+
+        Only nodes that a text reaches are linked, so a change of one phrase does not cost a walk over all.
         """
-        cdef uint64_t *words = <uint64_t *>self.scratch.data.as_voidptr
-        cdef uint64_t *runs = words + count
-        cdef uint64_t *next_words = runs + count
+        cdef Node *node = self.nodes + number
+        if not number or node.linked == self.revision:
+            return
+        self.link(node.parent)
+        node.fallback = self.step(self.nodes[node.parent].fallback, node.word) if node.parent else 0
+        self.link(node.fallback)
+        node.match = number if node.is_phrase else self.nodes[node.fallback].match
+        node.linked = self.revision
+
+    cdef size_t find_starts(self, size_t count) noexcept:
+        """List behind the `count` words in `scratch` the places at which a phrase may begin. Return their number."""
+        cdef const uint64_t *words = <uint64_t *>self.scratch.data.as_voidptr
+        cdef uint64_t *starts = <uint64_t *>self.scratch.data.as_voidptr + count
         cdef const unsigned long long *blocks = self.blocks.data.as_ulonglongs
-        cdef size_t at, word, kept, left = count, mask = self.mask
-        cdef uint64_t hashed, missing
+        cdef size_t at, start, left = 0, kept = 0, mask = self.mask
+        cdef uint64_t one, two
+        # Between two batches the filter leaves the cache. This loop lets all its reads wait together.
         for at in range(count):
-            runs[at], next_words[at] = 0, at
-        while left:
-            # Between two batches the filter leaves the cache. This loop lets all its reads wait together.
-            for at in range(left):
-                runs[at] = mixed(runs[at] + words[next_words[at]])
-                prefetch(blocks + (runs[at] >> 32 & mask))
-            kept = 0
-            for at in range(left):
-                hashed, word = runs[at], next_words[at]
-                missing = ~blocks[hashed >> 32 & mask]
-                if unlikely(not phrase_bits(hashed) & missing) and hashed in self.known:
-                    found.update(self.known[hashed])
-                runs[kept], next_words[kept] = hashed, word + 1
-                kept += not beginning_bits(hashed) & missing
-            left = kept - (kept > 0 and next_words[kept - 1] == count)
-        return 0
+            prefetch(blocks + (mixed(words[at]) >> 32 & mask))
+        for at in range(count):
+            one = mixed(words[at])
+            starts[left] = at
+            left += not bits_of(one) & ~blocks[one >> 32 & mask]
+        for at in range(left):
+            start = starts[kept] = starts[at]
+            one = mixed(words[start])
+            two = mixed(one + words[start + 1]) if start + 1 < count else one
+            kept += (not word_bits(one) & ~blocks[one >> 32 & mask]) | (not bits_of(two) & ~blocks[two >> 32 & mask])
+        return kept
+
+    cdef bint search(self, size_t count, set found) except -1:
+        """Add the phrases among the `count` words in `scratch` to `found`. With None, return whether there is any."""
+        cdef const uint64_t *words = <uint64_t *>self.scratch.data.as_voidptr
+        cdef size_t number, at = 0
+        cdef uint32_t node, match
+        self.searches += 1
+        for number in range(self.find_starts(count)):
+            if words[count + number] < at:
+                continue
+            node, at = 0, words[count + number]
+            while at < count:
+                node = self.step(node, words[at])
+                at += 1
+                if not node:
+                    break
+                self.link(node)
+                match = self.nodes[node].match
+                if match and found is None:
+                    return True
+                # A phrase that was found before has had its shorter ones reported too.
+                while match and self.nodes[match].found != self.searches:
+                    self.nodes[match].found = self.searches
+                    found.update(self.known[self.nodes[match].hashed])
+                    match = self.nodes[self.nodes[match].fallback].match
+        return False
 
     def find(self, bytes words not None):
         cdef set found = set()
@@ -264,7 +370,6 @@ cdef class Phrases:
         cdef const uint8_t *start
         cdef const uint8_t *text
         cdef Py_ssize_t count
-        cdef set found = set()
         cdef list indexes = []
         for entry in entries:
             value = entry.value
@@ -273,9 +378,6 @@ cdef class Phrases:
             if text == NULL:
                 continue
             count = hash_json(text + len(name), start + len(value), self.space_for(len(value)))
-            if count > 0:
-                self.search(count, found)
-            if found or count < 0:
+            if count < 0 or self.search(count, None):
                 indexes.append(entry.index)
-                found.clear()
         return indexes

@@ -6,8 +6,8 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator, Sequence
-from functools import lru_cache
+from collections import Counter
+from collections.abc import Iterable, Iterator, Sequence, Set
 from typing import NamedTuple
 
 from raftchat.chat.attention.preferences import KEYWORD_MAX_CHARACTERS, KEYWORDS_MAX, Choices, Preferences
@@ -18,8 +18,6 @@ from raftchat.search._terms import words_of
 
 _REMEMBERED_MAX = 50_000
 _SIGNED = re.compile(r"\A[-#$.@]|[#+]\Z")
-_cached_words_of = lru_cache(maxsize=1)(words_of)
-"""`words_of` with a cache, because one message is matched for many accounts in a row."""
 
 
 class Pattern(NamedTuple):
@@ -32,9 +30,6 @@ class Pattern(NamedTuple):
     @classmethod
     def of(cls, keyword: str) -> Pattern:
         return cls(words_of(keyword), keyword.lower() if _SIGNED.search(keyword) else "")
-
-    def has_signs_in(self, text: str) -> bool:
-        return not self.literal or self.literal in text.lower()
 
 
 def checked_keywords(keywords: Sequence[str]) -> list[str]:
@@ -64,9 +59,13 @@ class KeywordIndex:
         self._own: dict[int, tuple[Choices, dict[Pattern, int]]] = {}
         self._owners: dict[bytes, list[int]] = {}
         """The accounts that have a pattern, by the pattern's words."""
-        self._literals: dict[bytes, list[str]] = {}
-        """The non-empty `literal` of each account's pattern, by the pattern's words."""
+        self._signed: dict[bytes, Counter[Pattern]] = {}
+        """How many accounts have each pattern with a `literal`, by that literal in UTF-8."""
         self._phrases = Phrases()
+        self._literals = Phrases(by_byte=True)
+        self._last: tuple[str, int, set[Pattern]] = "", 0, set()
+        """The last text, the `_changes` at that time, and its patterns. One text is matched for many accounts."""
+        self._changes = 0
         self._searched = range(0)
         self._remembered: set[int] = set()
         """The `candidates` among the entries in `_searched`."""
@@ -77,30 +76,39 @@ class KeywordIndex:
         known, patterns = self._own.get(account) or (None, {})
         if known is choices or not (known or choices.keywords):
             return patterns
-        for words, literal in patterns:
-            self._owners[words].remove(account)
-            if literal:
-                self._literals[words].remove(literal)
-            if not self._owners[words]:
-                del self._owners[words]
-                self._literals.pop(words, None)
-                self._phrases.discard(words)
+        self._changes += 1
+        for pattern in patterns:
+            self._remove(account, pattern)
         # An import, or a node with another version of Unicode, may have stored a keyword without words.
         patterns = {each: after for text, after in choices.keywords if (each := Pattern.of(text)).words.strip()}
-        for words, literal in patterns:
-            if literal:
-                self._literals.setdefault(words, []).append(literal)
-            self._owners.setdefault(words, []).append(account)
-            self._phrases.add(words)
+        for pattern in patterns:
+            self._add(account, pattern)
         self._own[account] = choices, patterns
         return patterns
 
+    def _add(self, account: int, pattern: Pattern) -> None:
+        self._owners.setdefault(pattern.words, []).append(account)
+        self._phrases.add(pattern.words)
+        if literal := pattern.literal.encode():
+            self._signed.setdefault(literal, Counter())[pattern] += 1
+            self._literals.add(literal)
+
+    def _remove(self, account: int, pattern: Pattern) -> None:
+        self._owners[pattern.words].remove(account)
+        if not self._owners[pattern.words]:
+            del self._owners[pattern.words]
+            self._phrases.discard(pattern.words)
+        if literal := pattern.literal.encode():
+            self._signed[literal] -= Counter([pattern])
+            if not self._signed[literal]:
+                del self._signed[literal]
+                self._literals.discard(literal)
+
     def matches(self, account: int, message_id: int, text: str) -> bool:
         """Whether a message has one of the account's keywords."""
-        for pattern, after in self.patterns_of(account).items():
-            if after < message_id and pattern.words in _cached_words_of(text) and pattern.has_signs_in(text):
-                return True
-        return False
+        patterns = self.patterns_of(account)
+        found = self.patterns_in(text) if patterns else ()
+        return bool(found) and any(after < message_id and each in found for each, after in patterns.items())
 
     def catch_up(self) -> Iterator[None]:
         """Take in everybody's changes, one account at each step. Exhaust it before calling the methods below."""
@@ -128,11 +136,15 @@ class KeywordIndex:
 
     def owners_in(self, text: str) -> list[int]:
         """Return at least the accounts for which `matches` is true."""
-        found = self._phrases.find(_cached_words_of(text)) if self._owners else ()
-        return [account for words in found for account in self._owners[words]]
+        found = self.patterns_in(text) if self._owners else ()
+        return [account for words, literal in found if not literal for account in self._owners[words]]
 
-    def patterns_in(self, text: str) -> list[Pattern]:
-        """Return everybody's patterns that a text has."""
-        found = self._phrases.find(words_of(text))
-        patterns = {Pattern(words, literal) for words in found for literal in ("", *self._literals.get(words, ()))}
-        return [each for each in patterns if each.has_signs_in(text)]
+    def patterns_in(self, text: str) -> Set[Pattern]:
+        """Return everybody's patterns that a text has, and each pattern whose words it has without its `literal`."""
+        if self._last[:2] != (text, self._changes):
+            found = self._phrases.find(words_of(text))
+            patterns = {Pattern(words, "") for words in found}
+            for literal in self._literals.find(text.lower().encode()) if found and self._signed else ():
+                patterns.update(each for each in self._signed[literal] if each.words in found)
+            self._last = text, self._changes, patterns
+        return self._last[2]

@@ -53,7 +53,8 @@ def reason_for(
             return Reason.MENTION if account.name in fields.get("Mentions", ()) else None
         if key in state.directs.people:
             return Reason.DIRECT
-        if any(name == account.name or (is_joined and name in EVERYBODY) for name in fields.get("Mentions", ())):
+        mentions = fields.get("Mentions", ())
+        if account.name in mentions or (is_joined and any(group in mentions for group in EVERYBODY)):
             return Reason.MENTION
         if is_joined and keywords.matches(account.id, message_id, fields["Message"]):
             return Reason.KEYWORD

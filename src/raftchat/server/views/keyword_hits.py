@@ -18,6 +18,8 @@ from raftchat.search.keywords import KeywordIndex, Pattern
 from raftchat.server.services.applying.replica import Replica
 
 _STEP_POSTS = 128
+_STEP_CHARACTERS = 64_000
+"""Of the texts that may have a keyword. Further ones wait for later steps."""
 _PATTERN_ROWS = 30
 """The memory that a pattern takes besides its IDs, in rows of 8 bytes."""
 
@@ -30,7 +32,7 @@ class KeywordHits:
         """The first and the last ID of the range that was searched."""
         self._ids: dict[Pattern, array[int]] = {}
         self.changed: set[int] = set()
-        """IDs of the messages that were edited or deleted after they were searched."""
+        """IDs of the messages that were edited or deleted after they were searched, or that a step has left."""
         self.size = 0
         """The memory that the hits take, in rows of 8 bytes."""
 
@@ -58,7 +60,12 @@ class KeywordHits:
         elif floor < self._floor:
             ids = replica.reader.below(key, self._floor, _STEP_POSTS, floor)
             self._floor = min(ids) if len(ids) == _STEP_POSTS else floor
+        characters = 0
         for number, text in _candidates(replica, index, key, ids) if ids else ():
+            if characters >= _STEP_CHARACTERS:
+                self.changed.add(number)
+                continue
+            characters += len(text)
             for pattern in index.patterns_in(text):
                 self.size += 1 + _PATTERN_ROWS * (pattern not in self._ids)
                 insort(self._ids.setdefault(pattern, array("Q")), number)

@@ -1,0 +1,40 @@
+// Finds many strings in a text at once, in a time that grows only with the text plus the strings (Aho-Corasick).
+
+/**
+ * A beginning of one of the strings. `fallback` is the longest other beginning that it ends with.
+ * @typedef {{ next: Map<string, Prefix>, fallback?: Prefix, whole?: string }} Prefix
+ */
+
+/** Returns a function that gives those of the strings that a text contains. @param {string[]} strings */
+export function substringFinder(strings) {
+  /** @type {Prefix} */
+  const root = { next: new Map() };
+  for (const string of strings) {
+    let node = root;
+    for (const character of string) {
+      const child = node.next.get(character) ?? { next: new Map() };
+      node.next.set(character, child);
+      node = child;
+    }
+    node.whole = string;
+  }
+  const step = (/** @type {Prefix | undefined} */ node, /** @type {string} */ character) => {
+    while (node && !node.next.has(character)) node = node.fallback;
+    return node?.next.get(character) ?? root;
+  };
+  const queue = [root];
+  for (const node of queue) {
+    for (const [character, child] of node.next) {
+      child.fallback = step(node.fallback, character);
+      queue.push(child);
+    }
+  }
+  return (/** @type {string} */ text) => {
+    const reached = new Set([root]);
+    let node = root;
+    for (const character of text) if ((node = step(node, character)) !== root) reached.add(node);
+    // A set's iteration also visits what is added meanwhile.
+    for (const each of reached) reached.add(each.fallback ?? root);
+    return new Set([...reached].map((each) => each.whole));
+  };
+}
