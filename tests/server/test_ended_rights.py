@@ -25,7 +25,8 @@ from tests.support.server.team import ADMIN, NAME, TEXT, Office
 from tests.support.server.worker import running
 from tests.support.waiting import later, wait_for
 
-LATE = "too late"
+LATE = "so late"
+"""As long as "in time": `drivers` pads a body, and posts share a permit only if their padding is the same."""
 KEY = {"Idempotency-Key": "once"}
 HOUR_MS = 3_600_000
 
@@ -222,10 +223,13 @@ def test_a_permit_ends_with_an_external_persons_last_day(tmp_path):
     with running(tmp_path, config=FAST, clock_s=lambda: now_s[0]) as worker, ExitStack() as stack:
         team = Lagging(worker)
         team.make_external(Until=rfc3339(team.raft.time_ms + HOUR_MS).decode())
+        worker.call(lambda: team.raft.lead(2))  # A leader would end the access by an entry, and so drop the permit.
         post = drivers(team, team.yan, stack)["fast path in C"]
         assert [post("hall", {"Message": "in time"}) for _ in range(3)] == [POSTED] * 3
-        now_s[0] += HOUR_MS / 1000 + 1  # No entry tells of it, so the permit stays cached.
+        entries = team.raft.log.last_index
+        now_s[0] += HOUR_MS / 1000 + 1
         assert post("hall", {"Message": LATE}) == "token_invalid"
+        assert team.raft.log.last_index == entries
 
 
 def test_a_refused_post_creates_no_room_and_its_retry_posts_once(team):
