@@ -1,15 +1,22 @@
 """Real nodes: one server's wrong clock dates nothing, and a log that is ahead already is set back."""
 
+import json
+import subprocess
 import time
-from datetime import datetime
+from datetime import UTC, datetime, timedelta
 
+import httpx2
 import pytest
 
 from tests import released
+from tests.support.bots import bot_client, make_bot
 from tests.support.nodes.administrator import QUICK, Admin
 from tests.support.nodes.clocks import needs_faketime, set_clock, with_settable_clock
-from tests.support.nodes.cluster import with_limits
+from tests.support.nodes.cluster import raft_chat, with_limits
 from tests.support.nodes.people import ask, asked, register, token_of
+from tests.support.rest import bearer
+from tests.support.server.oauth import Assistant
+from tests.support.server.socket_mode import Socket
 from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.process, needs_faketime]
@@ -115,3 +122,61 @@ def test_log_that_a_release_has_dated_ahead_is_set_back_by_the_upgrade(new_clust
         admin.post_file()
         assert 0 < error_s(ask(admin.node, admin.token, "POST", "/invites", {})["ExpiresAt"]) < 10 * 86_400
         restart("+0")
+
+
+@deep
+def test_single_server_works_normally_a_day_after_its_clock_was_set_right_while_it_ran(new_cluster, tmp_path):
+    (node,) = cluster = new_cluster(1)
+    with_settable_clock(node)
+    admin = Admin(cluster)
+    admin.ask("PUT", "/team/assistants", {"OAuth": True})
+    admin.ask("POST", "/rooms/hall", {"Message": "word before"})
+    with httpx2.Client(base_url=node.url) as http:
+        bot = make_bot(http, "robot", token=admin.token)
+    slack = bot_client(node.url, bot.token)
+    slack.conversations_join(channel=slack.conversations_list()["channels"][0]["id"])
+
+    def restart(offset):
+        node.stop()
+        set_clock(node, offset)
+        node.start()
+        node.wait_ready()
+
+    def post_with_key():
+        headers = bearer(admin.token) | {"Idempotency-Key": "once"}
+        return httpx2.post(f"{node.url}/rooms/hall", json={"Message": "word ahead"}, headers=headers).json()
+
+    def run(*arguments):
+        return subprocess.run([*raft_chat(), *map(str, arguments)], check=True, capture_output=True, text=True)
+
+    restart("+366d")
+    admin.token = token_of(node, "ada")
+    ahead = post_with_key()
+    set_clock(node, "+0")
+    wait_for("the notice", lambda: admin.told("wrong clock") == ["Time corrected:"])
+    assert post_with_key() == ahead
+
+    restart("+1d")
+    assert abs(post(node, admin.token) - 86_400) < 30
+    admin.post_file()
+    with httpx2.Client(base_url=node.url) as http:
+        assistant = Assistant(http)
+        assert assistant.works(assistant.refresh(assistant.connect(admin.token)))
+    with Socket(slack.apps_connections_open(app_token=bot.app_token)["url"]) as socket:
+        admin.ask("POST", "/rooms/hall", {"Message": "word after"})
+        socket.until("word after")
+    soon = (datetime.now(UTC) + timedelta(days=1, seconds=3)).isoformat()
+    admin.ask("POST", "/me/scheduled", {"RoomName": "hall", "Message": "soon", "At": soon})
+    wait_for("it is posted", lambda: admin.ask("GET", "/rooms/hall")[-1]["Message"] == "soon")
+    assert not {"log_time_ahead", "clocks_apart"} & {each["Code"] for each in admin.health()["Problems"]}
+
+    node.stop()
+    run("backup", tmp_path / "copy", "--data-dir", node.data_dir)
+    run("verify", tmp_path / "copy")
+    run("restore", tmp_path / "copy", "--cluster", cluster.peers[0], "--data-dir", tmp_path / "restored")
+    run("export", tmp_path / "team.jsonl", "--data-dir", tmp_path / "restored")
+    lines = map(json.loads, (tmp_path / "team.jsonl").read_text().splitlines())
+    dates = [line["PostedAt"] for line in lines if line.get("Message", "").startswith("word")]
+    assert len(dates) == 3
+    assert dates == sorted(dates)
+    assert abs(error_s(dates[1])) < 300
