@@ -653,3 +653,9 @@ def test_another_history_is_told_at_once_and_again_when_a_node_of_it_holds_more(
 def test_history_that_holds_nothing_is_a_problem_only_while_it_may_run(team, presence, is_told):
     team.reports[2] = {"OtherHistories": [other_history(4, presence, "")]}
     assert team.problems() == [("history_ended", None)] * is_told
+
+
+def test_member_with_another_history_is_not_to_be_simply_started_again(team):
+    team.reports |= {2: {"OtherHistories": [other_history(3, "stopped", "", URL="http://node3:12379")]}, 3: None}
+    (problem,) = team.health()["Problems"]
+    assert (problem["Code"], "move its data directory away" in problem["Remedy"]) == ("member_down", True)

@@ -60,3 +60,19 @@ def test_blocked_peer_port_hides_no_majority_and_dns_shows_two_histories_to_both
         wait_for("the survivor ends", lambda: not third.node.running(), 60)
         assert [each["Message"] for each in first.ask("/rooms/ops")] == ["kept"]
         wait_for("the alarm ends", lambda: ("two_histories", None) not in first.problems(), 90)
+
+
+def test_restored_copy_that_shares_the_name_with_its_original_is_approved_by_neither() -> None:
+    with Internet() as net:
+        first, second, _ = net.machines
+        net.dns.records[DOMAIN] = [first.address]
+        first.serve(*net.first_options())
+        wait_for("HTTPS", lambda: net.is_served(first), 60)
+        first.run("backup", backup := net.directory / "backup", "--data-dir", first.node.data_dir)
+        place = ["--cluster", "http://10.0.0.2:12379"]
+        second.run("restore", backup, "--data-dir", second.node.data_dir, *place)
+        second.serve(*net.first_options(), *place)
+        net.dns.records[DOMAIN].append(second.address)
+        assert second.address in wait_for("the alarm", lambda: first.problems().get(("two_histories", None)), 60)
+        for machine in (first, second):
+            assert (machine.ask("/team/dns")["Verdict"], bool(machine.problems())) == ("wrong", True)

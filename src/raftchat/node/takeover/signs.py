@@ -7,6 +7,7 @@ no secret, and an answer can only keep a takeover from happening, so certificate
 from __future__ import annotations
 
 import http.client
+import socket
 import ssl
 from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
@@ -74,7 +75,20 @@ def signs_of_life(ways: Sequence[Way], own: Identity) -> list[Sign]:
 def _resolved(way: Way) -> Iterator[Way]:
     with suppress(OSError, UnicodeError):
         for address in dialling.resolve_blocking(way.host, way.port)[:_ADDRESSES_MAX]:
-            yield way._replace(host=address)
+            # This server's own node may still name the leader that was lost a moment ago.
+            if is_loopback(address) or not _is_own(address, way.port):
+                yield way._replace(host=address)
+
+
+def _is_own(address: str, port: int) -> bool:
+    """Whether this machine has the address. Connecting a UDP socket sends nothing."""
+    with (
+        suppress(OSError),
+        socket.socket(socket.AF_INET6 if ":" in address else socket.AF_INET, socket.SOCK_DGRAM) as sock,
+    ):
+        sock.connect((address, port))
+        return bool(sock.getsockname()[0] == address)
+    return False
 
 
 def _sign(way: Way, own: Identity) -> Sign | None:

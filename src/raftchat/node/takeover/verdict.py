@@ -85,12 +85,13 @@ class Verdict:
     def _state_of(self, place: Place) -> str:
         if isinstance(answer := self._answers[place], NoView):
             sign = min((each for each in self._signs if each.node == place.node), default=None)
-            return f"{answer.value}, but it answers at {sign.url}" if sign else answer.value
+            return f"answers at {sign.url}, but not at its peer port" if sign else answer.value
         return "runs" if place in self.members() else "runs, but without this chat's data"
 
     def warning(self) -> str:
         """Return advice if a node is stopped on a machine that answers, or else an empty string."""
-        stopped = sorted({place.node for place, answer in self._answers.items() if answer is NoView.STOPPED})
+        refusing = {place.node for place, answer in self._answers.items() if answer is NoView.STOPPED}
+        stopped = sorted(refusing - {sign.node for sign in self._signs})
         if not stopped:
             return ""
         return (

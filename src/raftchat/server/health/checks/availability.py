@@ -38,6 +38,14 @@ def _availability(facts: Facts, member: Member) -> Iterator[Finding]:
             f"This may be a second chat: the cluster at {member.called_by} still has node {member.id} as its member.",
             f"To keep this chat, stop that cluster's nodes. To return to that cluster, stop this node, {_START_EMPTY}",
         )
+    elif facts.is_down(member) and _has_other_history(facts, member):
+        yield Finding(
+            "member_down",
+            member.id,
+            f"{name} is missing here, because a recovery has given it another history.",
+            "If this history goes on, stop that node, move its data directory away (`mv -T DIRECTORY DIRECTORY.old`), "
+            "and start it again: it fetches everything from the others.",
+        )
     elif facts.is_down(member):
         # Without a leader no member can be replaced, and `no_leader` says what to do instead.
         if_lost = f" If the server is lost, {_how_to_replace(facts, member)}." if facts.status.leader else ""
@@ -62,6 +70,11 @@ def _availability(facts: Facts, member: Member) -> Iterator[Finding]:
             f"{name} is {facts.lag_ms[member.id] // 1000} s behind the leader{why}.",
             f"If its lag in `raft-chat status` does not shrink, {READ_LOG}, and check its disk and network.",
         )
+
+
+def _has_other_history(facts: Facts, member: Member) -> bool:
+    others = (other for each in facts.status.members for other in each.other_histories)
+    return any(other.url == member.url and other.epoch > facts.status.epoch for other in others)
 
 
 def _how_to_replace(facts: Facts, member: Member) -> str:
