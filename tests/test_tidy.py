@@ -97,6 +97,7 @@ MAY_IMPORT = {
         "server.bot_endpoints",
         "server.health",
         "server.outage",
+        "server.reachability",
         "server.turns",
         "server.domain",
         *("server.actions", "server.views", "server.hooks", "server.outgoing", "server.oidc", "server.push"),
@@ -141,13 +142,17 @@ MAY_IMPORT = {
     "server.websocket": BELOW_DRIVERS | {"_log"},
     "server.mcp": BELOW_DRIVERS,
     "server.oauth": BELOW_DRIVERS,
-    "server.health": BELOW_DRIVERS | {"server.hooks", "server.domain", "server.files", "datadir", "_log"},
-    "server.outage": BELOW_DRIVERS | {"datadir", "server.files", "server.health", "server.outgoing", "server.push"},
+    "server.reachability": BELOW_DRIVERS | {"datadir", "server.files", "server.domain"},
+    "server.health": BELOW_DRIVERS
+    | {"server.hooks", "server.domain", "server.files", "server.reachability", "datadir", "_log"},
+    "server.outage": BELOW_DRIVERS
+    | {"datadir", "server.files", "server.health", "server.outgoing", "server.push", "server.reachability"},
     "server.turns": BELOW_DRIVERS | {"server.health"},
     "server.timer": BELOW_DRIVERS | {"_log"},
     "server.domain": {"chat", "certificates", "text_files", "server.http", "server.services", "server.access"},
     "server.fast_path": BELOW_DRIVERS | {"log"},
     "server": {
+        "server.reachability",
         "server.bot_endpoints",
         "dns_steps",
         *("chat", "datadir", "ipc", "certificates", "_log", "console", "server.http", "server.services"),

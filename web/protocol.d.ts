@@ -566,6 +566,7 @@ export type ClusterHealth = {
   Problems: HealthProblem[];
   Hints: HealthHint[];
   Backups: LastBackup[];
+  PublicAccess: PublicAccess;
 };
 
 export type CommandFrame = {
@@ -635,6 +636,7 @@ export type DnsReport = {
   Records: DnsRecord[];
   Problems: string[];
   Notes: string[];
+  PublicAccess: PublicAccess;
 };
 
 export type DryRun = {
@@ -1496,6 +1498,12 @@ export type Prompt = {
 
 export type ProviderAddress = {
   URL: string;
+};
+
+export type PublicAccess = {
+  State: "blocked" | "confirmed" | "unchecked";
+  Detail: string;
+  LastVisitor: string | null;
 };
 
 export type PublicFrame = {

@@ -102,6 +102,29 @@ def test_ping_trusts_the_ca_file_and_its_errors_do_not_name_the_host(tmp_path):
         assert "not valid for its name" in error
 
 
+@pytest.mark.parametrize(
+    ("body", "error"),
+    [
+        (b"OK", ""),
+        (b"", ""),
+        (b'{"ok":true}', ""),
+        (b"[false]", ""),
+        (b"<html>Thank you</html>", ""),
+        pytest.param(b"x" * (2 << 20), "", id="long"),
+        (b"OK (not found)", "knows no check"),
+        (b"OK (rate limited)\n", "too many"),
+        (b'{"ok":false,"msg":"/key is unknown"}', "has not counted"),
+        (b"<!DOCTYPE html><title>Uptime Kuma</title>", "a web page"),
+        (b'<html><form><input type="password">', "a web page"),
+    ],
+)
+def test_ping_fails_if_the_monitor_says_with_200_that_it_did_not_count(body, error):
+    with Receiver() as monitor:
+        monitor.body = body
+        said = asyncio.run(request_ping(Config(ping_url=f"{monitor.url}/key")))
+    assert (bool(said), error in said, "/key" in said) == (bool(error), True, False)
+
+
 @pytest.fixture
 def team(tmp_path):
     """A team with a quick alarm. `phone` is the administrator ada's, and `members_phone` is a member's."""

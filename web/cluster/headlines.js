@@ -18,6 +18,7 @@ const HEADLINES = {
   maintenance_stuck: t("Background maintenance is stuck."),
   crash_loop: t("A server keeps crashing or hanging."),
   port_closed: t("A server cannot listen on port 80 or 443."),
+  access_blocked: t("The chat cannot be reached at a public address."),
   uploads_failing: t("A server cannot store or copy uploaded files."),
   sign_on_failing: t("Single sign-on logins are not being renewed."),
   sign_on_issuer_changed: t("Single sign-on does not find most accounts."),

@@ -42,8 +42,16 @@ const problemView = ({ Code, Detail, Remedy, Since, Dismissible }, dismiss) => h
   ${Dismissible && html`<button type="button" @click=${() => dismiss(Code)}>${dismissalTexts(Code).yes}</button>`}
 </li>`;
 
+/** A blocked address is among the problems, and an older server tells nothing. @param {Health["PublicAccess"] | undefined} access */
+const accessView = (access) => access && access.State !== "blocked" && html`<li id="public-access">
+  <strong>${access.State === "confirmed" ? t("The servers reach the chat's public addresses.") : t("Access from outside has not been checked.")}</strong>
+  <span lang="en" dir="ltr">${withServers(access.Detail)}</span>
+  ${access.LastVisitor && html`<small>${t("Last visitor from outside: {time}", { time: momentText(new Date(access.LastVisitor)) })}</small>`}
+</li>`;
+
 /** @param {Health} health @param {(code: string) => void} dismiss */
 export const healthView = (health, dismiss) => html`<div class="verdict ${health.Verdict}" id="health">
   <div role="status"><h2>${verdictText(health)}</h2></div>
   <ul>${[...health.Problems, ...health.Hints].map((problem) => problemView(problem, dismiss))}</ul>
+  <ul class="access">${accessView(health.PublicAccess)}</ul>
 </div>`;

@@ -9,7 +9,7 @@ from typing import Any
 import click
 
 from raftchat import dns_steps
-from raftchat.cli import api, output
+from raftchat.cli import api, health, output
 from raftchat.console import terminal
 from raftchat.console.exits import RUNTIME
 
@@ -19,7 +19,8 @@ Examples:
   raft-chat dns
   raft-chat dns --json | jq '.Records[] | select(.Action != "keep")'
 
-Exit codes: 0 no record is known to be wrong, 1 one is wrong or the check has failed, 2 wrong usage.
+Exit codes: 0 no record is known to be wrong, 1 one is wrong, port 443 is blocked, or the check has failed, 2 wrong
+usage.
 """
 _TIMEOUT_S = 90.0
 _NO_DOMAIN = "This node has no --domain, so it knows of no DNS records. Behind a proxy, point your name at the proxy."
@@ -84,7 +85,14 @@ def _show(report: dict[str, Any]) -> None:
     paragraphs = [] if to_write or any(record["Action"] == "delete" for record in records) else report["Problems"]
     if not all(record["NewAddress"] for record in to_write):
         paragraphs = [_UNKNOWN_ADDRESS]
-    for text in (*paragraphs, *report["Notes"], _VERDICTS.get(report["Verdict"], "")):
+    access, verdict = report.get("PublicAccess"), _VERDICTS.get(report["Verdict"], "")
+    if access and access["State"] == "blocked":
+        *of_records, blocked = report["Problems"]
+        paragraphs = [each for each in paragraphs if each != blocked]
+        ending = [verdict, blocked] if of_records else [blocked]
+    else:
+        ending = [verdict, health.access_text(access)]
+    for text in (*paragraphs, *report["Notes"], *ending):
         output.say("", text)
 
 

@@ -29,6 +29,8 @@ def summary(health: dict[str, Any]) -> str:
         lines += _wrapped(problem["Detail"], "- ") + _wrapped(problem["Remedy"], "  ")
     for hint in health.get("Hints", ()):
         lines += _wrapped(f"{hint['Detail']} {hint['Remedy']}", "hint: ")
+    if (access := health.get("PublicAccess")) is None or access["State"] != "blocked":
+        lines += _wrapped(access_text(access), "")
     if backups := health.get("Backups"):
         # The backup of a node that is down may be lost with it.
         down = [problem.get("Node") for problem in health["Problems"] if problem.get("Code") == "member_down"]
@@ -37,6 +39,15 @@ def summary(health: dict[str, Any]) -> str:
         time = newest["Time"][:16].replace("T", " ")
         lines.append(f"newest backup: {time} UTC, of node {node}, up to entry {newest['Index']}")
     return "\n".join(lines)
+
+
+def access_text(access: dict[str, Any] | None) -> str:
+    """Say whether the way in was checked. `access` is None from a node older than 0.6.0."""
+    if access is None:
+        return "public access: not checked by this node's version."
+    state = "checked" if access["State"] == "confirmed" else "not checked"
+    visitor = access["LastVisitor"] and f" The last visitor came at {access['LastVisitor'][:16].replace('T', ' ')} UTC."
+    return f"public access: {state}. {access['Detail']}{visitor or ''}"
 
 
 def _wrapped(text: str, prefix: str) -> list[str]:

@@ -87,7 +87,7 @@ def outgoing_options(function: F) -> F:
                 default="",
                 show_default=False,
                 help="Secret URL of a monitor such as Healthchecks or Uptime Kuma. The node requests it each minute "
-                "while it takes posts.",
+                "while it takes posts, unless its public address is known to be blocked.",
             ),
         ]
     ):

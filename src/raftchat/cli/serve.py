@@ -149,7 +149,8 @@ taken, another node's directory, a newer format, a permission), 4 corrupt data, 
     default=(),
     show_default=False,
     help="URLs of all nodes' HTTP APIs, as browsers reach them. The web client switches to them when its node fails. "
-    "Requests to a host listed with https:// count as HTTPS, even if a proxy terminates TLS.",
+    "Requests to a host listed with https:// count as HTTPS, even if a proxy terminates TLS. Health checks that "
+    "they answer.",
 )
 @option(
     "--trusted-proxies",

@@ -39,6 +39,7 @@ from raftchat.server.http.problems import Problem
 from raftchat.server.http.query import Query
 from raftchat.server.http.security import Headers
 from raftchat.server.oauth import endpoints as oauth
+from raftchat.server.reachability.watch import Reachability
 from raftchat.server.routes.health import Probes
 from raftchat.server.routes.page_start import PageStart
 from raftchat.server.routes.static import WebClient
@@ -93,6 +94,7 @@ class App:
         if scope["type"] == "websocket":
             # `fast_path/http_protocol.py` upgrades only at these two paths.
             serve = self._bots_sockets if scope["raw_path"].rstrip(b"/").endswith(b"/slack/socket") else self._stream
+            Reachability.of(self._services).note_visitor(scope)
             await serve(scope, receive, send)
             return
         send = with_adjusted_links(scope, with_cors(self._services, scope, send))

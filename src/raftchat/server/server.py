@@ -52,6 +52,7 @@ from raftchat.server.outage.ping import Pinging
 from raftchat.server.outgoing.sender import Sender
 from raftchat.server.purging import Purging
 from raftchat.server.push.devices import Devices
+from raftchat.server.reachability.watch import Reachability
 from raftchat.server.routes.health import Probes
 from raftchat.server.routes.team.links import announce_setup
 from raftchat.server.services.applying.replica import Reader, Replica
@@ -95,6 +96,7 @@ _OF_ONE_WORKER: dict[Callable[[Services], _Job], str] = {
     HealthWatch: "checking the cluster's health",
     Alarm: "watching for outages",
     Pinging: "pinging the monitor",
+    Reachability.of: "checking the public addresses",
     TrashExpiry: "emptying the trash",
     Timer: "posting what is scheduled",
     AccountDuties: "ending access and posting security alerts",

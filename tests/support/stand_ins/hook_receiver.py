@@ -32,6 +32,7 @@ class Receiver(ThreadingHTTPServer):
         self.url = f"{'https' if tls else 'http'}://127.0.0.1:{self.server_port}"
         self.status = 200
         self.header_lines = b"Location: /elsewhere\r\n"
+        self.body = b""
         self.got: list[Received] = []
         self.answers = threading.Event()
         self.answers.set()
@@ -55,7 +56,7 @@ class _Handler(BaseHTTPRequestHandler):
         self.server.got.append(Received(self.path, dict(self.headers), body))
         self.server.answers.wait()
         with suppress(OSError):
-            self.wfile.write(b"HTTP/1.1 %d X\r\n%b\r\n" % (status, self.server.header_lines))
+            self.wfile.write(b"HTTP/1.1 %d X\r\n%b\r\n%b" % (status, self.server.header_lines, self.server.body))
 
     def do_GET(self) -> None:
         self.do_POST()

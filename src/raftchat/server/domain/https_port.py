@@ -17,6 +17,7 @@ from raftchat.certificates import load_pem
 from raftchat.chat.domain import Certificate
 from raftchat.chat.domain_names import former_domains
 from raftchat.public_ports import HTTPS_PORT, listening
+from raftchat.server.domain.probes import Probes
 from raftchat.server.domain.schedule import is_valid
 from raftchat.server.services.services import Services
 from raftchat.server.services.setbacks import Setbacks, Work
@@ -69,6 +70,7 @@ class HttpsPort:
                         log.info("Serving HTTPS under the former domain, until %s has a certificate", config.domain)
                     Setbacks.of(self._services).succeeded(Work.HTTPS_PORT)
                     is_open, failure = True, ""
+            Probes.of(self._services).serves_https = is_open
 
     def _ask_leader(self) -> None:
         def answered(index: int) -> None:

@@ -34,6 +34,8 @@ class Probes(Feature):
         super().__init__(services)
         self.is_listening = False
         """Whether this worker serves port 80. Only then does it reply, so a reply proves that its node listens."""
+        self.serves_https = False
+        """Whether this worker has port 443 open."""
         self._rounds: dict[str, asyncio.Queue[tuple[int, View]]] = {}
         self._tasks: set[asyncio.Task[None]] = set()
         services.signals.on(_ASK, self._asked, str, list)
@@ -62,7 +64,7 @@ class Probes(Feature):
     async def _reply(self, round_id: str, addresses: list[str]) -> None:
         services, domain = self._services, self._services.config.domain
         with services.faults.contained("probing the addresses of --domain"):
-            found = await asyncio.gather(*(_probe(each, domain, services) for each in addresses))
+            found = await asyncio.gather(*(probe(each, domain, services) for each in addresses))
             answers = dict(zip(addresses, found, strict=True))
             services.signals.send(_REPLY, round_id, services.link.node_id, domain, answers)
 
@@ -71,7 +73,8 @@ class Probes(Feature):
             self._rounds[round_id].put_nowait((node, View(domain, answers)))
 
 
-async def _probe(address: str, host: str, services: Services) -> int:
+async def probe(address: str, host: str, services: Services) -> int:
+    """Return the id of the member that answers at the address, or one of the constants above."""
     try:
         async with asyncio.timeout(_TIMEOUT_S):
             reader, writer = await asyncio.open_connection(address, HTTP_PORT)

@@ -63,7 +63,7 @@ class Survey(NamedTuple):
 
 async def survey(probes: Probes, names: Sequence[str], nodes: Collection[int]) -> Survey:
     """Resolve the names, and have all nodes probe their addresses. Wait a few seconds for the replies of `nodes`."""
-    addresses = dict(zip(names, await asyncio.gather(*map(_resolve, names)), strict=True))
+    addresses = dict(zip(names, await asyncio.gather(*map(resolve, names)), strict=True))
     unconfirmed = set()
     # Where the system's resolver has addresses, they count: under split DNS, only these may be reachable from here.
     if missing := [name for name in names if addresses[name] == []]:
@@ -82,7 +82,8 @@ def who_is(answer: int) -> str:
     return {STRANGER: "another program", OTHER_CLUSTER: "another raft-chat cluster"}.get(answer, f"node {answer}")
 
 
-async def _resolve(name: str) -> list[str] | None:
+async def resolve(name: str) -> list[str] | None:
+    """Return the addresses of a name, or None if the resolver has failed."""
     try:
         async with asyncio.timeout(_RESOLVE_TIMEOUT_S):
             # In a thread: uvloop's own lookup reports a failure that comes after the timeout as a fault.

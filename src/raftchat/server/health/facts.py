@@ -17,6 +17,7 @@ from raftchat.chat.offsite import NoteOffsite
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.server.health.members import ClusterStatus, Member
+from raftchat.server.reachability.routes import Route
 from raftchat.server.services.setbacks import Setback, Work
 from raftchat.units import rfc3339
 
@@ -56,6 +57,8 @@ class Facts(Struct, frozen=True):
     setbacks: Sequence[Setback] = ()
     failing_bots: Mapping[str, str] = {}
     """By name: why the requests to a bot fail."""
+    routes: Sequence[Route] = ()
+    """Whether people get in at each public address and URL."""
 
     def setback(self, work: Work, node: int = 0) -> str:
         """Return why `work` keeps failing on `node`, or an empty string. Node 0 stands for the leader."""

@@ -19,6 +19,8 @@ from raftchat.server.health.members import ClusterStatus, Member
 from raftchat.server.health.onsets import Onsets
 from raftchat.server.hooks.status import hook_status
 from raftchat.server.http.shape import Rule, Shape
+from raftchat.server.reachability.summary import PublicAccess, summary
+from raftchat.server.reachability.watch import Reachability
 from raftchat.server.services.services import Services
 from raftchat.server.services.setbacks import Setbacks
 from raftchat.units import rfc3339
@@ -48,6 +50,7 @@ class ClusterHealth(Shape):
     problems: Annotated[list[HealthProblem], Rule("The critical ones come first.")]
     hints: Annotated[list[HealthHint], Rule("Advice that does not change the verdict.")]
     backups: Annotated[list[LastBackup], Rule("The last good one of each member, unless its server was replaced.")]
+    public_access: Annotated[PublicAccess, Rule("Whether people get in. If that is unknown, the verdict may be `ok`.")]
 
 
 class Assessment(NamedTuple):
@@ -78,6 +81,7 @@ def assess(services: Services, report: dict[str, Any]) -> Assessment:
         DnsFaults.of(services).found,
         setbacks=Setbacks.of(services).current(),
         failing_bots=failing_bots(services),
+        routes=Reachability.of(services).routes,
     )
     found = findings(facts, services.faults)
     return Assessment(facts, found, Onsets.of(services).note(finding.id for finding in found))
@@ -113,4 +117,5 @@ def health_of(services: Services, assessment: Assessment) -> ClusterHealth:
         LastBackup(node, rfc3339(backup.time_ms).decode(), backup.last_index)
         for node, backup in sorted(facts.kept_backups.items())
     ]
-    return ClusterHealth(assessment.verdict, facts.survives, problems, [*hints(facts, services.auth)], backups)
+    access = summary(services.config, facts.routes, Reachability.of(services).visit_ms)
+    return ClusterHealth(assessment.verdict, facts.survives, problems, [*hints(facts, services.auth)], backups, access)

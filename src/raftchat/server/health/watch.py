@@ -43,7 +43,7 @@ _EARLY_SHARE = 1 / 8
 """A new worker looks for a crash loop after this share of the interval, in case it does not live for a whole one."""
 _FROM_ALL_MEMBERS = (
     *("clocks_apart", "versions_differ", "auth_differs", "sign_on_differs", "domain_differs"),
-    *("ping_failing", "pings_paused"),
+    *("ping_failing", "pings_paused", "access_blocked"),
 )
 """The problems that depend on the reports of all members, and so do not end while one is silent."""
 

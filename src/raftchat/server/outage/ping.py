@@ -1,4 +1,4 @@
-"""Requests `--ping-url` regularly while this node takes posts. The monitor raises the alarm when the pings stop."""
+"""Requests `--ping-url` regularly while people can post on this node. The monitor alerts when the pings stop."""
 
 from __future__ import annotations
 
@@ -7,13 +7,18 @@ import logging
 from contextlib import closing, suppress
 from http.client import responses
 
+import h11
+
 from raftchat.chat.addresses import target_of
 from raftchat.config import Config
 from raftchat.datadir import pings
 from raftchat.server.files.worker_files import WorkerFiles
 from raftchat.server.health.checks.histories import has_two_histories
+from raftchat.server.outage import monitor_answers
 from raftchat.server.outage.check import PostCheck
-from raftchat.server.outgoing.client import Failed, calling, connect
+from raftchat.server.outgoing.client import Connection, Failed, calling, connect
+from raftchat.server.reachability.routes import is_shut_out
+from raftchat.server.reachability.watch import Reachability
 from raftchat.server.services.services import Services
 
 log = logging.getLogger(__name__)
@@ -24,6 +29,9 @@ _RETRY_SHARE = 1 / 30
 """The pause before a failed check or request is repeated, as a share of the time between pings."""
 _PAUSED = "No pings are sent since a restore. `raft-chat status` says how to resume them"
 _SPLIT = "No pings are sent while another history of this chat runs. `raft-chat status` says what to do"
+_SHUT_OUT = "No pings are sent, because people cannot reach this node. `raft-chat status` says where"
+_BODY_MAX_BYTES = 4096
+_BODY_WAIT_S = 2
 _WORKING = "Pings reach the monitor again"
 
 
@@ -44,6 +52,8 @@ class Pinging:
                     self._log_change(_PAUSED)
                 elif has_two_histories(self._services.config, self._services.replica.state, check.status):
                     self._log_change(_SPLIT)
+                elif is_shut_out(Reachability.of(self._services).routes, [check.status.id]):
+                    self._log_change(_SHUT_OUT)
                 else:
                     await self._ping()
                     await asyncio.sleep(max(0, began_s + self._interval_s - loop.time()))
@@ -53,7 +63,8 @@ class Pinging:
     async def _ping(self) -> None:
         for attempt in range(_ATTEMPTS):
             await asyncio.sleep(attempt * self._interval_s * _RETRY_SHARE)
-            if not (error := await request_ping(self._services.config)):
+            error = await request_ping(self._services.config)
+            if not error or error == monitor_answers.RATE_LIMITED:  # A further request would make that worse.
                 break
         self._log_change(f"The request of --ping-url fails: {error}" if error else _WORKING)
         with suppress(OSError):  # A full disk is a problem of its own, and the next ping tries again.
@@ -73,10 +84,21 @@ async def request_ping(config: Config) -> str:
             # The server's operator chose the URL, so it may lead into the private network.
             with closing(await connect(config, target, lambda address: True)) as connection:
                 status = (await connection.ask("GET", target, [("Connection", "close")])).status_code
+                body = await _start_of_body(connection)
     except Failed as failure:
         # These are the forms in which errors of TLS and of the proxy name the host.
         return str(failure).replace(f"'{target.host}'", "its name").replace(f"CONNECT {target.host}", "CONNECT …")
     if status // 100 == 2:
-        return ""
+        return monitor_answers.why_ignored(body)
     error = f"The monitor answered {status} {responses.get(status, '')}".rstrip()
     return f"{error}. Redirects are not followed." if status // 100 == 3 else f"{error}."
+
+
+async def _start_of_body(connection: Connection) -> bytes:
+    """Read what comes soon. The status alone counts for a monitor whose body is late or broken."""
+    body = b""
+    with suppress(OSError, h11.RemoteProtocolError):
+        async with asyncio.timeout(_BODY_WAIT_S):
+            while len(body) < _BODY_MAX_BYTES and (more := await connection.read()):
+                body += more
+    return body[:_BODY_MAX_BYTES]

@@ -39,6 +39,7 @@ CODES = {
     "maintenance_stuck": "A member cannot write its snapshots or indexes, cannot remove old data, or a thread hangs.",
     "crash_loop": "A member's processes keep crashing or hanging.",
     "port_closed": "A member with `--domain` cannot listen on port 80 or 443.",
+    "access_blocked": "A public address or URL of the chat does not answer, although its node runs.",
     "uploads_failing": "A member cannot store uploaded files, or cannot copy them from the others.",
     "sign_on_failing": "The provider of single sign-on does not renew logins.",
     "sign_on_issuer_changed": "Most accounts of single sign-on belong to an issuer that the nodes' options lack.",

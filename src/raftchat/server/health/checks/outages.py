@@ -1,4 +1,4 @@
-"""Checks that no hanging disk stops the chat, and that the monitor of `--ping-url` would notice an outage."""
+"""Checks that no hanging disk or firewall stops the chat, and that the monitor of `--ping-url` would notice."""
 
 from __future__ import annotations
 
@@ -8,6 +8,8 @@ from raftchat.datadir.pings import PAUSED
 from raftchat.server.health.facts import Facts, Finding, listed
 from raftchat.server.health.members import Member
 from raftchat.server.health.obstacles import is_hanging, lacks_working_disks
+from raftchat.server.reachability.routes import is_shut_out
+from raftchat.server.reachability.summary import remedy, why_blocked
 
 
 def _hanging_disk(facts: Facts, member: Member) -> Iterator[Finding]:
@@ -20,6 +22,15 @@ def _hanging_disk(facts: Facts, member: Member) -> Iterator[Finding]:
             "Check its storage (`journalctl -k`), or reboot that server.",
             True,
         )
+
+
+def _public_access(facts: Facts) -> Iterator[Finding]:
+    """Report all addresses in one finding, because they usually share one firewall."""
+    if detail := why_blocked(facts.routes):
+        running = [member.id for member in facts.status.members if not facts.is_down(member)]
+        stale = {address for _, address in facts.state.domain_names.dns.stale}
+        cause = "dns_wrong" if all(route.target in stale for route in facts.routes if route.is_blocked) else ""
+        yield Finding("access_blocked", 0, detail, remedy(facts.routes), is_shut_out(facts.routes, running), cause)
 
 
 def _pings(facts: Facts) -> Iterator[Finding]:
@@ -47,4 +58,4 @@ def _pings(facts: Facts) -> Iterator[Finding]:
 
 
 OF_MEMBER = (_hanging_disk,)
-OF_CLUSTER = (_pings,)
+OF_CLUSTER = (_public_access, _pings)

@@ -8,6 +8,7 @@ from starlette.responses import JSONResponse, Response
 from raftchat.server.http import api
 from raftchat.server.http.problems import Problem
 from raftchat.server.outage.check import PostCheck
+from raftchat.server.reachability.watch import Reachability
 from raftchat.server.services.services import Services
 
 
@@ -24,6 +25,7 @@ from raftchat.server.services.services import Services
     access=api.Access.GUESTS,
 )
 async def _check_posting(services: Services, request: Request) -> Response:
+    Reachability.of(services).note_visitor(request.scope)
     if await PostCheck.of(services).obstacle() is not None:
         raise Problem("not_ready", "This node takes no posts now.")
     return JSONResponse({"OK": True}, headers={"Cache-Control": "no-store"})

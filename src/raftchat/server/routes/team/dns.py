@@ -23,6 +23,9 @@ from raftchat.server.health.checks.histories import two_histories_detail
 from raftchat.server.health.members import ClusterStatus
 from raftchat.server.http import api
 from raftchat.server.http.shape import Rule, Shape
+from raftchat.server.reachability.routes import Route
+from raftchat.server.reachability.summary import PublicAccess, remedy, summary, why_blocked
+from raftchat.server.reachability.watch import Reachability
 from raftchat.server.routes.cluster import raft_status
 from raftchat.server.services.services import Services
 
@@ -33,6 +36,7 @@ class DnsReport(Shape):
     records: Annotated[list[DnsRecord], Rule("The records of the domain and its nodes, then those of former domains.")]
     problems: Annotated[list[str], Rule("What is wrong, in the words of health.")]
     notes: Annotated[list[str], Rule("What to know before changing records, such as that a name is an alias.")]
+    public_access: Annotated[PublicAccess, Rule("Whether port 443 answers. `blocked` makes the verdict `wrong`.")]
 
 
 @api.Route(
@@ -48,8 +52,21 @@ class DnsReport(Shape):
 )
 async def _get_dns(services: Services, request: Request) -> Response:
     administrator(services, caller_of(request.scope))
-    report = await _report(services) if services.config.domain else DnsReport(None, "ok", [], [], [])
-    return json_response(services, report)
+    if services.config.domain:
+        return json_response(services, await _report(services))
+    access = _access(services, Reachability.of(services).routes)
+    return json_response(services, DnsReport(None, "ok", [], [], [], access))
+
+
+def _access(services: Services, routes: list[Route]) -> PublicAccess:
+    return summary(services.config, routes, Reachability.of(services).visit_ms)
+
+
+async def _routes_now(services: Services) -> list[Route]:
+    try:
+        return await Reachability.of(services).check_now()
+    except (TimeoutError, ConnectionError):
+        return []
 
 
 async def _report(services: Services) -> DnsReport:
@@ -65,7 +82,9 @@ async def _report(services: Services) -> DnsReport:
         if row["ID"] == services.link.node_id or (row.get("Connected", True) and state.level >= LEVEL)
     ]
     last = state.domain_names.dns if state.domain_names.dns.domain == domain else DnsVerdict(domain)
-    found, verdict = await judged_survey(services, names, members, probing, last)
+    (found, verdict), routes = await asyncio.gather(
+        judged_survey(services, names, members, probing, last), _routes_now(services)
+    )
     corrections = Corrections(found, members, verdict, {row["ID"]: row["URL"] for row in rows})
     records = [record for each in (domain, *formers) for record in corrections.of_domain(each)]
     for record in records:
@@ -83,12 +102,14 @@ async def _report(services: Services) -> DnsReport:
     ]
     # NAT may hide the other history's address from the survey.
     problems += filter(None, [two_histories_detail(msgspec.convert(status, ClusterStatus))])
+    if blocked := why_blocked(routes):
+        problems.append(f"{blocked} {remedy(routes)}")
     to_mend = dict.fromkeys(each.name for each in records if each.action != "keep")
     notes = [*filter(None, await asyncio.gather(*(_note_on(name, found) for name in to_mend)))]
     if not found.views:
         notes.append("No node listens on port 80, so no address was checked. `raft-chat status` says why.")
     outcome: Literal["ok", "unknown"] = "unknown" if to_mend or not found.views else "ok"
-    return DnsReport(domain, "wrong" if problems else outcome, records, problems, notes)
+    return DnsReport(domain, "wrong" if problems else outcome, records, problems, notes, _access(services, routes))
 
 
 async def _note_on(name: str, found: Survey) -> str:

@@ -1,0 +1,161 @@
+"""Has all nodes request the chat's public addresses and URLs, as a visitor would."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import re
+import ssl
+from collections.abc import Collection, Sequence
+from contextlib import closing, suppress
+from functools import cache
+from ipaddress import ip_address
+from typing import Any
+from uuid import uuid4
+
+import msgspec
+
+from raftchat import dialling
+from raftchat.chat.addresses import Target, target_of
+from raftchat.public_ports import HTTPS_PORT
+from raftchat.server.domain.probes import Probes, probe
+from raftchat.server.reachability.routes import Attempt, Report, is_url
+from raftchat.server.services.feature import Feature
+from raftchat.server.services.services import Services
+
+_TIMEOUT_S = 3.0
+_WAIT_S = _TIMEOUT_S + 2
+_ASK, _REPLY = "reach", "reached"
+_ANSWER_MAX_BYTES = 16384
+_EXPIRED = 10
+"""OpenSSL's X509_V_ERR_CERT_HAS_EXPIRED."""
+
+
+class Probing(Feature):
+    def __init__(self, services: Services) -> None:
+        super().__init__(services)
+        self.replies = False
+        """Whether this worker is the one that probes for its node."""
+        self._rounds: dict[str, asyncio.Queue[tuple[int, Report]]] = {}
+        self._tasks: set[asyncio.Task[None]] = set()
+        services.signals.on(_ASK, self._asked, str, list)
+        services.signals.on(_REPLY, self._replied, str, int, dict)
+
+    async def reports(self, targets: Sequence[str], nodes: Collection[int]) -> dict[int, Report]:
+        """Have all nodes probe these addresses and URLs. It waits a few seconds for `nodes`; older ones never reply."""
+        reports: dict[int, Report] = {}
+        round_id = uuid4().hex
+        replies = self._rounds[round_id] = asyncio.Queue()
+        try:
+            self._services.signals.send(_ASK, round_id, targets)
+            with suppress(TimeoutError):
+                async with asyncio.timeout(_WAIT_S):
+                    while not reports.keys() >= set(nodes):
+                        reports.update([await replies.get()])
+        finally:
+            del self._rounds[round_id]
+        return reports
+
+    def _asked(self, round_id: str, targets: list[str]) -> None:
+        if self.replies and self._services.link.node_id:
+            self._tasks.add(task := asyncio.create_task(self._reply(round_id, targets)))
+            task.add_done_callback(self._tasks.discard)
+
+    async def _reply(self, round_id: str, targets: list[str]) -> None:
+        services = self._services
+        with services.faults.contained("probing the chat's public addresses"):
+            # A node calls only what its own options name.
+            own = [each for each in targets if (each in services.config.public_urls if is_url(each) else self._domain)]
+            attempts = dict(zip(own, await asyncio.gather(*map(self._attempt, own)), strict=True))
+            report = Report(Probes.of(services).serves_https, attempts)
+            services.signals.send(_REPLY, round_id, services.link.node_id, msgspec.to_builtins(report))
+
+    @property
+    def _domain(self) -> str:
+        return self._services.config.domain
+
+    async def _attempt(self, target: str) -> Attempt:
+        if is_url(target):
+            url = target_of(target)
+            return await request(url.host, url, checks_expiry=True)
+        who, attempt = await asyncio.gather(
+            probe(target, self._domain, self._services),
+            request(target, Target("https", self._domain, HTTPS_PORT, "/")),
+        )
+        attempt.node = max(who, 0)
+        return attempt
+
+    def _replied(self, round_id: str, node: int, report: dict[str, Any]) -> None:
+        if round_id in self._rounds:
+            self._rounds[round_id].put_nowait((node, msgspec.convert(report, Report)))
+
+
+async def request(host: str, url: Target, *, checks_expiry: bool = False) -> Attempt:
+    """Request `/livez` of `url` at that name or address.
+
+    Any certificate will do, since no secret is sent and people may trust other authorities than this server does.
+    `checks_expiry`: except one that has expired.
+    """
+    try:
+        async with asyncio.timeout(_TIMEOUT_S):
+            if checks_expiry and url.scheme == "https":
+                try:
+                    return await _request(host, url, await asyncio.to_thread(_verifying_context))
+                except ssl.SSLCertVerificationError as error:
+                    if error.verify_code == _EXPIRED:
+                        return Attempt("its certificate has expired")
+            return await _request(host, url, _trusting_context() if url.scheme == "https" else None)
+    except TimeoutError:
+        return Attempt("no answer")
+    except ssl.SSLError:
+        return Attempt("the TLS handshake fails")
+    except (OSError, UnicodeError) as error:
+        number = getattr(error, "errno", None) or 0
+        return Attempt(os.strerror(number).lower() if number > 0 else "no connection")
+
+
+async def _request(host: str, url: Target, tls: ssl.SSLContext | None) -> Attempt:
+    async def connect(address: str) -> _Stream:
+        name = url.host if tls else None
+        return _Stream(*await asyncio.open_connection(address, url.port, ssl=tls, server_hostname=name))
+
+    # In a thread: uvloop's own lookup reports a failure that comes after the timeout as a fault.
+    addresses = await asyncio.to_thread(dialling.resolve_blocking, host, url.port)
+    with closing(await dialling.race(addresses, connect)) as stream:
+        own, other = ((stream.writer.get_extra_info(end) or [""])[0] for end in ("sockname", "peername"))
+        stream.writer.write(f"GET /livez HTTP/1.1\r\nHost: {url.authority}\r\nConnection: close\r\n\r\n".encode())
+        answer = b""
+        while b'"Live":true' not in answer:
+            if len(answer) > _ANSWER_MAX_BYTES or not (more := await stream.reader.read(_ANSWER_MAX_BYTES)):
+                status = re.match(rb"HTTP/1\.[01] ([0-9]{3})", answer)
+                return Attempt(f"the answer is {status[1].decode()}, and not the chat's" if status else "no answer")
+            answer += more
+    return Attempt(is_local=is_same_machine(own, other))
+
+
+def is_same_machine(own: str, other: str) -> bool:
+    """Whether a connection between these addresses stays inside this machine, and so passes no outer firewall."""
+    try:
+        return own == other or ip_address(other.removeprefix("::ffff:")).is_loopback
+    except ValueError:
+        return True  # A Unix socket.
+
+
+class _Stream:
+    def __init__(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        self.reader, self.writer = reader, writer
+
+    def close(self) -> None:
+        self.writer.transport.abort()
+
+
+@cache
+def _verifying_context() -> ssl.SSLContext:
+    return dialling.client_context()
+
+
+@cache
+def _trusting_context() -> ssl.SSLContext:
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+    return context

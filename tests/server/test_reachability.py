@@ -1,0 +1,171 @@
+"""Whether people get in: what the nodes conclude. tests/faults/test_blocked_port.py has real firewalls."""
+
+import asyncio
+import datetime
+import socket
+import ssl
+from dataclasses import replace
+
+import pytest
+import trustme
+
+from raftchat.chat.addresses import target_of
+from raftchat.chat.feature_level import raise_level
+from raftchat.config import Config
+from raftchat.server.reachability import probing
+from raftchat.server.reachability.routes import VISIT_VALID_MS, Attempt, Report, is_shut_out, judge
+from raftchat.server.reachability.summary import summary
+from tests.support.server.people import FAST, member
+from tests.support.server.pushes import Away
+from tests.support.server.worker import running
+from tests.support.stand_ins.hook_receiver import Receiver
+from tests.support.waiting import wait_for
+
+ADDRESS, URL, NOW_MS = "192.0.2.1", "https://chat.example.org", 10 * VISIT_VALID_MS
+OPEN, OWN = Attempt(node=1), Attempt(is_local=True, node=1)
+ONLY_PORT_80, SILENT = Attempt("no answer", node=1), Attempt("no answer")
+
+
+def after(*rounds, target=ADDRESS, visits=None, serves=True, last=()):
+    """Return the routes after these checks, a second apart. Each has the attempts of the nodes 1, 2 and so on."""
+    for number, attempts in enumerate(rounds):
+        reports = {node: Report(serves, {target: each}) for node, each in enumerate(attempts, 1) if each}
+        last = judge([target], reports, last, visits or {}, NOW_MS + 1000 * number, is_complete=all(attempts))
+    return last
+
+
+def state(routes):
+    return summary(Config(public_urls=[URL]), routes, 0).state
+
+
+@pytest.mark.parametrize(
+    ("rounds", "expected"),
+    [
+        pytest.param([(OWN, OPEN, OPEN)], "confirmed", id="open"),
+        pytest.param([(SILENT, OPEN, SILENT)] * 3, "confirmed", id="one witness is enough"),
+        pytest.param([(OWN, ONLY_PORT_80, ONLY_PORT_80)] * 3, "blocked", id="port 443 was never open"),
+        pytest.param([(OWN, OPEN)] + [(OWN, SILENT)] * 3, "blocked", id="both ports were closed"),
+        pytest.param([(OWN, OPEN)] + [(OWN, ONLY_PORT_80)] * 2, "unchecked", id="two failures may pass"),
+        pytest.param([(OWN, ONLY_PORT_80)] * 3 + [(OWN, OPEN)], "confirmed", id="opened again"),
+        pytest.param([(OWN,)] * 3, "unchecked", id="a single server only reaches itself"),
+        pytest.param([(OPEN,)] * 3, "unchecked", id="also through its router"),
+        pytest.param([(OWN,)] + [(ONLY_PORT_80,)] * 3, "blocked", id="a single server shuts itself out too"),
+        pytest.param([(SILENT, SILENT, SILENT)] * 5, "unchecked", id="NAT hides the address from all"),
+        pytest.param([(OWN, OPEN)] + [(None, SILENT)] * 5, "unchecked", id="its node is down or older"),
+        pytest.param([(SILENT, OPEN, SILENT)] + [(SILENT, None, SILENT)] * 5, "unchecked", id="the witness is down"),
+    ],
+)
+def test_silence_counts_as_blocked_only_with_a_second_sign(rounds, expected):
+    assert state(after(*rounds)) == expected
+
+
+def test_node_that_has_closed_the_port_itself_is_not_blocked():
+    assert state(after(*[(ONLY_PORT_80, ONLY_PORT_80)] * 5, serves=False, last=after((OWN, OPEN)))) == "unchecked"
+
+
+def test_restart_of_a_blocked_node_does_not_begin_the_count_again():
+    restarted = after((None, SILENT), last=after(*[(OWN, ONLY_PORT_80)] * 3))
+    assert state(after((OWN, ONLY_PORT_80), last=restarted)) == "blocked"
+
+
+@pytest.mark.parametrize(
+    ("has_worked", "visits", "expected"),
+    [
+        (True, {"1/4": NOW_MS + 1}, "unchecked"),
+        (True, {"1/4": NOW_MS - 1}, "blocked"),
+        (True, {"1/6": NOW_MS + 1, "2/4": NOW_MS + 1}, "blocked"),
+        (False, {"1/4": NOW_MS - 1}, "unchecked"),
+        (False, {"1/4": NOW_MS - VISIT_VALID_MS}, "blocked"),
+    ],
+)
+def test_visitor_by_the_same_way_shows_that_only_the_nodes_are_kept_out(has_worked, visits, expected):
+    last = after((OWN, OPEN)) if has_worked else ()
+    assert state(after(*[(OWN, ONLY_PORT_80)] * 3, visits=visits, last=last)) == expected
+
+
+def test_visitor_at_one_node_excuses_the_others_whose_firewall_also_keeps_the_nodes_out():
+    attempts = {ADDRESS: ONLY_PORT_80, "192.0.2.2": Attempt("no answer", node=2)}
+    reports, routes = {1: Report(True, attempts), 2: Report(True, attempts)}, []
+    for _ in range(5):
+        routes = judge(list(attempts), reports, routes, {"1/4": NOW_MS}, NOW_MS, is_complete=True)
+    assert [route.state for route in routes] == ["visited", "unknown"]
+
+
+def test_url_is_blocked_only_if_it_has_worked_before():
+    assert state(after(*[(SILENT,)] * 5, target=URL)) == "unchecked"
+    assert state(after((Attempt(),), *[(SILENT,)] * 3, target=URL)) == "blocked"
+
+
+def test_url_that_fails_beside_a_working_one_may_be_that_of_a_missing_member():
+    urls, routes = [URL, f"{URL}:8443"], []
+    for second in (Attempt(), SILENT, SILENT, SILENT):
+        reports = {1: Report(False, dict(zip(urls, (Attempt(), second), strict=True)))}
+        routes = judge(urls, reports, routes, {}, NOW_MS, is_complete=False)
+    assert state(routes) == "unchecked"
+
+
+def test_people_are_shut_out_only_where_no_way_is_left():
+    (blocked,) = after(*[(OWN, ONLY_PORT_80)] * 3)
+    (other,) = after((Attempt(node=2), Attempt(is_local=True, node=2)), target="192.0.2.2")
+    assert [is_shut_out([blocked, other], nodes) for nodes in ([1], [2], [1, 2])] == [True, False, False]
+    assert not is_shut_out([blocked, *after((OWN, OPEN), target="2001:db8::1")], [1])
+    assert not is_shut_out([], [1])
+
+
+def requested(url):
+    return asyncio.run(probing.request("127.0.0.1", target_of(url), checks_expiry=True))
+
+
+def test_request_tells_the_chat_from_other_answers():
+    with Receiver() as proxy:
+        assert requested(proxy.url).error == "the answer is 200, and not the chat's"
+        proxy.status = 502
+        assert "502" in requested(proxy.url).error
+        proxy.status, proxy.body = 200, b'{"Live":true}'
+        assert requested(proxy.url) == Attempt(is_local=True)
+        assert requested(proxy.url.replace("http:", "https:")).error
+    with socket.socket() as unused:
+        unused.bind(("127.0.0.1", 0))
+        assert requested(f"http://127.0.0.1:{unused.getsockname()[1]}").error == "connection refused"
+
+
+@pytest.mark.parametrize(("year", "error"), [(2020, "its certificate has expired"), (2200, "")])
+@pytest.mark.parametrize("is_trusted", [True, False])
+def test_request_takes_any_certificate_unless_it_is_known_to_have_expired(monkeypatch, year, error, is_trusted):
+    authority, tls, trusting = trustme.CA(), ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER), ssl.create_default_context()
+    authority.issue_cert("127.0.0.1", not_after=datetime.datetime(year, 1, 1)).configure_cert(tls)
+    if is_trusted:
+        authority.configure_trust(trusting)
+    monkeypatch.setattr(probing, "_verifying_context", lambda: trusting)
+    with Receiver(tls) as proxy:
+        proxy.body = b'{"Live":true}'
+        assert requested(proxy.url).error == error * is_trusted
+
+
+def test_failing_proxy_is_critical_and_stops_the_pings_until_a_visitor_comes(tmp_path):
+    with Receiver() as proxy, Receiver() as monitor:
+        proxy.body = b'{"Live":true}'
+        options = {"public_urls": [proxy.url], "ping_url": monitor.url, "ping_interval_ms": 30}
+        with running(tmp_path, config=replace(FAST, reachability_interval_ms=30, **options)) as worker:
+            admin, team = member(worker, "ada", Role="admin"), Away(worker)
+            team.commit(raise_level(5))
+
+            def health():
+                return team.ask("GET", "/team/health", admin).json()
+
+            wait_for("a check", lambda: "Only the same machine" in health()["PublicAccess"]["Detail"])
+            assert (health()["Verdict"], health()["PublicAccess"]["State"]) == ("ok", "unchecked")
+            wait_for("a ping", lambda: monitor.got)
+            proxy.status, proxy.body = 502, b""
+            wait_for("the problem", lambda: health()["Verdict"] == "critical")
+            assert [each["Code"] for each in health()["Problems"]] == ["access_blocked"]
+            checks = len(proxy.got)
+            wait_for("the end of a ping under way", lambda: len(proxy.got) > checks + 3)
+            pings = len(monitor.got)
+            wait_for("more checks", lambda: len(proxy.got) > checks + 8)
+            assert len(monitor.got) == pings
+            team.ask("GET", "/team/check", admin)  # Not by the public name.
+            assert health()["PublicAccess"]["LastVisitor"] is None
+            worker.client.get("/team/check", headers={"Host": proxy.url.removeprefix("http://")})
+            wait_for("pings", lambda: len(monitor.got) > pings)
+            assert (health()["Verdict"], bool(health()["PublicAccess"]["LastVisitor"])) == ("ok", True)
