@@ -61,6 +61,19 @@ def test_the_lock_is_taken_again_without_a_free_block(disk):
     assert (disk / "node" / "LOCK").read_text().startswith(f"{os.getpid()} ")
 
 
+def test_a_lock_without_a_block_spends_the_ballast_or_names_the_remedy(disk):
+    """0.5.0 leaves such a lock when it fails to start."""
+    (disk / "node" / "LOCK").touch()
+    ballast.make(str(disk / "node"), MIB, 0)
+    fill_as_root(disk)
+    DirectoryLock(str(disk / "node")).close()
+    assert ballast.size_bytes(str(disk / "node")) == ballast.SPENT_BYTES
+    os.truncate(disk / "node" / "LOCK", 0)
+    fill_as_root(disk)
+    with pytest.raises(OSError, match=r"until `df` shows it as available.*LOCK"):
+        DirectoryLock(str(disk / "node"))
+
+
 def test_dividing_the_ballast_takes_no_more_space_and_can_be_repeated(disk):
     with as_user(disk) as data_dir:
         make_ballast(data_dir)

@@ -11,9 +11,9 @@ import fcntl
 import os
 import time
 
-from raftchat.datadir import copy_detection, hard_state, incarnation
+from raftchat.datadir import ballast, copy_detection, hard_state, incarnation
 from raftchat.datadir.copy_detection import fingerprint_of
-from raftchat.datadir.errors import StorageError
+from raftchat.datadir.errors import DISK_FULL, StorageError
 from raftchat.datadir.files import write_durably
 
 FILE_NAME = "LOCK"
@@ -43,8 +43,18 @@ class DirectoryLock:
         if _is_copy_without_life_file(directory):
             incarnation.begin(directory, incarnation.MISSING)
         inode, born_ns = fingerprint_of(os.path.join(directory, FILE_NAME))
-        # Overwritten in place: on a full disk, the file would not get its block back after being emptied.
-        os.ftruncate(self.fd, os.pwrite(self.fd, f"{os.getpid()} {inode} {born_ns}\n".encode(), 0))
+        self._write(directory, f"{os.getpid()} {inode} {born_ns}\n".encode())
+
+    def _write(self, directory: str, line: bytes) -> None:
+        try:
+            # Overwritten in place: on a full disk, the file would not get its block back after being emptied.
+            os.ftruncate(self.fd, os.pwrite(self.fd, line, 0))
+        except OSError as error:
+            if error.errno in DISK_FULL and ballast.make_room(directory):
+                return self._write(directory, line)
+            self.close()
+            remedy = "; free some until `df` shows it as available" * (error.errno in DISK_FULL)
+            raise OSError(error.errno, f"{error.strerror}{remedy}", os.path.join(directory, FILE_NAME)) from None
 
     def _try(self) -> bool:
         try:
