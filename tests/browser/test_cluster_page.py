@@ -100,6 +100,7 @@ def test_the_page_opens_with_the_verdict_and_shows_disks_and_backups(new_context
     health, cards = page.locator("#health"), page.locator("#members li")
     expect(health).to_contain_text("Healthy: can survive 1 server failure")
     expect(health).to_contain_text("This cluster has no backup yet.")
+    expect(health).to_contain_text("Access from outside has not been checked.")
     expect(cards.nth(1)).to_contain_text(re.compile(r"iB free\s*No backup"))
     command("backup", tmp_path / "backup", "--data-dir", cluster[2].data_dir)
     expect(cards.nth(1)).to_contain_text("Last backup", timeout=15_000)

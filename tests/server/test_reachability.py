@@ -22,15 +22,16 @@ from tests.support.stand_ins.hook_receiver import Receiver
 from tests.support.waiting import wait_for
 
 ADDRESS, URL, NOW_MS = "192.0.2.1", "https://chat.example.org", 10 * VISIT_VALID_MS
+MEMBERS = {node: f"http://10.0.0.{node}:12379" for node in (1, 2, 3)}
 OPEN, OWN = Attempt(node=1), Attempt(is_local=True, node=1)
 ONLY_PORT_80, SILENT = Attempt("no answer", node=1), Attempt("no answer")
 
 
-def after(*rounds, target=ADDRESS, visits=None, serves=True, last=()):
+def after(*rounds, target=ADDRESS, visits=None, serves=True, last=(), members=MEMBERS):
     """Return the routes after these checks, a second apart. Each has the attempts of the nodes 1, 2 and so on."""
     for number, attempts in enumerate(rounds):
         reports = {node: Report(serves, {target: each}) for node, each in enumerate(attempts, 1) if each}
-        last = judge([target], reports, last, visits or {}, NOW_MS + 1000 * number, is_complete=all(attempts))
+        last = judge([target], reports, last, visits or {}, NOW_MS + 1000 * number, members)
     return last
 
 
@@ -63,6 +64,11 @@ def test_node_that_has_closed_the_port_itself_is_not_blocked():
     assert state(after(*[(ONLY_PORT_80, ONLY_PORT_80)] * 5, serves=False, last=after((OWN, OPEN)))) == "unchecked"
 
 
+def test_address_of_a_replaced_server_is_left_to_the_check_of_dns():
+    moved = MEMBERS | {1: "http://10.0.0.4:12379"}
+    assert state(after(*[(SILENT, SILENT)] * 5, last=after((OWN, OPEN)), members=moved)) == "unchecked"
+
+
 def test_restart_of_a_blocked_node_does_not_begin_the_count_again():
     restarted = after((None, SILENT), last=after(*[(OWN, ONLY_PORT_80)] * 3))
     assert state(after((OWN, ONLY_PORT_80), last=restarted)) == "blocked"
@@ -87,7 +93,7 @@ def test_visitor_at_one_node_excuses_the_others_whose_firewall_also_keeps_the_no
     attempts = {ADDRESS: ONLY_PORT_80, "192.0.2.2": Attempt("no answer", node=2)}
     reports, routes = {1: Report(True, attempts), 2: Report(True, attempts)}, []
     for _ in range(5):
-        routes = judge(list(attempts), reports, routes, {"1/4": NOW_MS}, NOW_MS, is_complete=True)
+        routes = judge(list(attempts), reports, routes, {"1/4": NOW_MS}, NOW_MS, MEMBERS)
     assert [route.state for route in routes] == ["visited", "unknown"]
 
 
@@ -100,7 +106,7 @@ def test_url_that_fails_beside_a_working_one_may_be_that_of_a_missing_member():
     urls, routes = [URL, f"{URL}:8443"], []
     for second in (Attempt(), SILENT, SILENT, SILENT):
         reports = {1: Report(False, dict(zip(urls, (Attempt(), second), strict=True)))}
-        routes = judge(urls, reports, routes, {}, NOW_MS, is_complete=False)
+        routes = judge(urls, reports, routes, {}, NOW_MS, MEMBERS)
     assert state(routes) == "unchecked"
 
 

@@ -46,6 +46,8 @@ class Route(Struct):
     """The nodes that got in when any last did."""
     failures: int = 0
     failing_since_ms: int = 0
+    peer_url: str = ""
+    """That of `node`. A server that replaces it elsewhere is not expected at this address."""
 
     @property
     def is_blocked(self) -> bool:
@@ -72,16 +74,16 @@ def judge(
     last: Sequence[Route],
     visits: Mapping[str, int],
     now_ms: int,
-    *,
-    is_complete: bool,
+    members: Mapping[int, str],
 ) -> list[Route]:
     """Return the routes that follow `last`.
 
-    `visits`: the time of the last visitor at each entrance. `is_complete`: every member is connected.
+    `visits`: the time of the last visitor at each entrance. `members`: the peer URL of each.
     """
-    known = {route.target: route for route in last}
+    known = {route.target: route for route in last if route.peer_url == members.get(route.node, "")}
     routes = [_judged(known.get(target, Route(target)), reports, visits, now_ms) for target in targets]
-    states = {route.state for route in routes}
+    routes = [replace(route, peer_url=members.get(route.node, "")) for route in routes]
+    states, is_complete = {route.state for route in routes}, reports.keys() >= members.keys()
 
     def is_excused(route: Route) -> bool:
         may_be_of_missing_member = is_url(route.target) and not is_complete and bool(states & {"open", "local"})

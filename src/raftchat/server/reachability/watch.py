@@ -130,8 +130,8 @@ class Reachability(Feature):
         targets = [*sorted(addresses), *self._urls]
         connected = [row["ID"] for row in rows if row.get("Connected", True)]
         reports = await Probing.of(services).reports(targets, connected)
-        is_complete = reports.keys() >= {row["ID"] for row in rows}
-        return judge(targets, reports, last, self._known.visits, services.time_ms(), is_complete=is_complete)
+        members = {row["ID"]: row.get("URL", "") for row in rows}
+        return judge(targets, reports, last, self._known.visits, services.time_ms(), members)
 
     def _heard(self, fields: dict[str, Any]) -> None:
         theirs, own = msgspec.convert(fields, Knowledge), self._known.visits
