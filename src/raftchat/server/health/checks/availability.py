@@ -8,10 +8,11 @@ from raftchat.chat.join_tokens import REPLACE_LEVEL
 from raftchat.server.health.facts import READ_LOG, Facts, Finding, counted
 from raftchat.server.health.members import Member
 
-_START_EMPTY = (
-    "move its data directory away, and start it again: it fetches everything from the others. What was posted in the "
-    "second chat stays only in the moved directory."
+_EXPORT = (
+    "What was posted in the second chat stays only in the moved directory: `raft-chat export lost.jsonl --data-dir "
+    "DIRECTORY` writes it to a file."
 )
+_START_EMPTY = f"move its data directory away, and start it again: it fetches everything from the others. {_EXPORT}"
 
 
 def _availability(facts: Facts, member: Member) -> Iterator[Finding]:
@@ -22,7 +23,7 @@ def _availability(facts: Facts, member: Member) -> Iterator[Finding]:
             member.id,
             f"{name} has another cluster key at {member.url}, so it may be running a second chat.",
             "Stop it. If it had lost its data directory, move the contents of the new one away. Then give it the file "
-            "`cluster.key` of another node, and start it again.",
+            f"`cluster.key` of another node, and start it again. {_EXPORT}",
         )
     elif member.differs_in:
         yield Finding(
