@@ -396,13 +396,14 @@ class FullStory(Story):
         pick, state, name = self.random.choice, self.state, self.random.choice(("raft-chat", "u1"))
         notice, now_ms = pick((state.health.notice.id, self.log.last_index)), state.applied_time_ms
         problems = [health.OpenProblem(pick("ab"), pick((0, 1)), now_ms, TEXT, False) for _ in range(pick((0, 1, 3)))]
+        codes = [code for code in dismissals.DISMISSIBLE if state.level >= 6 or code != "paused_since_recover"]
         return [
             health.CreateSender(name, names.guards(name)).command(),
             health.Announce(notice, TEXT, problems, pick((True, False))).command(),
             *[TakeOver(1, pick((1, 2)), 3, self.log.last_index, now_ms).command()] * (state.level >= 5),
             health.Delivered(notice or 1).command(),
             health.NoteBackup(pick((1, 2)), health.GoodBackup(now_ms, self.log.last_index)).command(),
-            *[dismissals.Dismiss(self.by.account, pick(dismissals.DISMISSIBLE)).command()] * (state.level >= 5),
+            *[dismissals.Dismiss(self.by.account, pick(codes)).command()] * (state.level >= 5),
             *[NoteOffsite(pick(([], [1, 2])), pick(([], [3]))).command()] * (state.level >= 5),
             *(self._restart_turns() if state.level >= restart_turns.LEVEL else ()),
         ]

@@ -85,10 +85,10 @@ def test_a_cluster_that_was_down_posts_late_and_a_restored_one_asks_first(new_cl
         wait_for("both are posted", lambda: len(arrived(chat)) == 2, 30)
         assert sorted(each.scheduled for each in arrived(chat)) == ids[::2]
     with SyncClient(copy.start()[1].url, token=account(copy[1], "ada")) as chat:
-        wait_for("the reminder and the notice", lambda: len(arrived(chat)) == 2, 30)
+        wait_for("the reminder and the notices", lambda: len(arrived(chat)) == 3, 30)
         assert {each.user for each in arrived(chat)} == {"raft-chat"}
         assert [(item.text, item.error) for item in chat.scheduled()] == [
             ("missed", "restored"),
-            ("much later", None),
+            ("much later", "restored"),
             ("a note", None),
         ]

@@ -8,8 +8,12 @@ from pathlib import Path
 import pytest
 
 from raftchat import _log
+from raftchat.chat.accounts.account_commands import LOCAL_ADMIN
 from raftchat.chat.commands import set_retention
+from raftchat.chat.dismissals import Dismiss
+from raftchat.chat.feature_level import raise_level
 from raftchat.chat.retention.policy import Policy
+from raftchat.chat.takeovers import TakeOver
 from tests.support.storage.store import DAY_MS, Store, open_store, post, small_config
 
 
@@ -73,6 +77,18 @@ def test_a_quiet_node_that_starts_again_warns_of_nothing_and_removes_what_is_too
     assert store.upkeep.counters.held_back is None
     assert not [record for record in caplog.records if record.levelno >= logging.WARNING]
     store.close()
+
+
+def test_nothing_is_removed_after_a_takeover_until_an_administrator_decides(tmp_path: Path) -> None:
+    store = open_store(tmp_path, small_config())
+    store.post("a", 3)
+    policy, takeover = set_retention(b"", Policy(max_messages=1)), TakeOver(1, 1, 2, 3, 0).command()
+    store.owner.append(b"".join(_log.pack(*each) for each in (raise_level(6), policy, takeover)))
+    store.rounds(5, ms=60_000)
+    assert len(store.page("a")) == 3
+    store.owner.append(_log.pack(*Dismiss(LOCAL_ADMIN, "paused_since_recover").command()))
+    store.rounds(5, ms=60_000)
+    assert len(store.page("a")) == 1
 
 
 def test_the_clusters_limits_hold_while_ever_more_rooms_exceed_their_own_than_a_plan_changes(tmp_path: Path) -> None:

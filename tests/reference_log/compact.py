@@ -144,7 +144,8 @@ def _open_sources(disk: Disk, segments: list[Segment]) -> list[SegmentFile]:
         sources.append(source)
     if not sources:
         raise ValueError("no segments")
-    if segments[-1].last_index - segments[0].base_index >= SPAN_MAX_ENTRIES:
+    is_empty = len(sources) == 1 and header.revision and not header.records
+    if segments[-1].last_index - segments[0].base_index >= SPAN_MAX_ENTRIES and not is_empty:
         raise ValueError(f"a compacted segment cannot stand for {SPAN_MAX_ENTRIES} entries and more")
     return sources
 

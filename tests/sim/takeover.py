@@ -22,8 +22,6 @@ from .plan import HEALED_WITHIN_S, stream
 from .scheduler import SECOND
 from .simulation import Simulation
 
-SKIPPED_IDS = 20
-
 
 def _standing(node: SimNode) -> Standing:
     return Standing(node.storage.log.last_term, node.storage.log.last_index, node.storage.recovering)
@@ -76,7 +74,8 @@ class LostMajority(Simulation):
         storage, old = survivor.storage, list(self.committed.digests)
         announced = complete_index(storage.history[0][0], storage._hard.commit, storage.log.last_index)
         held = max(self._shared(node, old) for node in self.up())
-        plan = entries.plan(storage.log, storage._hard, 0, storage.log.last_time_ms)._replace(skipped_ids=SKIPPED_IDS)
+        # The checkers keep a list of all entries, so the gap in the IDs is left to `tests/takeover/`.
+        plan = entries.plan(storage.log, storage._hard, 0, storage.log.last_time_ms)._replace(gap=0)
         for node in self.nodes.values():
             node.crash(power_lost=False)
             if node is not survivor:
@@ -87,7 +86,7 @@ class LostMajority(Simulation):
         kept = self._shared(survivor, old)
         _require(kept >= min(announced, len(old) - 1), f"all up to {announced} was announced, and {kept} is kept")
         _require(kept >= held, f"a node that is left had the committed entries up to {held}, and {kept} is kept")
-        _require(storage.log.last_index == plan.kept_index + 3 + SKIPPED_IDS, "entries are missing or doubled")
+        _require(storage.log.last_index == plan.kept_index + 3, "entries are missing or doubled")
         self.trace.reached["takeover"] += 1
         self.trace.reached["takeover kept entries beyond its commit index"] += kept > announced
         self.trace.reached["takeover kept a deposed leader's entries"] += kept < min(plan.kept_index, len(old) - 1)

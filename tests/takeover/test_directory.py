@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import errno
+import json
 import os
 import shutil
 import signal
@@ -16,8 +17,10 @@ from pathlib import Path
 from unittest import mock
 
 import pytest
+import xxhash
 
 from raftchat import _log
+from raftchat.chat.feature_level import KIND_LEVEL
 from raftchat.chat.takeovers import KIND_TAKEOVER
 from raftchat.cli import systemd
 from raftchat.config import Config
@@ -28,7 +31,6 @@ from raftchat.node.takeover.entries import SKIPPED_IDS
 from raftchat.raft import Membership
 from tests.support.command_line import invoke
 from tests.support.nodes.rot import flip
-from tests.support.nodes.third_party import require
 
 pytestmark = pytest.mark.usefixtures("inside")
 URLS = {node: f"http://127.0.0.1:{node}2379" for node in (1, 2, 3)}
@@ -72,15 +74,19 @@ def starts_recovered(directory: Path) -> bool:
     """Open it as a node does. Fails unless it is wholly the old member, or wholly recovered."""
     opened = open_directory(CONFIG, str(directory))
     with closing(opened.log) as log:
-        assert len(log.find_kind(_log.KIND_POST)) == 3
         if opened.identity.epoch == 1:
+            assert len(log.find_kind(_log.KIND_POST)) == 3
             assert (log.last_index, opened.hard_state.term, opened.hard_state.commit) == (4, 9, 2)
             return False
         assert (opened.identity.ended_epochs, opened.identity.takeover, opened.life.recovering) == ((1,), None, "")
-        assert opened.history[-1] == (5, Membership({2: URLS[2]}))
+        assert opened.history[-1] == (7 + SKIPPED_IDS, Membership({2: URLS[2]}))
         assert opened.hard_state.commit == log.last_index == 7 + SKIPPED_IDS
-        assert len(log.find_kind(KIND_TAKEOVER)) == 1
-        return True
+        assert [entry.index for entry in log.find_kind(KIND_TAKEOVER)] == [7 + SKIPPED_IDS]
+        assert (opened.start.state.rooms[b"ops"].count, opened.start.state.level) == (3, 6)
+        assert [each.index for each in opened.start.snapshots] == [4 + SKIPPED_IDS, 7 + SKIPPED_IDS]
+    verified = invoke("verify", str(directory))
+    assert verified.exit_code == 0, verified.output
+    return True
 
 
 @pytest.mark.parametrize(
@@ -93,6 +99,39 @@ def test_keeps_uncommitted_entries_and_a_repeat_changes_nothing(directory: Path,
     assert "recovered already" in recover(directory)
     assert identity.load(str(directory)) == own
     assert starts_recovered(directory)
+
+
+def test_gap_in_the_ids_takes_no_space_and_survives_a_restore_and_an_export(directory: Path, tmp_path: Path) -> None:
+    make_node_2(directory)
+    recover(directory)
+    with closing(open_directory(CONFIG, str(directory)).log) as log:
+        assert [each.size_bytes for each in log.segments() if each.revision] == [104]
+        log.append(_log.pack(_log.KIND_POST, b"ops", b'"User":"u","Message":"new"'), log.last_term, 0)
+    assert invoke("restore", str(directory), "--data-dir", str(tmp_path / "restored")).exit_code == 0
+    assert invoke("export", str(tmp_path / "all.jsonl"), "--data-dir", str(tmp_path / "restored")).exit_code == 0
+    lines = map(json.loads, (tmp_path / "all.jsonl").read_text().splitlines())
+    assert [line["ID"] for line in lines if "Message" in line] == [1, 2, 3, 8 + SKIPPED_IDS]
+
+
+def test_recovered_node_starts_from_its_older_snapshot_if_the_newer_is_damaged(directory: Path) -> None:
+    make_node_2(directory)
+    recover(directory)
+    flip(max(directory.glob("snapshots/*.snapshot")), 100)
+    opened = open_directory(CONFIG, str(directory))
+    with closing(opened.log):
+        assert opened.start.state.rooms[b"ops"].count == 3
+        assert opened.history[-1] == (5 + SKIPPED_IDS, Membership({2: URLS[2]}))
+
+
+def test_interrupted_takeover_of_version_5_is_finished_as_it_was_planned(directory: Path) -> None:
+    make_node_2(directory)
+    body = (directory / "identity").read_bytes().splitlines()[1].replace(b'"Epoch":1', b'"Epoch":2')
+    body = body[:-1] + b',"EndedEpochs":[1],"Takeover":[4,2000,10,5000,100]}'
+    checksum = xxhash.xxh3_64_hexdigest(b"2 " + body).encode()
+    (directory / "identity").write_bytes(b"raft-chat identity 2 %b\n%b\n" % (checksum, body))
+    with closing(open_directory(CONFIG, str(directory)).log) as log:
+        assert (log.first_index, log.last_index) == (1, 107)
+        assert [json.loads(entry.value)["Level"] for entry in log.find_kind(KIND_LEVEL)] == [5]
 
 
 def test_node_that_was_catching_up_takes_over_with_a_warning(directory: Path) -> None:
@@ -166,19 +205,30 @@ def test_root_leaves_all_files_to_their_owner(directory: Path) -> None:
     assert {(path.stat().st_uid, path.stat().st_gid) for path in directory.rglob("*")} == {(NOBODY, NOBODY)}
 
 
+def is_killed_at(directory: Path, call: str, step: int) -> bool:
+    """Run the command in a child that is killed before its `step`th call of that function of `os`."""
+    if (child := os.fork()) == 0:
+        steps, original = count(1), getattr(os, call)
+        setattr(os, call, lambda *given: os.kill(os.getpid(), 9) if next(steps) == step else original(*given))
+        try:
+            recover(directory)
+            os._exit(0)
+        finally:
+            os._exit(1)
+    code = os.waitstatus_to_exitcode(os.waitpid(child, 0)[1])
+    assert code in (0, -signal.SIGKILL)
+    return code != 0
+
+
 @pytest.mark.deep
-@pytest.mark.parametrize("call", ["/^rename", "fsync", "fdatasync", "pwrite64", "fallocate"])
+@pytest.mark.parametrize("call", ["rename", "unlink", "fsync", "fdatasync", "pwrite", "posix_fallocate"])
 def test_recover_killed_at_any_write_is_all_or_nothing_and_can_be_repeated(directory: Path, call: str) -> None:
-    require("strace")
     for step in count(1):
         for starts_first in (True, False):
-            make_node_2(directory)
-            killer = ["strace", "-o", os.devnull, f"--trace={call}", f"--inject={call}:signal=KILL:when={step}"]
-            done = subprocess.run([*killer, sys.executable, "-B", "-m", "raftchat", *arguments(directory)])
-            if done.returncode == 0:
+            make_node_2(directory, recovering=incarnation.JOINED * (step % 2))
+            if not is_killed_at(directory, call, step):
                 assert step > 1
                 return
-            assert done.returncode == -signal.SIGKILL
             if starts_first:
                 starts_recovered(directory)
             recover(directory)

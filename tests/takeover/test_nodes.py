@@ -14,6 +14,7 @@ from raftchat.backup.copies import Copy
 from raftchat.backup.failed_entries import replayed
 from raftchat.client import Arrival, Reset, SyncClient
 from raftchat.datadir import identity
+from raftchat.node.takeover.entries import SKIPPED_IDS
 from tests import released
 from tests.support.certificates import Authority
 from tests.support.nodes import aged
@@ -58,10 +59,13 @@ def test_survivor_keeps_logins_hooks_and_streams_and_grows_to_three_again(cluste
         wait_for("health knows of that delivery", lambda: not admin.health()["Problems"], 30)
     assert len({each.headers["webhook-id"] for each in receiver.got if each.text == "kept"}) == 1
     assert survivor.texts("ops", after=lost_id, min_index=lost_id) == ["new"]
-    with SyncClient(survivor.url, token=admin.token) as chat, chat.stream(["ops"], since=lost_id, epoch=1) as stream:
-        assert isinstance(stream.next(20), Reset)
-        assert isinstance(arrival := stream.next(20), Arrival)
-        assert arrival.message.text == "new"
+    for rooms in (["ops"], []):
+        with SyncClient(survivor.url, token=admin.token) as chat, chat.stream(rooms, since=lost_id, epoch=1) as stream:
+            assert isinstance(stream.next(20), Reset)
+            while (arrival := stream.next(20)).room != "ops":
+                assert not rooms
+            assert isinstance(arrival, Arrival)
+            assert (arrival.message.text, arrival.message.id > SKIPPED_IDS) == ("new", True)
     assert wait_for("the notice", lambda: admin.told(f"node {number} alone")) == ["Recovered:"]
     assert [each["Of"] for each in admin.ask("GET", "/audit") if each["What"] == "recover cluster"] == [str(number)]
 

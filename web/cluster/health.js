@@ -28,7 +28,9 @@ const withCode = (text) => text.split("`").map((part, at) => (at % 2 ? html`<cod
  * The texts of the button that dismisses a hint or a problem, and of its question.
  * @param {string} code
  */
-export const dismissalTexts = (code) => (["off_since_restore", "offsite_ended"].includes(code)
+export const dismissalTexts = (code) => (code === "paused_since_recover"
+  ? { yes: t("Resume deletion"), question: t("Resume deletion?"), explain: t("Retention and the trash will remove messages for good again.") }
+  : ["off_since_restore", "offsite_ended"].includes(code)
   // Translators: "Them" are features that are off since a restore, or off-site copies of backups.
   ? { yes: t("Leave them off"), question: t("Leave them off?"), explain: t("Administrators will not be reminded again. You can still turn them on later.") }
   : { yes: t("Dismiss"), question: t("Dismiss this hint?"), explain: t("Administrators will not see this hint again unless a backup is restored.") });

@@ -36,8 +36,6 @@ from raftchat.units import format_size
 
 _SLICE_BYTES = 1 << 20
 """How much of the log is searched for keys at once."""
-_SMALL_SEGMENT_BYTES = 4096
-"""For one entry."""
 
 
 class CandidateRejected(Exception):
@@ -169,7 +167,7 @@ class DirectoryWriter:
             snapshots += sum(table.size_bytes for table in self._candidate.snapshot.tables)
         # Unused space in the copy's segments is not written again.
         log = sum(min(segment.size_bytes, os.stat(segment.path).st_blocks * 512) for segment in segments)
-        return log + snapshots + _SMALL_SEGMENT_BYTES + self._segment_size_bytes
+        return log + snapshots + segment_files.SMALL_BYTES + self._segment_size_bytes
 
     def _state(self) -> ChatState:
         """The state after the last entry."""
@@ -277,7 +275,7 @@ class DirectoryWriter:
     def _append_noop(self) -> _log.Segment:
         """Add a sealed segment with one no-op entry, and an empty active segment. Returns the sealed one."""
         candidate = self._candidate
-        with closing(self._open_log(_SMALL_SEGMENT_BYTES)) as log:
+        with closing(self._open_log(segment_files.SMALL_BYTES)) as log:
             if log.last_index < candidate.last_index:  # No live message, so no segment: keep the numbering.
                 log.reset(candidate.last_index, candidate.last_term, candidate.last_time_ms)
             log.append(_log.pack(_log.KIND_NOOP, b"", b""), candidate.last_term, candidate.last_time_ms)

@@ -26,9 +26,11 @@ KIND_DISMISSAL = 74
 LEVEL = 5
 _NEW_SESSION_MS = 86_400_000
 
-Dismissible = Literal["backups_on_same_disk", "no_alarm", "off_since_restore", "offsite_ended"]
+Dismissible = Literal["backups_on_same_disk", "no_alarm", "off_since_restore", "offsite_ended", "paused_since_recover"]
 DISMISSIBLE = get_args(Dismissible)
 """The codes of the hints and problems that can be dismissed."""
+RECURRING = ("offsite_ended", "paused_since_recover")
+"""The problems that come back if their cause happens again."""
 
 
 class Dismiss(Requested):
@@ -63,7 +65,7 @@ class Dismissals(Part):
             return "admin_only"
         if given.code == "off_since_restore":
             self.features_off, self.bots_off = set(), set()
-        elif given.code != "offsite_ended":  # That problem must come back if it happens again.
+        elif given.code not in RECURRING:
             self.hints.add(given.code)
         state.tell(Dismissed(given.code))
         return None

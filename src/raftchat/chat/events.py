@@ -149,7 +149,7 @@ class Restored(NamedTuple):
 
 
 class TakenOver(NamedTuple):
-    """`raft-chat recover` has made one node the cluster's only member. Unlike a restore, that ends no access."""
+    """`raft-chat recover` has made one node the cluster's only member. Unlike a restore, that ends no session."""
 
     node: int
     ended_epoch: int
@@ -191,6 +191,15 @@ class TimeSetBack(NamedTuple):
     def fixed_end(self, ends_ms: int) -> int:
         """Return an end that keeps its date, unless that has been reached."""
         return ends_ms if ends_ms > self.from_ms else self.past(ends_ms)
+
+
+class EntriesLost(NamedTuple):
+    """Follows `TakenOver` from feature level 6 on. The lost entries may have called off whatever the state has planned,
+    and used up or revoked whatever it would accept once."""
+
+    entry: Entry
+    complete_time_ms: int
+    """Nothing before this time is lost."""
 
 
 class Exported(Struct, frozen=True):

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any, Literal, NamedTuple
 import msgspec
 
 from raftchat.chat.entries import Entry
-from raftchat.chat.events import OF_EVERY_PART, Restored
+from raftchat.chat.events import OF_EVERY_PART, EntriesLost, Restored
 from raftchat.chat.journal import Journal
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.values import Filled, Natural, Positive, Value
@@ -129,6 +129,12 @@ class RestartTurns(Part):
     @on(Restored)
     def _forget_all(self, state: ChatState, restored: Restored) -> None:
         self.current, self.changed_at, self.failures = None, 0, {}
+
+    @on(EntriesLost)
+    def _end_turn(self, state: ChatState, lost: EntriesLost) -> None:
+        """A lost member would never end its turn, and the survivor has just restarted."""
+        if self.current is not None:
+            self.current, self.changed_at = None, lost.entry.index
 
     def to_json(self) -> Any:
         return msgspec.to_builtins([self.changed_at, self.current, [*self.failures.values()]])

@@ -8,7 +8,7 @@ import msgspec
 
 from raftchat.chat.audit.record import AuditRecord, time_value
 from raftchat.chat.entries import Entry
-from raftchat.chat.events import OF_EVERY_PART, Restored, TakenOver
+from raftchat.chat.events import OF_EVERY_PART, EntriesLost, Restored, TakenOver
 from raftchat.chat.journal import Journal
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.values import Natural, Positive, Value
@@ -19,6 +19,8 @@ if TYPE_CHECKING:
 
 KIND_TAKEOVER = 81
 LEVEL = 5
+SAFEGUARDS_LEVEL = 6
+"""From this feature level on, a takeover holds back what lost entries may have called off."""
 _NOTICE = (
     "**Recovered:** The chat goes on with node {node} alone, because `raft-chat recover` was run there. It has "
     "everything up to {time} UTC.\nWhat the other nodes accepted after that may be lost. If you have since deleted a "
@@ -26,6 +28,7 @@ _NOTICE = (
     "`raft-chat member invite`, and take the lost ones out of your DNS records or your proxy."
 )
 """The administrators' notice. It becomes part of the state, so another wording needs a new feature level."""
+_LINKS_ENDED = "Open invites and reset links have ended, because they may have been used or revoked. Make new ones."
 
 
 class TakeOver(Value):
@@ -62,7 +65,12 @@ class Takeovers(Part):
         values = {"KeptIndex": given.kept_index, "CompleteUntil": time_value(given.complete_time_ms)}
         state.audit.append(AuditRecord(entry.index, entry.time_ms, "", "", "recover cluster", str(given.node), values))
         notice = _NOTICE.format(node=given.node, time=rfc3339(given.complete_time_ms)[:19].decode().replace("T", " "))
+        has_safeguards = state.level >= SAFEGUARDS_LEVEL
+        if has_safeguards and (state.team.invites or state.reset_links.links):
+            notice += f"\n{_LINKS_ENDED}"
         state.tell(TakenOver(given.node, given.ended_epoch, given.epoch, entry.index, notice))
+        if has_safeguards:
+            state.tell(EntriesLost(entry, given.complete_time_ms))
 
     @on(Restored)
     def _forget_all(self, state: ChatState, restored: Restored) -> None:

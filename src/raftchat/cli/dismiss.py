@@ -22,4 +22,7 @@ def dismiss(url: str, code: str) -> None:
     with api.exit_on_error():
         api.send(url, "/team/health/dismiss", "POST", {"Code": code})
     until = "it happens again" if code in ("offsite_ended", "history_ended") else "the next restore"
-    output.echo(f"Dismissed {code}, until {until}.")
+    if code == "paused_since_recover":
+        output.echo("Retention goes on, and each room in the trash stays for seven more days.")
+    else:
+        output.echo(f"Dismissed {code}, until {until}.")

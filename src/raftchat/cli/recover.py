@@ -17,6 +17,7 @@ import click
 from raftchat import dns_steps
 from raftchat.backup.directory_writer import segment_size_of
 from raftchat.backup.recency import Recency, recency_of
+from raftchat.chat.takeovers import SAFEGUARDS_LEVEL
 from raftchat.cli import installed, output, stopped_node, systemd
 from raftchat.cli.dns import echo_steps
 from raftchat.cli.node_options import DEFAULT_PORT
@@ -29,6 +30,7 @@ from raftchat.datadir import joined, notes, writable
 from raftchat.datadir.cluster_view import Standing
 from raftchat.datadir.histories import ADDRESSES, Addresses
 from raftchat.datadir.ownership import log_directory
+from raftchat.datadir.segment_files import SMALL_BYTES
 from raftchat.node.takeover import survivor
 from raftchat.node.takeover.signs import signs_of_life, ways_to
 from raftchat.node.takeover.survey import survey
@@ -176,7 +178,7 @@ def _recover(
     if not is_service:
         with stopped_node.locked(data_dir):
             pass  # A running node is refused now, and not after the wait.
-    elif stopped_node.service_lacks("recover"):
+    elif stopped_node.service_lacks_level(SAFEGUARDS_LEVEL):
         _refuse(
             "The service still runs an older version, which could not read the result. Run `systemctl stop raft-chat`, "
             "finish the upgrade (`dpkg-reconfigure raft-chat`), and repeat this command."
@@ -217,7 +219,9 @@ def _addresses(data_dir: str, options: dict[str, Any]) -> Addresses:
 
 
 def _config_of(data_dir: str) -> Config:
-    return Config(segment_size_bytes=segment_size_of(log_directory(data_dir)))
+    size_bytes = segment_size_of(log_directory(data_dir))
+    # An interrupted takeover may have left a small segment as the newest.
+    return Config() if size_bytes == SMALL_BYTES else Config(segment_size_bytes=size_bytes)
 
 
 def _watch(verdict: Verdict, ask_again: Callable[[], None], wait_ms: int) -> None:
@@ -279,6 +283,8 @@ def _say_what_is_left(found: Survivor, domain: str, *, is_service: bool) -> None
         *([] if is_service else ["- Start the node with the same options as before."]),
         *([] if steps else [f"- Take the lost servers out of {where}."]),
         "- Repeat any deletion or end of access that may have been lost.",
+        "- Run `raft-chat status`. Retention and the trash remove nothing until you decide. Scheduled messages wait "
+        "for their writers, and open invites and reset links have ended.",
         "- Add two servers. For each, run `raft-chat member invite` here, and its command there. On a former member, "
         "first stop the node and move its data directory away.",
     )

@@ -38,13 +38,14 @@ def locked(data_dir: str) -> Iterator[None]:
         yield
 
 
-def service_lacks(command: str) -> bool:
-    """Whether the installed unit starts a version without this subcommand, as while an upgrade waits for its turn."""
+def service_lacks_level(level: int) -> bool:
+    """Whether the installed unit starts a version below this feature level, as while an upgrade waits for its turn."""
     start = systemd.show(systemd.NODE, "ExecStart")
     python = re.search(r"argv\[\]=(/\S+) -\w -m raftchat ", start)
     if python is None or python[1] == sys.executable:
         return False
-    return subprocess.run([python[1], "-I", "-m", "raftchat", command, "--help"], capture_output=True).returncode != 0
+    check = f"from raftchat.config import FEATURE_LEVEL; raise SystemExit(FEATURE_LEVEL < {level})"
+    return subprocess.run([python[1], "-I", "-c", check], capture_output=True).returncode != 0
 
 
 @contextlib.contextmanager

@@ -18,7 +18,7 @@ A restored directory belongs to a new cluster with a new epoch. During the resto
 identity, so no node starts on it.
 
 After `raft-chat recover`, all members have `"EndedEpochs":[1]`. The survivor also has `"Takeover":[…]` until its log
-has the new epoch's first entries. Meanwhile the header has format 2, so that no older version starts on it.
+has the new epoch's first entries. Meanwhile the header has format 3, so that no older version starts on it.
 """
 
 from __future__ import annotations
@@ -40,7 +40,8 @@ FILE_NAME = "identity"
 RESTORING = "restoring"
 IMPORTING = "importing"
 FORMAT = 1
-_TAKEOVER_FORMAT = 2
+_TAKEOVER_FORMAT = 3
+"""Version 0.5.0 wrote format 2, whose plan ends with `noops`."""
 _MAGIC = b"raft-chat identity "
 
 
@@ -54,7 +55,12 @@ class Takeover(NamedTuple):
     term: int
     """The term of the new epoch's first entries."""
     time_ms: int
-    skipped_ids: int
+    noops: int
+    """The number of no-ops after those entries. Only version 0.5.0 plans any, in place of `gap`."""
+    gap: int = 0
+    """The number of IDs that are skipped before those entries."""
+    level: int = 5
+    """The feature level that they bring."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -168,7 +174,7 @@ def decode(data: bytes, path: str) -> Identity:
     version, body = int(fields[0]), rest.removesuffix(b"\n")
     if not rest.endswith(b"\n") or _checksum(version, body) != fields[1]:
         raise CorruptFile(path, "checksum does not match; put this file back from a backup of this node")
-    if version not in (FORMAT, _TAKEOVER_FORMAT):
+    if not FORMAT <= version <= _TAKEOVER_FORMAT:
         raise NewerFormat(path, version)
     value = orjson.loads(body)
     members = {int(member): url for member, url in value["Members"].items()}

@@ -20,6 +20,8 @@ from raftchat.datadir.bad_sectors import UNREADABLE, TolerantFile
 from raftchat.log.check import Place
 
 INDEX_MAX = 2**63 - 1
+SMALL_BYTES = 4096
+"""The size of a segment for the few entries that a restore or a takeover writes."""
 BAD_CHECKSUM = "the checksum of the segment header does not match"
 _PLAIN = Struct("<B7sQIIQQQQ")
 _COMPACTED = Struct("<B7sQIIQQQQQQQIIQ")

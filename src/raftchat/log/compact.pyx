@@ -374,7 +374,8 @@ cdef list open_sources(list segments):
         sources.append(source)
     if not sources:
         raise ValueError("no segments")
-    if segments[-1].last_index - segments[0].base_index >= SPAN_MAX_ENTRIES:
+    is_empty = len(sources) == 1 and source.revision and not source.records
+    if segments[-1].last_index - segments[0].base_index >= SPAN_MAX_ENTRIES and not is_empty:
         raise ValueError(f"a compacted segment cannot stand for {SPAN_MAX_ENTRIES} entries and more")
     return sources
 

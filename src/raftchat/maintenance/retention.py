@@ -168,6 +168,8 @@ class Retention:
         if initial is not None and not policies.cluster_was_set and self._is_new(state):
             log.info("Setting the cluster's first retention policy", extra={"policy": initial.to_json(cluster=True)})
             return [set_retention(b"", initial, if_unset=True)], True
+        if policies.are_paused:
+            return [], False
         began_ms = self._clock.monotonic_ms()
         look_at_all = began_ms >= self._look_at_all_ms
         plan = retention.plan(

@@ -35,6 +35,7 @@ from raftchat.datadir.segment_files import INDEX_MAX, new_segment_id
 from raftchat.maintenance.interfaces import InitialState, StoredSnapshot
 from raftchat.node.missing_segments import first_message, require_oldest
 from raftchat.node.takeover import entries as takeover_entries
+from raftchat.node.takeover import id_gap
 from raftchat.raft import HardState, Membership
 
 log = logging.getLogger(__name__)
@@ -121,6 +122,10 @@ def _open(config: Config, data_dir: str) -> OpenDirectory:
         file = HardStateFile(OsFile(hard_state_path(data_dir)))
         if file.repaired:
             log.warning("One copy of term and vote was unreadable: repaired", extra={"path": hard_state_path(data_dir)})
+        if own_identity.takeover is not None:
+            # The command has opened the log before, and the checks below would take an unfinished gap for damage.
+            _finish_takeover(config, data_dir, file, own_identity, own, start)
+            return _open(config, data_dir)
         if own.recovering:
             drop_cut_off(log_directory(data_dir), first_message(start.state) or start.state.applied_index + 1)
         # A copy may lack committed entries. If there are other voters, they supply them.
@@ -135,11 +140,8 @@ def _open(config: Config, data_dir: str) -> OpenDirectory:
             )
             start, bad = _load_snapshot(config, data_dir, own_identity)
         taken = start.snapshots[-1] if start.snapshots else None
-        kept_index = own_identity.takeover.kept_index if own_identity.takeover else 0
-        durable_index = max(0 if catches_up else file.commit, taken.index if taken else 0, kept_index)
+        durable_index = max(0 if catches_up else file.commit, taken.index if taken else 0)
         opened = _open_log(config, data_dir, durable_index)
-        if own_identity.takeover is not None:
-            own_identity, own = _finish_takeover(data_dir, opened, file, own_identity, own)
         start.log_time_ms = opened.last_time_ms
         _require_contiguous(data_dir, opened, taken, bad)
         # A received snapshot may be older than the one by which the sender dropped segments. The log follows.
@@ -193,14 +195,27 @@ def _open_log(config: Config, data_dir: str, durable_hint: int) -> _log.Log:
 
 
 def _finish_takeover(
-    data_dir: str, opened: _log.Log, file: HardStateFile, own_identity: Identity, own: Incarnation
-) -> tuple[Identity, Incarnation]:
+    config: Config, data_dir: str, file: HardStateFile, own_identity: Identity, own: Incarnation, start: InitialState
+) -> None:
     """Carry out what `raft-chat recover` has decided. Each step can be repeated after a crash."""
-    takeover_entries.append(opened, file, own_identity)
+    plan = own_identity.takeover
+    assert plan is not None
     incoming.drop_stale(data_dir, INDEX_MAX)
-    own = incarnation.end_recovery(data_dir, own)
-    identity.store(data_dir, finished := replace(own_identity, takeover=None))
-    return finished, own
+    with contextlib.closing(_open_log(config, data_dir, plan.kept_index)) as opened:
+        if not plan.gap:
+            takeover_entries.append(opened, file, own_identity)
+    if plan.gap:
+        start.keys = Keys(config) if start.keys is None else start.keys
+        id_gap.insert(data_dir, plan.kept_index, plan.gap)
+        with contextlib.closing(_open_log(config, data_dir, plan.kept_index)) as opened:
+            if opened.last_index == plan.kept_index + plan.gap:
+                id_gap.write_snapshot(data_dir, opened, own_identity, start)
+            takeover_entries.append(opened, file, own_identity)
+            opened.roll()
+            id_gap.write_snapshot(data_dir, opened, own_identity, start)
+        snapshots.prune(snapshots_directory(data_dir))
+    incarnation.end_recovery(data_dir, own)
+    identity.store(data_dir, replace(own_identity, takeover=None))
 
 
 def _continue_as_sole_voter(data_dir: str, own_identity: Identity, own: Incarnation) -> tuple[Identity, Incarnation]:

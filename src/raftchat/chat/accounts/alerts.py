@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from msgspec import convert
 
 from raftchat.chat.entries import Entry
-from raftchat.chat.events import OF_EVERY_PART, AccountDeleted
+from raftchat.chat.events import OF_EVERY_PART, AccountDeleted, EntriesLost
 from raftchat.chat.journal import Journal
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.values import Positive, Value
@@ -40,6 +40,8 @@ class Alert(StrEnum):
     """From feature level 5 on."""
     SIGNED_UP = "sign up"
     """Single sign-on created the account. Only administrators get this alert. From feature level 5 on."""
+    ENTRIES_LOST = "lose entries"
+    """`raft-chat recover` was run. It is of no account, and all but administrators get it. From feature level 6 on."""
 
 
 class Alerting(NamedTuple):
@@ -84,6 +86,11 @@ class Alerts(Part):
     def _add(self, state: ChatState, given: Alerting) -> None:
         if state.level >= LEVEL:
             self.pending[given.entry.index] = Pending(given.account, given.alert, given.address, given.detail)
+
+    @on(EntriesLost)
+    def _add_for_everybody(self, state: ChatState, lost: EntriesLost) -> None:
+        if state.accounts.by_id:
+            self.pending[lost.entry.index] = Pending(0, Alert.ENTRIES_LOST, "", str(lost.complete_time_ms))
 
     @on(AccountDeleted)
     def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:

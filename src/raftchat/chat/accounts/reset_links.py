@@ -36,6 +36,7 @@ from raftchat.chat.commands import Command
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
+    EntriesLost,
     Exported,
     MessageDeleted,
     MessagesRemoved,
@@ -281,6 +282,11 @@ class ResetLinks(Part):
         if not restored.is_import:
             self.links.clear()
             self._digests.clear()
+
+    @on(EntriesLost)
+    def _end_possibly_used(self, state: ChatState, lost: EntriesLost) -> None:
+        self.links.clear()
+        self._digests.clear()
 
     def to_json(self) -> Iterable[Any]:
         return ((digest, *self.links[digest]) for _, digest in sorted(self._digests.items()))

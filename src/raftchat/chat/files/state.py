@@ -161,6 +161,8 @@ class Files(TablePart):
         """Apply the `MaxFileBytes` of a room, then the cluster's. What exceeds the budget is left to the vacuum."""
         dead, references, cluster = self._dead, self.references, state.policies.cluster
         dead.over_file_limit.discard(key)
+        if state.policies.are_paused:
+            return
         if (own := state.policies.rooms.get(key)) is not None and own.max_file_bytes is not None:
             references.limit_room(key, own.max_file_bytes, budget)
         if cluster is not None and cluster.max_file_bytes is not None:

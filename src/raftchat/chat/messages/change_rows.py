@@ -122,14 +122,14 @@ class ChangeRows:
         """The IDs of the messages of `between`, in its order."""
         return (row[1] for row in self._entries(first_index, last_index))
 
-    def next_after(self, index: int, keys: Container[bytes]) -> int | None:
-        """The first of `between` after `index` in one of these rooms. With dead rows.
+    def next_after(self, index: int, keys: Container[bytes] | None) -> int | None:
+        """The first of `between` after `index` in one of these rooms, or with None in any. With dead rows.
 
         After a long look in vain, the entry reached.
         """
         rows = islice(self._by_entry.scan(start=(index + 1,)), _LOOK_AHEAD_ROWS)
         for seen, (entry, _, key, _) in enumerate(rows, 1):
-            if key in keys or seen == _LOOK_AHEAD_ROWS:
+            if keys is None or key in keys or seen == _LOOK_AHEAD_ROWS:
                 return int(entry)
         return None
 

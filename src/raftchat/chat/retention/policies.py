@@ -10,6 +10,8 @@ from raftchat.chat.commands import KIND_RETENTION, parse_retention
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
+    Dismissed,
+    EntriesLost,
     MessageDeleted,
     MessagesRemoved,
     ReadersChanged,
@@ -44,6 +46,9 @@ class Policies(Part):
         """A cluster policy was set or removed at some time, so the bootstrap flags no longer apply."""
         self.rooms: dict[bytes, Policy] = {}
         """By room key; the room need not exist."""
+        self.are_paused = False
+        """No policy removes anything, because a takeover may have lost a change of one. An administrator ends that
+        by setting the cluster's policy, or by dismissing the health problem."""
 
     @command(KIND_RETENTION)
     def _set(self, state: ChatState, entry: Entry) -> None:
@@ -52,6 +57,7 @@ class Policies(Part):
             return
         if not entry.key:
             self.cluster, self.cluster_was_set = policy, True
+            self._resume(state)
         elif policy is not None:
             self.rooms[entry.key] = policy
         else:
@@ -69,6 +75,23 @@ class Policies(Part):
         if not restored.keeps_retention:
             # Explicitly set to none: otherwise the flags of the first start would apply.
             self.cluster, self.cluster_was_set, self.rooms = None, True, {}
+            self.are_paused = False
+
+    @on(EntriesLost)
+    def _pause(self, state: ChatState, lost: EntriesLost) -> None:
+        policies = [self.cluster or Policy(), *self.rooms.values()]
+        self.are_paused = any(policy.removes_messages for policy in policies)
+
+    @on(Dismissed)
+    def _resume_if_dismissed(self, state: ChatState, dismissed: Dismissed) -> None:
+        if dismissed.code == "paused_since_recover":
+            self._resume(state)
+
+    def _resume(self, state: ChatState) -> None:
+        if self.are_paused:
+            self.are_paused = False
+            for key in [*in_order(self.rooms), b""]:
+                state.tell(PolicyChanged(key))
 
     @on(TeamExported)
     def _export_cluster(self, state: ChatState, exported: TeamExported) -> None:
@@ -88,12 +111,13 @@ class Policies(Part):
                 (key.decode(), self.rooms[key].to_json(cluster=False), self.rooms[key].by_owner)
                 for key in in_order(self.rooms)
             ),
-        }
+        } | ({"PoliciesPaused": True} if self.are_paused else {})
 
     def load_members(self, document: Mapping[str, Any], rows: memoryview, state: ChatState) -> None:
         cluster = document["ClusterPolicy"]
         self.cluster = None if cluster is None else Policy.from_json(cluster, cluster=True)
         self.cluster_was_set = _true_or_false(document["ClusterPolicyWasSet"])
+        self.are_paused = _true_or_false(document.get("PoliciesPaused", False))
         self.rooms = {
             name.encode(): replace(Policy.from_json(policy, cluster=False), by_owner=_true_or_false(by_owner))
             for name, policy, by_owner in document["RoomPolicies"]

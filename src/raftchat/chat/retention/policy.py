@@ -39,6 +39,12 @@ class Policy:
     """A room policy that no administrator set. It can never keep messages longer than the cluster's current policy. Not
     a JSON member, because clients must not set it."""
 
+    @property
+    def removes_messages(self) -> bool:
+        """Whether it has a limit by which messages or their files are removed."""
+        limits = self.max_age_ms, self.max_messages, self.max_bytes, self.max_file_bytes, self.max_rooms
+        return any(limit is not None for limit in limits)
+
     def own_age_ms(self, cluster: Policy) -> int | None:
         """This room policy's age limit if it is in effect; None if the cluster's applies."""
         own_ms, cluster_ms = self.max_age_ms, cluster.max_age_ms

@@ -21,6 +21,8 @@ from raftchat.chat.audit.record import AuditRecord, Values
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
+    Dismissed,
+    EntriesLost,
     Exported,
     MessageDeleted,
     MessagesRemoved,
@@ -47,6 +49,8 @@ KEPT_MS = 7 * 86_400_000
 """A room stays in the trash this long, by log time."""
 UNDATED = -1
 """As a room's end: its time in the trash has not begun yet."""
+PAUSED = -2
+"""As a room's end: it stays until an administrator has decided, because a lost entry may have restored it."""
 NO_END_MS = TIME_MAX_MS
 
 
@@ -74,11 +78,12 @@ class Trashed(NamedTuple):
     members: dict[Positive, Member] | None
     """None: the room was public."""
     until_ms: int = 0
-    """0: `KEPT_MS` after `time_ms`. After a restore or an upgrade: UNDATED, the new end, or NO_END_MS."""
+    """0: `KEPT_MS` after `time_ms`. After a restore or an upgrade: UNDATED, the new end, or NO_END_MS.
+    After a takeover: PAUSED."""
 
     @property
     def expires_ms(self) -> int:
-        return self.until_ms or self.time_ms + KEPT_MS
+        return NO_END_MS if self.until_ms == PAUSED else self.until_ms or self.time_ms + KEPT_MS
 
 
 def message_count(state: ChatState, key: bytes) -> int:
@@ -174,6 +179,20 @@ class Trash(Part):
         """Restart each room's time in the trash, since a state below level 5 cannot tell if it was just restored."""
         if raised.before < CHANGES_LEVEL <= state.level:
             self._keep_all(UNDATED)
+
+    @on(EntriesLost)
+    def _pause(self, state: ChatState, lost: EntriesLost) -> None:
+        for key, trashed in self.rooms.items():
+            if trashed.until_ms != NO_END_MS:
+                self.rooms[key] = trashed._replace(until_ms=PAUSED)
+
+    @on(Dismissed)
+    def _resume(self, state: ChatState, dismissed: Dismissed) -> None:
+        for key in self.paused() if dismissed.code == "paused_since_recover" else ():
+            self.rooms[key] = self.rooms[key]._replace(until_ms=UNDATED)
+
+    def paused(self) -> list[bytes]:
+        return [key for key, trashed in self.rooms.items() if trashed.until_ms == PAUSED]
 
     def _keep_all(self, until_ms: int) -> None:
         for key, trashed in self.rooms.items():

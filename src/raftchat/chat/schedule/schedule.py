@@ -23,6 +23,7 @@ from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
     AccountExported,
+    EntriesLost,
     MessageDeleted,
     MessagesRemoved,
     ReadersChanged,
@@ -30,6 +31,7 @@ from raftchat.chat.events import (
     RoomRemoved,
     TimeSetBack,
 )
+from raftchat.chat.feature_level import LevelRaised
 from raftchat.chat.files.attachments import EXPORTED_PATHS
 from raftchat.chat.journal import Journal
 from raftchat.chat.keyspaces import Space
@@ -54,6 +56,7 @@ from raftchat.chat.schedule.commands import (
     Stop,
 )
 from raftchat.chat.schedule.rows import Item, Rows
+from raftchat.chat.takeovers import SAFEGUARDS_LEVEL
 from raftchat.chat.values import Digest, Natural, Positive
 from raftchat.table.table import Table
 from raftchat.units import rfc3339
@@ -67,6 +70,8 @@ FOR_ROOM_MAX = 100
 """The most reminders that one room can have."""
 ROOM_GONE = ("room_not_found", "room_became_public")
 """After these failures, the room's name means other readers than those for whom the message was written."""
+_UPGRADE_AFTER_RESTORE_MS = 600_000
+"""A feature level that rises this soon after a restored cluster's start is that of the program that restored it."""
 
 _STORED = tuple[list[tuple[Positive, Positive]], list[tuple[Positive, Positive, dict[Digest, Natural]]], bool, Natural]
 
@@ -257,6 +262,26 @@ class Schedule(TablePart):
     @on(Restored)
     def _note_restore(self, state: ChatState, restored: Restored) -> None:
         self.is_just_restored = bool(self._counts)
+        if state.level >= SAFEGUARDS_LEVEL and not restored.is_import:
+            self._hold_back_all("restored")
+
+    @on(LevelRaised)
+    def _follow_older_restore(self, state: ChatState, raised: LevelRaised) -> None:
+        """The restore of an older backup must give the state that its own version would, so it could hold none back."""
+        is_recent = self.restored_ms > 0 and raised.entry.time_ms < self.restored_ms + _UPGRADE_AFTER_RESTORE_MS
+        if raised.before < SAFEGUARDS_LEVEL <= state.level and (self.is_just_restored or is_recent):
+            self._hold_back_all("restored")
+
+    @on(EntriesLost)
+    def _follow_takeover(self, state: ChatState, lost: EntriesLost) -> None:
+        self._hold_back_all("recovered")
+
+    def _hold_back_all(self, code: str) -> None:
+        """Hold back all that others would read: it may have been posted, changed or deleted since."""
+        for account in sorted(self._counts):
+            for item in self.rows.of_account(account):
+                if not item.is_reminder:
+                    self._fail(item, code)
 
     @on(SavedChanged)
     def _forget_reminder(self, state: ChatState, changed: SavedChanged) -> None:

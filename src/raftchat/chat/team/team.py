@@ -26,6 +26,7 @@ from raftchat.chat.audit.record import AuditRecord, Values, list_value, time_val
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
+    EntriesLost,
     Joined,
     MessageDeleted,
     MessagesRemoved,
@@ -176,6 +177,10 @@ class Team(Part):
 
     @on(Restored)
     def _end_invites(self, state: ChatState, restored: Restored) -> None:
+        self.invites.clear()
+
+    @on(EntriesLost)
+    def _end_possibly_used(self, state: ChatState, lost: EntriesLost) -> None:
         self.invites.clear()
 
     @on(TeamExported)

@@ -9,6 +9,7 @@ The cluster keeps its id, on which cookies, passkeys and sealed secrets depend, 
 | `signs.py` | asks at those addresses, in case only the peer ports are blocked |
 | `verdict.py` | decides from their answers whether this node may take over |
 | `survivor.py` | reads the data directory, and commits the takeover there |
+| `id_gap.py` | lets the log skip the IDs that the lost members may have given out |
 | `entries.py` | appends the entries with which the new epoch begins |
 | `histories.py` | finds the nodes of another history, and exchanges with them what only each side holds |
 | `holdings.py` | counts that in the log |

@@ -7,36 +7,39 @@ from __future__ import annotations
 
 from raftchat import _log
 from raftchat.chat.feature_level import raise_level
-from raftchat.chat.takeovers import LEVEL, TakeOver
+from raftchat.chat.takeovers import SAFEGUARDS_LEVEL, TakeOver
 from raftchat.datadir.hard_state import HardStateFile
 from raftchat.datadir.identity import Identity, Takeover
 from raftchat.raft import Membership
 
-SKIPPED_IDS = 100_000
-"""The number of empty entries that follow a takeover, so that the IDs of lost messages are not used again.
+SKIPPED_IDS = 10**12
+"""The number of IDs that a takeover skips (`id_gap.py`), so that those of lost messages are not used again.
 
 Only streams know of epochs. Without this gap, a program that polls with `after` would skip new messages, and a reply,
-edit or read mark that waits in a client could meet another message than it meant."""
+edit or read mark that waits in a client could meet another message than it meant. To use up the gap, the lost members
+would have had to write 48 TB of record headers since the survivor last heard from them."""
 
 
 def plan(log: _log.Log, hard: HardStateFile, complete_time_ms: int, now_ms: int) -> Takeover:
-    return Takeover(log.last_index, complete_time_ms, max(hard.term, log.last_term) + 1, now_ms, SKIPPED_IDS)
+    term = max(hard.term, log.last_term) + 1
+    return Takeover(log.last_index, complete_time_ms, term, now_ms, 0, SKIPPED_IDS, SAFEGUARDS_LEVEL)
 
 
 def append(log: _log.Log, hard: HardStateFile, own: Identity) -> None:
     """Append and commit the entries of `own.takeover` that the log still lacks. Durable on return. Raises OSError."""
     takeover = own.takeover
     assert takeover is not None
-    assert log.last_index >= takeover.kept_index
+    appended = log.last_index - takeover.kept_index - takeover.gap
+    assert appended >= 0
     command = TakeOver(own.member_id, own.ended_epochs[-1], own.epoch, takeover.kept_index, takeover.complete_time_ms)
     records = [
         _log.pack(_log.KIND_MEMBERSHIP, b"", Membership({own.member_id: own.own_url}).encode()),
         # No older member is left that could hold the level back.
-        _log.pack(*raise_level(LEVEL)),
+        _log.pack(*raise_level(takeover.level)),
         _log.pack(*command.command()),
-        *[_log.pack(_log.KIND_NOOP, b"", b"")] * takeover.skipped_ids,
+        *[_log.pack(_log.KIND_NOOP, b"", b"")] * takeover.noops,
     ]
-    for record in records[log.last_index - takeover.kept_index :]:
+    for record in records[appended:]:
         log.append(record, takeover.term, takeover.time_ms)
     point = log.begin_sync()
     point.wait()

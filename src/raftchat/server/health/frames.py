@@ -49,7 +49,7 @@ def shortened(words: Markdown) -> str:
     return words.t("Team settings › Cluster and {command} show the rest.", command="`raft-chat status`")
 
 
-# These three are the lines of the notice in `chat/takeovers.py`.
+# These are the lines of the notice in `chat/takeovers.py`.
 
 
 def _recovered(words: Markdown, number: str, time: str) -> str:
@@ -76,6 +76,12 @@ def _add_servers(words: Markdown) -> str:
     )
 
 
+def _links_ended(words: Markdown) -> str:
+    return words.t(
+        "Open invites and reset links have ended, because they may have been used or revoked. Make new ones."
+    )
+
+
 # These two are the lines of the notice in `chat/health.py`.
 
 
@@ -95,7 +101,7 @@ def _stay_ended(words: Markdown) -> str:
 
 
 _FRAMES: dict[int, list[Callable[..., str]]] = {
-    0: [healthy, no_spare_node, shortened, _lost_changes, _add_servers, _stay_ended],
+    0: [healthy, no_spare_node, shortened, _lost_changes, _add_servers, _links_ended, _stay_ended],
     1: [critical, warning, resolved, _time_corrected],
     2: [unresolved, outage_over, _recovered],
 }

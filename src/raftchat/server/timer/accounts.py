@@ -19,6 +19,7 @@ from raftchat.server.services.faults import Postponed
 from raftchat.server.services.services import Services
 from raftchat.server.services.trusted_time import trusted_time
 from raftchat.server.services.wording import Markdown, load_catalog_for
+from raftchat.units import rfc3339
 
 log = logging.getLogger(__name__)
 
@@ -80,6 +81,15 @@ def _sign_up_text(name: str, pending: Pending, words: Markdown) -> str:
     )
 
 
+def _loss_text(complete_time_ms: int, words: Markdown) -> str:
+    return "⚠️ " + words.t(
+        "The chat was recovered after a failure of its servers. Messages from after {time} may be missing, and those"
+        " that were deleted or edited since may be back as they were. If you have since deleted something, changed your"
+        " password, ended a login or removed somebody from a room, do that again.",
+        time=f"{rfc3339(complete_time_ms)[:16].decode().replace('T', ' ')} UTC",
+    )
+
+
 class AccountDuties:
     def __init__(self, services: Services) -> None:
         self._services = services
@@ -122,6 +132,8 @@ class AccountDuties:
         services, (readers, write) = self._services, self._message(pending)
         sender = await sender_account(services)
         for reader in readers:
+            if reader not in services.replica.state.accounts.by_id:
+                continue  # It was deleted while the others were told.
             text = write(Markdown(await load_catalog_for(services.replica.state, reader)))
             await post_once(services, {sender.id, reader}, encode_post(sender.name, text), f"alert {id}")
         await commit_change(services, AlertPosted(id).command())
@@ -129,6 +141,9 @@ class AccountDuties:
     def _message(self, pending: Pending) -> tuple[list[int], Callable[[Markdown], str]]:
         """The accounts to tell of an alert, and the function that writes its text."""
         accounts = self._services.replica.state.accounts.by_id
+        if pending.alert is Alert.ENTRIES_LOST:  # Administrators have a notice of their own.
+            people = [id for id, each in accounts.items() if not (each.is_admin or each.is_bot or each.disabled)]
+            return people, partial(_loss_text, int(pending.detail))
         if pending.alert is not Alert.SIGNED_UP:
             return [pending.account], partial(alert_text, pending)
         admins = [id for id, account in accounts.items() if account.is_admin and not account.disabled]

@@ -18,7 +18,10 @@ def _reasons(words: Catalog) -> dict[str, str]:
         "account_disabled": words.t("Your account was disabled at that time."),
         "account_reset": words.t("Your password was reset, so check that you wrote it."),
         "message_not_found": words.t("The message that it replies to is gone."),
-        "restored": words.t("The chat was restored from a copy, so it may have been sent already."),
+        "recovered": words.t(
+            "The chat was recovered after a failure, so it may have been sent, changed or deleted already."
+        ),
+        "restored": words.t("The chat was restored from a copy, so it may have been sent, changed or deleted already."),
         "room_became_public": words.t("That room is no longer private."),
         "room_in_trash": words.t("That room was deleted."),
         "room_not_found": words.t("That room was deleted."),

@@ -167,6 +167,9 @@ class Resume:
         applied_index = self._replica.applied_index
         if self._rooms is None:
             first = min((room.first_id for room in state.rooms.values() if room.count), default=applied_index + 1)
+            # Compaction and takeovers leave ranges without entries, of any length.
+            stored = self._replica.entries(self._position + 1, applied_index, 0)
+            first = max(first, self._next_change(stored[0].index if stored else applied_index + 1))
         else:
             first = applied_index + 1
             for key in self._rooms:
@@ -175,11 +178,13 @@ class Resume:
                     after = max(self._position, room.floor - 1)
                     found = reader.above(key, after, 1, applied_index)
                     first = min(first, *found) if found else first
-            changed_at = state.changes.next_after(self._position, self._rooms)
-            first = first if changed_at is None else min(first, changed_at)
-            for changed in self._changed_ahead(1, applied_index):
-                first = min(first, changed.entry)
+            first = self._next_change(first)
         self._position = max(self._position, min(first - 1, applied_index))
+
+    def _next_change(self, limit: int) -> int:
+        """Return the next entry that has changed a wanted message, or `limit` if that is lower."""
+        edited_at = self._replica.state.changes.next_after(self._position, self._rooms) or limit
+        return min(limit, edited_at, *(each.entry for each in self._changed_ahead(1, self._replica.applied_index)))
 
 
 def go_live(services: Services, socket: SocketProtocol, rooms: Rooms, login: SocketLogin) -> None:

@@ -55,6 +55,7 @@ CODES = {
     "revocation_failing": "A certificate or an ACME account whose key was stolen cannot be revoked.",
     "certificates_paused": "No certificates are ordered since a restore.",
     "off_since_restore": "Hooks, pushes, link previews or bots are still off after a restore.",
+    "paused_since_recover": "Retention or the trash removes nothing since `raft-chat recover`.",
     "dns_wrong": "A DNS record of `--domain` is missing, or leads elsewhere.",
     "former_domain": "`--domain` was changed, or a hook or program has used a former one, within the last week.",
     "former_domain_failing": "A former domain that is not dropped leads elsewhere, or gets no certificate.",

@@ -92,5 +92,23 @@ def _restore(facts: Facts) -> Iterator[Finding]:
         )
 
 
+def _takeover(facts: Facts) -> Iterator[Finding]:
+    """Report the removals that wait since a takeover, because a lost entry may have called them off."""
+    steps = {}
+    if facts.state.policies.are_paused:
+        steps["retention"] = "repeat any lost change of a retention policy, the rooms' first"
+    if rooms := len(facts.state.trash.paused()):
+        steps[f"the trash ({rooms} room{'s' * (rooms > 1)})"] = (
+            "take the rooms that should stay out of the trash with `raft-chat room restore NAME`"
+        )
+    if steps:
+        yield Finding(
+            "paused_since_recover",
+            0,
+            f"Since the cluster was recovered, these remove nothing until you decide: {', '.join(steps)}.",
+            f"First {', and '.join(steps.values())}. Then run `raft-chat dismiss paused_since_recover`.",
+        )
+
+
 OF_MEMBER = ()
-OF_CLUSTER = (_pushes, _hooks, _bots, _restore)
+OF_CLUSTER = (_pushes, _hooks, _bots, _restore, _takeover)

@@ -8,6 +8,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.dismissals import LEVEL, Dismiss, Dismissible
+from raftchat.chat.takeovers import SAFEGUARDS_LEVEL
 from raftchat.server.access.administration import cluster_manager
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import caller_of
@@ -46,13 +47,16 @@ async def _get_health(services: Services, request: Request) -> Response:
     "Dismiss a hint or a problem that is intended",
     answers=api.answer(Dismissal, "Committed"),
     errors=(400, 401, 403, 408, 409, 413, 415, 422, 503, 507),
-    description=f"{api.ADMINISTRATORS} It holds for all of them, until the next restore, and turns nothing on.",
+    description=(
+        f"{api.ADMINISTRATORS} It holds for all of them, until the next restore, and turns nothing on. Only"
+        " `paused_since_recover` has an effect: retention and the trash remove messages again."
+    ),
     body=api.json_body(Dismissal),
 )
 async def _dismiss(services: Services, request: Request) -> Response:
     manager = cluster_manager(services, caller_of(request.scope))
     given = await read_shape(request, services.config, Dismissal)
-    await services.require_level(LEVEL)
+    await services.require_level(SAFEGUARDS_LEVEL if given.code == "paused_since_recover" else LEVEL)
     await manager.audit(services, "dismiss", given.code, {"Code": given.code})
     if given.code == "history_ended":
         EndedHistories.of(services).dismiss()

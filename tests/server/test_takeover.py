@@ -1,0 +1,127 @@
+"""What a takeover holds back because the lost entries may have called it off, and who is told. On one worker."""
+
+import asyncio
+from dataclasses import replace
+
+import pytest
+
+from raftchat.chat.commands import set_retention
+from raftchat.chat.events import Restored
+from raftchat.chat.feature_level import raise_level
+from raftchat.chat.retention.policy import Policy
+from raftchat.chat.state import ChatState
+from raftchat.chat.takeovers import TakeOver
+from raftchat.languages.catalog import ENGLISH
+from raftchat.server.health import frames
+from raftchat.server.services.wording import Markdown
+from raftchat.server.timer.accounts import AccountDuties
+from tests.server.test_doubted_clock import Desk, day, text_of
+from tests.support.server.people import FAST
+from tests.support.server.worker import running
+
+PAUSED = "paused_since_recover"
+
+
+class Survivor(Desk):
+    def take_over(self):
+        self.commit(TakeOver(1, 1, 2, self.state.applied_index, day(0)).command())
+
+    def problems(self):
+        return {each["Code"]: each for each in self.ask("GET", "/team/health", self.ada).json()["Problems"]}
+
+    def dismiss(self):
+        return self.ask("POST", "/team/health/dismiss", self.ada, {"Code": PAUSED})
+
+    def told(self, person):
+        posts = [item["Post"] for item in self.ask("GET", "/me/inbox", person).json()]
+        return [post["Message"] for post in posts if post["User"] == "raft-chat"]
+
+
+@pytest.fixture
+def desk(tmp_path, request):
+    with running(tmp_path, config=replace(FAST, retention_interval_ms=3_600_000)) as worker:
+        yield (desk := Survivor(worker, getattr(request, "param", 6)))
+        assert ChatState.decode(encoded := worker.call(desk.state.encode)).encode() == encoded
+
+
+def test_scheduled_messages_wait_until_their_writer_confirms_them(desk):
+    _, confirmed = (desk.schedule(text, 1).json()["ID"] for text in ("cancelled meanwhile", "still wanted"))
+    note = {"Message": "water the plants", "At": text_of(1)}
+    assert desk.ask("POST", "/me/reminders", desk.yan, note).status_code == 201
+    desk.take_over()
+    desk.on_day(0.1)
+    assert sum("sent, changed or deleted already" in text for text in desk.told(desk.yan)) == 2
+    assert desk.ask("PATCH", f"/me/scheduled/{confirmed}", desk.yan, {"At": text_of(1)}).status_code == 204
+    desk.on_day(1.1)
+    assert (desk.posted(), desk.waiting()) == (["still wanted"], {"cancelled meanwhile": "recovered"})
+    assert any("water the plants" in text for text in desk.told(desk.yan))
+
+
+@pytest.mark.parametrize("desk", [5, 6], indirect=True)
+@pytest.mark.parametrize("is_import", [False, True])
+def test_restore_holds_back_future_messages_also_of_an_older_backup(desk, is_import):
+    desk.schedule("next week", 7)
+    schedule, level = desk.state.schedule, desk.state.level
+    desk.worker.call(lambda: schedule.handlers[Restored](schedule, desk.state, Restored(True, is_import)))
+    desk.on_day(0.001)
+    desk.commit(raise_level(6))
+    assert desk.waiting() == {"next week": None if is_import and level == 6 else "restored"}
+
+
+def test_trash_keeps_its_rooms_until_an_administrator_decides_and_for_seven_days_after(desk):
+    desk.take_over()
+    desk.on_day(8)
+    assert desk.in_trash() == ["old"]
+    assert "the trash (1 room)" in desk.problems()[PAUSED]["Detail"]
+    assert desk.dismiss().status_code == 200
+    assert PAUSED not in desk.problems()
+    desk.on_day(8)
+    desk.on_day(14.9)
+    assert desk.in_trash() == ["old"]
+    desk.on_day(15)
+    assert desk.in_trash() == []
+
+
+@pytest.mark.parametrize("ending", ["dismissal", "the cluster's policy"])
+def test_retention_waits_until_an_administrator_decides(desk, ending):
+    assert desk.ask("POST", "/rooms/old/restore", desk.ada).is_success
+    desk.take_over()
+    assert PAUSED not in desk.problems()  # Nothing would be removed anyway.
+    desk.commit(set_retention(b"hall", Policy(max_messages=1)))
+    desk.take_over()
+    desk.commit(set_retention(b"hall", Policy(max_messages=2)))
+    assert "retention" in desk.problems()[PAUSED]["Detail"]
+    if ending == "dismissal":
+        desk.dismiss()
+    else:
+        desk.commit(set_retention(b"", None))
+    assert PAUSED not in desk.problems()
+    assert not desk.state.policies.are_paused
+
+
+def test_invites_and_reset_links_end_and_administrators_are_told(desk):
+    assert desk.ask("POST", "/invites", desk.ada, {}).status_code == 201
+    assert desk.ask("POST", "/users/yan/reset-link", desk.ada, {}).status_code == 201
+    desk.take_over()
+    assert (desk.state.team.invites, desk.state.reset_links.links) == ({}, {})
+    assert desk.state.health.notice.text.splitlines()[-1] == frames._links_ended(Markdown(ENGLISH))
+
+
+def test_every_member_hears_once_that_messages_may_be_missing_or_back(desk):
+    desk.take_over()
+    duties = AccountDuties(desk.worker.server._services)
+    for _ in range(2):
+        asyncio.run_coroutine_threadsafe(duties._post_alerts(), desk.worker._loop).result(30)
+    for person in (desk.yan, desk.zoe):
+        (text,) = desk.told(person)
+        assert f"Messages from after {text_of(0)[:16].replace('T', ' ')} UTC may be missing" in text
+
+
+@pytest.mark.parametrize("desk", [5], indirect=True)
+def test_takeover_of_version_5_holds_nothing_back(desk):
+    desk.schedule("as before", 1)
+    desk.take_over()
+    assert not desk.state.alerts.pending
+    desk.on_day(1.1)
+    desk.on_day(7)
+    assert (desk.posted(), desk.in_trash()) == (["as before"], [])
