@@ -389,7 +389,7 @@ def test_files_that_documents_name_exist() -> None:
         for mentioned in name.findall(re.sub(r"```.*?```", "", document.read_text(), flags=re.S)):
             if mentioned.startswith(("./raft-chat-", "log/", "snapshots/", "incoming/")):  # in a data directory
                 continue
-            if mentioned == "multipart/form-data":
+            if mentioned == "multipart/form-data" or mentioned.endswith("options.toml"):
                 continue
             places = [ROOT, PACKAGE, document.parent]
             if not any((place / mentioned).exists() for place in places):

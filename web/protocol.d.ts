@@ -1065,6 +1065,7 @@ export type Member = {
   };
   FlushingMs?: number;
   Ping?: MemberPing;
+  MissedOptions?: string[];
   Upgrade?: MemberUpgrade;
   Offsite?: MemberOffsite;
   InternalError?: {

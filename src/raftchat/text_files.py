@@ -7,6 +7,7 @@ format. Errors never quote a file's content.
 from __future__ import annotations
 
 import codecs
+import contextlib
 import errno
 import os
 import pwd
@@ -109,6 +110,7 @@ def write_private(path: str, text: str) -> None:
         file.flush()
         os.fsync(file)
     os.replace(file.name, os.path.join(folder, name))
+    _flush_names(folder)
 
 
 def keep_copy(path: str) -> str:
@@ -118,7 +120,18 @@ def keep_copy(path: str) -> str:
         shutil.copyfileobj(old, copy)
         copy.flush()
         os.fsync(copy)
+    _flush_names(os.path.dirname(name))
     return name
+
+
+def _flush_names(folder: str) -> None:
+    """Make the folder's new file survive a power cut, unless the user may only write there."""
+    with contextlib.suppress(PermissionError):
+        fd = os.open(folder or ".", os.O_RDONLY | os.O_DIRECTORY)
+        try:
+            os.fsync(fd)
+        finally:
+            os.close(fd)
 
 
 def explain(path: str, error: OSError) -> str:

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from raftchat.cli import installed, systemd
-from raftchat.datadir import identity
+from raftchat.datadir import identity, saved_options
 from raftchat.datadir.lock import DirectoryLock
 from tests.backup.edited_directory import Node
 from tests.support.command_line import invoke
@@ -116,3 +116,26 @@ def test_mount_point_is_only_restored_into_while_it_is_empty(monkeypatch: pytest
     (systemd.DATA / "lost+found").mkdir(parents=True)
     restore("moved --installed")
     assert {"lost+found", "identity"} <= set(os.listdir(systemd.DATA))
+
+
+def test_options_that_the_copied_node_had_and_the_service_lacks_are_named_without_secrets() -> None:
+    systemd.CONFIG.write_text(systemd.CONFIG.read_text() + 'auth = "required"\n')
+    had = {"auth": "required", "oidc-issuer": "https://id.example.org", "oidc-only": True, "ping-url": "https://k3y"}
+    saved_options.store("best", had)
+    assert invoke("backup", "offsite", "--data-dir", "best").exit_code == 0
+    assert not any(b"k3y" in content for content in files_of(Path("offsite")).values())
+    flags = re.findall("^  (--.*)", restore("offsite --installed"), re.M)
+    assert flags == ["--oidc-issuer https://id.example.org", "--oidc-only", "--ping-url …"]
+
+
+@pytest.mark.parametrize("line", ["backup copy", "backup copy --id 2", "export all.jsonl", "verify"])
+def test_commands_without_a_directory_read_the_installed_node(line: str) -> None:
+    result = invoke(*line.split())
+    assert result.exit_code == 0, result.output
+
+
+def test_another_id_or_a_local_directory_is_not_taken_for_the_installed_node() -> None:
+    assert "no directory raft-chat-3" in invoke("backup", "copy", "--id", "3").output
+    assert f"does not use this directory, but {systemd.DATA}" in restore("best")
+    assert f"Reading ./raft-chat-1. For the installed node, name {systemd.DATA}" in invoke("backup", "copy").output
+    assert identity_of("copy").member_id == 1

@@ -46,6 +46,7 @@ const HEADLINES = {
   hooks_failing: t("Outgoing webhooks are failing."),
   bots_failing: t("Requests to bots are failing."),
   ping_failing: t("Monitoring pings are failing."),
+  options_lost: t("Some options of the restored server are missing."),
   paused_since_recover: t("Automatic deletion is paused after a recovery."),
   pings_paused: t("Monitoring pings are paused after a restore."),
   schedule_stuck: t("Scheduled messages or reminders are overdue."),

@@ -27,6 +27,7 @@ from raftchat.datadir import (
     incoming,
     index_file,
     lock,
+    saved_options,
     segment_files,
     segment_records,
     snapshot,
@@ -164,6 +165,7 @@ class _Copy:
         for below in ("log", "snapshots"):
             sync_directory(os.path.join(self._destination, below))
         self._incarnation()
+        saved_options.copy(self._source, self._destination)
         lock.mark_complete_backup(self._destination)
         write_durably(os.path.join(self._destination, identity.FILE_NAME), identity_bytes)
         self._on_progress(self._total, self._total)

@@ -14,7 +14,7 @@ from functools import partial
 from raftchat import _log
 from raftchat.backup.backup import OnProgress
 from raftchat.backup.copies import Copy, RecoveryCandidate
-from raftchat.backup.ended import ended_by_restore, kept_in_trash
+from raftchat.backup.ended import aged_out, ended_by_restore, kept_in_trash
 from raftchat.backup.failed_entries import LeftOut, advance_without
 from raftchat.backup.lost_rows import salvage_rows
 from raftchat.backup.recount import recounted, replay
@@ -202,7 +202,7 @@ class DirectoryWriter:
         if not self._cluster.is_import:
             state.tell(Restoring(self._copy.identity.epoch))
         state.tell(Restored(keeps_retention=self._cluster.retention, is_import=self._cluster.is_import))
-        self.ended += kept_in_trash(state)
+        self.ended += [*aged_out(state), *kept_in_trash(state)]
         return state
 
     def _mend(self, state: ChatState) -> None:

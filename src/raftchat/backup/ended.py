@@ -38,6 +38,8 @@ def ended_by_restore(state: ChatState) -> Iterator[str]:
             f"as in the copy: accounts with second factors ({with_factor}); those removed and recovery codes used since"
             " then work again"
         )
+    if people := len(state.sign_on.identities):
+        yield f"as in the copy: accounts with single sign-on ({people}); they need the --oidc-… options on each node"
     if state.hooks.by_id:
         yield f"turned off: hooks ({len(state.hooks.by_id)}); `raft-chat hook outgoing --on` also starts incoming ones"
     if bots := len(state.bot_endpoints):
@@ -48,6 +50,12 @@ def ended_by_restore(state: ChatState) -> Iterator[str]:
         yield "turned off: link previews; turn them on with `raft-chat previews --on`"
     if state.domain:
         yield "paused: orders of certificates; resume them with `raft-chat certificate order`"
+
+
+def aged_out(state: ChatState) -> Iterator[str]:
+    """Yield a line for the user if the restored `state` removes messages by their age, which counts from their post."""
+    if any(policy and policy.max_age_ms for policy in (state.policies.cluster, *state.policies.rooms.values())):
+        yield "in force: retention by age, which removes what is too old by now; --no-retention would keep that"
 
 
 def kept_in_trash(state: ChatState) -> Iterator[str]:

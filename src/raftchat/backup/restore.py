@@ -27,7 +27,7 @@ from raftchat.backup.uploaded_files import LATE, copied_files, restore_files
 from raftchat.chat.errors import EntryFailed
 from raftchat.chat.rooms.trash import message_count
 from raftchat.chat.state import ChatState
-from raftchat.datadir import identity, lock
+from raftchat.datadir import identity, lock, pings, saved_options
 from raftchat.datadir.errors import CorruptFile, StorageError
 from raftchat.datadir.files import make_directory_durably, write_durably
 
@@ -109,6 +109,9 @@ def restore(
         restored.lost_files.extend(
             restore_files(source, data_dir, attempts.state, on_progress, up_to_fault=up_to_fault)
         )
+        if not cluster.is_import:  # Before the identity, so that no node can start without them.
+            pings.pause(data_dir)
+            saved_options.copy(source, data_dir, saved_options.FORMER)
         identity.store(data_dir, restored.identity)
         os.unlink(marker)
         return restored

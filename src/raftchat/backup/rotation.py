@@ -24,7 +24,7 @@ from raftchat.datadir import hard_state, identity
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.file_store import FileStore
 from raftchat.datadir.files import make_directory_durably, sync_directory
-from raftchat.datadir.lock import is_complete_backup
+from raftchat.datadir.lock import OF_ROTATION, is_complete_backup
 
 LATEST = "latest"
 """The newest backup again, sharing its files. Of a symbolic link, restic, tar and rsync would save only the link."""
@@ -48,7 +48,7 @@ def staged(source: str, folder: Path) -> Iterator[Path]:
     if folder.is_symlink() and not folder.exists():
         raise StorageError(f"{folder} is a link to {folder.readlink()}, which does not exist; is its disk mounted?")
     make_directory_durably(str(folder))
-    with open(folder / ".lock", "a") as lock:
+    with open(folder / OF_ROTATION, "a") as lock:
         try:
             fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:

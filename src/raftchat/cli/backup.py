@@ -18,13 +18,15 @@ from raftchat._log import CorruptLog
 from raftchat.backup import rotation, uploaded_files
 from raftchat.backup.backup import Backup, OnProgress
 from raftchat.backup.backup import backup as make_backup
+from raftchat.backup.emptiness import is_empty
 from raftchat.backup.verify import Finding, verify
 from raftchat.cli import output
 from raftchat.cli.after_backup import AfterBackup
 from raftchat.cli.after_backup_options import after_backup_options
-from raftchat.cli.node_options import existing_data_dir, source_id_option
+from raftchat.cli.node_options import source_id_option
 from raftchat.cli.param_types import GivenPath, Number
 from raftchat.cli.settings import option
+from raftchat.cli.source_directory import SOURCE_DEFAULT, source_directory
 from raftchat.cli.verify import oldest_message
 from raftchat.console.exits import CANNOT_START, CORRUPT, RUNTIME, NodeFailed
 from raftchat.datadir import found_damage, freshness, last_backup
@@ -54,7 +56,7 @@ Exit codes: 0 done, 1 done but perhaps stale, or --after-backup failed, 2 wrong 
 @click.command(epilog=EPILOG, short_help="Copy a node's data directory, also while it runs.")
 @click.argument("destination", metavar="DEST", type=GivenPath())
 @source_id_option
-@option("--data-dir", type=GivenPath(file_okay=False), help="The node's data directory.  [default: ./raft-chat-<id>]")
+@option("--data-dir", type=GivenPath(file_okay=False), help=f"The node's data directory.  {SOURCE_DEFAULT}")
 @click.option(
     "--keep",
     type=Number(1),
@@ -82,7 +84,7 @@ def backup(
     leader, the copy counts as stale, and replaces no good backup.
     """
     output.setup_logging("backup")
-    source = existing_data_dir(data_dir, node_id)
+    source = source_directory(data_dir, node_id)
     if node_config and not after_backup:
         after = AfterBackup.of_node(node_config, after_backup_timeout_ms)
     else:
@@ -136,6 +138,9 @@ class BackupRun:
 
     def copy_off(self, path: str) -> None:
         """Run the command of --after-backup for a good backup. Raises NodeFailed."""
+        if self.after.command and is_empty(path):
+            self.say(f"{path}: --after-backup is not run: the chat is empty, and must not replace another's copies")
+            return
         self.after.run(self.source, path)
         if self.after.command:
             self.say(f"{path}: the command of --after-backup has succeeded")

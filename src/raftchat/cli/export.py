@@ -7,9 +7,10 @@ from collections import Counter
 import click
 
 from raftchat.cli import output
-from raftchat.cli.node_options import existing_data_dir, source_id_option
+from raftchat.cli.node_options import source_id_option
 from raftchat.cli.param_types import GivenPath, Number
 from raftchat.cli.settings import option
+from raftchat.cli.source_directory import SOURCE_DEFAULT, source_directory
 from raftchat.console.exits import CORRUPT
 from raftchat.datadir import identity
 from raftchat.import_export import exporting
@@ -36,7 +37,7 @@ applied and was left out.
 @option(
     "--data-dir",
     type=GivenPath(file_okay=False),
-    help="The directory of a node, or a backup.  [default: ./raft-chat-<id>]",
+    help=f"The directory of a node, or a backup.  {SOURCE_DEFAULT}",
 )
 @click.option("--as", "account", metavar="NAME", help="Only the rooms that this account may read.")
 @click.option("--public", is_flag=True, help="Only the public rooms.")
@@ -60,7 +61,7 @@ def export(
     output.setup_logging("export")
     if epoch:
         data_dir = _of_epoch(data_dir, epoch)
-    source = existing_data_dir(data_dir, node_id)
+    source = source_directory(data_dir, node_id)
     if destination == "-" or destination.lower().endswith((".zip", ".gz")):
         raise click.UsageError("an export is a plain file with a folder beside it; name it like team.jsonl")
     with output.exit_on_error(), output.progress(f"Exporting {source}") as on_progress:

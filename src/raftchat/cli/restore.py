@@ -11,7 +11,7 @@ import click
 from raftchat.backup.directory_writer import NewCluster
 from raftchat.backup.restore import restore as restore_directory
 from raftchat.backup.uploaded_files import COPY_AGAIN
-from raftchat.cli import output
+from raftchat.cli import former_options, output
 from raftchat.cli.node_options import check_new_cluster, data_dir_of, new_cluster_option, new_id_option
 from raftchat.cli.param_types import GivenPath, Number
 from raftchat.cli.restore_installed import InstalledRestore
@@ -120,7 +120,6 @@ def restore(
         made = restore_directory(
             source, directory, new, on_progress, up_to_fault=up_to_fault, up_to_entry=up_to_entry, without=without
         )
-        pings.pause(directory)
     for fault in made.faults:
         output.echo(f"not used: {fault}")
     for loss in [*made.lost, *made.lost_files]:
@@ -152,6 +151,7 @@ def restore(
         flags += ["--without-entry", str(entry.index)]
     if service is not None:
         output.echo(_ACCOUNTS)
+        former_options.tell(target, service.node.options)
         if epoch is None and sum(map(bool, cluster)) > 1:
             # The other servers' own backups have the same path, but are other copies.
             command = ["raft-chat", "restore", "./best", "--installed", "--cluster", urls, *flags]
@@ -166,7 +166,7 @@ def restore(
                 command = ["raft-chat", "restore", source, "--id", str(other), "--cluster", urls, *flags]
                 output.echo(f"node {other}: {shlex.join(command)} --epoch {made.identity.epoch}{place}")
     tell_start(node_id, cluster, target, is_closed=made.is_closed)
-    output.echo("a copy has no options: add those of the old nodes, such as keys and sign-on")
+    former_options.tell(target)
     output.echo(_ACCOUNTS)
 
 

@@ -124,12 +124,12 @@ class InstalledRestore:
                 copy = new / path.relative_to(self._directory)
                 copy.parent.mkdir(parents=True, exist_ok=True)
                 shutil.copy2(path, copy, follow_symlinks=False)
-                os.sync()
 
     def _prepare(self, new: Path, uid: int, gid: int) -> None:
         """Give the restored directory to the service's account, and make the configuration fit it."""
         for path in [*new.rglob("*"), new]:
             os.lchown(path, uid, gid)
+        os.sync()  # The owners, and the copied keys.
         # A single node refuses to start with a longer list.
         if not self._configured.items() <= self._members.items():
             installed.set_cluster(self._members)

@@ -22,7 +22,7 @@ import click
 from click.core import ParameterSource
 
 from raftchat.certificates import BadCertificate, server_context
-from raftchat.cli import OWN_PROCESS, admin_sockets, local_nodes
+from raftchat.cli import OWN_PROCESS, admin_sockets, former_options, local_nodes
 from raftchat.cli.after_backup_options import after_backup_options
 from raftchat.cli.domain_options import check_ports, domain_options, with_domain
 from raftchat.cli.help import NodeCommand
@@ -56,7 +56,7 @@ from raftchat.console import logs
 from raftchat.console.exits import CANNOT_START, DONE, NodeFailed
 from raftchat.datadir import identity, joined, last_offsite, ownership
 from raftchat.datadir.files import make_directory_durably
-from raftchat.datadir.lock import DirectoryLock
+from raftchat.datadir.lock import DirectoryLock, is_rotated_backup
 from raftchat.ipc.transfer_progress import OnProgress
 from raftchat.peers import calls
 from raftchat.peers.listen import shown
@@ -318,6 +318,7 @@ def _run(
                 security = peer_files.load()
             peer, http = _bind_and_initialize(data_dir, own, security, peer_files.cluster_key, forks, config, join=join)
             _note_after_backup(data_dir, config)
+            former_options.record(click.get_current_context(), data_dir)
             scheme = "http" if tls is None else "https"
             settings = NodeSettings(
                 node_id=node_id,
@@ -510,6 +511,11 @@ def _join(data_dir: str, node_id: int, cluster: list[str], ask: ownership.Ask, h
 
 def _lock_directory(data_dir: str) -> contextlib.closing[DirectoryLock]:
     with ownership.as_node_failure(data_dir):
+        if is_rotated_backup(data_dir):
+            raise NodeFailed(
+                CANNOT_START,
+                f"{data_dir} is a backup, which a node would change. Run `raft-chat restore {data_dir}` instead",
+            )
         make_directory_durably(data_dir)
         return contextlib.closing(DirectoryLock(data_dir))
 

@@ -13,6 +13,7 @@ from raftchat.chat.errors import NewerState
 from raftchat.chat.state import ChatState
 from raftchat.cli import output
 from raftchat.cli.param_types import GivenPath
+from raftchat.cli.source_directory import source_directory
 from raftchat.console import terminal
 from raftchat.console.exits import CANNOT_START, CORRUPT, DONE
 from raftchat.datadir import found_damage
@@ -33,15 +34,16 @@ applied, 4 something is corrupt or lost.
 
 
 @click.command(epilog=EPILOG, short_help="Check every byte of a data directory.")
-@click.argument("directory", type=GivenPath(file_okay=False))
+@click.argument("directory", required=False, type=GivenPath(file_okay=False))
 @click.option("--json", "as_json", is_flag=True, help="Print the result as a JSON object.")
-def verify(directory: str, as_json: bool) -> None:
+def verify(directory: str | None, as_json: bool) -> None:
     """Read every byte of a data directory, and name file, offset and reason of each fault.
 
     It repairs nothing. A node may be running on it: a record that is just being written is no fault. That node is told
-    of the faults, and repairs them from the other members.
+    of the faults, and repairs them from the other members. The default is the installed node's directory.
     """
     output.setup_logging("verify")
+    directory = directory or source_directory(None, 1)
     with output.exit_on_error(), output.progress(f"Reading {directory}") as on_progress:
         report = verify_directory(directory, on_progress, oldest_message)
     damaged = [*report.corrupt, *(fault for fault in report.unreadable if fault.remedy == FAILING)]

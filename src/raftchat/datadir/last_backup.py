@@ -75,6 +75,6 @@ def write_note(data_dir: str, name: str, outcome: Struct) -> None:
     """Write an outcome into a node's directory. A backup that is copied again stays as it is."""
     try:
         if is_of_node(data_dir):
-            notes.write(data_dir, name, outcome)
+            notes.write(data_dir, name, outcome, durably=True)
     except OSError as error:
         log.warning("The cluster does not learn of this backup: cannot write to %s: %s", data_dir, error.strerror)

@@ -17,6 +17,8 @@ from raftchat.datadir.errors import DISK_FULL, StorageError
 from raftchat.datadir.files import write_durably
 
 FILE_NAME = "LOCK"
+OF_ROTATION = ".lock"
+"""The lock of a folder of dated backups."""
 OWNER_MAX_BYTES = 64
 COMPLETE_BACKUP = b"whole\n"
 """The file's content in a finished backup."""
@@ -132,6 +134,12 @@ def _shows_copy(directory: str, content: bytes) -> bool:
 def is_complete_backup(directory: str) -> bool:
     """Whether it is a finished backup on which no node has been started. Raises OSError."""
     return _content(directory) == COMPLETE_BACKUP
+
+
+def is_rotated_backup(directory: str) -> bool:
+    """Whether it is a finished backup that still lies in its folder of dated backups. Raises OSError."""
+    folder = os.path.dirname(os.path.realpath(directory))
+    return os.path.exists(os.path.join(folder, OF_ROTATION)) and is_complete_backup(directory)
 
 
 def mark_complete_backup(directory: str) -> None:

@@ -9,6 +9,8 @@ from typing import TypeVar
 
 import msgspec
 
+from raftchat.datadir.files import sync_directory
+
 T = TypeVar("T")
 
 _SIZE_MAX_BYTES = 1 << 20
@@ -22,8 +24,11 @@ def read(data_dir: str, name: str, shape: type[T]) -> T | None:
         return None
 
 
-def write(data_dir: str, name: str, value: object) -> None:
-    """Replace the file, without a flush. Raises OSError."""
+def write(data_dir: str, name: str, value: object, *, durably: bool = False) -> None:
+    """Replace the file. Raises OSError.
+
+    A command writes `durably`, since nothing would write its note again. A node must not wait for the disk.
+    """
     fd, temporary = tempfile.mkstemp(".tmp", f"{name}.", data_dir)
     try:
         with open(fd, "wb") as file:
@@ -31,7 +36,12 @@ def write(data_dir: str, name: str, value: object) -> None:
                 owner = os.stat(data_dir)
                 os.fchown(fd, owner.st_uid, owner.st_gid)
             file.write(msgspec.json.encode(value))
+            if durably:
+                file.flush()
+                os.fsync(fd)
         os.replace(temporary, os.path.join(data_dir, name))
+        if durably:
+            sync_directory(data_dir)
     finally:
         with contextlib.suppress(FileNotFoundError):
             os.unlink(temporary)

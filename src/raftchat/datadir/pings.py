@@ -16,8 +16,8 @@ _ERROR = "ping-error"
 
 
 def pause(data_dir: str) -> None:
-    """Stop the pings until the administrator deletes the note. Raises OSError."""
-    notes.write(data_dir, PAUSED, "Delete this file to let the restored node request its --ping-url.")
+    """Stop the pings until the administrator deletes the note. Durable on return. Raises OSError."""
+    notes.write(data_dir, PAUSED, "Delete this file to let the restored node request its --ping-url.", durably=True)
 
 
 def is_paused(data_dir: str) -> bool:

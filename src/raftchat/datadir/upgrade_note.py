@@ -30,7 +30,7 @@ def read(data_dir: str) -> Upgrade | None:
 def write(data_dir: str, upgrade: Upgrade) -> None:
     """Replace the note. Errors are ignored, because a full disk must not prevent an upgrade."""
     with contextlib.suppress(OSError):
-        notes.write(data_dir, FILE_NAME, upgrade)
+        notes.write(data_dir, FILE_NAME, upgrade, durably=True)
 
 
 def forget_upgrade(data_dir: str) -> None:

@@ -145,6 +145,8 @@ def _import(plan: Plan, step: Step, on_found: Callable[[Counts], None], stack: E
         on_found(Counts(len(people), len(rooms), staging.totals()[0], len(store.hashes())))
         with open(Path(plan.data_dir, REPORT), "w", encoding="utf-8", opener=private_opener) as report:
             losses = _write_log(plan, staging, passwords, people_list, report, step, is_single=len(sources) == 1)
+            report.flush()
+            os.fsync(report)
     with step(f"Writing {plan.data_dir}") as on_progress:
         state, new = _restore(plan, on_progress)
     identity.store(plan.data_dir, new)

@@ -29,6 +29,7 @@ OWN = frozenset(
         "FailedRead",
         "Upgrade",
         "OtherHistories",
+        "MissedOptions",
         *("Crashes", "StalledThread"),
         *("FlushingMs", "Ping"),
         *("Files", "Options", "Recovering", "Waiting", "Version", "TimeMs", "Disk", "Damage", "Stuck"),

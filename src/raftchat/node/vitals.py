@@ -20,7 +20,7 @@ import xxhash
 from raftchat import __version__
 from raftchat.certificates import expiries
 from raftchat.config import FLAGS, Config
-from raftchat.datadir import crashes, failing_disk, last_backup, last_offsite, pings, upgrade_note
+from raftchat.datadir import crashes, failing_disk, last_backup, last_offsite, pings, saved_options, upgrade_note
 from raftchat.maintenance.interfaces import Counters
 from raftchat.node.disk_trend import DiskTrend
 from raftchat.watched_threads import WatchedThread
@@ -85,6 +85,8 @@ class Vitals:
             fields["Crashes"] = {"Count": len(recent), "Last": recent[-1].summary}
         if (upgrade := upgrade_note.read(self._data_dir)) and upgrade.stage != "restarted":
             fields["Upgrade"] = msgspec.to_builtins(upgrade)
+        if missed := saved_options.missed(self._data_dir):
+            fields["MissedOptions"] = missed
         fields["Ping"] = {
             "Configured": bool(self._config.ping_url),
             "Paused": pings.is_paused(self._data_dir),

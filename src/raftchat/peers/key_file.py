@@ -13,6 +13,7 @@ import stat
 
 from raftchat import text_files
 from raftchat.console.exits import CANNOT_START, NodeFailed
+from raftchat.datadir.files import sync_directory
 from raftchat.peers.key_proof import KEY_SIZE_BYTES, ClusterKeys
 
 KEYS_MAX = 4
@@ -75,6 +76,7 @@ def make(path: str, key: bytes) -> None:
         file.write(f"{key.hex()}\n")
         file.flush()
         os.fsync(fd)
+    sync_directory(os.path.dirname(path))
 
 
 def _failed(reason: str) -> NodeFailed:

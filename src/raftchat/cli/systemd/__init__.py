@@ -16,6 +16,7 @@ import click
 
 from raftchat.cli.settings import SECRET_OPTION
 from raftchat.datadir import identity
+from raftchat.datadir.files import make_directory_durably, sync_directory
 from raftchat.supervisor.service_manager import WAITING
 
 USER = "raft-chat"
@@ -112,12 +113,12 @@ def _require_runnable(uid: int, gid: int) -> None:
 def make_directory(path: Path) -> None:
     """For all to read, whatever the umask."""
     if not path.exists():
-        path.mkdir(parents=True)
+        make_directory_durably(str(path))
         path.chmod(0o755)
 
 
 def write(path: Path, data: bytes, only_for: pwd.struct_passwd | None = None) -> None:
-    """Replace the file in one step. Only root and the service can read a configuration that has a secret."""
+    """Replace the file in one step, durably. Only root and the service can read a configuration that has a secret."""
     make_directory(path.parent)
     with tempfile.NamedTemporaryFile(dir=path.parent, prefix=f".{path.name}.", delete=False) as file:
         file.write(data)
@@ -131,14 +132,16 @@ def write(path: Path, data: bytes, only_for: pwd.struct_passwd | None = None) ->
             os.fchown(file.fileno(), only_for.pw_uid, only_for.pw_gid)
         os.fsync(file.fileno())
     os.replace(file.name, path)
+    sync_directory(str(path.parent))
 
 
 def create_owned_directory(path: Path, user: pwd.struct_passwd) -> None:
     """Create it for the account. One that holds anything keeps its owner: a mistyped path must do no harm."""
-    path.mkdir(parents=True, exist_ok=True)
+    make_directory_durably(str(path))
     if not set(os.listdir(path)) - {"lost+found"}:
         os.chown(path, user.pw_uid, user.pw_gid)
         path.chmod(0o700)
+        sync_directory(str(path))
     elif path == DATA and path.stat().st_uid == 0 != user.pw_uid and (path / identity.FILE_NAME).exists():
         run("chown", "-R", f"{USER}:", f"{path}/")  # Root has restored a chat there before the account existed.
     elif path.stat().st_uid != user.pw_uid:

@@ -131,6 +131,7 @@ class Member(Shape):
     version: str = ""
     time_ms: int = 0
     options: Options | None = None
+    missed_options: tuple[str, ...] = ()
     disk: MemberDisk | None = None
     flushing_ms: int = 0
     ping: MemberPing = field(default_factory=MemberPing)

@@ -379,6 +379,11 @@ def _member_shape() -> Json:
             },
             "FlushingMs": number | {"description": "How long the running flush of its log has taken; 0: none runs."},
             "Ping": _PING,
+            "MissedOptions": {
+                "type": "array",
+                "items": text,
+                "description": "The options that it had before a restore, and lacks now. Missing: there are none.",
+            },
             "Upgrade": _UPGRADE,
             "Offsite": _OFFSITE,
             "InternalError": {

@@ -64,6 +64,7 @@ CODES = {
     "backup_overdue": "The cluster's newest backup is older than `--backup-overdue`.",
     "offsite_failed": "A member's command of `--after-backup` failed, hung, or does not run.",
     "offsite_ended": "The only member with `--after-backup` was removed, or was replaced or restored without it.",
+    "options_lost": "A restored member lacks options of the copied node, such as those of single sign-on.",
     "pushes_failing": "Most pushes to a push service fail.",
     "hooks_failing": "Outgoing hooks cannot deliver.",
     "bots_failing": "Bots do not take the requests at their URLs.",

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from raftchat.datadir.saved_options import FORMER
 from raftchat.server.health.facts import Facts, Finding, format_time
 from raftchat.server.health.members import Member
 
@@ -98,5 +99,17 @@ def _offsite_end(facts: Facts) -> Iterator[Finding]:
         )
 
 
-OF_MEMBER = (_last_backup, _offsite_failure, _offsite_age)
+def _missed_options(facts: Facts, member: Member) -> Iterator[Finding]:
+    if member.missed_options:
+        flags = ", ".join(f"--{name}" for name in member.missed_options)
+        yield Finding(
+            "options_lost",
+            member.id,
+            f"Node {member.id} lacks options that the copied node had before the restore: {flags}.",
+            f"The file `{FORMER}` in its data directory has their values. Give them again, for a service with "
+            "`raft-chat service install` and `raft-chat restart`. To do without them, delete that file.",
+        )
+
+
+OF_MEMBER = (_last_backup, _offsite_failure, _offsite_age, _missed_options)
 OF_CLUSTER = (_backup_age, _offsite_end)
