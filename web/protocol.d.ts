@@ -617,7 +617,7 @@ export type DirectRoom = {
 };
 
 export type Dismissal = {
-  Code: "backups_on_same_disk" | "history_ended" | "no_alarm" | "off_since_restore" | "offsite_ended";
+  Code: "backups_on_same_disk" | "history_ended" | "no_alarm" | "off_since_restore" | "offsite_ended" | "paused_since_recover";
 };
 
 export type DnsRecord = {

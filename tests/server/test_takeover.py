@@ -2,6 +2,7 @@
 
 import asyncio
 from dataclasses import replace
+from datetime import UTC, datetime
 
 import pytest
 
@@ -15,14 +16,55 @@ from raftchat.languages.catalog import ENGLISH
 from raftchat.server.health import frames
 from raftchat.server.services.wording import Markdown
 from raftchat.server.timer.accounts import AccountDuties
-from tests.server.test_doubted_clock import Desk, day, text_of
-from tests.support.server.people import FAST
+from raftchat.server.timer.timer import Timer
+from raftchat.server.trash_expiry import TrashExpiry
+from tests.support.server.fake_raft import TIME_MS
+from tests.support.server.people import FAST, member
+from tests.support.server.team import Office
 from tests.support.server.worker import running
 
 PAUSED = "paused_since_recover"
 
 
-class Survivor(Desk):
+def day(number):
+    return TIME_MS + round(number * 86_400_000)
+
+
+def text_of(number):
+    return datetime.fromtimestamp(day(number) / 1000, UTC).isoformat()
+
+
+class Survivor(Office):
+    """The room `old` has been in the trash since day 0."""
+
+    def __init__(self, worker, level):
+        self.ada = member(worker, "ada", Role="admin")
+        super().__init__(worker)
+        self.commit(raise_level(level))
+        worker.call(worker.raft.know_keys)
+        for room in ("old", "hall"):
+            self.write(self.zoe, "first", room)
+        assert self.ask("POST", "/rooms/old/trash", self.ada).status_code == 204
+
+    def on_day(self, number):
+        """Move the log's time there, and run the leader's tasks once."""
+        self.worker.raft.time_ms = day(number)
+        self.commit(raise_level(3))
+        for task in (TrashExpiry, Timer):
+            asyncio.run_coroutine_threadsafe(task(self.worker.server._services).serve(), self.worker._loop).result(30)
+
+    def in_trash(self):
+        return [key.decode() for key in self.state.trash.rooms]
+
+    def schedule(self, text, number):
+        return self.ask("POST", "/me/scheduled", self.yan, {"RoomName": "hall", "Message": text, "At": text_of(number)})
+
+    def waiting(self):
+        return {each["Message"]: each.get("Error") for each in self.ask("GET", "/me/scheduled", self.yan).json()}
+
+    def posted(self):
+        return [each["Message"] for each in self.ask("GET", "/rooms/hall", self.yan).json()[1:]]
+
     def take_over(self):
         self.commit(TakeOver(1, 1, 2, self.state.applied_index, day(0)).command())
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import errno
 import json
 import os
@@ -28,6 +29,7 @@ from raftchat.datadir import identity, incarnation, ownership, removed
 from raftchat.datadir.lock import DirectoryLock
 from raftchat.node.open_directory import open_directory
 from raftchat.node.takeover.entries import SKIPPED_IDS
+from raftchat.node.takeover.holdings import Tally
 from raftchat.raft import Membership
 from tests.support.command_line import invoke
 from tests.support.nodes.rot import flip
@@ -83,6 +85,7 @@ def starts_recovered(directory: Path) -> bool:
         assert opened.hard_state.commit == log.last_index == 7 + SKIPPED_IDS
         assert [entry.index for entry in log.find_kind(KIND_TAKEOVER)] == [7 + SKIPPED_IDS]
         assert (opened.start.state.rooms[b"ops"].count, opened.start.state.level) == (3, 6)
+        assert opened.start.state.takeovers.ends[1][0] == 7
         assert [each.index for each in opened.start.snapshots] == [4 + SKIPPED_IDS, 7 + SKIPPED_IDS]
     verified = invoke("verify", str(directory))
     assert verified.exit_code == 0, verified.output
@@ -111,6 +114,15 @@ def test_gap_in_the_ids_takes_no_space_and_survives_a_restore_and_an_export(dire
     assert invoke("export", str(tmp_path / "all.jsonl"), "--data-dir", str(tmp_path / "restored")).exit_code == 0
     lines = map(json.loads, (tmp_path / "all.jsonl").read_text().splitlines())
     assert [line["ID"] for line in lines if "Message" in line] == [1, 2, 3, 8 + SKIPPED_IDS]
+
+
+def test_posts_on_both_sides_of_the_gap_count_as_held_by_this_history(directory: Path) -> None:
+    make_node_2(directory)
+    recover(directory)
+    with closing(open_directory(CONFIG, str(directory)).log) as log:
+        log.append(_log.pack(_log.KIND_POST, b"ops", b'"User":"u","Message":"new"'), log.last_term, 0)
+        held = asyncio.run(Tally(log, 1).holdings(log.last_index, "raft-chat"))
+    assert (held.counts, held.is_partial) == ({"posts": 3}, False)
 
 
 def test_recovered_node_starts_from_its_older_snapshot_if_the_newer_is_damaged(directory: Path) -> None:

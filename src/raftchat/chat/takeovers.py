@@ -40,6 +40,8 @@ class TakeOver(Value):
     """The survivor's last entry of the ended epoch."""
     complete_time_ms: Natural
     """The time up to which the survivor has everything that was acknowledged."""
+    kept_term: Natural = 0
+    """The term of the entry at `kept_index`. From `SAFEGUARDS_LEVEL` on."""
 
 
 class Takeovers(Part):
@@ -50,6 +52,8 @@ class Takeovers(Part):
         super().__init__(journal)
         self.kept: dict[int, int] = {}
         """For each ended epoch, oldest first, the last of its entries that the cluster still has."""
+        self.ends: dict[int, tuple[int, int]] = {}
+        """For the epochs that ended from `SAFEGUARDS_LEVEL` on: the term of that entry, and the takeover's time."""
 
     def __len__(self) -> int:
         return len(self.kept)
@@ -70,14 +74,16 @@ class Takeovers(Part):
             notice += f"\n{_LINKS_ENDED}"
         state.tell(TakenOver(given.node, given.ended_epoch, given.epoch, entry.index, notice))
         if has_safeguards:
+            self.ends[given.ended_epoch] = given.kept_term, entry.time_ms
             state.tell(EntriesLost(entry, given.complete_time_ms))
 
     @on(Restored)
     def _forget_all(self, state: ChatState, restored: Restored) -> None:
-        self.kept = {}
+        self.kept, self.ends = {}, {}
 
     def to_json(self) -> Any:
-        return [list(each) for each in self.kept.items()]
+        return [[epoch, index, *self.ends.get(epoch, ())] for epoch, index in self.kept.items()]
 
     def load(self, value: Any, state: ChatState) -> None:
-        self.kept = dict(msgspec.convert(value, list[tuple[Positive, Natural]]))
+        self.kept = dict(msgspec.convert([row[:2] for row in value], list[tuple[Positive, Natural]]))
+        self.ends = {row[0]: msgspec.convert(row[2:], tuple[Natural, Natural]) for row in value if row[2:]}

@@ -31,7 +31,10 @@ def append(log: _log.Log, hard: HardStateFile, own: Identity) -> None:
     assert takeover is not None
     appended = log.last_index - takeover.kept_index - takeover.gap
     assert appended >= 0
-    command = TakeOver(own.member_id, own.ended_epochs[-1], own.epoch, takeover.kept_index, takeover.complete_time_ms)
+    kept_term = log.term_at(takeover.kept_index + takeover.gap) if takeover.level >= SAFEGUARDS_LEVEL else 0
+    command = TakeOver(
+        own.member_id, own.ended_epochs[-1], own.epoch, takeover.kept_index, takeover.complete_time_ms, kept_term
+    )
     records = [
         _log.pack(_log.KIND_MEMBERSHIP, b"", Membership({own.member_id: own.own_url}).encode()),
         # No older member is left that could hold the level back.

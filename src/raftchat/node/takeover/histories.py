@@ -192,12 +192,17 @@ class Histories:
         return max(1, round(now_ms - self._led_since_ms))
 
     def _forks(self) -> dict[int, Fork]:
-        entries, forks = self._host.log, {}
+        entries, takeovers, forks = self._host.log, self._host.state().takeovers, {}
         for epoch in self._own.ended_epochs:
-            if (index := self._host.state().takeovers.kept.get(epoch)) is not None:
+            if (index := takeovers.kept.get(epoch)) is not None:
                 try:
-                    age_ms = _wall_ms() - entries.entries(index + 1, index + 1)[0].time_ms
-                    forks[epoch] = Fork(index, entries.term_at(index), age_ms if age_ms >= 0 else None)
+                    # A takeover of version 0.5.0 has left these only in the log.
+                    term, time_ms = takeovers.ends.get(epoch) or (
+                        entries.term_at(index),
+                        entries.entries(index + 1, index + 1)[0].time_ms,
+                    )
+                    age_ms = _wall_ms() - time_ms
+                    forks[epoch] = Fork(index, term, age_ms if age_ms >= 0 else None)
                 except (IndexError, _log.LogError):
                     forks[epoch] = Fork(index, 0, None)
         return forks

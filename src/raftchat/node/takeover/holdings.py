@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import asyncio
 import copy
+import os
 from bisect import bisect_right
 from collections.abc import Iterable
+from contextlib import closing
 
 import orjson
 
@@ -32,6 +34,7 @@ from raftchat.chat.team.emoji import KIND_EMOJI
 from raftchat.chat.team.groups import KIND_GROUP
 from raftchat.chat.team.member_rights import KIND_MEMBER_RIGHTS
 from raftchat.datadir.histories import NAMED_MAX, Fork, Holdings
+from raftchat.maintenance.compaction import SPAN_MAX_ENTRIES
 
 _OTHER_KINDS = (
     *(KIND_ACCESS, KIND_BOT, KIND_CREATE_ROOM, KIND_EMOJI, KIND_EXTERNAL, KIND_FACTOR),
@@ -78,12 +81,13 @@ class Tally:
     async def _count(self, held: Holdings, index: int, last_index: int, notice: bytes) -> None:
         log = self._log
         while index < (last_index := min(last_index, log.last_index)):
-            if index < log.first_index - 1:
-                held.is_partial, index = True, log.first_index - 1
-                continue
             try:
-                entries = log.entries(index + 1, last_index, _STEP_BYTES)
-            except _log.LogError:  # The scrub reports the damage.
+                if index < log.first_index - 1:
+                    entries, index = self._read_older(held, index, last_index)
+                else:
+                    entries = log.entries(index + 1, last_index, _STEP_BYTES)
+                    index = entries[-1].index
+            except (_log.LogError, OSError):  # The scrub reports the damage.
                 held.is_partial = True
                 return
             for entry in entries:
@@ -91,8 +95,22 @@ class Tally:
                     _count_account(held, entry)
                 elif entry.kind in _KEYS and not (entry.kind == KIND_POST and notice in entry.value):
                     _add(held, _KEYS[entry.kind], entry)
-            index = entries[-1].index
             await asyncio.sleep(0)
+
+    def _read_older(self, held: Holdings, index: int, last_index: int) -> tuple[list[_log.Entry], int]:
+        """Read on from before the last compacted segment, which may be only a takeover's gap in the IDs.
+
+        Returns some entries after `index`, and the index up to which there are no others.
+        """
+        segment = next(each for each in self._log.segments() if each.last_index > index)
+        if segment.revision or segment.base_index > index + 1:
+            is_gap = segment.last_index - segment.base_index >= SPAN_MAX_ENTRIES and segment.base_index <= index + 1
+            held.is_partial |= not is_gap
+            return [], segment.last_index if segment.revision else segment.base_index - 1
+        with closing(_log.LogReader(os.path.dirname(segment.path))) as reader:
+            reader.add_segment(segment.sequence, segment.base_index)
+            entries = reader.entries(index + 1, min(last_index, segment.last_index), _STEP_BYTES)
+        return entries, entries[-1].index
 
 
 def _count_account(held: Holdings, entry: _log.Entry) -> None:
