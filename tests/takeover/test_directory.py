@@ -22,6 +22,7 @@ import xxhash
 
 from raftchat import _log
 from raftchat.chat.feature_level import KIND_LEVEL
+from raftchat.chat.messages.keys import meta_of
 from raftchat.chat.takeovers import KIND_TAKEOVER
 from raftchat.cli import systemd
 from raftchat.config import Config
@@ -114,6 +115,16 @@ def test_gap_in_the_ids_takes_no_space_and_survives_a_restore_and_an_export(dire
     assert invoke("export", str(tmp_path / "all.jsonl"), "--data-dir", str(tmp_path / "restored")).exit_code == 0
     lines = map(json.loads, (tmp_path / "all.jsonl").read_text().splitlines())
     assert [line["ID"] for line in lines if "Message" in line] == [1, 2, 3, 8 + SKIPPED_IDS]
+
+
+def test_idempotency_key_of_a_kept_post_is_still_known(directory: Path) -> None:
+    make_node_2(directory)
+    meta = meta_of(b"key", b"ops", value := b'"User":"u","Message":"once"')
+    with closing(open_directory(CONFIG, str(directory)).log) as log:
+        log.append(_log.pack(_log.KIND_POST, b"ops", value, meta), 7, 5000)
+    recover(directory)
+    with closing((opened := open_directory(CONFIG, str(directory))).log):
+        assert opened.start.keys.find(meta, 5000).post_id == 5
 
 
 def test_posts_on_both_sides_of_the_gap_count_as_held_by_this_history(directory: Path) -> None:

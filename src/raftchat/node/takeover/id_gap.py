@@ -112,5 +112,5 @@ def _replay(start: InitialState, reader: _log.LogReader, last_index: int) -> Non
         for entry in reader.entries(first, last):
             if entry.kind == _log.KIND_MEMBERSHIP:
                 start.membership = entry.value
-            elif len(entry.meta) == META_SIZE_BYTES:
-                start.keys.add(entry.index, entry.time_ms, entry.meta)
+            elif len(entry.meta) >= META_SIZE_BYTES:
+                start.keys.add(entry.index, entry.time_ms, entry.meta[:META_SIZE_BYTES])
