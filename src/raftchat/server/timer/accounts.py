@@ -82,11 +82,12 @@ def _sign_up_text(name: str, pending: Pending, words: Markdown) -> str:
 
 
 def _loss_text(complete_time_ms: int, words: Markdown) -> str:
+    time = f"{rfc3339(complete_time_ms)[:16].decode().replace('T', ' ')} UTC"
     return "⚠️ " + words.t(
         "The chat was recovered after a failure of its servers. Messages from after {time} may be missing, and those"
         " that were deleted or edited since may be back as they were. If you have since deleted something, changed your"
         " password, ended a login or removed somebody from a room, do that again.",
-        time=f"{rfc3339(complete_time_ms)[:16].decode().replace('T', ' ')} UTC",
+        time=time,
     )
 
 
