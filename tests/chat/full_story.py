@@ -415,7 +415,9 @@ class FullStory(Story):
         return [
             restart_turns.TakeTurn(claim, turns.changed_at).command(),
             restart_turns.EndTurn(turn.id if turn else 1, pick(("ready", "unused", "overdue", "reverted"))).command(),
-            restart_turns.ForgetFailures().command(),
+            # Failures are rare, since a takeover ends a turn without one.
+            *[restart_turns.EndTurn(turn.id if turn else 1, "overdue").command()] * 4 * bool(turns.current),
+            *[restart_turns.ForgetFailures().command()] * (5 if turns.failures else 1),
         ]
 
     def _schedule(self):

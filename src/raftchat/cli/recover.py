@@ -30,7 +30,6 @@ from raftchat.datadir import joined, notes, writable
 from raftchat.datadir.cluster_view import Standing
 from raftchat.datadir.histories import ADDRESSES, Addresses
 from raftchat.datadir.ownership import log_directory
-from raftchat.datadir.segment_files import SMALL_BYTES
 from raftchat.node.takeover import survivor
 from raftchat.node.takeover.signs import signs_of_life, ways_to
 from raftchat.node.takeover.survey import survey
@@ -219,9 +218,7 @@ def _addresses(data_dir: str, options: dict[str, Any]) -> Addresses:
 
 
 def _config_of(data_dir: str) -> Config:
-    size_bytes = segment_size_of(log_directory(data_dir))
-    # An interrupted takeover may have left a small segment as the newest.
-    return Config() if size_bytes == SMALL_BYTES else Config(segment_size_bytes=size_bytes)
+    return Config(segment_size_bytes=segment_size_of(log_directory(data_dir)))
 
 
 def _watch(verdict: Verdict, ask_again: Callable[[], None], wait_ms: int) -> None:
