@@ -72,6 +72,7 @@ class Node:
     def __init__(self, directory: Path) -> None:
         self._log = _log.Log(str(directory), new_segment_id=itertools.count(1).__next__, segment_size_bytes=1 << 20)
         self.reader = _log.LogReader(str(directory))
+        self.entries = self.reader.entries
         self._known: set[int] = set()
         self.state = ChatState()
         self._hub, self.faults = Hub(), strict_faults()
