@@ -13,7 +13,7 @@ from raftchat.chat.errors import NewerState
 from raftchat.chat.state import ChatState
 from raftchat.cli import output
 from raftchat.cli.param_types import GivenPath
-from raftchat.cli.source_directory import source_directory
+from raftchat.cli.source_directory import installed_directory
 from raftchat.console import terminal
 from raftchat.console.exits import CANNOT_START, CORRUPT, DONE
 from raftchat.datadir import found_damage
@@ -43,7 +43,8 @@ def verify(directory: str | None, as_json: bool) -> None:
     of the faults, and repairs them from the other members. The default is the installed node's directory.
     """
     output.setup_logging("verify")
-    directory = directory or source_directory(None, 1)
+    if not (directory := directory or installed_directory()):
+        raise click.UsageError("Missing argument 'DIRECTORY'.")
     with output.exit_on_error(), output.progress(f"Reading {directory}") as on_progress:
         report = verify_directory(directory, on_progress, oldest_message)
     damaged = [*report.corrupt, *(fault for fault in report.unreadable if fault.remedy == FAILING)]
