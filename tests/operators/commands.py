@@ -1,0 +1,114 @@
+"""What an operator may type on a server, with the steps that the manual puts around it."""
+
+import re
+import shutil
+from itertools import count
+
+_NUMBERS = count()
+
+
+def _new_path(day, name):
+    return day.cluster.directory / f"{name}-{next(_NUMBERS)}"
+
+
+def _key(node):
+    return node.command[node.command.index("--cluster-key-file") :][:2]
+
+
+def _other(day, node):
+    return day.cluster[node.id % 3 + 1]
+
+
+def _move_away(day, node):
+    day.stop(node)
+    shutil.move(day.directory(node), _new_path(day, "old"))
+
+
+def _backup_of(day, node):
+    return day.cluster.directory / f"backup-{node.id}"
+
+
+def prepare(day):
+    """Leave on each server what earlier days have left there: a backup, and a plain copy."""
+    for node in day.cluster:
+        assert day.type(node, "backup", _backup_of(day, node), "--data-dir", day.directory(node))
+        shutil.copytree(day.directory(node), day.cluster.directory / f"copy-{node.id}")
+
+
+def _typed(*arguments):
+    """Return a command with these arguments, of which a function of the day and the node is called first."""
+    return lambda day, node: day.type(node, *(each(day, node) if callable(each) else each for each in arguments))
+
+
+def _data(day, node):
+    return day.directory(node)
+
+
+def _new(day, node):
+    return _new_path(day, "file")
+
+
+def _own_id(day, node):
+    return node.id
+
+
+def _other_id(day, node):
+    return _other(day, node).id
+
+
+def _import_in_place(day, node):
+    (export := _new_path(day, "export")).write_text('{"Export":1}\n{"Account":"zoe"}\n')
+    day.type(node, "import", "jsonl", export, "--data-dir", day.directory(node))
+
+
+HARMLESS = {
+    "status": _typed("status"),
+    "restart": _typed("restart", "--timeout", "5s", "--data-dir", _data),
+    "backup": _typed("backup", _new, "--data-dir", _data),
+    "verify": _typed("verify", _data),
+    "export": _typed("export", _new, "--data-dir", _data),
+    "transfer to itself": _typed("member", "transfer", _own_id),
+    "invite": _typed("member", "invite", "--replace", _other_id),
+    "dismiss": _typed("dismiss", "no_alarm"),
+    "trust in place": _typed("trust", _data),
+    "restore in place": _typed("restore", _backup_of, "--data-dir", _data),
+    "import in place": _import_in_place,
+    "key in place": _typed("key", "new", lambda day, node: _key(node)[1]),
+}
+"""These must leave the cluster as it is, whatever they answer."""
+
+
+def _recover(day, node):
+    day.stop(node)
+    day.type(node, "recover", "--yes", "--wait", "0", "--data-dir", day.directory(node), *_key(node))
+    day.start(node)
+
+
+def _restore_alone(day, node):
+    _move_away(day, node)
+    alone = day.cluster.peers[node.id - 1]
+    if said := day.type(node, "restore", _backup_of(day, node), "--cluster", alone, "--data-dir", day.directory(node)):
+        day.restored[node.id] = int(re.findall(r"entry (\d+)", said)[0])
+        node.set_option("--cluster", alone)
+        node.set_option("--id", "1")
+    day.start(node)
+
+
+def _trust_old_copy(day, node):
+    _move_away(day, node)
+    (day.directory(node).parent / "filler").unlink(missing_ok=True)
+    shutil.copytree(day.cluster.directory / f"copy-{node.id}", day.directory(node))
+    day.type(node, "trust", day.directory(node))
+    day.start(node)
+
+
+GRAVE = {
+    "recover": _recover,
+    "restore": _restore_alone,
+    "trust": _trust_old_copy,
+    "remove itself": _typed("member", "remove", _own_id),
+    "remove another": _typed("member", "remove", _other_id, "--force"),
+    "demote": _typed("member", "demote", _other_id),
+    "restart now": _typed("restart", "--now", "--timeout", "5s", "--data-dir", _data),
+}
+"""These may end nodes, or begin another history."""

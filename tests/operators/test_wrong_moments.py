@@ -1,0 +1,90 @@
+"""Each operator's command is given at a wrong moment: once, twice, or on two servers.
+
+Afterwards, each acknowledged message is in the chat or was named to an administrator, and health is `ok` only if one
+chat answers.
+"""
+
+from contextlib import ExitStack, suppress
+from itertools import product
+from random import Random, randrange
+
+import pytest
+
+from tests.operators.commands import GRAVE, HARMLESS, prepare
+from tests.operators.day import Day
+from tests.support.fresh import FRESH
+from tests.support.nodes import namespaces
+from tests.support.nodes.clocks import needs_faketime
+from tests.support.nodes.cluster import Node
+from tests.support.waiting import wait_for
+
+pytestmark = [
+    pytest.mark.process,
+    needs_faketime,
+    pytest.mark.skipif(not namespaces.AVAILABLE, reason="network namespaces need root and iproute2"),
+]
+MOMENTS = ("cut_off", "behind", "full", "wrongly_dated")
+MANNERS = ("once", "twice", "on two servers")
+SEED = randrange(10**6) if FRESH else 0
+"""A failed test has its seed in its name. Put it here to repeat it."""
+IN_EVERY_RUN = ("recover", "cut_off")
+
+
+def days():
+    """Yield each grave command at each moment. The seed spreads the manners and the harmless commands over these."""
+    random = Random(SEED)
+    harmless = random.sample(sorted(HARMLESS), len(HARMLESS))
+    for number, (grave, moment) in enumerate(product(GRAVE, MOMENTS)):
+        row, column = divmod(number, len(MOMENTS))
+        manner, others = MANNERS[(row + column + SEED) % len(MANNERS)], harmless[row % 4 :: 4]
+        marks = () if (grave, moment) == IN_EVERY_RUN else pytest.mark.deep
+        name = f"{grave}-{moment}-{manner}-{SEED}"
+        yield pytest.param([*others, grave], moment, manner, random.randrange(10**6), id=name, marks=marks)
+
+
+@pytest.fixture
+def day():
+    with ExitStack() as stack:
+        yield (day := Day(stack))
+        print(day.report())
+
+
+def settled_chats(day):
+    """Wait until a chat answers, and until no node calls it healthy that there are two. Returns the chats."""
+
+    def probe():
+        chats = day.chats()
+        verdicts = [health["Verdict"] for node in day.cluster if (health := day.health(node))]
+        return chats if len(chats) == 1 or (chats and "ok" not in verdicts) else None
+
+    return wait_for("one chat answers, or health tells of two", probe, 60, 0.5)
+
+
+def unnamed_losses(day):
+    """The acknowledged messages that are neither in the one chat that answers, nor named to its administrator."""
+    first, *others = settled_chats(day)
+    for node in (node for chat in others for node in chat):
+        day.stop(node)  # As health advises.
+    lost = day.acknowledged.keys() - {message["Message"] for message in day.messages(first[0])}
+    if first[0].id in day.restored:  # The operator has chosen an older state, and the command has said which.
+        return {text for text in lost if day.acknowledged[text] <= day.restored[first[0].id]}
+    return lost and lost - day.named_messages(first[0])
+
+
+@pytest.mark.parametrize(("commands", "moment", "manner", "seed"), list(days()))
+def test_command_at_a_wrong_moment_loses_nothing_unnamed_and_health_stays_true(day, commands, moment, manner, seed):
+    first, second = Random(seed).sample(day.cluster.nodes, 2)
+    day.post_everywhere()
+    prepare(day)
+    wait_for("all is well", lambda: day.health(first)["Verdict"] == "ok" and len(day.post_everywhere()) == 3)
+    getattr(day, moment)(first)
+    for name in commands:
+        for node in {"once": [first], "twice": [first, first], "on two servers": [first, second]}[manner]:
+            (HARMLESS | GRAVE)[name](day, node)
+        day.post_everywhere()
+    with suppress(TimeoutError):  # Whoever can take posts now shall have some that the others may lack.
+        wait_for("all take posts", lambda: len(day.post_everywhere()) == sum(map(Node.running, day.cluster)), 8, 1)
+    day.mend()
+    wait_for("each message is kept or named", lambda: not unnamed_losses(day), 90, 1)
+    dates = {message["PostedAt"][:4] for message in day.messages(settled_chats(day)[0][0])}
+    assert len(dates) == 1, "a wrong clock has dated a message"
