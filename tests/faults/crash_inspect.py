@@ -22,7 +22,7 @@ from raftchat.datadir.hard_state import OsFile
 from raftchat.node.open_directory import OpenDirectory, open_directory
 from tests.support.storage.store import small_config
 
-NEEDED = {"identity", "hard-state", "LOCK", "life"}
+NEEDED = {"identity", "hard-state", "LOCK", "life", "pings-paused"}
 
 
 @dataclass(slots=True)

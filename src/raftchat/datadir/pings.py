@@ -10,6 +10,7 @@ import os
 from pathlib import Path
 
 from raftchat.datadir import notes
+from raftchat.datadir.files import write_durably
 
 PAUSED = "pings-paused"
 _ERROR = "ping-error"
@@ -17,7 +18,8 @@ _ERROR = "ping-error"
 
 def pause(data_dir: str) -> None:
     """Stop the pings until the administrator deletes the note. Durable on return. Raises OSError."""
-    notes.write(data_dir, PAUSED, "Delete this file to let the restored node request its --ping-url.", durably=True)
+    text = b'"Delete this file to let the restored node request its --ping-url."'
+    write_durably(os.path.join(data_dir, PAUSED), text)
 
 
 def is_paused(data_dir: str) -> bool:
