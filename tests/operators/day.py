@@ -45,8 +45,8 @@ class Day:
             stack.callback(node.kill)
         cluster.start()
         (password := cluster.directory / "password").write_text(PASSWORD)
-        assert self.type(first := cluster[1], "user", "add", "ada", "--admin", "--password-file", password)
-        self._tokens = dict.fromkeys((node.id for node in cluster), token_of(first, "ada"))
+        assert self.type(cluster[1], "user", "add", "ada", "--admin", "--password-file", password)
+        self._tokens = dict.fromkeys((node.id for node in cluster), token_of(cluster[1], "ada"))
 
     def directory(self, node):
         return self.cluster.directory / f"disk-{node.id}" / "data"
