@@ -136,6 +136,7 @@ def test_a_moved_directory_just_works(new_cluster: Callable[..., Cluster]) -> No
     subprocess.run(["cp", "-a", copied.data_dir, elsewhere], check=True)
     shutil.rmtree(copied.data_dir)
     os.rename(elsewhere, copied.data_dir)
+    assert "has a leader" in " ".join(command("trust", copied.data_dir).split())
     copied.start()
     copied.wait_ready()
     wait_whole(copied)

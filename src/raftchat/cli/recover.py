@@ -9,7 +9,6 @@ import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from math import ceil
-from pathlib import Path
 from typing import Any
 
 import click
@@ -18,15 +17,15 @@ from raftchat import dns_steps
 from raftchat.backup.directory_writer import segment_size_of
 from raftchat.backup.recency import Recency, recency_of
 from raftchat.chat.takeovers import SAFEGUARDS_LEVEL
-from raftchat.cli import installed, output, stopped_node, systemd
+from raftchat.cli import output, stopped_node, systemd
 from raftchat.cli.dns import echo_steps
 from raftchat.cli.node_options import DEFAULT_PORT
 from raftchat.cli.param_types import Age, GivenPath, Number
-from raftchat.cli.serve_options import peer_files_of
+from raftchat.cli.peer_access import directory_and_service, known_options, other_members, security_of
 from raftchat.cli.settings import option
 from raftchat.config import Config
 from raftchat.console.exits import NodeFailed
-from raftchat.datadir import joined, notes, writable
+from raftchat.datadir import notes, writable
 from raftchat.datadir.cluster_view import Standing
 from raftchat.datadir.histories import ADDRESSES, Addresses
 from raftchat.datadir.ownership import log_directory
@@ -34,9 +33,7 @@ from raftchat.node.takeover import survivor
 from raftchat.node.takeover.signs import signs_of_life, ways_to
 from raftchat.node.takeover.survey import survey
 from raftchat.node.takeover.survivor import Survivor
-from raftchat.node.takeover.verdict import Place, Verdict
-from raftchat.peers import key_file
-from raftchat.peers.security import PeerSecurity
+from raftchat.node.takeover.verdict import Verdict
 from raftchat.units import format_duration, rfc3339
 
 _ROUND_S = 1.0
@@ -89,14 +86,14 @@ Exit codes: 0 done, 1 refused, 2 wrong usage, 3 the directory is in use or not a
 def recover(data_dir: str | None, yes: bool, wait_ms: int, lost: tuple[int, ...], **files: str | None) -> None:
     """Make this node the only member of its cluster, because the majority of the servers is lost for good."""
     output.setup_logging("recover")
-    data_dir, node = _chosen(data_dir)
+    data_dir, node = directory_and_service(data_dir)
     is_service = node is not None and systemd.is_running() and (systemd.UNIT_DIRECTORY / systemd.NODE).exists()
     if is_service and os.geteuid() != 0:
         raise click.ClickException("Only root can stop and start the node: run this command with sudo.")
     try:
         with output.as_failure():
             found = survivor.read(data_dir)
-            options = _options(data_dir, node, files)
+            options = known_options(data_dir, node, files)
             if not found.is_alone:
                 writable.require_writable(data_dir)
                 _recover(data_dir, found, options, wait_ms, lost, yes=yes, is_service=is_service)
@@ -119,35 +116,6 @@ def recover(data_dir: str | None, yes: bool, wait_ms: int, lost: tuple[int, ...]
     _say_what_is_left(found, _addresses(data_dir, options).domain, is_service=is_service)
 
 
-def _chosen(data_dir: str | None) -> tuple[str, installed.InstalledNode | None]:
-    """Return the data directory, and the installed node if the directory is that node's."""
-    node = installed.node() if data_dir is None or os.access(systemd.CONFIG, os.R_OK) else None
-    if node is not None and (data_dir is None or os.path.realpath(data_dir) == os.path.realpath(node.data_dir)):
-        return node.data_dir, node
-    if data_dir is None:
-        raise click.UsageError("no service is installed here: stop the node, and name its directory with --data-dir")
-    return os.path.abspath(data_dir), None
-
-
-def _options(data_dir: str, node: installed.InstalledNode | None, files: dict[str, str | None]) -> dict[str, Any]:
-    """Return the node's options as far as they are known, with `cluster` as a list."""
-    key, state = Path(data_dir, joined.KEY_NAME), joined.load(Path(data_dir))
-    options: dict[str, Any] = {"cluster-key-file": str(key)} if key.exists() else {}
-    options |= state.options_in(Path(data_dir)) if state else {}
-    options["cluster"] = options.get("cluster", "").split(",")
-    options |= node.options | {"cluster": node.cluster} if node else {}
-    return options | {name.replace("_", "-"): path for name, path in files.items() if path}
-
-
-def _security(url: str, options: dict[str, Any]) -> PeerSecurity:
-    certificates = peer_files_of([url], None, options.get("peer-cert"), options.get("peer-key"), options.get("peer-ca"))
-    if not (path := options.get("cluster-key-file")):
-        return certificates.load()
-    with open(path, "rb") as file:  # `key_file.load` would refuse root a file that belongs to the node's user.
-        keys = key_file.parse(file.read(key_file.FILE_SIZE_MAX_BYTES + 1), path)
-    return PeerSecurity(keys, tls=certificates.load().tls)
-
-
 def _recover(
     data_dir: str,
     found: Survivor,
@@ -158,10 +126,8 @@ def _recover(
     yes: bool,
     is_service: bool,
 ) -> None:
-    own, security = found.own, _security(found.own.own_url, options)
-    # The options may name members that a node which is still catching up has not met in its log.
-    urls = {url: node for node, url in (*enumerate(options["cluster"], 1), *found.membership.members.items())}
-    places = [Place(node, url) for url, node in urls.items() if url and url != own.own_url and node != own.member_id]
+    own, security = found.own, security_of(found.own.own_url, options)
+    places = other_members(found, options)
     ways = ways_to(places, _addresses(data_dir, options), int(options.get("port", DEFAULT_PORT)))
 
     def ask(verdict: Verdict) -> None:

@@ -9,10 +9,18 @@ import click
 
 from raftchat.cli import output
 from raftchat.cli.param_types import GivenPath
-from raftchat.datadir import identity, incarnation, lock
+from raftchat.cli.peer_access import directory_and_service, known_options, other_members, security_of
+from raftchat.console.exits import NodeFailed
+from raftchat.datadir import identity, incarnation, lock, saved_options
+from raftchat.datadir.cluster_view import ClusterView
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.lock import DirectoryLock
+from raftchat.node.takeover import survivor
+from raftchat.node.takeover.fate import has_leader
+from raftchat.node.takeover.survey import survey
+from raftchat.node.takeover.verdict import Place
 
+_CREDENTIALS = ("cluster-key-file", "peer-cert", "peer-key", "peer-ca")
 EPILOG = """
 \b
   systemctl stop raft-chat                  on every machine
@@ -23,9 +31,9 @@ A node whose directory is a copy must recover from the other nodes before it vot
 is no leader. Use this command for directories that were copied while all nodes were stopped, or that only look like
 copies after a system change. Trusting a majority of them is enough.
 
-NEVER trust a copy if its node has written anything since the copy was made: messages acknowledged since then may be
-lost on all nodes. Start the node without this command, and it recovers. Or create a new cluster from the best copy with
-raft-chat restore.
+A copy that is older than its node's last write lacks acknowledged messages, and trusting it may lose them on all nodes.
+So the command asks the other members, and trusts nothing while one has a leader. If they are stopped, it cannot know:
+for such a copy, create a new cluster with raft-chat restore.
 
 Exit codes: 0 done, 2 wrong usage, 3 the node runs, or this directory has to recover, 4 corrupt data.
 """
@@ -40,13 +48,35 @@ def trust(directory: str) -> None:
         if identity.load(directory) is None:
             raise StorageError(f"{directory} is not the data directory of a node: it has no identity file")
         with closing(DirectoryLock(directory)):
-            trusted = incarnation.trust(directory)
+            is_copy = incarnation.resume(directory).recovering in incarnation.LOOKS_COPIED
+            serving = _serving_member(directory) if is_copy else None
+            trusted = serving is None and incarnation.trust(directory)
             _chown_to_owner(directory)
+    if serving is not None:
+        output.say(f"{directory}: nothing to do. {serving} has a leader, so start this node, and it recovers.")
+        return
     click.echo(
         f"{directory}: the node counts as soon as it is started"
         if trusted
         else f"{directory}: nothing to do, as it is no copy: the node counts as it is"
     )
+
+
+def _serving_member(directory: str) -> Place | None:
+    """Return a member that has a leader. Then the cluster has gone on, and the copy may lack what it acknowledged."""
+    try:
+        found, recorded = survivor.read(directory), saved_options.load(directory)
+        options = {name: recorded[name] for name in _CREDENTIALS if name in recorded}
+        options |= known_options(*directory_and_service(directory), {})
+        own, security = found.own, security_of(found.own.own_url, options)
+    except (StorageError, OSError, NodeFailed, click.ClickException) as error:
+        output.say(f"The other members were not asked whether they have gone on: {error}", err=True)
+        return None
+    history = own.cluster_id, own.epoch
+    for place, view in survey(other_members(found, options), own.member_id, security).items():
+        if isinstance(view, ClusterView) and (view.cluster_id, view.epoch) == history and has_leader(view):
+            return place
+    return None
 
 
 def _chown_to_owner(directory: str) -> None:

@@ -1,0 +1,54 @@
+"""Finds out where a stopped node's peers are, and how to prove to them that a command speaks for that node."""
+
+from __future__ import annotations
+
+import os
+from pathlib import Path
+from typing import Any
+
+import click
+
+from raftchat.cli import installed, systemd
+from raftchat.cli.serve_options import peer_files_of
+from raftchat.datadir import joined
+from raftchat.node.takeover.survivor import Survivor
+from raftchat.node.takeover.verdict import Place
+from raftchat.peers import key_file
+from raftchat.peers.security import PeerSecurity
+
+
+def directory_and_service(data_dir: str | None) -> tuple[str, installed.InstalledNode | None]:
+    """Return the data directory, and the installed node if the directory is that node's."""
+    node = installed.node() if data_dir is None or os.access(systemd.CONFIG, os.R_OK) else None
+    if node is not None and (data_dir is None or os.path.realpath(data_dir) == os.path.realpath(node.data_dir)):
+        return node.data_dir, node
+    if data_dir is None:
+        raise click.UsageError("no service is installed here: stop the node, and name its directory with --data-dir")
+    return os.path.abspath(data_dir), None
+
+
+def known_options(data_dir: str, node: installed.InstalledNode | None, files: dict[str, str | None]) -> dict[str, Any]:
+    """Return the node's options as far as they are known, with `cluster` as a list."""
+    key, state = Path(data_dir, joined.KEY_NAME), joined.load(Path(data_dir))
+    options: dict[str, Any] = {"cluster-key-file": str(key)} if key.exists() else {}
+    options |= state.options_in(Path(data_dir)) if state else {}
+    options["cluster"] = options.get("cluster", "").split(",")
+    options |= node.options | {"cluster": node.cluster} if node else {}
+    return options | {name.replace("_", "-"): path for name, path in files.items() if path}
+
+
+def security_of(url: str, options: dict[str, Any]) -> PeerSecurity:
+    """Load the key or the certificates that the options name. Raises OSError, NodeFailed, UsageError."""
+    certificates = peer_files_of([url], None, options.get("peer-cert"), options.get("peer-key"), options.get("peer-ca"))
+    if not (path := options.get("cluster-key-file")):
+        return certificates.load()
+    with open(path, "rb") as file:  # `key_file.load` would refuse root a file that belongs to the node's user.
+        keys = key_file.parse(file.read(key_file.FILE_SIZE_MAX_BYTES + 1), path)
+    return PeerSecurity(keys, tls=certificates.load().tls)
+
+
+def other_members(found: Survivor, options: dict[str, Any]) -> list[Place]:
+    own = found.own
+    # The options may name members that a node which is still catching up has not met in its log.
+    urls = {url: node for node, url in (*enumerate(options["cluster"], 1), *found.membership.members.items())}
+    return [Place(node, url) for url, node in urls.items() if url and url != own.own_url and node != own.member_id]
