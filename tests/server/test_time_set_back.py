@@ -8,6 +8,7 @@ import pytest
 
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.set_backs import SetTimeBack
+from raftchat.chat.takeovers import TakeOver
 from raftchat.ipc import frames
 from raftchat.ipc.cluster_time import boot_ms
 from raftchat.server.health import notices
@@ -127,6 +128,30 @@ def test_room_that_was_deleted_on_the_wrong_date_leaves_the_trash_a_week_later(c
     assert chat.ask("POST", "/rooms/old/trash", chat.ada).is_success
     chat.set_back()
     assert [each["ExpiresAt"] for each in chat.get("/team/trash")] == [text_of(8)]
+
+
+def test_room_that_was_deleted_while_the_clock_was_behind_keeps_its_week_in_the_trash(chat):
+    chat.leap()
+    chat.set_back(is_certain=False)
+    chat.on_day(2)
+    chat.write(chat.ada, "x", "old")
+    assert chat.ask("POST", "/rooms/old/trash", chat.ada).is_success
+    assert [each["ExpiresAt"] for each in chat.get("/team/trash")] == [text_of(367 + 7)]
+
+
+@pytest.mark.parametrize(("is_certain", "until_ms"), [(True, day(1)), (False, None)])
+def test_export_keeps_dates_that_only_a_clock_which_was_behind_has_contradicted(chat, is_certain, until_ms):
+    chat.leap()
+    id = chat.write(chat.ada, "x")
+    chat.set_back(is_certain=is_certain)
+    assert [chat.state.set_backs.exported_until_ms(id, day(number)) for number in (2, 367)] == [day(1), until_ms]
+
+
+def test_takeover_from_the_wrong_date_keeps_its_age(chat):
+    chat.on_day(366, TakeOver(1, 1, 9, 5, day(0), 1).command())
+    chat.on_day(368)
+    chat.set_back(3)
+    assert chat.state.takeovers.ends == {1: (1, day(1))}
 
 
 def test_messages_are_found_by_date_and_by_slacks_ts_on_both_sides(chat):

@@ -32,6 +32,7 @@ URLS = [f"http://10.0.0.{node}:12379" for node in (1, 2, 3)]
 BEFORE = Holdings(5, {"posts": 2}, last_time_ms=NOW_MS - AGE_MS - 1)
 SINCE = replace(BEFORE, last_time_ms=NOW_MS - 1)
 FORMER = History("c", 1, URLS[0], (1,), holds={9: BEFORE})
+UNDATED = {1: Fork(5, 0, None)}
 SURVIVOR = History("c", 3, URLS[2], (1, 9), {1: Fork(5, 1, AGE_MS)}, holds={1: Holdings(5, {"posts": 2})})
 
 
@@ -49,7 +50,8 @@ def fellow(history: History | None, *, has_leader: bool = False) -> ClusterView:
         (FORMER, [fellow(replace(FORMER, goes_on={9: True}))], SURVIVOR, Fate.NEVER_STOPPED),
         (FORMER, [fellow(replace(FORMER, goes_on={9: False}))], SURVIVOR, Fate.GOES_ON),
         (replace(FORMER, holds={9: SINCE}), [], SURVIVOR, Fate.GOES_ON),
-        (FORMER, [], replace(SURVIVOR, forks={1: Fork(5, 0, None)}), Fate.GOES_ON),
+        (FORMER, [], replace(SURVIVOR, forks=UNDATED), Fate.GOES_ON),
+        (replace(FORMER, served_ms=1, holds={9: Holdings(5)}), [], replace(SURVIVOR, forks=UNDATED), Fate.GOES_ON),
         (FORMER, [fellow(None, has_leader=True)], SURVIVOR, Fate.GOES_ON),
         (FORMER, [fellow(None)], None, Fate.ENDS),
         (replace(FORMER, served_ms=1), [], None, Fate.GOES_ON),

@@ -64,6 +64,20 @@ class SetBacks(Part):
                 time_ms = min(time_ms, each.to_ms)
         return time_ms
 
+    def latest_ms(self, time_ms: int) -> int:
+        """Return what the present may really be, if the last correction came from a clock that is behind."""
+        if not self.all or (last := self.all[-1]).is_certain or time_ms >= last.from_ms:
+            return time_ms
+        return time_ms + last.from_ms - last.to_ms
+
+    def exported_until_ms(self, index: int, now_ms: int) -> int | None:
+        """Return the latest date that an export gives this entry, or None for any.
+
+        An uncertain correction counts only until the present is back at its former time: the dates may have been true.
+        """
+        held = (each for each in self.all if index < each.entry_index and (each.is_certain or now_ms < each.from_ms))
+        return min((each.to_ms for each in held), default=None)
+
     def spans(self, first_index: int, last_index: int) -> list[range]:
         """Split these indexes into ranges in which the entries' dates never go back."""
         starts = [first_index, *(each.entry_index for each in self.all if first_index < each.entry_index <= last_index)]

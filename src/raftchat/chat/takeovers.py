@@ -8,7 +8,7 @@ import msgspec
 
 from raftchat.chat.audit.record import AuditRecord, time_value
 from raftchat.chat.entries import Entry
-from raftchat.chat.events import OF_EVERY_PART, EntriesLost, Restored, TakenOver
+from raftchat.chat.events import OF_EVERY_PART, EntriesLost, Restored, TakenOver, TimeSetBack
 from raftchat.chat.journal import Journal
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.values import Natural, Positive, Value
@@ -76,6 +76,11 @@ class Takeovers(Part):
         if has_safeguards:
             self.ends[given.ended_epoch] = given.kept_term, entry.time_ms
             state.tell(EntriesLost(entry, given.complete_time_ms))
+
+    @on(TimeSetBack)
+    def _move_times(self, state: ChatState, back: TimeSetBack) -> None:
+        for epoch, (term, time_ms) in self.ends.items():
+            self.ends[epoch] = term, back.shifted(time_ms) if time_ms > back.to_ms else time_ms
 
     @on(Restored)
     def _forget_all(self, state: ChatState, restored: Restored) -> None:

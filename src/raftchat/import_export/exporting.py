@@ -213,7 +213,8 @@ class _Export:
                 line[name] = min(line[name], self._date(index, TIME_MAX_MS))
 
     def _date(self, index: int, time_ms: int) -> str:
-        return rfc3339(self._state.set_backs.ordered_ms(index, time_ms)).decode()
+        until_ms = self._state.set_backs.exported_until_ms(index, self._state.applied_time_ms)
+        return rfc3339(time_ms if until_ms is None else min(time_ms, until_ms)).decode()
 
     def _gone(self, key: bytes, root: int) -> dict[str, str]:
         """Return `FirstMessage`: why a thread's first message is gone and, if deleted, when it was posted."""

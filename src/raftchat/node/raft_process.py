@@ -231,6 +231,7 @@ class RaftProcess:
             lambda: self._maintenance.state,
             lambda: setattr(self._driver, "stopping", True),
             lambda failure: control.fail(self._channel, failure.code, str(failure)),
+            lambda: self._time.now_ms(),
         )
         self._histories = Histories(self._config, opened.identity, child.data_dir, self._security, host)
         events = PeerEvents(

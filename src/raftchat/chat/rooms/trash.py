@@ -141,16 +141,18 @@ class Trash(Part):
     @command(KIND_TRASH, since_level=LEVEL)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         key, given, trashed = entry.key, TrashAct.parse(entry), self.rooms.get(entry.key)
+        latest_ms = state.set_backs.latest_ms(entry.time_ms)
         if isinstance(given, TrashRoom):
             if (refusal := self.refusal(state, key)) is None and trashed is None:
-                self.rooms[key] = Trashed(entry.time_ms, given.by, state.access.close(key, entry.time_ms))
+                until_ms = 0 if latest_ms == entry.time_ms else latest_ms + KEPT_MS
+                self.rooms[key] = Trashed(entry.time_ms, given.by, state.access.close(key, entry.time_ms), until_ms)
             return refusal
         if trashed is None:
             return "room_not_found"
         if isinstance(given, RestoreRoom):
             state.access.reopen(key, self.rooms.pop(key).members)
         elif trashed.until_ms == UNDATED:
-            self.rooms[key] = trashed._replace(until_ms=entry.time_ms + KEPT_MS)
+            self.rooms[key] = trashed._replace(until_ms=latest_ms + KEPT_MS)
         elif entry.time_ms >= trashed.expires_ms:
             lost: Values = {"Messages": message_count(state, key)}
             self.audit_removal(state, entry, "remove room at end of its time in trash", lost)

@@ -46,7 +46,10 @@ def of_former_member(own: History, fellows: Sequence[ClusterView], survivor: His
         return Fate.NEVER_STOPPED
     held = own.holds[epoch]
     # They may have served all along, and restarted in turn.
-    was_used = bool(held.counts) and (age_ms is None or held.last_time_ms > now_ms - age_ms)
+    if age_ms is None:
+        was_used = bool(held.counts) or any(each.served_ms for each in side)
+    else:
+        was_used = bool(held.counts) and held.last_time_ms > now_ms - age_ms
     return Fate.GOES_ON if was_used or is_old_one_serving or any(epoch in each.goes_on for each in side) else Fate.ENDS
 
 

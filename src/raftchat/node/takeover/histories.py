@@ -29,7 +29,7 @@ from raftchat.datadir.cluster_view import ClusterView
 from raftchat.datadir.files import write_durably
 from raftchat.datadir.histories import Fork, History, Holdings, OtherNode, Others, Presence, what_only_it_holds
 from raftchat.datadir.identity import Identity
-from raftchat.ipc.cluster_time import boot_ms
+from raftchat.ipc.cluster_time import boot_ms, wall_ms
 from raftchat.node.takeover import fate
 from raftchat.node.takeover.fate import Fate
 from raftchat.node.takeover.former_members import FormerMembers
@@ -63,6 +63,8 @@ class Host(msgspec.Struct):
     """The maintenance thread's state. Only single values are read from it."""
     refuse_writes: Callable[[], None]
     fail: Callable[[NodeFailed], NoReturn]
+    now_ms: Callable[[], int]
+    """The cluster's time, by which entries are dated."""
 
 
 class Histories:
@@ -201,7 +203,7 @@ class Histories:
                         entries.term_at(index),
                         entries.entries(index + 1, index + 1)[0].time_ms,
                     )
-                    age_ms = _wall_ms() - time_ms
+                    age_ms = self._host.now_ms() - time_ms
                     forks[epoch] = Fork(index, term, age_ms if age_ms >= 0 else None)
                 except (IndexError, _log.LogError):
                     forks[epoch] = Fork(index, 0, None)
@@ -227,7 +229,7 @@ class Histories:
         return [each.url for each in self._nodes.values() if each.presence in presences]
 
     def _left_behind(self) -> set[str]:
-        if self._former is None or _wall_ms() > self._former.time_ms + _SEARCH_FOR_MS:
+        if self._former is None or wall_ms() > self._former.time_ms + _SEARCH_FOR_MS:
             return set()
         return {*self._former.urls} - {*self._host.raft.membership.members.values(), *self._urls("ended")}
 
@@ -285,7 +287,7 @@ class Histories:
             if common == self._own.epoch:
                 fellows = await self._fellows()
                 await self._count(epoch)
-                decided = fate.of_former_member(self.history(), fellows, theirs, _wall_ms())
+                decided = fate.of_former_member(self.history(), fellows, theirs, self._host.now_ms())
             elif common == epoch:
                 decided = fate.of_survivor(
                     self.history(), theirs, is_alone=len(self._host.raft.membership.members) == 1
@@ -322,7 +324,7 @@ class Histories:
                     self._not_serving_s[url] = time.monotonic(), msgspec.structs.replace(node, presence="ended")
                     return
             elif self._own.epoch in view.ended_epochs:
-                decided = fate.of_former_member(self.history(), await self._fellows(), None, _wall_ms())
+                decided = fate.of_former_member(self.history(), await self._fellows(), None, self._host.now_ms())
             async with self._deciding:
                 await self._carry_out(decided, view.epoch, [url])
         self._record(node)
@@ -390,7 +392,3 @@ class Histories:
                 with contextlib.suppress(OSError):  # A full disk is a problem of its own. The next round tries again.
                     await asyncio.to_thread(write_durably, os.path.join(self._data_dir, histories.OTHERS), note)
                     self._stored = note
-
-
-def _wall_ms() -> int:
-    return time.time_ns() // 1_000_000
