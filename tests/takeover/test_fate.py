@@ -10,10 +10,13 @@ import pytest
 from msgspec.structs import replace
 
 from raftchat import _log, probe_answer
-from raftchat.chat.accounts.account_commands import Disable, requester
+from raftchat.chat.accounts import sign_on
+from raftchat.chat.accounts.account_commands import Disable, bind_to_session, requester, revoke
+from raftchat.chat.accounts.names import guards
+from raftchat.chat.accounts.reset_links import NewLogin, use_link
 from raftchat.chat.commands import KIND_NOOP, KIND_POST
 from raftchat.chat.messages.message import encode_post
-from raftchat.datadir import identity
+from raftchat.datadir import identity, joined, removed
 from raftchat.datadir.cluster_view import ClusterView, Standing
 from raftchat.datadir.histories import Addresses, Fork, History, Holdings
 from raftchat.datadir.segment_files import new_segment_id
@@ -94,6 +97,36 @@ def test_holdings_count_what_people_wrote_after_the_last_shared_entry(tmp_path) 
         log.truncate_suffix(395)
         post("ada", 3)
         assert words(396) == words(396) == "390 posts and 1 disabled account (bob)"
+
+
+def test_holdings_count_a_reset_by_link_and_a_sign_up_but_no_login_and_no_expiry(tmp_path) -> None:
+    login = NewLogin("a" * 64, "", 1000)
+    arrival = sign_on.Arrival("https://login.example.org", "1", "", "", "nonce", login, "::1")
+    commands = [
+        use_link("code", "hash", login, "::1"),
+        sign_on.LogIn(arrival, sign_on.NewAccount("ann", guards("ann"))).command(),
+        sign_on.LogIn(arrival).command(),
+        revoke(2, [3]),
+        bind_to_session(revoke(2, [4]), 2, 4),
+    ]
+    with closing(_log.Log(str(tmp_path), new_segment_id=new_segment_id, segment_size_bytes=1 << 20)) as log:
+        for command in commands:
+            log.append(_log.pack(*command), 1, NOW_MS)
+        assert asyncio.run(Tally(log, 0).holdings(5, "")).counts == {"password": 1, "register": 1, "revoke": 1}
+
+
+def test_history_whose_count_is_incomplete_does_not_end_by_itself() -> None:
+    partial = Holdings(5, is_partial=True)
+    assert fate.of_former_member(replace(FORMER, holds={9: partial}), [], SURVIVOR, NOW_MS) is Fate.GOES_ON
+    former = replace(FORMER, goes_on={9: True}, served_ms=1, holds={9: Holdings(5, {"posts": 3})})
+    assert fate.of_survivor(replace(SURVIVOR, holds={1: partial}), former, is_alone=True) is Fate.GOES_ON
+
+
+def test_survivor_that_had_joined_by_a_token_is_not_told_to_start_without_its_directory(tmp_path) -> None:
+    ended = removed.Ended("http://a", was_survivor=True)
+    assert "and start the node" in str(removed.left_behind(str(tmp_path), ended))
+    (tmp_path / joined.FILE_NAME).touch()
+    assert "member invite --replace" in str(removed.left_behind(str(tmp_path), ended))
 
 
 def test_history_and_other_histories_survive_the_wire() -> None:

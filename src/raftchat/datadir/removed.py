@@ -13,7 +13,7 @@ import msgspec
 import orjson
 
 from raftchat.console.exits import CANNOT_START, CORRUPT, NodeFailed
-from raftchat.datadir import notes
+from raftchat.datadir import joined, notes
 from raftchat.datadir.errors import CorruptFile
 from raftchat.datadir.files import write_durably
 from raftchat.datadir.histories import what_only_it_holds
@@ -81,6 +81,11 @@ def left_behind(directory: str, ended: Ended) -> NodeFailed:
     if ended.was_survivor:
         reason = "it was recovered (`raft-chat recover`), but the other nodes never stopped serving. The chat goes on"
         advice = f"To make this server a member again, {_move_away(directory)}, and start the node"
+        if os.path.exists(os.path.join(directory, joined.FILE_NAME)):  # Its id and key would go with the directory.
+            advice = (
+                f"To make this server a member again, {_move_away(directory)}. Then run `raft-chat member invite "
+                "--replace ID` with this node's id on a member, and the printed command here"
+            )
     else:
         reason = "its cluster was recovered without it (`raft-chat recover`), and goes on"
         advice = how_to_return(directory)

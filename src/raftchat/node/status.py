@@ -25,6 +25,7 @@ from raftchat.maintenance.interfaces import Counters
 from raftchat.node.driver import Driver
 from raftchat.node.membership import rules
 from raftchat.node.recovery import Recovery
+from raftchat.node.takeover.entries import SKIPPED_IDS
 from raftchat.node.workers import Workers
 from raftchat.peers.transport import Peers
 from raftchat.raft import Raft, Role, Status
@@ -157,7 +158,8 @@ def _follower(status: Status, follower: FollowerStatus, now_ms: float, timeout_m
     fields: dict[str, Any] = {
         "MatchIndex": follower.match_index,
         "State": follower.state,
-        "Lag": status.last_index - follower.match_index,
+        # The IDs that a takeover has skipped are no entries.
+        "Lag": (status.last_index - follower.match_index) % SKIPPED_IDS,
         "LastContactMs": _ago_ms(follower.last_contact_ms, now_ms),
         "InflightBytes": follower.inflight_bytes,
         "Recovering": follower.recovering,

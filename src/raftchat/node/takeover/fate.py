@@ -50,6 +50,8 @@ def of_former_member(own: History, fellows: Sequence[ClusterView], survivor: His
         was_used = bool(held.counts) or any(each.served_ms for each in side)
     else:
         was_used = bool(held.counts) and held.last_time_ms > now_ms - age_ms
+    # Compaction may have taken entries out of the count, and a history that may hold something does not end by itself.
+    was_used |= held.is_partial
     return Fate.GOES_ON if was_used or is_old_one_serving or any(epoch in each.goes_on for each in side) else Fate.ENDS
 
 
@@ -58,7 +60,8 @@ def of_survivor(own: History, former: History, *, is_alone: bool) -> Fate:
     epoch = own.epochs[-1]
     if epoch not in former.goes_on or epoch not in former.holds or former.presence != "running":
         return Fate.UNDECIDED
-    has_more = posts(own.holds[former.epochs[-1]]) > posts(former.holds[epoch])
+    held = own.holds[former.epochs[-1]]
+    has_more = held.is_partial or posts(held) > posts(former.holds[epoch])
     return Fate.ENDS if former.goes_on[epoch] and former.served_ms and is_alone and not has_more else Fate.GOES_ON
 
 

@@ -12,16 +12,20 @@ from contextlib import closing
 import orjson
 
 from raftchat import _log
-from raftchat.chat.accounts.account_commands import AccountAct, OfAccount
+from raftchat.chat.accounts.account_commands import AccountAct, OfAccount, Revoke
+from raftchat.chat.accounts.assistants import KIND_ASSISTANT
 from raftchat.chat.accounts.externals import KIND_EXTERNAL
 from raftchat.chat.accounts.factor_commands import KIND_FACTOR
 from raftchat.chat.accounts.profiles import KIND_PROFILE
 from raftchat.chat.accounts.purges import KIND_PURGE
+from raftchat.chat.accounts.reset_links import KIND_RESET_LINK
+from raftchat.chat.accounts.sign_on import KIND_SIGN_ON
 from raftchat.chat.bots.bots import KIND_BOT
-from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_POST, KIND_REMOVE_ROOM
+from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_POST, KIND_REMOVE_ROOM, KIND_RETENTION
 from raftchat.chat.conversation.commands import KIND_PIN, KIND_REACTION
 from raftchat.chat.files.commands import KIND_PICTURE
 from raftchat.chat.hooks.commands import KIND_HOOK
+from raftchat.chat.links.state import KIND_LINK_PREVIEWS
 from raftchat.chat.messages.saved import KIND_SAVE
 from raftchat.chat.rooms.access_commands import KIND_ACCESS
 from raftchat.chat.rooms.my_rooms import KIND_CREATE_ROOM
@@ -29,6 +33,7 @@ from raftchat.chat.rooms.settings import KIND_SETTINGS
 from raftchat.chat.rooms.topics import KIND_TOPIC
 from raftchat.chat.rooms.trash import KIND_TRASH
 from raftchat.chat.schedule.commands import KIND_SCHEDULE
+from raftchat.chat.team.calls import KIND_CALLS
 from raftchat.chat.team.commands import KIND_TEAM
 from raftchat.chat.team.emoji import KIND_EMOJI
 from raftchat.chat.team.groups import KIND_GROUP
@@ -40,11 +45,17 @@ _OTHER_KINDS = (
     *(KIND_ACCESS, KIND_BOT, KIND_CREATE_ROOM, KIND_EMOJI, KIND_EXTERNAL, KIND_FACTOR),
     *(KIND_GROUP, KIND_HOOK, KIND_MEMBER_RIGHTS, KIND_PICTURE, KIND_PIN, KIND_PROFILE),
     *(KIND_PURGE, KIND_REACTION, KIND_REMOVE_ROOM, KIND_SAVE, KIND_SCHEDULE, KIND_SETTINGS),
-    *(KIND_TEAM, KIND_TOPIC, KIND_TRASH),
+    *(KIND_TEAM, KIND_TOPIC, KIND_TRASH, KIND_CALLS, KIND_LINK_PREVIEWS, KIND_RETENTION),
 )
 """What people change, apart from messages and accounts. Read marks and a node's own entries do not count."""
 _KEYS = {KIND_POST: "posts", KIND_EDIT: "edits", KIND_DELETE: "deletions"} | dict.fromkeys(_OTHER_KINDS, "other")
 _ACTS = {act: act for act in ("register", "disable", "delete", "password", "role", "revoke")} | {"enable": "other"}
+_KEYS_BY_ACT = {
+    KIND_RESET_LINK: {"use": "password", "create": "other", "revoke": "other"},
+    KIND_SIGN_ON: {"link": "password", "unlink": "other"},
+    KIND_ASSISTANT: {"switch": "other", "consent": "other", "replayed": "revoke"},
+}
+"""For the kinds of which only some acts count. Nobody would miss a login, or the refresh of a token."""
 _STEP_BYTES = 64 * 1024
 """So much is counted between two turns of the event loop."""
 
@@ -93,6 +104,8 @@ class Tally:
             for entry in entries:
                 if entry.kind == AccountAct.kind:
                     _count_account(held, entry)
+                elif entry.kind in _KEYS_BY_ACT:
+                    _count_act(held, entry)
                 elif entry.kind in _KEYS and not (entry.kind == KIND_POST and notice in entry.value):
                     _add(held, _KEYS[entry.kind], entry)
             await asyncio.sleep(0)
@@ -115,12 +128,21 @@ class Tally:
 
 def _count_account(held: Holdings, entry: _log.Entry) -> None:
     given = AccountAct.parse(entry)
+    if isinstance(given, Revoke) and given.by is None and given.session is None:
+        return  # The leader writes this for an expired login. A plain logout looks the same.
     if key := _ACTS.get(given.act):
         _add(held, key, entry)
         if isinstance(given, OfAccount) and key != "other" and (key, given.account) not in held.accounts:
             # Logouts are frequent, and must not displace a disabled account.
             named = sorted([*held.accounts, (key, given.account)], key=lambda each: each[0] == "revoke")
             held.accounts = named[:NAMED_MAX]
+
+
+def _count_act(held: Holdings, entry: _log.Entry) -> None:
+    fields = orjson.loads(entry.value)
+    is_sign_up = entry.kind == KIND_SIGN_ON and fields.get("New")
+    if key := "register" if is_sign_up else _KEYS_BY_ACT[entry.kind].get(fields.get("Act")):
+        _add(held, key, entry)
 
 
 def _add(held: Holdings, key: str, entry: _log.Entry) -> None:
