@@ -42,7 +42,7 @@ def test_damage_anywhere_is_detected(tmp_path: Path) -> None:
 
 
 def test_a_newer_format_says_so(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(identity, "FORMAT", 3)
+    monkeypatch.setattr(identity, "FORMAT", identity._TAKEOVER_FORMAT + 1)
     data = identity.encode(identity.bootstrap(1, URLS))
     monkeypatch.undo()
     with pytest.raises(StorageError, match="newer version") as caught:

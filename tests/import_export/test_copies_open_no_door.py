@@ -67,9 +67,11 @@ def test_import_gives_no_right_and_reports_each_lost_one(original, seed, tmp_pat
 
 
 @pytest.mark.parametrize("seed", SEEDS)
-def test_restore_neither_gives_nor_takes_a_right(original, seed, tmp_path):
+def test_restore_changes_no_right_but_holds_scheduled_messages_back(original, seed, tmp_path):
     restored(original(seed).backup, tmp_path)
-    assert original(seed).rights_in(tmp_path) == original(seed).rights
+    waiting = {right for right in original(seed).rights if right.verb == "will post to"}
+    held_back = {right._replace(verb=verb) for right in waiting for verb in NEW_FAILURE}
+    assert original(seed).rights_in(tmp_path) == original(seed).rights - waiting | held_back
 
 
 @pytest.mark.parametrize(

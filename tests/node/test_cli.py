@@ -199,6 +199,7 @@ def test_a_data_directory_is_made_for_its_owner_alone(started: list[NodeSettings
         "identity": "0o600",
         "life": "0o600",
         "log": "0o700",
+        "options.toml": "0o600",
     }
 
 

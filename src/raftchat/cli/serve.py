@@ -22,7 +22,7 @@ import click
 from click.core import ParameterSource
 
 from raftchat.certificates import BadCertificate, server_context
-from raftchat.cli import OWN_PROCESS, admin_sockets, former_options, local_nodes
+from raftchat.cli import OWN_PROCESS, admin_sockets, local_nodes, recorded_options
 from raftchat.cli.after_backup_options import after_backup_options
 from raftchat.cli.domain_options import check_ports, domain_options, with_domain
 from raftchat.cli.help import NodeCommand
@@ -318,7 +318,7 @@ def _run(
                 security = peer_files.load()
             peer, http = _bind_and_initialize(data_dir, own, security, peer_files.cluster_key, forks, config, join=join)
             _note_after_backup(data_dir, config)
-            former_options.record(click.get_current_context(), data_dir)
+            recorded_options.record(click.get_current_context(), data_dir)
             scheme = "http" if tls is None else "https"
             settings = NodeSettings(
                 node_id=node_id,
