@@ -49,7 +49,7 @@ def test_features_work_on_an_aged_cluster(
             command(*out, tmp_path / out[0], "--data-dir", cluster[1].data_dir)
             command(*back, tmp_path / out[0], "--data-dir", copy[1].data_dir, "--cluster", copy.peers[0])
             check_history(copy.start()[1])
-            check_habits(copy[1], habits)
+            check_habits(copy[1], held_back(habits) if back == ["restore"] else habits)
 
 
 def check_history(node: Node) -> None:
@@ -162,6 +162,15 @@ def habits_of(node: Node) -> dict[str, Any]:
                 for item in chat.scheduled()
             ],
         }
+
+
+def held_back(habits: dict[str, Any]) -> dict[str, Any]:
+    """Return the habits after a restore, which posts no scheduled message until its writer confirms it."""
+    scheduled = [
+        (replace(item, error="restored") if item.room and not is_of_saved else item, is_reply, is_of_saved)
+        for item, is_reply, is_of_saved in habits["scheduled"]
+    ]
+    return habits | {"scheduled": scheduled}
 
 
 def check_habits(node: Node, habits: dict[str, Any]) -> None:

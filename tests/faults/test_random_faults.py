@@ -154,7 +154,7 @@ class Rounds:
         if returns:
             node.start()
             await self._ends(node, 3)
-            assert "an empty --data-dir" in node.tail()
+            assert "raft-chat member invite" in node.tail()
         shutil.rmtree(node.data_dir, ignore_errors=True)
         self._incarnations[node.id] += 1
         # Whom it knew first may all be gone by now.
