@@ -79,7 +79,8 @@ def starts_recovered(directory: Path) -> bool:
     with closing(opened.log) as log:
         if opened.identity.epoch == 1:
             assert len(log.find_kind(_log.KIND_POST)) == 3
-            assert (log.last_index, opened.hard_state.term, opened.hard_state.commit) == (4, 9, 2)
+            commit = 0 if opened.life.recovering else 2  # A recovering node does not rely on its stored commit index.
+            assert (log.last_index, opened.hard_state.term, opened.hard_state.commit) == (4, 9, commit)
             return False
         assert (opened.identity.ended_epochs, opened.identity.takeover, opened.life.recovering) == ((1,), None, "")
         assert opened.history[-1] == (7 + SKIPPED_IDS, Membership({2: URLS[2]}))

@@ -422,7 +422,9 @@ class Accepted:
         # An empty node derives the id from --cluster. After a takeover that id is still right, but the epoch is not.
         is_other_epoch = self._is_new() and other_epoch(self._epoch, headers) is not None
         is_foreign = (is_other_cluster or is_other_epoch) and b"raft-chat-new" not in headers
-        if sender and to == self._node_id and is_foreign and _PLAIN_URL.fullmatch(url) and is_peer_url(url):
+        # A copy that was restored alone at a member's address may have another id than that member.
+        is_meant = to == self._node_id or (is_proved and not self._is_new())
+        if sender and is_meant and is_foreign and _PLAIN_URL.fullmatch(url) and is_peer_url(url):
             self._on_call(Call(sender, url, is_proved))
 
     def _was_replaced(self, sender: int, headers: dict[bytes, bytes]) -> bool:

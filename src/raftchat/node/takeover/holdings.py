@@ -40,6 +40,7 @@ from raftchat.chat.team.groups import KIND_GROUP
 from raftchat.chat.team.member_rights import KIND_MEMBER_RIGHTS
 from raftchat.datadir.histories import NAMED_MAX, Fork, Holdings
 from raftchat.maintenance.compaction import SPAN_MAX_ENTRIES
+from raftchat.node.takeover.entries import SKIPPED_IDS
 
 _OTHER_KINDS = (
     *(KIND_ACCESS, KIND_BOT, KIND_CREATE_ROOM, KIND_EMOJI, KIND_EXTERNAL, KIND_FACTOR),
@@ -116,10 +117,12 @@ class Tally:
         Returns some entries after `index`, and the index up to which there are no others.
         """
         segment = next(each for each in self._log.segments() if each.last_index > index)
-        if segment.revision or segment.base_index > index + 1:
-            is_gap = segment.last_index - segment.base_index >= SPAN_MAX_ENTRIES and segment.base_index <= index + 1
-            held.is_partial |= not is_gap
-            return [], segment.last_index if segment.revision else segment.base_index - 1
+        if segment.base_index > index + 1:  # The oldest segments were dropped, and perhaps the gap with them.
+            held.is_partial |= segment.base_index != index + 1 + SKIPPED_IDS
+            return [], segment.base_index - 1
+        if segment.revision:
+            held.is_partial |= segment.last_index - segment.base_index < SPAN_MAX_ENTRIES
+            return [], segment.last_index
         with closing(_log.LogReader(os.path.dirname(segment.path))) as reader:
             reader.add_segment(segment.sequence, segment.base_index)
             entries = reader.entries(index + 1, min(last_index, segment.last_index), _STEP_BYTES)

@@ -85,7 +85,9 @@ class Verdict:
     def _state_of(self, place: Place) -> str:
         if isinstance(answer := self._answers[place], NoView):
             sign = min((each for each in self._signs if each.node == place.node), default=None)
-            return f"answers at {sign.url}, but not at its peer port" if sign else answer.value
+            if sign is None or answer is NoView.LOCKED:
+                return answer.value
+            return f"answers at {sign.url}, but not at its peer port"
         return "runs" if place in self.members() else "runs, but without this chat's data"
 
     def warning(self) -> str:
