@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+from importlib.resources import files
 from pathlib import Path
 
 import pytest
@@ -49,11 +51,14 @@ def test_an_original_that_has_lost_entries_is_refused_and_a_copy_that_has_nobody
     assert refused.value.code == CORRUPT
 
 
-@pytest.mark.parametrize("is_service", [False, True])
-def test_removed_or_replaced_member_does_not_start_and_is_not_restarted_by_systemd(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, is_service: bool
+@pytest.mark.parametrize("is_installed_unit", [False, True])
+def test_removed_member_exits_with_3_and_only_in_the_installed_unit_with_4(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, is_installed_unit: bool
 ) -> None:
-    monkeypatch.setenv("NOTIFY_SOCKET", "") if is_service else monkeypatch.delenv("NOTIFY_SOCKET", raising=False)
+    monkeypatch.setenv("NOTIFY_SOCKET", "")
+    unit = (files("raftchat.cli.systemd") / "raft-chat.service").read_text()
+    for name, value in re.findall(r"(?m)^Environment=(\w+)=(.*)", unit) if is_installed_unit else ():
+        monkeypatch.setenv(name, value)
     directory = DataDir(tmp_path / "node", THREE)
     directory.close()
     assert examine(str(directory.path), 1, THREE) == directory.identity
@@ -61,7 +66,7 @@ def test_removed_or_replaced_member_does_not_start_and_is_not_restarted_by_syste
     with pytest.raises(NodeFailed, match=r"(?s)entry 57.*systemctl disable.*mv -T.*member invite") as refused:
         examine(str(directory.path), 1, THREE)
     assert "member add" not in str(refused.value)  # Its id may be another server's by now.
-    assert refused.value.code == (CORRUPT if is_service else CANNOT_START)
+    assert refused.value.code == (CORRUPT if is_installed_unit else CANNOT_START)
 
 
 # Which node's, and where

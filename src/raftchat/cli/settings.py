@@ -27,6 +27,7 @@ ENVIRONMENT = {
     "RAFTCHAT_TOKEN": "The token that those commands send.",
     "RAFTCHAT_TOKEN_FILE": "The file of that token, if RAFTCHAT_TOKEN is not set.",
     "RAFTCHAT_BACKUP": "Set for the command of --after-backup: the path of the new backup.",
+    "RAFTCHAT_EXIT_IF_REMOVED": "If it is 4, a removed node exits with 4 instead of 3, so that it is not restarted.",
     "NO_COLOR": "If it is set, terminals get no colours.",
     "CREDENTIALS_DIRECTORY": "Where systemd gives a node its credentials. The cluster's key may be one of them.",
     "NOTIFY_SOCKET": "The socket on which a node tells systemd that it is ready or stopping.",

@@ -19,6 +19,7 @@ from raftchat.datadir.files import write_durably
 from raftchat.datadir.histories import what_only_it_holds
 
 FILE_NAME = "removed"
+EXIT_VARIABLE = "RAFTCHAT_EXIT_IF_REMOVED"
 
 
 class Ended(msgspec.Struct, rename="pascal"):
@@ -55,9 +56,9 @@ def require_member(directory: str, node_id: int) -> None:
     if (ended := notes.read(directory, FILE_NAME, Ended)) is not None:
         raise left_behind(directory, ended)
     if (index := load(directory)) is not None:
-        # systemd restarts a node after every exit code but USAGE and CORRUPT.
+        # The unit restarts a node after every exit code but USAGE and CORRUPT.
         raise NodeFailed(
-            CORRUPT if "NOTIFY_SOCKET" in os.environ else CANNOT_START,
+            CORRUPT if os.environ.get(EXIT_VARIABLE) == str(CORRUPT) else CANNOT_START,
             f"node {node_id} was removed from its cluster (as of entry {index}), or replaced by another server.\n"
             f"{how_to_return(directory)}",
         )
