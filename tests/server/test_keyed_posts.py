@@ -2,11 +2,17 @@
 
 from __future__ import annotations
 
+from functools import partial
 from pathlib import Path
 
 import pytest
 
+from raftchat._log import pack
+from raftchat.chat import principals
+from raftchat.chat.commands import KIND_POST
+from raftchat.chat.feature_level import raise_level
 from raftchat.chat.messages.keys import meta_of
+from raftchat.chat.messages.message import encode_post
 from raftchat.config import Config
 from raftchat.ipc.frames import Accepted, Refusal
 from raftchat.ipc.outcome import Outcome, Posted
@@ -62,14 +68,35 @@ def test_what_was_posted_before_can_be_read_where_it_was_answered_again(worker: 
     assert int(response.headers["x-raft-index"]) >= number
 
 
-def test_a_repeated_post_is_confirmed_only_once_the_node_has_applied_it(worker: Worker) -> None:
-    """Until then it cannot know whether the log has refused the post."""
+def test_what_was_posted_before_is_so_also_by_the_word_of_a_node_that_is_behind(worker: Worker) -> None:
     number = posted_elsewhere(worker)
     worker.call(lambda: worker.raft.lead(2, behind=True))
-    problem(keyed(worker, "one"), 503, "outcome_unknown", retryable=True)
-    worker.call(worker.raft.commit)
     response = keyed(worker, "one")
     assert (response.status_code, response.json()["ID"]) == (201, number)
+
+
+@pytest.mark.parametrize("is_refused", [False, True])
+def test_node_that_is_behind_answers_a_repeated_post_with_201_only_if_another_node_has_accepted_it(
+    tmp_path_factory: pytest.TempPathFactory, is_refused: bool
+) -> None:
+    with running(tmp_path_factory.mktemp("behind")) as behind, running(tmp_path_factory.mktemp("current")) as current:
+        for worker in (behind, current):
+            worker.call(lambda raft=worker.raft: (raft.append(pack(*raise_level(6))), raft.commit()))
+        ended_session = principals.encode(current.server._replica.state, principals.Kind.SESSION, 999)
+        post = pack(KIND_POST, b"keyed", encode_post("ada", "m"), ended_session if is_refused else b"")
+        number, _ = behind.call(lambda: behind.raft.append(post))
+        current.call(lambda: (current.raft.append(post), current.raft.commit()))
+        wait_for("the post is applied", lambda: current.server._replica.applied_index == number)
+        behind.raft.known = Accepted(0, number, 0, TIME_MS)
+        behind.call(lambda: behind.raft.lead(2, behind=True))
+        for sender, receiver in ((behind, current), (current, behind)):
+            deliver = partial(receiver._loop.call_soon_threadsafe, receiver.server._signals.received)
+            sender.server._link.send_signal = lambda payload, ordered, deliver=deliver: deliver(payload)
+        response = keyed(behind, "one")
+    if is_refused:
+        problem(response, 503, "outcome_unknown", retryable=True)
+    else:
+        assert (response.status_code, response.json()["ID"]) == (201, number)
 
 
 def test_a_batch_that_is_to_come_record_by_record_does(tmp_path: Path) -> None:

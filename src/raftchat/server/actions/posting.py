@@ -38,6 +38,7 @@ from raftchat.server.access.rights import (
     settle_if_refused,
 )
 from raftchat.server.actions.joining import Joining
+from raftchat.server.actions.confirmations import Confirmations, is_accepted
 from raftchat.server.actions.message_fields import (
     Draft,
     conversation_members,
@@ -261,7 +262,8 @@ async def final_outcome(
 ) -> Outcome:
     """The final outcome of a keyed post. Posts the record's `value` again if it was refused, or removed with its room.
 
-    If it is `Posted`, this worker has applied the message. Raises Problem if the client may no longer post it.
+    On return this worker has applied the message, unless the node is behind. Raises Problem if the client may no longer
+    post it.
     """
     if outcome is Failure.TOKEN_INVALID:
         # The refused entry may be that of an earlier request with this key, whose token has ended.
@@ -273,8 +275,9 @@ async def final_outcome(
             await services.wait_readable(local=False, min_index=outcome.id)
         state = services.replica.state
         if state.applied_index < outcome.id:
-            return Failure.UNKNOWN  # The entry is committed, but the log may have refused it.
-        if not state.removed_rooms.had(room, outcome.id) and not state.changes.is_void(outcome.id):
+            # The entry is committed, but the log may have refused it.
+            return outcome if await Confirmations.of(services).confirms(room, outcome.id) else Failure.UNKNOWN
+        if is_accepted(state, room, outcome.id):
             break
         if not hook:
             require_current(services, session)

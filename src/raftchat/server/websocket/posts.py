@@ -15,7 +15,7 @@ from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.errors import Refused
 from raftchat.chat.text import room_key
-from raftchat.ipc.outcome import Failure, Outcome
+from raftchat.ipc.outcome import Failure, Outcome, Posted
 from raftchat.server.access.caller import Caller
 from raftchat.server.access.rights import may_be_refused
 from raftchat.server.actions.message_fields import needs_preparing
@@ -238,6 +238,9 @@ class SocketPosts:
         except Exception as error:
             self._end(idempotency.decode(), services.faults.problem_of("answering a post", error))
             return
+        if isinstance(outcome, Posted) and outcome.id > services.replica.applied_index:
+            # This node is behind, so lower IDs would follow the `Ack`. The client learns the ID when it retries.
+            outcome = Failure.UNKNOWN
         decided(outcome)
 
     def _decided(self, key: str | None, began_s: float, outcome: Outcome) -> None:
