@@ -27,9 +27,9 @@ from raftchat.chat.takeovers import KIND_TAKEOVER
 from raftchat.cli import systemd
 from raftchat.config import Config
 from raftchat.datadir import identity, incarnation, ownership, removed
+from raftchat.datadir.id_gap import SKIPPED_IDS
 from raftchat.datadir.lock import DirectoryLock
 from raftchat.node.open_directory import open_directory
-from raftchat.node.takeover.entries import SKIPPED_IDS
 from raftchat.node.takeover.holdings import Tally
 from raftchat.raft import Membership
 from tests.support.command_line import invoke

@@ -14,7 +14,7 @@ from raftchat.backup.copies import Copy
 from raftchat.backup.failed_entries import replayed
 from raftchat.client import Arrival, Reset, SyncClient
 from raftchat.datadir import identity
-from raftchat.node.takeover.entries import SKIPPED_IDS
+from raftchat.datadir.id_gap import SKIPPED_IDS
 from tests import released
 from tests.support.certificates import Authority
 from tests.support.nodes import aged

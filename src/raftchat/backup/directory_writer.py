@@ -8,7 +8,7 @@ import os
 import shutil
 from collections.abc import Callable, Collection, Sequence
 from contextlib import closing
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 
 from raftchat import _log
@@ -26,8 +26,9 @@ from raftchat.chat.errors import NewerState
 from raftchat.chat.events import Restored, Restoring
 from raftchat.chat.messages.keys import META_SIZE_BYTES, Keys
 from raftchat.chat.state import ChatState
+from raftchat.chat.takeovers import SAFEGUARDS_LEVEL
 from raftchat.config import Config
-from raftchat.datadir import hard_state, identity, segment_files, snapshot, table_files
+from raftchat.datadir import hard_state, id_gap, identity, segment_files, snapshot, table_files
 from raftchat.datadir.errors import DISK_FULL, StorageError
 from raftchat.datadir.files import Buffer, free_bytes, make_directory_durably, sync_directory, write_durably
 from raftchat.maintenance.compaction import SPAN_MAX_ENTRIES
@@ -244,13 +245,32 @@ class DirectoryWriter:
             raise CandidateRejected(
                 f"the state counts {state.rooms.message_count} messages, but the segments hold {records}"
             )
+        # An older backup must give the log that its own version would: the servers may run either.
+        if state.level >= SAFEGUARDS_LEVEL and not self._cluster.is_import:
+            made += [self._write_gap_after(last) for last in made[-1:]]
+            apply_runs(state, candidate.last_index + id_gap.SKIPPED_IDS, [])
         for segment in made:
             _log.write_index(segment)
         self._write_snapshot(made, state)
-        made.append(self._append_noop())
-        apply_runs(state, candidate.last_index + 1, [])
+        made.append(self._append_noop(state.applied_index))
+        apply_runs(state, state.applied_index + 1, [])
         self._write_snapshot(made, state)
         self._on_progress(total, total)
+
+    def _write_gap_after(self, last: _log.Segment) -> _log.Segment:
+        header = segment_files.read_header(last.path)
+        successor = replace(
+            header,
+            sequence=header.sequence + 1,
+            prev_sequence=header.sequence,
+            base_index=header.last_index + 1,
+            prev_term=header.last_term,
+            prev_time_ms=header.last_time_ms,
+        )
+        gap = id_gap.write_segment(successor, id_gap.SKIPPED_IDS)
+        return _log.Segment(
+            gap.sequence, gap.base_index, gap.segment_id, gap.path, gap.revision, gap.last_index, gap.size_bytes
+        )
 
     def _write_snapshot(self, segments: Sequence[_log.Segment], state: ChatState) -> None:
         snapshot.write(
@@ -272,12 +292,12 @@ class DirectoryWriter:
             ),
         )
 
-    def _append_noop(self) -> _log.Segment:
+    def _append_noop(self, last_index: int) -> _log.Segment:
         """Add a sealed segment with one no-op entry, and an empty active segment. Returns the sealed one."""
         candidate = self._candidate
         with closing(self._open_log(segment_files.SMALL_BYTES)) as log:
-            if log.last_index < candidate.last_index:  # No live message, so no segment: keep the numbering.
-                log.reset(candidate.last_index, candidate.last_term, candidate.last_time_ms)
+            if log.last_index < last_index:  # No live message, so no segment: keep the numbering.
+                log.reset(last_index, candidate.last_term, candidate.last_time_ms)
             log.append(_log.pack(_log.KIND_NOOP, b"", b""), candidate.last_term, candidate.last_time_ms)
             point = log.begin_sync()
             point.wait()

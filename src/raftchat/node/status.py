@@ -20,12 +20,12 @@ from typing import Any
 
 from raftchat import _log
 from raftchat.chat.feature_level import KNOWN
+from raftchat.datadir.id_gap import SKIPPED_IDS
 from raftchat.datadir.identity import Identity
 from raftchat.maintenance.interfaces import Counters
 from raftchat.node.driver import Driver
 from raftchat.node.membership import rules
 from raftchat.node.recovery import Recovery
-from raftchat.node.takeover.entries import SKIPPED_IDS
 from raftchat.node.workers import Workers
 from raftchat.peers.transport import Peers
 from raftchat.raft import Raft, Role, Status
@@ -158,7 +158,7 @@ def _follower(status: Status, follower: FollowerStatus, now_ms: float, timeout_m
     fields: dict[str, Any] = {
         "MatchIndex": follower.match_index,
         "State": follower.state,
-        # The IDs that a takeover has skipped are no entries.
+        # The IDs that a takeover or a restore has skipped are no entries.
         "Lag": (status.last_index - follower.match_index) % SKIPPED_IDS,
         "LastContactMs": _ago_ms(follower.last_contact_ms, now_ms),
         "InflightBytes": follower.inflight_bytes,

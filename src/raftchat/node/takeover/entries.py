@@ -9,15 +9,9 @@ from raftchat import _log
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.takeovers import SAFEGUARDS_LEVEL, TakeOver
 from raftchat.datadir.hard_state import HardStateFile
+from raftchat.datadir.id_gap import SKIPPED_IDS
 from raftchat.datadir.identity import Identity, Takeover
 from raftchat.raft import Membership
-
-SKIPPED_IDS = 10**12
-"""The number of IDs that a takeover skips (`id_gap.py`), so that those of lost messages are not used again.
-
-Only streams know of epochs. Without this gap, a program that polls with `after` would skip new messages, and a reply,
-edit or read mark that waits in a client could meet another message than it meant. To use up the gap, the lost members
-would have had to write 48 TB of record headers since the survivor last heard from them."""
 
 
 def plan(log: _log.Log, hard: HardStateFile, complete_time_ms: int, now_ms: int) -> Takeover:

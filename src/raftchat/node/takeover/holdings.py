@@ -39,8 +39,8 @@ from raftchat.chat.team.emoji import KIND_EMOJI
 from raftchat.chat.team.groups import KIND_GROUP
 from raftchat.chat.team.member_rights import KIND_MEMBER_RIGHTS
 from raftchat.datadir.histories import NAMED_MAX, Fork, Holdings
+from raftchat.datadir.id_gap import SKIPPED_IDS
 from raftchat.maintenance.compaction import SPAN_MAX_ENTRIES
-from raftchat.node.takeover.entries import SKIPPED_IDS
 
 _OTHER_KINDS = (
     *(KIND_ACCESS, KIND_BOT, KIND_CREATE_ROOM, KIND_EMOJI, KIND_EXTERNAL, KIND_FACTOR),

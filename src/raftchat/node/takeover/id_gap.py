@@ -15,6 +15,7 @@ from raftchat.chat.apply import advance, apply_runs
 from raftchat.chat.messages.keys import META_SIZE_BYTES
 from raftchat.datadir import segment_files, snapshot, table_files
 from raftchat.datadir.files import make_directory_durably, write_durably
+from raftchat.datadir.id_gap import write_segment
 from raftchat.datadir.identity import Identity
 from raftchat.datadir.ownership import log_directory, snapshots_directory
 from raftchat.datadir.segment_files import SMALL_BYTES, new_segment_id
@@ -50,17 +51,7 @@ def insert(data_dir: str, kept_index: int, length: int) -> None:
     with _open_log(data_dir) as log:
         plain = [each for each in log.segments() if each.base_index == kept_index + 1 and not each.revision]
     for each in plain:
-        empty = segment_files.read_header(each.path)
-        gap = replace(
-            empty,
-            segment_id=new_segment_id(),
-            revision=1,
-            last_index=end,
-            last_term=empty.prev_term,
-            last_time_ms=empty.prev_time_ms,
-        )
-        header = segment_files.pack_header(replace(gap, size_bytes=gap.start.offset), 0)
-        write_durably(segment_files.path_of(directory, gap.sequence, gap.base_index, gap.revision), header)
+        write_segment(segment_files.read_header(each.path), length)
     with _open_log(data_dir) as log:
         # A reader would take the replaced segment for one that has lost all entries of the gap.
         log.unlink([each for each in log.retired() if each.base_index == kept_index + 1])

@@ -37,8 +37,8 @@ from raftchat.server.access.rights import (
     require_visible,
     settle_if_refused,
 )
-from raftchat.server.actions.joining import Joining
 from raftchat.server.actions.confirmations import Confirmations, is_accepted
+from raftchat.server.actions.joining import Joining
 from raftchat.server.actions.message_fields import (
     Draft,
     conversation_members,

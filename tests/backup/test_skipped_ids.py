@@ -1,0 +1,36 @@
+"""A restored chat gives no ID again that the original may have used after its backup."""
+
+from contextlib import closing
+
+import pytest
+
+from raftchat.chat.feature_level import raise_level
+from raftchat.config import Config
+from raftchat.datadir.id_gap import SKIPPED_IDS
+from raftchat.node.open_directory import open_directory
+from tests.backup.edited_directory import Node
+from tests.support.command_line import invoke
+
+
+def restored(source, target):
+    """Return the last index of the restored log, and the first and last ID of each room."""
+    for command in (("restore", source, "--data-dir", target), ("verify", target)):
+        result = invoke(*map(str, command))
+        assert result.exit_code == 0, result.output
+    opened = open_directory(Config(), str(target))
+    with closing(opened.log):
+        return opened.log.last_index, {
+            key: (room.floor, room.last_id) for key, room in opened.start.state.rooms.items()
+        }
+
+
+@pytest.mark.parametrize(("level", "skipped"), [(5, 0), (6, SKIPPED_IDS)])
+def test_each_restore_skips_ids_unless_an_older_version_could_restore_the_same_backup(tmp_path, level, skipped):
+    ends = []
+    node = Node(tmp_path / "original", lambda node: ends.append(node.say(raise_level(level))))
+    once, rooms = restored(node.path, tmp_path / "once")
+    assert once == ends[0] + skipped + 1
+    assert {key.decode(): last_id for key, (_, last_id) in rooms.items()} == {
+        room: max(posts) for room, posts in node.posts.items() if posts
+    }
+    assert restored(tmp_path / "once", tmp_path / "twice") == (once + skipped + 1, rooms)
