@@ -5,16 +5,21 @@ from __future__ import annotations
 import os
 import pwd
 import re
+import shutil
 from contextlib import closing
 from pathlib import Path
 
 import pytest
 
-from raftchat.cli import installed, systemd
+from raftchat.chat.accounts import account_commands
+from raftchat.chat.accounts.account_commands import Role
+from raftchat.cli import installed, peer_access, restore_installed, systemd
 from raftchat.datadir import identity, saved_options
+from raftchat.datadir.cluster_view import ClusterView, Standing
 from raftchat.datadir.lock import DirectoryLock
 from tests.backup.edited_directory import Node
 from tests.support.command_line import invoke
+from tests.support.server.team import ADMIN
 
 URLS = {node: f"http://127.0.0.1:{node}" for node in (1, 2, 3)}
 THREE = ",".join(URLS.values())
@@ -139,3 +144,36 @@ def test_another_id_or_a_local_directory_is_not_taken_for_the_installed_node() -
     assert f"does not use this directory, but {systemd.DATA}" in restore("best")
     assert f"Reading ./raft-chat-1. For the installed node, name {systemd.DATA}" in invoke("backup", "copy").output
     assert identity_of("copy").member_id == 1
+
+
+def test_restore_names_the_rights_that_the_replaced_directory_had_taken_away() -> None:
+    ids: dict[str, int] = {}
+
+    def register(node: Node) -> None:
+        for name in ("ada", "bob", "cyd", "dan", "eve"):
+            ids[name] = node.say(account_commands.register(name, "hash"))
+        for name in ("ada", "dan"):
+            node.say(account_commands.set_role(ids[name], Role.ADMIN, ADMIN))
+
+    def end_rights(node: Node) -> None:
+        register(node)
+        node.say(account_commands.disable(ids["bob"], ADMIN))
+        node.say(account_commands.delete(ids["cyd"], ADMIN))
+        node.say(account_commands.set_role(ids["dan"], Role.MEMBER, ADMIN))
+
+    shutil.rmtree(systemd.DATA)
+    Node(Path.cwd() / "monday", register)
+    Node(systemd.DATA, end_rights)
+    named = re.findall(r"(?m)^  (\w+ (?:was|got) .*)", restore("monday --installed"))
+    assert named == ["bob was disabled", "cyd was deleted", "dan got the role member"]
+    assert "disable again whoever has left" in restore("monday --installed"), "the directory is another cluster's now"
+
+
+@pytest.mark.parametrize("is_interactive", [False, True])
+def test_restore_beside_a_serving_majority_warns_and_on_a_terminal_asks(monkeypatch, is_interactive) -> None:
+    own = identity_of(systemd.DATA)
+    view = ClusterView(own.cluster_id, own.epoch, 1, URLS, "", standing=Standing(1, 1, False, True))
+    monkeypatch.setattr(peer_access, "survey", lambda places, *_: {places[0]: view})
+    monkeypatch.setattr(restore_installed, "is_interactive", lambda: is_interactive)
+    assert "still serves the chat" in restore("best --installed", code=int(is_interactive))
+    assert (identity_of(systemd.DATA) == own) == is_interactive

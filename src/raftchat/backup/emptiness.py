@@ -2,10 +2,7 @@
 
 from __future__ import annotations
 
-from raftchat._log import LogError
-from raftchat.backup.copies import Copy
-from raftchat.backup.failed_entries import replayed
-from raftchat.chat.errors import BadEntry, NewerState
+from raftchat.backup.failed_entries import state_in
 from raftchat.datadir import hard_state
 from raftchat.datadir.errors import StorageError
 
@@ -13,15 +10,10 @@ _ENTRIES_MAX = 10_000
 """An unused node writes far fewer, so a longer log is not read."""
 
 
-def is_empty(backup: str) -> bool:
-    """Whether it has neither a room nor an account. False if it cannot be read."""
+def is_empty(directory: str) -> bool:
+    """Whether its chat has neither a room nor an account. False if it cannot be read."""
     try:
-        if hard_state.commit_hint(backup) > _ENTRIES_MAX:
-            return False
-        copy = Copy(backup)
-        if (best := next(copy.candidates(), None)) is None:
-            return False
-        state = replayed(copy, best, best.last_index, ()).state
-    except (OSError, ValueError, StorageError, LogError, BadEntry, NewerState):
+        state = state_in(directory) if hard_state.commit_hint(directory) <= _ENTRIES_MAX else None
+    except (OSError, ValueError, StorageError):
         return False
-    return not (len(state.rooms) or state.accounts.by_id)
+    return state is not None and not (len(state.rooms) or state.accounts.by_id)

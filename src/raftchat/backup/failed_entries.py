@@ -11,9 +11,10 @@ from dataclasses import dataclass
 from datetime import UTC, datetime
 from typing import NamedTuple, TypeVar
 
+from raftchat._log import LogError
 from raftchat.backup.copies import Copy, RecoveryCandidate
 from raftchat.chat.apply import Source, advance, leave_out
-from raftchat.chat.errors import BadEntry
+from raftchat.chat.errors import BadEntry, NewerState
 from raftchat.chat.state import ChatState
 from raftchat.datadir import snapshot
 from raftchat.datadir.errors import StorageError
@@ -97,3 +98,12 @@ def replayed(copy: Copy, candidate: RecoveryCandidate, last_index: int, tolerate
 
     (state, left_out), failures = beside_failures(attempt, tolerated)
     return Replayed(state, left_out, failures)
+
+
+def state_in(directory: str) -> ChatState | None:
+    """Return the state at the end of a backup's or a node's log, or None if that cannot be read."""
+    try:
+        best = next((copy := Copy(directory)).candidates(), None)
+        return None if best is None else replayed(copy, best, best.last_index, ()).state
+    except (OSError, ValueError, StorageError, LogError, BadEntry, NewerState):
+        return None

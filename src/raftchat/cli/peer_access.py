@@ -10,11 +10,23 @@ import click
 
 from raftchat.cli import installed, systemd
 from raftchat.cli.serve_options import peer_files_of
-from raftchat.datadir import joined
+from raftchat.console.exits import NodeFailed
+from raftchat.datadir import joined, saved_options
+from raftchat.datadir.cluster_view import ClusterView
+from raftchat.datadir.errors import StorageError
+from raftchat.node.takeover import survivor
+from raftchat.node.takeover.fate import has_leader
+from raftchat.node.takeover.survey import survey
 from raftchat.node.takeover.survivor import Survivor
 from raftchat.node.takeover.verdict import Place
 from raftchat.peers import key_file
 from raftchat.peers.security import PeerSecurity
+
+_CREDENTIALS = ("cluster-key-file", "peer-cert", "peer-key", "peer-ca")
+
+
+class NotAsked(Exception):
+    """The directory, or the key for asking its peers, cannot be read."""
 
 
 def directory_and_service(data_dir: str | None) -> tuple[str, installed.InstalledNode | None]:
@@ -52,3 +64,19 @@ def other_members(found: Survivor, options: dict[str, Any]) -> list[Place]:
     # The options may name members that a node which is still catching up has not met in its log.
     urls = {url: node for node, url in (*enumerate(options["cluster"], 1), *found.membership.members.items())}
     return [Place(node, url) for url, node in urls.items() if url and url != own.own_url and node != own.member_id]
+
+
+def serving_member(directory: str) -> Place | None:
+    """Return another member of the stopped node's cluster that has a leader, if any. Raises NotAsked."""
+    try:
+        found, recorded = survivor.read(directory), saved_options.load(directory)
+        options = {name: recorded[name] for name in _CREDENTIALS if name in recorded}
+        options |= known_options(*directory_and_service(directory), {})
+        own, security = found.own, security_of(found.own.own_url, options)
+    except (StorageError, OSError, NodeFailed, click.ClickException) as error:
+        raise NotAsked(str(error)) from None
+    history = own.cluster_id, own.epoch
+    for place, view in survey(other_members(found, options), own.member_id, security).items():
+        if isinstance(view, ClusterView) and (view.cluster_id, view.epoch) == history and has_leader(view):
+            return place
+    return None

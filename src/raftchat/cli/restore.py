@@ -9,6 +9,7 @@ from contextlib import nullcontext
 import click
 
 from raftchat.backup.directory_writer import NewCluster
+from raftchat.backup.restore import Restored
 from raftchat.backup.restore import restore as restore_directory
 from raftchat.backup.uploaded_files import COPY_AGAIN
 from raftchat.cli import former_options, output
@@ -120,28 +121,7 @@ def restore(
         made = restore_directory(
             source, directory, new, on_progress, up_to_fault=up_to_fault, up_to_entry=up_to_entry, without=without
         )
-    for fault in made.faults:
-        output.echo(f"not used: {fault}")
-    for loss in [*made.lost, *made.lost_files]:
-        output.echo(f"lost: {loss}", is_bad=True)
-    for entry in made.without:
-        output.echo(f"left out: {entry}", is_bad=True)
-    if made.lost_files:
-        output.echo(f"files missing: {len(made.lost_files)} (for each: {COPY_AGAIN})")
-    if made.left_out and up_to_entry is None:
-        output.echo(
-            f"entries left out: {made.left_out}. To take them without their files, restore with "
-            f"--up-to-entry {made.last_index + made.left_out}"
-        )
-    if made.lost:
-        output.echo(f"messages known to be missing: {made.missing}")
-    output.echo(
-        f"{target}: {made.messages} messages in {made.rooms} rooms, up to entry {made.last_index} "
-        f"({made.ends_because}); cluster {made.identity.cluster_id}, epoch {made.identity.epoch}"
-    )
-    for line in made.ended:
-        output.echo(line)
-    output.echo(f"paused: pings of --ping-url; unless this is a drill, delete {target}/{pings.PAUSED}")
+    _report(made, target, was_cut=up_to_entry is not None)
     urls = ",".join(cluster)
     flags = [flag for flag, given in (("--up-to-fault", up_to_fault), ("--no-retention", no_retention)) if given]
     if made.left_out or made.lost_files:
@@ -150,7 +130,7 @@ def restore(
     for entry in made.without:
         flags += ["--without-entry", str(entry.index)]
     if service is not None:
-        output.echo(_ACCOUNTS)
+        _tell_accounts(service.revived)
         former_options.tell(target, service.node.options)
         if epoch is None and sum(map(bool, cluster)) > 1:
             # The other servers' own backups have the same path, but are other copies.
@@ -168,6 +148,45 @@ def restore(
     tell_start(node_id, cluster, target, is_closed=made.is_closed)
     former_options.tell(target)
     output.echo(_ACCOUNTS)
+
+
+def _report(made: Restored, target: str, *, was_cut: bool) -> None:
+    """Print what was restored, lost and turned off. `was_cut`: the user has chosen the last entry."""
+    for fault in made.faults:
+        output.echo(f"not used: {fault}")
+    for loss in [*made.lost, *made.lost_files]:
+        output.echo(f"lost: {loss}", is_bad=True)
+    for entry in made.without:
+        output.echo(f"left out: {entry}", is_bad=True)
+    if made.lost_files:
+        output.echo(f"files missing: {len(made.lost_files)} (for each: {COPY_AGAIN})")
+    if made.left_out and not was_cut:
+        output.echo(
+            f"entries left out: {made.left_out}. To take them without their files, restore with "
+            f"--up-to-entry {made.last_index + made.left_out}"
+        )
+    if made.lost:
+        output.echo(f"messages known to be missing: {made.missing}")
+    output.echo(
+        f"{target}: {made.messages} messages in {made.rooms} rooms, up to entry {made.last_index} "
+        f"({made.ends_because}); cluster {made.identity.cluster_id}, epoch {made.identity.epoch}"
+    )
+    for line in made.ended:
+        output.echo(line)
+    output.echo(f"paused: pings of --ping-url; unless this is a drill, delete {target}/{pings.PAUSED}")
+
+
+def _tell_accounts(revived: list[str] | None) -> None:
+    if revived is None:
+        output.echo(_ACCOUNTS)
+    elif revived:
+        output.echo(
+            "accounts are as in the copy. Repeat these later changes, unless you meant to undo them:", is_bad=True
+        )
+        for line in revived:
+            output.echo(f"  {line}")
+    else:
+        output.echo("accounts are as in the copy; the previous directory shows no later leaver or new password")
 
 
 def _service(source: str, cluster: list[str], *, installed: bool, alone: bool) -> InstalledRestore | None:

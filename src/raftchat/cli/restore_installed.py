@@ -14,8 +14,11 @@ import click
 
 from raftchat._log import LogError
 from raftchat.backup.backup import LOST_AND_FOUND
+from raftchat.backup.revived import revived
 from raftchat.cli import installed, output, systemd
+from raftchat.cli.grants import is_interactive
 from raftchat.cli.param_types import GivenPath
+from raftchat.cli.peer_access import NotAsked, serving_member
 from raftchat.cli.stopped_node import start_service
 from raftchat.datadir import identity, joined, lock
 from raftchat.datadir.errors import StorageError
@@ -23,6 +26,10 @@ from raftchat.datadir.files import sync_directory
 from raftchat.node.repair.at_start import newest_membership
 from raftchat.units import format_cluster
 
+_STILL_SERVES = (
+    "still serves the chat, so this restore would make a second one, without the newer messages. To repair only this "
+    "server, move its data directory away and start the node. To go back to the backup, first stop all other nodes."
+)
 _JOIN_AGAIN = (
     "To add a former server again, stop its node, move its data directory away, and run there what `raft-chat member "
     "invite` prints here. Until then keep it stopped, or it may go on with the old chat."
@@ -42,6 +49,8 @@ class InstalledRestore:
         self.node, self._source, self._url = node, source, self._configured[node.id]
         self._directory = Path(node.data_dir).resolve()
         self._drops_members = alone
+        self.revived: list[str] | None = None
+        """The changes of accounts that only the replaced directory has. None: it cannot tell."""
         if alone:
             self._members = {node.id: self._url}
         elif cluster is not None:
@@ -72,6 +81,8 @@ class InstalledRestore:
         """Yield where to restore to. Only if the block succeeds does that become the node's data directory."""
         directory, user = self._directory, systemd.account()
         self._require_stopped()
+        self._warn_if_chat_serves()
+        self.revived = revived(self._source, str(directory))
         names = set(os.listdir(directory)) - {LOST_AND_FOUND} if directory.exists() else set()
         is_mounted = os.path.ismount(directory)
         if is_mounted and names and identity.RESTORING not in names:
@@ -112,6 +123,14 @@ class InstalledRestore:
                 fcntl.flock(file, fcntl.LOCK_SH | fcntl.LOCK_NB)
             except BlockingIOError:
                 raise StorageError("the node is running: first run `systemctl stop raft-chat` on each server") from None
+
+    def _warn_if_chat_serves(self) -> None:
+        """On a terminal, ask as well. Raises Abort."""
+        with contextlib.suppress(NotAsked):  # A lost or damaged directory is the usual reason for a restore.
+            if (member := serving_member(str(self._directory))) is not None:
+                output.say(f"{member} {_STILL_SERVES}", err=True)
+                if is_interactive():
+                    click.confirm("Restore all the same?", abort=True, err=True)
 
     def _copy_keys(self, new: Path) -> None:
         """Copy the files that the node needs from its old directory and that no backup has, such as a cluster key."""

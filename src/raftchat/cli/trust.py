@@ -9,18 +9,12 @@ import click
 
 from raftchat.cli import output
 from raftchat.cli.param_types import GivenPath
-from raftchat.cli.peer_access import directory_and_service, known_options, other_members, security_of
-from raftchat.console.exits import NodeFailed
-from raftchat.datadir import identity, incarnation, lock, saved_options
-from raftchat.datadir.cluster_view import ClusterView
+from raftchat.cli.peer_access import NotAsked, serving_member
+from raftchat.datadir import identity, incarnation, lock
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.lock import DirectoryLock
-from raftchat.node.takeover import survivor
-from raftchat.node.takeover.fate import has_leader
-from raftchat.node.takeover.survey import survey
 from raftchat.node.takeover.verdict import Place
 
-_CREDENTIALS = ("cluster-key-file", "peer-cert", "peer-key", "peer-ca")
 EPILOG = """
 \b
   systemctl stop raft-chat                  on every machine
@@ -63,20 +57,11 @@ def trust(directory: str) -> None:
 
 
 def _serving_member(directory: str) -> Place | None:
-    """Return a member that has a leader. Then the cluster has gone on, and the copy may lack what it acknowledged."""
     try:
-        found, recorded = survivor.read(directory), saved_options.load(directory)
-        options = {name: recorded[name] for name in _CREDENTIALS if name in recorded}
-        options |= known_options(*directory_and_service(directory), {})
-        own, security = found.own, security_of(found.own.own_url, options)
-    except (StorageError, OSError, NodeFailed, click.ClickException) as error:
+        return serving_member(directory)
+    except NotAsked as error:
         output.say(f"The other members were not asked whether they have gone on: {error}", err=True)
         return None
-    history = own.cluster_id, own.epoch
-    for place, view in survey(other_members(found, options), own.member_id, security).items():
-        if isinstance(view, ClusterView) and (view.cluster_id, view.epoch) == history and has_leader(view):
-            return place
-    return None
 
 
 def _chown_to_owner(directory: str) -> None:
