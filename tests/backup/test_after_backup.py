@@ -69,6 +69,7 @@ def test_command_gets_the_path_but_no_files_or_variables_of_its_caller(arguments
     ("command", "error", "output"),
     [
         ("echo first; echo second >&2; false; echo third", "exit code 1", "first second"),
+        ("tar c no-such-folder | cat >/dev/null", "exit code 2", "previous errors"),
         ("no-such-program", "exit code 127", "not found"),
         ("kill -9 $$", "signal 9", ""),
         ("seq 200000; exit 3", "exit code 3", "199999 200000"),

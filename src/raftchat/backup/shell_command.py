@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import re
 import select
 import signal
 import subprocess
@@ -24,7 +25,7 @@ OUTPUT_MAX_BYTES = 8192
 GRACE_S = 3.0
 """How long processes get to end by themselves, before the next stronger signal."""
 _POLL_S = 0.05
-_SHELL = "/bin/sh"
+_SHELL, _BASH = "/bin/sh", "/bin/bash"
 _VARIABLE = "RAFTCHAT_AFTER_BACKUP"
 """Hands the command to the shell. As an argument, every user of the machine could read it."""
 
@@ -57,11 +58,11 @@ def check(command: str) -> None:
 
 
 def run(command: str, environment: Mapping[str, str], timeout_s: float) -> Ended:
-    """Run the command with `sh -e`, without input, a terminal or any open file of the caller. Raises OSError."""
+    """Run the command in `_shell_for` it, without input, a terminal or any open file of the caller. Raises OSError."""
     guard_program = [sys.executable, "-I", "-S", __file__]
     with subprocess.Popen(guard_program, stdin=subprocess.PIPE, bufsize=0, start_new_session=True) as guard:
         shell = subprocess.Popen(
-            [_SHELL, "-ec", f'eval "unset {_VARIABLE}; ${_VARIABLE}"'],
+            [*_shell_for(command), "-ec", f'eval "unset {_VARIABLE}; ${_VARIABLE}"'],
             env={**environment, _VARIABLE: command},
             stdin=subprocess.DEVNULL,
             stdout=subprocess.PIPE,
@@ -83,6 +84,15 @@ def run(command: str, environment: Mapping[str, str], timeout_s: float) -> Ended
                 shell.poll()  # No wait: a process on a network disk that hangs may outlast even SIGKILL.
             output.read(0)
     return Ended(code, output.end.decode(errors="replace"), has_left)
+
+
+def _shell_for(command: str) -> list[str]:
+    """Return a shell in which a pipeline fails with any of its programs, as `tar | ssh` must, if there is one."""
+    for shell in ([_SHELL], [_BASH, "--posix"]) if re.search(r"(?<!\|)\|(?!\|)", command) else ():
+        with contextlib.suppress(FileNotFoundError):
+            if not subprocess.run([*shell, "-o", "pipefail", "-c", ":"], capture_output=True).returncode:
+                return [*shell, "-o", "pipefail"]
+    return [_SHELL]
 
 
 class _Output:
