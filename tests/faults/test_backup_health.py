@@ -100,6 +100,8 @@ def server(net: Internet) -> Server:
 def test_failing_command_is_told_once_and_only_to_administrators_until_it_succeeds(net, server):
     vault, folder = net.directory / "vault", net.directory / "backups"
     options = ("--backup-dir", folder, "--after-backup", f'cp -a "$RAFTCHAT_BACKUP" {vault}/copy # hunter2')
+    server.start()
+    server.send("POST", "/rooms/ops", User="zoe", Message="worth a copy")
     server.start(*options)
     wait_for("the problem", lambda: ("offsite_failed", 1) in server.machine.problems())
     assert "vault" not in str([server.machine.ask(path) for path in ("/raft", "/raft/1", "/team/health")])
@@ -135,8 +137,9 @@ def test_restore_without_the_command_is_a_problem_but_removing_the_command_is_no
         return bool(replayed(copy, best, best.last_index, ()).state.offsite_copies.noted.copying)
 
     options = ("--cluster", "http://10.0.0.1:12379", "--backup-dir", net.directory / "backups")
-    server.start(*options, "--after-backup", "true")
+    server.start(*options)
     server.log_in()
+    server.start(*options, "--after-backup", "true")
     wait_for("the cluster knows of the copies", is_known_as_copying)
     server.restore(server.back_up(net.directory / "best"), *options)
     assert "No backup is copied" in wait_for("a notice", server.notices)[0]
@@ -152,8 +155,9 @@ def test_restart_during_the_command_repeats_it_and_is_no_problem(net, server):
     began, allowed = net.directory / "began", net.directory / "allowed"
     waiting = f"touch {began}; until test -e {allowed}; do sleep 0.1; done"
     options = ("--backup-dir", net.directory / "backups", "--after-backup", waiting)
-    server.start(*options)
+    server.start()
     server.log_in()
+    server.start(*options)
     wait_for("the command", began.exists)
     server.start(*options, health_delay_ms=60_000)
     wait_for("health while it runs again", lambda: server.health("Verdict") == "ok")

@@ -91,7 +91,7 @@ def backup(
         folder = os.path.realpath(destination if keep else os.path.join(destination, os.pardir))
         after = AfterBackup(after_backup, after_backup_timeout_ms, xxhash.xxh64_hexdigest(os.fsencode(folder)))
     with output.exit_on_error():
-        BackupRun(source, output.echo, output.progress, after, skips_empty_chat=True).make(destination, keep)
+        BackupRun(source, output.echo, output.progress, after).make(destination, keep)
 
 
 class _FilesMissing(NodeFailed):
@@ -111,9 +111,6 @@ class BackupRun:
     say: Callable[[str], None]
     progress: Callable[[str], AbstractContextManager[OnProgress]]
     after: AfterBackup
-    skips_empty_chat: bool = False
-    """Whether to leave out --after-backup for an empty chat. Not for `--backup-dir`, whose first backup is always of
-    one, and is what shows that the command works."""
 
     def make(self, destination: str, keep: int | None) -> None:
         """Make the backup, run --after-backup, and tell the node how both went. Raises NodeFailed."""
@@ -141,7 +138,7 @@ class BackupRun:
 
     def copy_off(self, path: str) -> None:
         """Run the command of --after-backup for a good backup. Raises NodeFailed."""
-        if self.after.command and self.skips_empty_chat and is_empty(path):
+        if self.after.command and is_empty(path):
             self.say(f"{path}: --after-backup is not run: the chat is empty, and must not replace another's copies")
             return
         self.after.run(self.source, path)

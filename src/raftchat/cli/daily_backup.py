@@ -11,6 +11,7 @@ from pathlib import Path
 
 from raftchat.backup import rotation
 from raftchat.backup.backup import OnProgress
+from raftchat.backup.emptiness import is_empty
 from raftchat.cli import output
 from raftchat.cli.after_backup import AfterBackup
 from raftchat.cli.backup import BackupRun
@@ -52,11 +53,21 @@ def _backup_run(config: Config, data_dir: str, timeout_ms: int) -> BackupRun:
     return BackupRun(data_dir, lambda line: log.info("Backup: %s", line), _without_bar, after)
 
 
+def _awaits_first_copy(config: Config, data_dir: str, newest: datetime) -> bool:
+    """Whether the chat has been used since a backup that was too empty to be copied off the machine."""
+    backup = rotation.path_at(Path(config.backup_dir), newest)
+    return bool(config.after_backup) and is_empty(str(backup)) and not is_empty(data_dir)
+
+
 def _do_what_is_due(config: Config, data_dir: str) -> None:
     """Make a backup, or copy the newest off the machine if that has not succeeded yet. Raises NodeFailed."""
     now, folder, copied = datetime.now(UTC), Path(config.backup_dir), last_offsite.read(data_dir)
     newest = rotation.newest_time(data_dir, folder, now)
-    if newest is None or is_due(config, newest, last_backup.read(data_dir), now):
+    if (
+        newest is None
+        or is_due(config, newest, last_backup.read(data_dir), now)
+        or _awaits_first_copy(config, data_dir, newest)
+    ):
         _backup_run(config, data_dir, config.after_backup_timeout_ms).make(config.backup_dir, config.backup_keep)
     elif config.after_backup and (copied.failed_ms or copied.time_ms < newest.timestamp() * 1000):
         with output.as_failure(), rotation.held(path := rotation.path_at(folder, newest)):
