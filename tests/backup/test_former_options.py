@@ -40,6 +40,14 @@ def test_only_absent_options_of_features_are_missed(tmp_path):
     assert saved_options.missed(str(tmp_path)) == []
 
 
+def test_restored_node_misses_the_options_that_kept_strangers_out(tmp_path):
+    (old := tmp_path / "old").mkdir()
+    saved_options.store(str(old), {"auth": "required", "tls-cert": "/etc/chat.pem", "workers": 4})
+    saved_options.copy(str(old), str(tmp_path), saved_options.FORMER)
+    saved_options.store(str(tmp_path), {"port": 12380})
+    assert saved_options.missed(str(tmp_path)) == ["auth", "tls-cert"]
+
+
 @pytest.mark.parametrize("is_used", [False, True])
 def test_empty_chat_is_not_copied_off_the_machine(tmp_path, is_used):
     if is_used:

@@ -22,8 +22,11 @@ SECRET = ("after-backup", "ping-url")
 """Their values may hold a secret, so they are recorded as `HIDDEN`. Other secrets are in files that options name."""
 HIDDEN = "…"
 _HEADING = "# The options of a node's last start, for whoever restores its backup. Changes here have no effect.\n"
-_MISSED = ("oidc-", "outgoing-proxy", "domain", "allow-origins", "public-urls", "trusted-proxies", "ping-url")
-"""How the names of the options begin without which a feature ends in silence."""
+_MISSED = (
+    *("oidc-", "outgoing-proxy", "domain", "allow-origins", "public-urls", "trusted-proxies", "ping-url"),
+    *("auth", "tls-cert", "ca-file"),
+)
+"""Prefixes of the options without which a feature or a protection ends unnoticed."""
 
 
 def store(data_dir: str, options: Mapping[str, Any]) -> None:
