@@ -173,6 +173,19 @@ def test_messages_are_found_by_date_and_by_slacks_ts_on_both_sides(chat):
     assert found == ids
 
 
+def test_search_and_audit_log_keep_the_dates_that_only_a_clock_which_was_behind_has_contradicted(chat):
+    ids = {}
+    for number in (3, 5, 7):
+        chat.on_day(number)
+        ids[number] = chat.write(chat.ada, "word")
+        assert chat.ask("PUT", f"/team/groups/day{number}", chat.ada, {"Users": ["ada"]}).is_success
+    chat.set_back(1, is_certain=False)
+    chat.write(chat.ada, "word")
+    chat.on_day(9)
+    assert [each["Post"]["ID"] for each in chat.get(f"/search?q=word+on:{text_of(5)[:10]}")] == [ids[5]]
+    assert [each["Of"] for each in chat.get(f"/audit?since={text_of(4)}&until={text_of(6)}")] == ["day5"]
+
+
 def test_signed_ticket_from_the_wrong_date_is_void(chat):
     chat.leap()
     chat.set_back()

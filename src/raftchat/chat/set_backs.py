@@ -78,6 +78,15 @@ class SetBacks(Part):
         held = (each for each in self.all if index < each.entry_index and (each.is_certain or now_ms < each.from_ms))
         return min((each.to_ms for each in held), default=None)
 
+    def dated_ms(self, index: int, time_ms: int, now_ms: int) -> int:
+        """Return the date by which a search finds this entry. Unlike `ordered_ms`, it may go back."""
+        return min(time_ms, self.exported_until_ms(index, now_ms) or time_ms)
+
+    def ordered_from_ms(self, dated_ms: float, now_ms: int) -> float:
+        """Return the lowest `ordered_ms` that an entry can have whose `dated_ms` is not below this one."""
+        doubted = (each for each in self.all if not each.is_certain and each.from_ms <= now_ms)
+        return min([dated_ms, *(each.to_ms for each in doubted if each.to_ms < dated_ms <= each.from_ms)])
+
     def spans(self, first_index: int, last_index: int) -> list[range]:
         """Split these indexes into ranges in which the entries' dates never go back."""
         starts = [first_index, *(each.entry_index for each in self.all if first_index < each.entry_index <= last_index)]

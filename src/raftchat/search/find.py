@@ -15,6 +15,7 @@ import logging
 from bisect import bisect_left
 from collections.abc import Callable, Generator, Iterator, Sequence
 from contextlib import AbstractContextManager
+from math import inf
 from typing import NamedTuple, Protocol
 
 import orjson
@@ -88,9 +89,11 @@ class Search:
         self._last_index = last_index = state.applied_index
         self._first_id = query.first_id
         if query.since_ms is not None:
-            self._first_id = max(self._first_id, index_at(reader, state, query.since_ms))
+            since_ms = int(state.set_backs.ordered_from_ms(query.since_ms, state.applied_time_ms))
+            self._first_id = max(self._first_id, index_at(reader, state, since_ms))
         if query.until_ms is not None:
             before = min(before, index_at(reader, state, query.until_ms))
+        self._dates_ms = query.since_ms or 0, inf if query.until_ms is None else query.until_ms
         self._before = max(1, min(before, last_index + 1))
         self._matcher = Matcher(query.clauses, self._first_id, self._before - 1)
         self._best: list[Found] = []
@@ -164,8 +167,17 @@ class Search:
         if self._first_id <= number < self._before and number not in self._taken and self.is_current(found):
             if self._not_by and any(self._not_by in each.value for each in self._reader.entries(entry, entry)):
                 return
-            self._taken.add(number)
-            self._keep(found)
+            if self._has_wanted_date(number):
+                self._taken.add(number)
+                self._keep(found)
+
+    def _has_wanted_date(self, id: int) -> bool:
+        """The range of IDs decides that, unless the log's time was set back."""
+        state, (since_ms, until_ms) = self._state, self._dates_ms
+        posts = self._reader.entries(id, id) if state.set_backs and (since_ms or until_ms < inf) else ()
+        return all(
+            since_ms <= state.set_backs.dated_ms(id, each.time_ms, state.applied_time_ms) < until_ms for each in posts
+        )
 
     def _keep(self, found: Found) -> None:
         heapq.heappush(self._best, found)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import csv
 import io
-from collections.abc import AsyncIterator, Iterable, Iterator
+from collections.abc import AsyncIterator, Callable, Iterable, Iterator
 from datetime import UTC, datetime
 from typing import Annotated, NamedTuple
 
@@ -98,9 +98,15 @@ async def _get_audit(services: Services, request: Request) -> Response:
     await settled_administrator(services, caller_of(request.scope), query)
     state = services.replica.state
     audit, last_index = state.audit, state.applied_index
-    after = 0 if since_ms is None else audit.first_id_at(state, since_ms) - 1
+    now_ms, set_backs = state.applied_time_ms, state.set_backs
+
+    def has_wanted_date(record: AuditRecord) -> bool:
+        dated_ms = set_backs.dated_ms(record.id, record.time_ms, now_ms)
+        return (since_ms is None or since_ms <= dated_ms) and (until_ms is None or dated_ms < until_ms)
+
+    after = 0 if since_ms is None else audit.first_id_at(state, set_backs.ordered_from_ms(since_ms, now_ms)) - 1
     end = last_index + 1 if until_ms is None else audit.first_id_at(state, until_ms)
-    wanted = _Filter(after, end if before is None else min(before, end), by, part)
+    wanted = _Filter(after, end if before is None else min(before, end), by, part, has_wanted_date)
     if form == "csv":
         response = StreamingResponse(_csv(_batches(services, request, wanted, newest_first=False)))
         response.raw_headers = [*api_headers(services), *_CSV_HEADERS]
@@ -120,8 +126,10 @@ class _Filter(NamedTuple):
     """Only records between these two IDs."""
     by: str
     part: str
+    has_wanted_date: Callable[[AuditRecord], bool]
 
     def matching(self, records: Iterable[AuditRecord]) -> list[Act]:
+        records = filter(self.has_wanted_date, records)
         acts = [_act(record) for record in records if not self.by or self.by == plain(record.by)]
         return [act for act in acts if not self.part or any(self.part in plain(text) for text in _searched(act))]
 
