@@ -12,9 +12,19 @@ import trustme
 from raftchat.chat.addresses import target_of
 from raftchat.chat.feature_level import raise_level
 from raftchat.config import Config
+from raftchat.datadir import notes
+from raftchat.server.files.worker_files import WorkerFiles
 from raftchat.server.reachability import probing
-from raftchat.server.reachability.routes import VISIT_VALID_MS, Attempt, Report, is_shut_out, judge
+from raftchat.server.reachability.routes import (
+    OTHER_HISTORY_CHECKS,
+    VISIT_VALID_MS,
+    Attempt,
+    Report,
+    is_shut_out,
+    judge,
+)
 from raftchat.server.reachability.summary import summary
+from raftchat.server.reachability.watch import NOTE_NAME, Knowledge, Reachability
 from tests.support.server.people import FAST, member
 from tests.support.server.pushes import Away
 from tests.support.server.worker import running
@@ -27,11 +37,11 @@ OPEN, OWN = Attempt(node=1), Attempt(is_local=True, node=1)
 ONLY_PORT_80, SILENT = Attempt("no answer", node=1), Attempt("no answer")
 
 
-def after(*rounds, target=ADDRESS, visits=None, serves=True, last=(), members=MEMBERS):
+def after(*rounds, target=ADDRESS, visits=None, serves=True, last=(), members=MEMBERS, **more):
     """Return the routes after these checks, a second apart. Each has the attempts of the nodes 1, 2 and so on."""
     for number, attempts in enumerate(rounds):
         reports = {node: Report(serves, {target: each}) for node, each in enumerate(attempts, 1) if each}
-        last = judge([target], reports, last, visits or {}, NOW_MS + 1000 * number, members)
+        last = judge([target], reports, last, visits or {}, NOW_MS + 1000 * number, members, **more)
     return last
 
 
@@ -95,6 +105,25 @@ def test_visitor_at_one_node_excuses_the_others_whose_firewall_also_keeps_the_no
     for _ in range(5):
         routes = judge(list(attempts), reports, routes, {"1/4": NOW_MS}, NOW_MS, MEMBERS)
     assert [route.state for route in routes] == ["visited", "unknown"]
+
+
+@pytest.mark.parametrize(("has_worked", "expected"), [(False, "unchecked"), (True, "blocked")])
+def test_after_an_upgrade_only_a_port_that_has_worked_for_the_nodes_is_blocked(has_worked, expected):
+    last = after((OWN, OPEN)) if has_worked else ()
+    assert state(after(*[(OWN, ONLY_PORT_80)] * 5, last=last, awaits_visitors=True)) == expected
+
+
+@pytest.mark.parametrize(("has_note", "age_ms", "awaits"), [(False, 1, True), (False, -1, False), (True, 1, False)])
+def test_visitors_are_awaited_only_if_the_domain_is_older_than_the_first_check(tmp_path, has_note, age_ms, awaits):
+    with running(tmp_path, config=FAST) as worker:
+        watch = Reachability(services := worker.server._services)
+        services.replica.state.domain_names.present_since_ms = watch._started_ms - age_ms
+        if has_note:
+            notes.write(WorkerFiles.of(services).data_dir, NOTE_NAME, Knowledge())
+        asyncio.run_coroutine_threadsafe(watch._load(), worker._loop).result(30)
+        assert (
+            bool(notes.read(WorkerFiles.of(services).data_dir, NOTE_NAME, Knowledge).awaits_visitors_until_ms) == awaits
+        )
 
 
 def test_url_is_blocked_only_if_it_has_worked_before():
@@ -175,3 +204,22 @@ def test_failing_proxy_is_critical_and_stops_the_pings_until_a_visitor_comes(tmp
             worker.client.get("/team/check", headers={"Host": proxy.url.removeprefix("http://")})
             wait_for("pings", lambda: len(monitor.got) > pings)
             assert (health()["Verdict"], bool(health()["PublicAccess"]["LastVisitor"])) == ("ok", True)
+
+
+def test_another_history_at_a_public_url_is_critical_until_it_no_longer_answers(tmp_path):
+    with Receiver() as proxy:
+        proxy.body = b'{"Live":true}'
+        with running(tmp_path, config=replace(FAST, reachability_interval_ms=30, public_urls=[proxy.url])) as worker:
+            admin, team = member(worker, "ada", Role="admin"), Away(worker)
+            team.commit(raise_level(5))
+
+            def problems_with(history, expected):
+                proxy.header_lines, checks = b"x-raft-history: %b\r\n" % history.encode(), len(proxy.got)
+                wait_for("checks", lambda: len(proxy.got) > checks + OTHER_HISTORY_CHECKS + 2)
+                health = team.ask("GET", "/team/health", admin).json()
+                assert ([each["Code"] for each in health["Problems"]], health["Verdict"]) == expected
+
+            own = worker.client.get("/livez").headers["X-Raft-History"]
+            problems_with(f"{own}0", (["two_histories"], "critical"))
+            problems_with(own, ([], "ok"))
+            problems_with("", ([], "ok"))

@@ -47,12 +47,13 @@ class Pinging:
         while self._services.config.ping_url:
             began_s = loop.time()
             if await check.obstacle() is None and check.status is not None:
+                routes = Reachability.of(self._services).routes
                 # One member's pause holds for all, since a server may have joined the restored copy.
                 if any(member.ping.paused for member in check.status.members):
                     self._log_change(_PAUSED)
-                elif has_two_histories(self._services.config, self._services.replica.state, check.status):
+                elif has_two_histories(self._services.config, self._services.replica.state, check.status, routes):
                     self._log_change(_SPLIT)
-                elif is_shut_out(Reachability.of(self._services).routes, [check.status.id]):
+                elif is_shut_out(routes, [check.status.id]):
                     self._log_change(_SHUT_OUT)
                 else:
                     await self._ping()

@@ -29,6 +29,13 @@ _ASK, _REPLY = "reach", "reached"
 _ANSWER_MAX_BYTES = 16384
 _EXPIRED = 10
 """OpenSSL's X509_V_ERR_CERT_HAS_EXPIRED."""
+HISTORY_HEADER = "X-Raft-History"
+
+
+def history_header(services: Services) -> str:
+    """Return what all members of one history have in common. Empty while this node may still join another."""
+    replica = services.replica
+    return f"{replica.cluster_id}-{replica.epoch}" if replica.applied_index else ""
 
 
 class Probing(Feature):
@@ -77,12 +84,15 @@ class Probing(Feature):
     async def _attempt(self, target: str) -> Attempt:
         if is_url(target):
             url = target_of(target)
-            return await request(url.host, url, checks_expiry=True)
+            attempt, own = await request(url.host, url, checks_expiry=True), history_header(self._services)
+            if not own or attempt.history == own:
+                attempt.history = ""
+            return attempt
         who, attempt = await asyncio.gather(
             probe(target, self._domain, self._services),
             request(target, Target("https", self._domain, HTTPS_PORT, "/")),
         )
-        attempt.node = max(who, 0)
+        attempt.node, attempt.history = max(who, 0), ""  # The survey of the domain looks for other histories.
         return attempt
 
     def _replied(self, round_id: str, node: int, report: dict[str, Any]) -> None:
@@ -130,7 +140,8 @@ async def _request(host: str, url: Target, tls: ssl.SSLContext | None) -> Attemp
                 status = re.match(rb"HTTP/1\.[01] ([0-9]{3})", answer)
                 return Attempt(f"the answer is {status[1].decode()}, and not the chat's" if status else "no answer")
             answer += more
-    return Attempt(is_local=is_same_machine(own, other))
+    history = re.search(rb"(?im)^%b: *([!-~]{1,100})" % HISTORY_HEADER.encode(), answer)
+    return Attempt(is_local=is_same_machine(own, other), history=history[1].decode() if history else "")
 
 
 def is_same_machine(own: str, other: str) -> bool:

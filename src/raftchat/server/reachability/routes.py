@@ -16,6 +16,8 @@ from msgspec.structs import replace
 FAILURES_MIN = 3
 """A route is blocked once this many checks in a row have failed. Fewer may be a restart or an election."""
 VISIT_VALID_MS = 14 * 86_400_000
+OTHER_HISTORY_CHECKS = 8
+"""A proxy may pass only some of the requests on to the other history."""
 
 State = Literal["open", "local", "visited", "failing", "unknown"]
 """`open`: another machine gets in. `local`: only tried from its own. `visited`: the nodes do not get in, people do."""
@@ -26,6 +28,8 @@ class Attempt(Struct):
     is_local: bool = False
     node: int = 0
     """The member that has answered on port 80 of the address, if any."""
+    history: str = ""
+    """The cluster and epoch that have answered. A `Report` names only another history's."""
 
 
 class Report(Struct):
@@ -48,6 +52,8 @@ class Route(Struct):
     failing_since_ms: int = 0
     peer_url: str = ""
     """That of `node`. A server that replaces it elsewhere is not expected at this address."""
+    other_history_checks: int = 0
+    """For how many more checks the URL counts as leading to another history, too."""
 
     @property
     def is_blocked(self) -> bool:
@@ -75,20 +81,30 @@ def judge(
     visits: Mapping[str, int],
     now_ms: int,
     members: Mapping[int, str],
+    *,
+    awaits_visitors: bool = False,
 ) -> list[Route]:
     """Return the routes that follow `last`.
 
-    `visits`: the time of the last visitor at each entrance. `members`: the peer URL of each.
+    `visits`: the time of the last visitor at each entrance. `members`: the peer URL of each. `awaits_visitors`: an
+    earlier version has served people without noting them, so a route that has never worked proves nothing yet.
     """
     known = {route.target: route for route in last if route.peer_url == members.get(route.node, "")}
     routes = [_judged(known.get(target, Route(target)), reports, visits, now_ms) for target in targets]
-    routes = [replace(route, peer_url=members.get(route.node, "")) for route in routes]
+    for route in routes:
+        attempts = (each.attempts.get(route.target) for each in reports.values())
+        left = known[route.target].other_history_checks - 1 if route.target in known else 0
+        route.other_history_checks = (
+            OTHER_HISTORY_CHECKS if any(each and each.history for each in attempts) else max(left, 0)
+        )
+        route.peer_url = members.get(route.node, "")
     states, is_complete = {route.state for route in routes}, reports.keys() >= members.keys()
 
     def is_excused(route: Route) -> bool:
         may_be_of_missing_member = is_url(route.target) and not is_complete and bool(states & {"open", "local"})
         # A firewall that keeps only the nodes out usually stands before all of them, while people use only one.
-        return route.state == "failing" and ("visited" in states or may_be_of_missing_member)
+        may_admit_people = "visited" in states or (awaits_visitors and not route.witnesses)
+        return route.state == "failing" and (may_admit_people or may_be_of_missing_member)
 
     return [_undecided(route) if is_excused(route) else route for route in routes]
 

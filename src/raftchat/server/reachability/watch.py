@@ -8,6 +8,7 @@ from math import inf
 from typing import Any
 
 import msgspec
+from msgspec.structs import replace
 from starlette.types import Scope
 
 from raftchat.chat.domain import node_name, node_of
@@ -31,18 +32,23 @@ _RECHECK_SHARE = 1 / 5
 """The pause after a failure that is not certain yet, as a share of the interval."""
 _VISIT_PAUSE_S = 5
 _HOUR_MS = 3_600_000
+_AWAITS_VISITORS_MS = 4 * 24 * _HOUR_MS
+"""A long weekend."""
 
 
 class Knowledge(msgspec.Struct):
     routes: list[Route] = []
     visits: dict[str, int] = {}
     """The time of day of the last visitor at each entrance."""
+    awaits_visitors_until_ms: int = 0
+    """Set when the checks begin on a domain that an earlier version has served, which noted no visitors."""
 
 
 class Reachability(Feature):
     def __init__(self, services: Services) -> None:
         super().__init__(services)
         self._known = Knowledge()
+        self._started_ms = services.time_ms()
         self._heard_s: float | None = None
         self._told_s: dict[str, float] = {}
         self._saved: object = None
@@ -96,20 +102,28 @@ class Reachability(Feature):
         if not services.config.public_urls:
             return
         Probing.of(services).replies = True
+        await self._load()
         await asyncio.sleep(self._interval_s)
-        stored = await asyncio.to_thread(notes.read, WorkerFiles.of(services).data_dir, NOTE_NAME, Knowledge)
-        if stored is not None:
-            self._known = Knowledge(self._known.routes or stored.routes, stored.visits | self._known.visits)
         while True:
             if services.link.leads:
                 with suppress(TimeoutError, ConnectionError):  # The Raft process hangs or has ended.
                     routes = await self._check(self._known.routes)
-                    services.signals.send(_RESULT, msgspec.to_builtins(Knowledge(routes, self._known.visits)))
+                    services.signals.send(_RESULT, msgspec.to_builtins(replace(self._known, routes=routes)))
                     if _is_uncertain(routes):
                         await asyncio.sleep(self._interval_s * _RECHECK_SHARE)
                         continue
             await asyncio.sleep(self._interval_s)
             await self._save()
+
+    async def _load(self) -> None:
+        services = self._services
+        await services.replica.wait_replayed()
+        stored = await asyncio.to_thread(notes.read, WorkerFiles.of(services).data_dir, NOTE_NAME, Knowledge)
+        if stored is None:
+            was_served = 0 < services.replica.state.domain_names.present_since_ms < self._started_ms
+            stored = Knowledge(awaits_visitors_until_ms=was_served * (self._started_ms + _AWAITS_VISITORS_MS))
+        self._known = replace(self._known if self._known.routes else stored, visits=stored.visits | self._known.visits)
+        await self._save()  # Without the note, the next start would look like the first of this version.
 
     async def check_now(self) -> list[Route]:
         """Check until the result is certain, without sharing it. Raises TimeoutError, ConnectionError."""
@@ -131,14 +145,16 @@ class Reachability(Feature):
         connected = [row["ID"] for row in rows if row.get("Connected", True)]
         reports = await Probing.of(services).reports(targets, connected)
         members = {row["ID"]: row.get("URL", "") for row in rows}
-        return judge(targets, reports, last, self._known.visits, services.time_ms(), members)
+        known, now_ms = self._known, services.time_ms()
+        awaits = 0 < known.awaits_visitors_until_ms - now_ms <= _AWAITS_VISITORS_MS
+        return judge(targets, reports, last, known.visits, now_ms, members, awaits_visitors=awaits)
 
     def _heard(self, fields: dict[str, Any]) -> None:
         theirs, own = msgspec.convert(fields, Knowledge), self._known.visits
         visits = own | {entrance: max(time_ms, own.get(entrance, 0)) for entrance, time_ms in theirs.visits.items()}
         # A time from a clock that was ahead would hide a blocked port until then.
         latest_ms = self._services.time_ms() + _HOUR_MS
-        self._known = Knowledge(theirs.routes, {key: time_ms for key, time_ms in visits.items() if time_ms < latest_ms})
+        self._known = replace(theirs, visits={key: time_ms for key, time_ms in visits.items() if time_ms < latest_ms})
         self._heard_s = self._services.clock_s()
 
     def _visited(self, entrance: str) -> None:
@@ -146,7 +162,7 @@ class Reachability(Feature):
 
     async def _save(self) -> None:
         """Keep what has worked before over a restart. Visits are written once an hour."""
-        known = Knowledge(self._known.routes, dict(self._known.visits))
+        known = replace(self._known, visits=dict(self._known.visits))
         if (essence := (known.routes, {key: at // _HOUR_MS for key, at in known.visits.items()})) != self._saved:
             with suppress(OSError):  # A full disk is a problem of its own.
                 await asyncio.to_thread(notes.write, WorkerFiles.of(self._services).data_dir, NOTE_NAME, known)

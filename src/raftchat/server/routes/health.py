@@ -20,6 +20,7 @@ from raftchat.server.http.api import Json
 from raftchat.server.http.problems import Problem
 from raftchat.server.monitoring.counters import Sums
 from raftchat.server.monitoring.resource_gauges import HealthGauges
+from raftchat.server.reachability.probing import HISTORY_HEADER, history_header
 from raftchat.server.routes.cluster import raft_status
 from raftchat.server.services.services import BEHIND, Services
 
@@ -40,11 +41,15 @@ class Probes:
         "livez",
         "Whether this process answers",
         answers=api.answer({"type": "object"}, "OK", headers={}),
-        description="The answer never depends on a quorum, because restarting a node would not bring one back.",
+        description=(
+            "The answer never depends on a quorum, because restarting a node would not bring one back. Its header"
+            f" `{HISTORY_HEADER}` names the cluster and the epoch, or is empty while the node has no entries."
+        ),
         access=api.Access.STATELESS,
     )
     async def livez(self, request: Request) -> Response:
-        return JSONResponse({"Live": True}, headers={"Cache-Control": "no-store"})
+        headers = {"Cache-Control": "no-store", HISTORY_HEADER: history_header(self._services)}
+        return JSONResponse({"Live": True}, headers=headers)
 
     @api.Route(
         "GET /readyz",

@@ -28,7 +28,7 @@ CODES = {
     "no_leader": "This node knows no leader.",
     "upgrade_failed": "A new version did not get ready on a member, so no other member follows.",
     "member_down": "A member cannot be reached.",
-    "two_histories": "Another history of this chat runs, or another cluster answers at an address of `--domain`.",
+    "two_histories": "Another history of this chat runs, or another cluster answers at its public address.",
     "history_ended": "Another history of this chat has ended or fallen silent, and may hold what this one lacks.",
     "second_chat": "The node at a member's address belongs to another cluster, or has another cluster key.",
     "member_recovering": "A member has lost its data, and fetches it from the others.",

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from itertools import groupby
 
 from raftchat.chat.state import ChatState
@@ -13,6 +13,7 @@ from raftchat.server.domain.probes import OTHER_CLUSTER
 from raftchat.server.domain.survey import who_is
 from raftchat.server.health.facts import Facts, Finding
 from raftchat.server.health.members import ClusterStatus, OtherHistory
+from raftchat.server.reachability.routes import Route
 
 HISTORY_ENDED = "history_ended"
 _SERVICE_DIRECTORY = "/var/lib/raft-chat"
@@ -49,8 +50,12 @@ def _at_domain(config: Config, state: ChatState) -> str:
     return why if who_is(OTHER_CLUSTER) in why else ""
 
 
-def has_two_histories(config: Config, state: ChatState, status: ClusterStatus) -> bool:
-    return bool(_running(status) or _at_domain(config, state))
+def _shared_urls(routes: Sequence[Route]) -> list[str]:
+    return [route.target for route in routes if route.other_history_checks]
+
+
+def has_two_histories(config: Config, state: ChatState, status: ClusterStatus, routes: Sequence[Route]) -> bool:
+    return bool(_running(status) or _at_domain(config, state) or _shared_urls(routes))
 
 
 def two_histories_detail(status: ClusterStatus) -> str:
@@ -78,6 +83,15 @@ def _two_histories(facts: Facts) -> Iterator[Finding]:
             f"{facts.config.domain} leads to a chat with another history. {why}",
             f"Decide which of the two goes on. Stop the other's nodes ({_STOP}), or give it another `--domain`, and "
             "correct the records that `raft-chat dns` names. Keep its data directory: `raft-chat export` reads it.",
+            True,
+        )
+    elif urls := _shared_urls(facts.routes):
+        yield Finding(
+            "two_histories",
+            0,
+            f"A chat with another history answers at {' and '.join(urls)}.",
+            f"Decide which of the two goes on. Stop the other's nodes ({_STOP}), or give it other `--public-urls`, and "
+            "take it out of your proxy. Keep its data directory: `raft-chat export` reads it.",
             True,
         )
 

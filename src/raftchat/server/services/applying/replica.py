@@ -133,6 +133,10 @@ class Replica(SliceLoop):
         """The current time for scheduling. A new reminder or end of a status must be later."""
         return self.state.clock.due_ms(int(self.log_time_ms))
 
+    async def wait_replayed(self) -> None:
+        """Wait, without a time limit, until the entries from before this worker's start are applied."""
+        await self._has_replayed.wait()
+
     def is_unexpired(self, expires_ms: int, lifetime_ms: int) -> bool:
         """Whether a signed ticket is still valid. One from before the log's time was set back is not."""
         return self.log_time_ms < expires_ms and not self.is_from_wrong_clock(expires_ms, lifetime_ms)
