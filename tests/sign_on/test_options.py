@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import tempfile
 from dataclasses import replace
 from pathlib import Path
 
@@ -64,3 +65,14 @@ def test_node_needs_its_secret_and_warns_if_everybody_is_admitted(
     assert not caplog.text
     check_sign_on(config)
     assert "Everybody whom the provider logs in gets an account" in caplog.text
+
+
+@pytest.mark.parametrize(("mode", "is_told"), [(0o644, True), (0o640, False)])
+def test_node_warns_if_every_user_can_read_its_secret(
+    mode: int, is_told: bool, caplog: pytest.LogCaptureFixture
+) -> None:
+    with tempfile.NamedTemporaryFile(dir="/tmp", buffering=0) as secret:  # Others may not enter `tmp_path`.
+        secret.write(b"secret")
+        Path(secret.name).chmod(mode)
+        check_sign_on(config_of(*NEEDED, "--oidc-client-secret-file", secret.name))
+    assert ("chmod o-r" in caplog.text) == is_told

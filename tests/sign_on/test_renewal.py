@@ -119,6 +119,23 @@ def test_leaver_is_out_within_a_day(new_office: NewOffice, how: str, caplog: pyt
     assert "A sign-on was not renewed" in caplog.text
 
 
+@pytest.mark.parametrize(
+    ("how", "has_token", "is_told"),
+    [("left the group", True, True), ("left the group", False, False), ("token revoked", True, False)],
+)
+def test_administrators_are_told_of_a_certain_leaver_with_an_api_token(
+    new_office: NewOffice, how: str, has_token: bool, is_told: bool
+) -> None:
+    office = new_office(oidc_allowed_groups=["staff"])
+    ada, ann = by_password(office, "ada", Role="admin"), staff(office, "ann")
+    if has_token:
+        ann.post("/me/tokens", json={"Label": "script"}).raise_for_status()
+    LEAVING[how](office.provider)
+    go_by(office, 1, times=2)
+    told = [each["Post"]["Message"] for each in ada.get("/me/inbox").json()]
+    assert sum("no longer admits ann" in each for each in told) == is_told
+
+
 def test_new_sign_on_does_not_renew_a_revoked_one(office: Office) -> None:
     stolen = staff(office, "ann")
     office.provider.refresh_tokens.clear()

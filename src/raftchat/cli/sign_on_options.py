@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import logging
 import os
+import stat
 from collections.abc import Mapping
+from pathlib import Path
 from typing import Any
 
 import click
@@ -137,7 +139,7 @@ def settings_of(options: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def check_sign_on(config: Config) -> None:
-    """Warn of a provider that admits everybody. Raises NodeFailed if there is no client secret."""
+    """Warn of a provider that admits everybody, and of a secret that all can read. Raises NodeFailed without one."""
     if not config.oidc_issuer:
         return
     try:
@@ -145,6 +147,9 @@ def check_sign_on(config: Config) -> None:
             raise text_files.Unreadable(f"{config.oidc_client_secret_file} must have one line, the secret")
     except text_files.Unreadable as error:
         raise NodeFailed(CANNOT_START, f"--oidc-client-secret-file: {error}") from None
+    secret = Path(config.oidc_client_secret_file).resolve()
+    if secret.stat().st_mode & stat.S_IROTH and all(each.stat().st_mode & stat.S_IXOTH for each in secret.parents):
+        log.warning("Every user of this machine can read --oidc-client-secret-file: chmod o-r %s", secret)
     if not config.oidc_allowed_groups and not config.oidc_allowed_domains:
         log.warning(
             "Everybody whom the provider logs in gets an account here. With a public provider such as Google, that is"

@@ -15,6 +15,7 @@ from raftchat.chat.rate_limit import RateLimit
 from raftchat.server.access.commits import commit_change
 from raftchat.server.http.problems import Problem
 from raftchat.server.oidc.failures import Failed, invalid, unavailable
+from raftchat.server.oidc.leavers import tell_of_leaver
 from raftchat.server.oidc.people import Person
 from raftchat.server.oidc.provider import Claims, Provider, refresh_token_in
 from raftchat.server.oidc.vault import Secret, Vault
@@ -108,6 +109,8 @@ class Refreshing:
         except Failed as failed:
             if failed.code in _FINAL:
                 await self._commit(Drop(account, revision))
+            if failed.code == "sign_on_not_admitted":  # A refused token may merely have expired.
+                await tell_of_leaver(services, account, revision)
             raise
         known = services.replica.state.accounts.by_id.get(account)
         if known and known.is_admin and person.role and not (tokens.get("id_token") or person.has_groups_claim):

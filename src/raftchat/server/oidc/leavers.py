@@ -1,0 +1,28 @@
+"""Tells the administrators of a person whom the provider no longer admits, and who has another way in."""
+
+from __future__ import annotations
+
+from raftchat.chat.accounts.account_commands import SessionKind
+from raftchat.chat.conversation.escaping import as_text
+from raftchat.chat.messages.message import encode_post
+from raftchat.server.actions.telling import post_once, sender_account
+from raftchat.server.services.services import Services
+from raftchat.server.services.wording import Markdown, load_catalog_for
+
+
+async def tell_of_leaver(services: Services, account_id: int, revision: int) -> None:
+    """`revision`: that of the refused renewal, so that each refusal is told once. Raises Problem."""
+    state = services.replica.state
+    account = state.accounts.by_id.get(account_id)
+    if account is None or account.disabled:
+        return
+    if not (account.password_hash or any(each.kind is SessionKind.API for each in account.sessions.values())):
+        return
+    sender = await sender_account(services)
+    for admin in [each.id for each in state.accounts.by_id.values() if each.is_admin and not each.disabled]:
+        text = "🔐 " + Markdown(await load_catalog_for(state, admin)).t(
+            "Single sign-on no longer admits {name}, whose password or API tokens still work. If this person has left,"
+            " disable the account.",
+            name=as_text(account.name),
+        )
+        await post_once(services, {sender.id, admin}, encode_post(sender.name, text), f"leaver {revision}")
