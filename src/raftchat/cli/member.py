@@ -52,6 +52,10 @@ STILL_DOWN = """
 Node {node} is down. It still counts as a voter, so the new node does not make up
 for it. If it is lost, remove it:
   raft-chat member remove {node}"""
+KEEPS_SECRETS = """
+Its disk still has all messages and the cluster's keys. Erase it. If you cannot,
+change the cluster key, and with --domain run:
+  raft-chat certificate order --force --revoke"""
 LOCAL_ONLY = """
 This cluster listens only on loopback, so the token works only on this machine:
   raft-chat serve --join-token TOKEN --port 22380
@@ -186,6 +190,8 @@ def remove(url: str, node: int, force: bool, as_json: bool) -> None:
     _change(url, f"/raft/{node}" + ("?force=true" if force else ""), "DELETE")
     _report(as_json, f"Node {node} is no member any more.", {"Change": "remove", "ID": node})
     echo_steps(dns_steps.for_leaving(domain, [node], members - {node}))
+    if not as_json:
+        click.echo(KEEPS_SECRETS, err=True)
 
 
 def _domain_and_members(url: str) -> tuple[str, set[int]]:
