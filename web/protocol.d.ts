@@ -1066,6 +1066,7 @@ export type Member = {
   FlushingMs?: number;
   Ping?: MemberPing;
   MissedOptions?: string[];
+  ReplacedCode?: string;
   Upgrade?: MemberUpgrade;
   Offsite?: MemberOffsite;
   InternalError?: {

@@ -10,6 +10,7 @@ from raftchat.chat.accounts import account_commands, sign_on
 from raftchat.chat.team.commands import set_closed
 from raftchat.config import Config
 from raftchat.maintenance.interfaces import Counters
+from raftchat.node.replaced_code import replaced_code
 from raftchat.node.vitals import Vitals
 from raftchat.peers.member_fields import decode_members, encode_members
 from tests.support.plain import NO_TLS
@@ -77,6 +78,17 @@ def test_hint_names_the_options_that_differ_and_ignores_an_older_member(team_wit
     assert team.health()["Verdict"] == "ok"
 
 
+def test_hint_names_the_node_that_runs_a_replaced_openssl_or_python(team_with, tmp_path):
+    files = ["/usr/bin/python3.11", "/lib/libssl.so.3", "/lib/libz.so.1", "/chat/log/00000001-1.log"]
+    lines = [f"7f00-7f01 r-xp 0 fe:00 1 {each} (deleted)" for each in files] + ["7f02-7f03 r-xp 0 /lib/libcrypto.so.3"]
+    (tmp_path / "maps").write_text("\n".join(lines))
+    assert replaced_code(tmp_path / "maps") == ["libssl", "python3.11"]
+    team = team_with()
+    assert hint(team, "restart_needed") == ""
+    team.reports[2] = {"ReplacedCode": "libssl"}
+    assert (hint(team, "restart_needed"), team.health()["Verdict"]) == ("Node 2 still runs the old libssl.", "ok")
+
+
 @pytest.mark.parametrize(
     ("trusted", "headers", "password", "told"),
     [
@@ -85,6 +97,8 @@ def test_hint_names_the_options_that_differ_and_ignores_an_older_member(team_wit
         (["127.0.0.1"], {"X-Forwarded-For": "203.0.113.7"}, PASSWORD, ""),
         (["127.0.0.1"], {"Origin": NEW}, PASSWORD, "the trusted proxy 127.0.0.1 sets no X-Forwarded-For"),
         (["127.0.0.1"], {}, PASSWORD, ""),
+        ([], {"Origin": NEW}, PASSWORD, "the proxy 127.0.0.1 is not in --trusted-proxies"),
+        ([], {}, PASSWORD, ""),
     ],
 )
 def test_login_through_a_proxy_that_hides_its_visitors_brings_a_hint(team_with, trusted, headers, password, told):

@@ -62,6 +62,7 @@ const HEADLINES = {
   no_alarm: t("An outage could go unnoticed."),
   options_differ: t("The servers have different settings."),
   proxy_misconfigured: t("A server cannot tell a proxy's visitors apart."),
+  restart_needed: t("A server needs a restart to load an update."),
   no_notices: t("Nobody is notified of problems."),
 };
 

@@ -30,6 +30,7 @@ OWN = frozenset(
         "Upgrade",
         "OtherHistories",
         "MissedOptions",
+        "ReplacedCode",
         *("Crashes", "StalledThread"),
         *("FlushingMs", "Ping"),
         *("Files", "Options", "Recovering", "Waiting", "Version", "TimeMs", "Disk", "Damage", "Stuck"),

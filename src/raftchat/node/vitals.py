@@ -23,9 +23,12 @@ from raftchat.config import FLAGS, Config
 from raftchat.datadir import crashes, failing_disk, last_backup, last_offsite, pings, saved_options, upgrade_note
 from raftchat.maintenance.interfaces import Counters
 from raftchat.node.disk_trend import DiskTrend
+from raftchat.node.replaced_code import replaced_code
 from raftchat.watched_threads import WatchedThread
 
 INTERVAL_S = 1.0
+_REPLACED_INTERVAL_S = 600
+"""A node may have tens of thousands of mappings."""
 _INODES_MIN = 256
 _LOCAL_SIGN_ON_OPTIONS = ("oidc_client_secret_file", "oidc_timeout_ms", "oidc_label")
 """These may differ between members."""
@@ -48,6 +51,8 @@ class Vitals:
             "Domain": config.domain and f"{config.domain} {config.acme_directory}",
             "Shared": _shared_digests(config),
         }
+        self._replaced: list[str] = []
+        self._replaced_due_s = 0.0
         self._trend = DiskTrend(data_dir, config.disk_sample_interval_ms)
         self._from_files = self._read()
 
@@ -87,6 +92,10 @@ class Vitals:
             fields["Upgrade"] = msgspec.to_builtins(upgrade)
         if missed := saved_options.missed(self._data_dir):
             fields["MissedOptions"] = missed
+        if time.monotonic() >= self._replaced_due_s:
+            self._replaced, self._replaced_due_s = replaced_code(), time.monotonic() + _REPLACED_INTERVAL_S
+        if self._replaced:
+            fields["ReplacedCode"] = ", ".join(self._replaced)
         fields["Ping"] = {
             "Configured": bool(self._config.ping_url),
             "Paused": pings.is_paused(self._data_dir),
@@ -147,6 +156,9 @@ def _shared_digests(config: Config) -> str:
         "--ca-file": bool(config.ca_file),
         "--backup-overdue": config.backup_overdue_ms,
         "--election-timeout": config.election_timeout_ms,
+        "--heartbeat-interval": config.heartbeat_interval_ms,
+        "--request-timeout": config.request_timeout_ms,
+        "--delete-grace": config.delete_grace_ms,
     }
     return " ".join(f"{flag}={xxhash.xxh32_hexdigest(msgspec.json.encode(value))}" for flag, value in values.items())
 

@@ -1,6 +1,6 @@
 """Notices a reverse proxy that does not fit `--trusted-proxies`, for a hint of the cluster's health.
 
-Only successful logins count, so a stranger's headers bring no hint about.
+Only successful logins count, so a stranger's headers cannot cause the hint.
 """
 
 from __future__ import annotations
@@ -10,6 +10,7 @@ from ipaddress import ip_address
 from starlette.types import Scope
 
 from raftchat.server.access.local_clients import is_loopback_origin
+from raftchat.server.http.host_and_tls import is_tls
 from raftchat.server.http.trusted_proxies import ForwardedClient, TrustedProxies
 from raftchat.server.services.services import Services
 from raftchat.server.services.setbacks import Setbacks, Work
@@ -20,15 +21,18 @@ def check_proxy(services: Services, scope: Scope) -> None:
     client, headers, setbacks = scope.get("client"), dict(scope["headers"]), Setbacks.of(services)
     if client is None:
         return
-    host, origin = client[0], headers.get(b"origin")
-    if b"x-forwarded-for" not in headers:
-        # Without an origin elsewhere, it may be a script or a browser on the proxy's own machine.
-        if origin and not is_loopback_origin(origin) and host in TrustedProxies(services.config.trusted_proxies):
+    host, origin, has_header = client[0], headers.get(b"origin", b""), b"x-forwarded-for" in headers
+    # Without an origin elsewhere, it may be a script or a browser on the proxy's own machine.
+    is_remote_page = bool(origin) and not is_loopback_origin(origin)
+    has_ended_tls = is_remote_page and origin.startswith(b"https:") and not is_tls(scope.get("scheme"))
+    if isinstance(client, ForwardedClient) and has_header:
+        setbacks.succeeded(Work.PROXY)
+    elif host in TrustedProxies(services.config.trusted_proxies):
+        if is_remote_page and not has_header:
             reason = f"the trusted proxy {host} sets no X-Forwarded-For, so its visitors can claim any address"
             setbacks.failed(Work.PROXY, reason)
-    elif isinstance(client, ForwardedClient):
-        setbacks.succeeded(Work.PROXY)
-    elif _is_private(host):  # A public address is rather the proxy of a visitor's own network.
+    # The header from a public address is rather that of a proxy in a visitor's own network.
+    elif has_ended_tls or (has_header and _is_private(host)):
         reason = (
             f"the proxy {host} is not in --trusted-proxies, so all its visitors count as one, and a stranger's wrong "
             "passwords lock an account for everybody"

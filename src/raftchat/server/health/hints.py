@@ -19,8 +19,8 @@ class HealthHint(Shape):
         Rule(
             "`no_backup`; `backups_on_same_disk`: a single server has no copy elsewhere; `no_notices`: nobody can be"
             " told of problems; `no_alarm`: nobody would be told of an outage; `options_differ`: members differ in"
-            " options that should be equal; `proxy_misconfigured`: a proxy does not fit `--trusted-proxies`."
-            " Later versions may add more."
+            " options that should be equal; `proxy_misconfigured`: a proxy does not fit `--trusted-proxies`;"
+            " `restart_needed`: a member runs a Python or OpenSSL that was updated since. Later versions may add more."
         ),
     ]
     detail: str
@@ -54,6 +54,9 @@ def hints(facts: Facts, auth: str) -> Iterator[HealthHint]:
         )
     yield from _options(facts)
     yield from _proxy(facts)
+    if outdated := [each for each in facts.status.members if each.replaced_code]:
+        detail = " ".join(f"Node {each.id} still runs the old {each.replaced_code}." for each in outdated)
+        yield HealthHint("restart_needed", detail, "Run `raft-chat restart` there, to load the system's update.", False)
     if not facts.state.accounts.admins:
         detail = "There is no administrator who could be told of problems."
         yield HealthHint("no_notices", detail, "Open the setup link in the node's log.", False)

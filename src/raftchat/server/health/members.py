@@ -132,6 +132,7 @@ class Member(Shape):
     time_ms: int = 0
     options: Options | None = None
     missed_options: tuple[str, ...] = ()
+    replaced_code: str = ""
     disk: MemberDisk | None = None
     flushing_ms: int = 0
     ping: MemberPing = field(default_factory=MemberPing)

@@ -384,6 +384,7 @@ def _member_shape() -> Json:
                 "items": text,
                 "description": "The options that it had before a restore, and lacks now. Missing: there are none.",
             },
+            "ReplacedCode": text | {"description": "The parts of Python and OpenSSL that it runs in an old version."},
             "Upgrade": _UPGRADE,
             "Offsite": _OFFSITE,
             "InternalError": {
