@@ -220,7 +220,7 @@ class Config:
     alarm_delay_ms: int = 120_000
     """A node that has taken no posts for this long pushes straight to the administrators' devices."""
     reachability_interval_ms: int = 15_000
-    """The nodes request the chat's public addresses and URLs this often."""
+    """How often the nodes probe the chat's public addresses and URLs."""
     ping_interval_ms: int = 60_000
     """A node that takes posts requests its `--ping-url` this often."""
     member_lag_max_ms: int = 30_000

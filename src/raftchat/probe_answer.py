@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 PATH = "/.well-known/raft-chat"
 EPOCH_LEVEL = 6
-"""From this feature level on, every member names its epoch."""
+"""From this feature level on, every member's probe answer names its epoch."""
 _TEXT = re.compile(rb"raft-chat ([0-9a-f]*) ([0-9]{1,18})\n(?:epoch ([0-9]{1,18})\n)?")
 
 
@@ -23,6 +23,6 @@ class ProbeAnswer(NamedTuple):
 
 
 def parse(body: bytes) -> ProbeAnswer | None:
-    """Return None if this is not the answer of a node."""
+    """Parse the body of a probe's answer. Return None if it is not from a node."""
     found = _TEXT.match(body)
     return found and ProbeAnswer(found[1].decode(), int(found[2]), None if found[3] is None else int(found[3]))

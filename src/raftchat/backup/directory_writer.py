@@ -73,7 +73,7 @@ def _keys_of(reader: _log.LogReader, first_index: int, last_index: int) -> list[
 
 
 def segment_size_of(log_directory: str) -> int:
-    """The size of the largest plain segment, or the default. The newest may be a short one from a full disk."""
+    """Return the size of the largest uncompacted segment, or the default. A full disk may leave a short one."""
     sizes_bytes = []
     for path in segment_files.paths(log_directory):
         with contextlib.suppress(_log.LogError, OSError):
@@ -245,7 +245,7 @@ class DirectoryWriter:
             raise CandidateRejected(
                 f"the state counts {state.rooms.message_count} messages, but the segments hold {records}"
             )
-        # An older backup must give the log that its own version would: the servers may run either.
+        # Skip no IDs in an older backup: another server may restore it with that version, and the logs must match.
         if state.level >= SAFEGUARDS_LEVEL and not self._cluster.is_import:
             made += [self._write_gap_after(last) for last in made[-1:]]
             apply_runs(state, candidate.last_index + id_gap.SKIPPED_IDS, [])

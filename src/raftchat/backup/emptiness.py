@@ -7,11 +7,11 @@ from raftchat.datadir import hard_state
 from raftchat.datadir.errors import StorageError
 
 _ENTRIES_MAX = 10_000
-"""An unused node writes far fewer, so a longer log is not read."""
+"""The longest log that `is_empty` reads. An unused node writes far fewer entries."""
 
 
 def is_empty(directory: str) -> bool:
-    """Whether its chat has neither a room nor an account. False if it cannot be read."""
+    """Whether the chat in a backup or data directory has no room and no account. False if it cannot be read."""
     try:
         state = state_in(directory) if hard_state.commit_hint(directory) <= _ENTRIES_MAX else None
     except (OSError, ValueError, StorageError):

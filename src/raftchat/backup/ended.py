@@ -53,7 +53,7 @@ def ended_by_restore(state: ChatState) -> Iterator[str]:
 
 
 def aged_out(state: ChatState) -> Iterator[str]:
-    """Yield a line for the user if the restored `state` removes messages by their age, which counts from their post."""
+    """Yield a warning if the restored `state` has retention by age, which may remove restored messages at once."""
     if any(policy and policy.max_age_ms for policy in (state.policies.cluster, *state.policies.rooms.values())):
         yield "in force: retention by age, which removes what is too old by now; --no-retention would keep that"
 

@@ -109,7 +109,7 @@ def restore(
         restored.lost_files.extend(
             restore_files(source, data_dir, attempts.state, on_progress, up_to_fault=up_to_fault)
         )
-        if not cluster.is_import:  # Before the identity, so that no node can start without them.
+        if not cluster.is_import:  # Before the identity, so that no node can start without these files.
             pings.pause(data_dir)
             saved_options.copy(source, data_dir, saved_options.FORMER)
         identity.store(data_dir, restored.identity)

@@ -1,4 +1,4 @@
-"""Names the accounts to which a backup gives back a right that its chat has taken away since."""
+"""Lists the accounts to which a restore gives back a right that was taken away after the backup."""
 
 from __future__ import annotations
 
@@ -10,7 +10,10 @@ from raftchat.chat.state import ChatState
 
 
 def revived(backup: str, later: str) -> list[str] | None:
-    """Return a line for each such account. None: `later` is no readable directory of the same chat, or is not later."""
+    """Return a line for each account that lost a right between the directories `backup` and `later`.
+
+    None: one is unreadable, they belong to different chats, or `later` is the older one.
+    """
     before, after = state_in(backup), state_in(later)
     if before is None or after is None or after.applied_index < before.applied_index:
         return None

@@ -58,7 +58,7 @@ def check(command: str) -> None:
 
 
 def run(command: str, environment: Mapping[str, str], timeout_s: float) -> Ended:
-    """Run the command in `_shell_for` it, without input, a terminal or any open file of the caller. Raises OSError."""
+    """Run a shell command without input, a terminal or any open file of the caller. Raises OSError."""
     guard_program = [sys.executable, "-I", "-S", __file__]
     with subprocess.Popen(guard_program, stdin=subprocess.PIPE, bufsize=0, start_new_session=True) as guard:
         shell = subprocess.Popen(
@@ -87,7 +87,7 @@ def run(command: str, environment: Mapping[str, str], timeout_s: float) -> Ended
 
 
 def _shell_for(command: str) -> list[str]:
-    """Return a shell in which a pipeline fails with any of its programs, as `tar | ssh` must, if there is one."""
+    """Return the shell's arguments. A pipeline gets `pipefail` if available, so `tar | ssh` fails if `tar` does."""
     for shell in ([_SHELL], [_BASH, "--posix"]) if re.search(r"(?<!\|)\|(?!\|)", command) else ():
         with contextlib.suppress(FileNotFoundError):
             if not subprocess.run([*shell, "-o", "pipefail", "-c", ":"], capture_output=True).returncode:

@@ -154,7 +154,7 @@ def _advance_posts(state: ChatState, source: Source, last_index: int) -> None:
 
 
 def _apply_posts(state: ChatState, source: Source, last_index: int, runs: Sequence[Run]) -> None:
-    """No post changes a right, so all principals can be judged before the first post is applied."""
+    """Apply posts, refusing those whose principal lacks the right. Posts change no rights, so all are checked first."""
     doubtful = sorted(index for run in runs if not are_rightful(state, run) for index in run.indexes)
     if not doubtful:
         _apply_rightful(state, source, last_index, runs)

@@ -30,7 +30,7 @@ Dismissible = Literal["backups_on_same_disk", "no_alarm", "off_since_restore", "
 DISMISSIBLE = get_args(Dismissible)
 """The codes of the hints and problems that can be dismissed."""
 RECURRING = ("offsite_ended", "paused_since_recover")
-"""The problems that come back if their cause happens again."""
+"""The codes of problems that are reported again after a dismissal if their cause recurs."""
 
 
 class Dismiss(Requested):

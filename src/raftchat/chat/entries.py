@@ -29,7 +29,7 @@ class Run(Protocol):
 
     @property
     def principals(self) -> Sequence[int]:
-        """Those that its posts have (`principals.py`), each at least once."""
+        """The principals of the run's posts (`principals.py`), each at least once."""
 
 
 class Entry(Protocol):

@@ -160,7 +160,7 @@ class TakenOver(NamedTuple):
 
 
 class SettingTimeBack(NamedTuple):
-    """`TimeSetBack` comes next, and all times in the state are still those of the wrong clock."""
+    """Sent just before `TimeSetBack`, while all times in the state are still those of the wrong clock."""
 
 
 class TimeSetBack(NamedTuple):
@@ -173,29 +173,29 @@ class TimeSetBack(NamedTuple):
     from_ms: int
     to_ms: int
     is_certain: bool
-    """The log shows that its time had leapt ahead. Otherwise the clocks may be behind instead, and come back to
-    `from_ms`. Then a part keeps those ends whose early arrival would lose something."""
+    """Whether the log proves that its time had leapt ahead. If not, the clocks may be behind, and return to
+    `from_ms`. A part then keeps each expiry time that would lose something by coming early."""
 
     def past(self, time_ms: int) -> int:
-        """Return the date of something that has happened, so that it is not in the future."""
+        """Return the time of a past event, capped at the corrected present."""
         return min(time_ms, self.to_ms)
 
     def shifted(self, time_ms: int) -> int:
-        """Return the time that is as far from the present as this one was. 0 stays 0."""
+        """Return `time_ms` moved back by the size of the correction. 0 stays 0."""
         return min(time_ms, max(1, time_ms - (self.from_ms - self.to_ms)))
 
     def end(self, ends_ms: int, made_ms: int) -> int:
-        """Return the end of something that was made at that time. Only the wrong clock's lifetimes are shifted."""
+        """Return the corrected expiry of an item made at `made_ms`. It is shifted only if the wrong clock dated it."""
         return self.shifted(ends_ms) if made_ms > self.to_ms else self.fixed_end(ends_ms)
 
     def fixed_end(self, ends_ms: int) -> int:
-        """Return an end that keeps its date, unless that has been reached."""
+        """Return the corrected expiry for a fixed date: unchanged, but not in the future if it had been reached."""
         return ends_ms if ends_ms > self.from_ms else self.past(ends_ms)
 
 
 class EntriesLost(NamedTuple):
-    """Follows `TakenOver` from feature level 6 on. The lost entries may have called off whatever the state has planned,
-    and used up or revoked whatever it would accept once."""
+    """A takeover may have lost entries. Follows `TakenOver` from feature level 6 on. Those entries may have cancelled
+    any planned action, and used up or revoked any single-use credential."""
 
     entry: Entry
     complete_time_ms: int

@@ -39,9 +39,9 @@ _SET_BACK_NOTICE = (
     "again, and earlier ones keep theirs.\nLogins, API tokens, invites and external people's access that had expired "
     "by that date stay ended. Create them again where they are needed."
 )
-"""It becomes part of the state, so another wording needs a new feature level."""
+"""The notice of a time correction. It is stored in the state, so another wording needs a new feature level."""
 _UNDELIVERED_MAX = 3_000
-"""How many characters of an undelivered notice go before it, so that both fit into a message."""
+"""How many characters of an undelivered notice are kept before `_SET_BACK_NOTICE`, so that both fit in a message."""
 
 ProblemID = tuple[str, int]
 """A problem's code, and its member or 0."""

@@ -1,4 +1,4 @@
-"""Principals: by whose right an entry was proposed. The log judges that right again, at the entry's own place.
+"""Principals: on whose authority an entry was proposed. That right is checked again when the entry is applied.
 
 A worker checks a write against its own state, which may lag. So from feature level 6 on, a record's `meta` ends with
 its principal (docs/log-format.md). If the right has ended by then, a post is applied as deleted, a command has no
@@ -29,7 +29,7 @@ _CACHED_MAX = 100_000
 
 
 class Kind(IntEnum):
-    """The lowest bits of a principal. The others hold an ID."""
+    """The kind of a principal, stored in its lowest bits. The other bits hold an ID."""
 
     GUEST = 1
     """The ID is the lowest that an account unknown to the worker can have. 0: a guest may use any name."""
@@ -48,7 +48,7 @@ def encode(state: ChatState, kind: Kind, id: int = 0) -> bytes:
 
 
 def of_guest(state: ChatState, *, may_use_any_name: bool) -> bytes:
-    """`encode` for a guest whose name was checked against this state."""
+    """Return the encoded principal of a guest whose name was checked against this state."""
     return encode(state, Kind.GUEST, 0 if may_use_any_name else state.accounts.newest_id + 1)
 
 
@@ -71,14 +71,14 @@ def refusal(state: ChatState, entry: Entry) -> str | None:
 
 
 class ValidPrincipals:
-    """A cache of the principals that may post, each with the log time before which that holds without a command.
+    """A cache of the principals that may post, each with the log time at which its right expires.
 
     `chat/rooms/_posts.pyx` reads it, so that a post costs one look-up.
     """
 
     def __init__(self) -> None:
         self.in_public: dict[int, float] = {}
-        """Those that may post in every public room."""
+        """The principals that may post in every public room."""
         self.in_room: dict[tuple[int, bytes], float] = {}
 
     def clear(self) -> None:
@@ -100,7 +100,7 @@ class ValidPrincipals:
 
 
 _Verdict = str | tuple[float, bool]
-"""An error code; or when the right ends by itself, and whether it is the same in all public rooms."""
+"""An error code; or the time at which the right expires, and whether it holds in all public rooms."""
 
 
 def _judge(state: ChatState, principal: int, key: bytes, time_ms: int) -> _Verdict:
@@ -117,7 +117,7 @@ def _judge(state: ChatState, principal: int, key: bytes, time_ms: int) -> _Verdi
             return _hidden(state, account, key) or (account.until_ms or inf, not account.is_external)
         case Kind.HOOK:
             return _hook_refusal(state, id, key) or (inf, False)
-    return "token_invalid"  # No version halts at a malformed post.
+    return "token_invalid"  # An unknown kind is refused, since a malformed post must not halt a node.
 
 
 def _judge_session(state: ChatState, session: Session | None, key: bytes, time_ms: int, manages: bool) -> _Verdict:
@@ -136,7 +136,7 @@ def _judge_session(state: ChatState, session: Session | None, key: bytes, time_m
 
 
 def _guest_refusal(state: ChatState, unknown_from: int, key: bytes) -> str | None:
-    """`name_registered` only means that an account is new. `refusal` then looks at the post's name."""
+    """Return why a guest may not write, or None. `name_registered` is tentative: `refusal` then checks the name."""
     if state.team.closed:
         return "login_required"
     has_new_account = 0 < unknown_from <= state.accounts.newest_id
@@ -144,7 +144,7 @@ def _guest_refusal(state: ChatState, unknown_from: int, key: bytes) -> str | Non
 
 
 def _has_new_accounts_name(state: ChatState, unknown_from: int, post: Entry) -> bool:
-    """Only equal names count: which ones look alike depends on a node's version of Unicode."""
+    """Whether the post uses exactly the name of a new account. Look-alikes depend on a node's version of Unicode."""
     try:
         user = orjson.loads(b"{%b}" % post.value).get("User")
     except ValueError:

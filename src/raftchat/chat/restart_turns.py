@@ -132,7 +132,7 @@ class RestartTurns(Part):
 
     @on(EntriesLost)
     def _end_turn(self, state: ChatState, lost: EntriesLost) -> None:
-        """A lost member would never end its turn, and the survivor has just restarted."""
+        """End the current restart turn: a lost member would never end it, and the survivor has just restarted."""
         if self.current is not None:
             self.current, self.changed_at = None, lost.entry.index
 

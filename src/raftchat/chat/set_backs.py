@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 KIND_SET_TIME_BACK = 90
 LEVEL = 6
 SET_BACKS_MAX = 100
-"""How many are remembered."""
+"""How many set-backs the state remembers."""
 
 
 class SetTimeBack(Value):
@@ -47,7 +47,7 @@ class SetBacks(Part):
     def __init__(self, journal: Journal) -> None:
         super().__init__(journal)
         self.all: list[SetBack] = []
-        """The oldest first."""
+        """The remembered set-backs, the oldest first."""
 
     def __len__(self) -> int:
         return len(self.all)
@@ -58,14 +58,14 @@ class SetBacks(Part):
         return self.all[-1].entry_index if self.all else 0
 
     def ordered_ms(self, index: int, time_ms: int) -> int:
-        """Return the latest time at which an entry with this date can have been written. It never goes back."""
+        """Return an entry's date, capped by all later set-backs, so that it never decreases along the log."""
         for each in self.all:
             if index < each.entry_index:
                 time_ms = min(time_ms, each.to_ms)
         return time_ms
 
     def latest_ms(self, time_ms: int) -> int:
-        """Return what the present may really be, if the last correction came from a clock that is behind."""
+        """Return the latest time that it may really be, in case the last set-back came from a clock that is behind."""
         if not self.all or (last := self.all[-1]).is_certain or time_ms >= last.from_ms:
             return time_ms
         return time_ms + last.from_ms - last.to_ms
@@ -79,11 +79,11 @@ class SetBacks(Part):
         return min((each.to_ms for each in held), default=None)
 
     def dated_ms(self, index: int, time_ms: int, now_ms: int) -> int:
-        """Return the date by which a search finds this entry. Unlike `ordered_ms`, it may go back."""
+        """Return the date by which a search finds this entry. Unlike `ordered_ms`, it may decrease along the log."""
         return min(time_ms, self.exported_until_ms(index, now_ms) or time_ms)
 
     def ordered_from_ms(self, dated_ms: float, now_ms: int) -> float:
-        """Return the lowest `ordered_ms` that an entry can have whose `dated_ms` is not below this one."""
+        """Return the lowest possible `ordered_ms` of an entry that a search dates at `dated_ms` or later."""
         doubted = (each for each in self.all if not each.is_certain and each.from_ms <= now_ms)
         return min([dated_ms, *(each.to_ms for each in doubted if each.to_ms < dated_ms <= each.from_ms)])
 

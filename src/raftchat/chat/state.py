@@ -170,7 +170,7 @@ class ChatState:
         self.journal = Journal()
         self._refusals: dict[int, str] = {}
         self.refused_writes: dict[int, str] = {}
-        """The codes of the latest entries that lacked a right, by ascending index. Only for their answers."""
+        """The error codes of the latest entries that lacked a right, by ascending index, to answer their writers."""
         self.valid_principals = ValidPrincipals()
         self.table = Table()
         """The rows of all `TablePart`s."""

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 KIND_TAKEOVER = 81
 LEVEL = 5
 SAFEGUARDS_LEVEL = 6
-"""From this feature level on, a takeover holds back what lost entries may have called off."""
+"""From this feature level on, a takeover pauses the actions that lost entries may have cancelled."""
 _NOTICE = (
     "**Recovered:** The chat goes on with node {node} alone, because `raft-chat recover` was run there. It has "
     "everything up to {time} UTC.\nWhat the other nodes accepted after that may be lost. If you have since deleted a "
@@ -53,7 +53,7 @@ class Takeovers(Part):
         self.kept: dict[int, int] = {}
         """For each ended epoch, oldest first, the last of its entries that the cluster still has."""
         self.ends: dict[int, tuple[int, int]] = {}
-        """For the epochs that ended from `SAFEGUARDS_LEVEL` on: the term of that entry, and the takeover's time."""
+        """By epoch that ended from `SAFEGUARDS_LEVEL` on: the term of its last kept entry, and the takeover's time."""
 
     def __len__(self) -> int:
         return len(self.kept)

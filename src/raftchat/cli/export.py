@@ -80,7 +80,7 @@ def export(
 
 
 def _of_epoch(data_dir: str | None, epoch: int) -> str:
-    """Return the directory, or the one to which an ended node's log says to move it. Raises UsageError."""
+    """Return `data_dir` or `data_dir.old`, whichever has the data of this epoch. Raises UsageError."""
     if data_dir is None:
         raise click.UsageError("--epoch needs --data-dir")
     with output.exit_on_error():

@@ -42,7 +42,7 @@ def summary(health: dict[str, Any]) -> str:
 
 
 def access_text(access: dict[str, Any] | None) -> str:
-    """Say whether the way in was checked. `access` is None from a node older than 0.6.0."""
+    """Return the line that says whether public access was checked. `access` is None from a node older than 0.6.0."""
     if access is None:
         return "public access: not checked by this node's version."
     state = "checked" if access["State"] == "confirmed" else "not checked"

@@ -171,7 +171,7 @@ def add(url: str, node: int, peer_url: str, learner: bool, as_json: bool) -> Non
 
 
 def _voters_down(url: str) -> list[int]:
-    """Return the voters to which the node has no connection. Empty if it does not tell them."""
+    """Return the voters to which the node has no connection. Empty if the request fails."""
     with contextlib.suppress(api.RequestFailed):
         members = api.require_objects(url, api.require_object(url, api.ask(url, "/raft"), "Members")["Members"], "ID")
         return [int(each["ID"]) for each in members if each.get("Role") == "voter" and each.get("Connected") is False]

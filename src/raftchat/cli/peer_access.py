@@ -26,7 +26,7 @@ _CREDENTIALS = ("cluster-key-file", "peer-cert", "peer-key", "peer-ca")
 
 
 class NotAsked(Exception):
-    """The directory, or the key for asking its peers, cannot be read."""
+    """The peers were not asked, because the data directory or the cluster key cannot be read."""
 
 
 def directory_and_service(data_dir: str | None) -> tuple[str, installed.InstalledNode | None]:

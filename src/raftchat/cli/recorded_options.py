@@ -14,11 +14,11 @@ from raftchat.datadir import saved_options
 log = logging.getLogger(__name__)
 
 _OF_ONE_START = ("id", "cluster", "data-dir", "join", "join-token", "join-token-file", "peer-url")
-"""A restore decides these anew, and a join token is a secret."""
+"""The options that are not recorded: a restore sets them anew, and a join token is a secret."""
 
 
 def record(ctx: click.Context, data_dir: str) -> None:
-    """Store the options of `raft-chat serve`, and log those that a restored node lacks. A full disk stops no start."""
+    """Store the options of `raft-chat serve`, and log those that a restored node lacks. A failed write only warns."""
     options = {name: value for name, value in typed_values(ctx).items() if name not in _OF_ONE_START}
     for param in ctx.command.params:
         if isinstance(param.type, GivenPath) and options.get(name := param.opts[0].removeprefix("--")):

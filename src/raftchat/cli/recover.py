@@ -168,7 +168,7 @@ def _recover(
         _refuse("The answer was no.")
 
     with stopped_node.service_stopped() if is_service else contextlib.nullcontext():
-        ask(verdict)  # The question may have been open for long.
+        ask(verdict)  # Ask the peers again: the prompt may have waited for long.
         _refuse(verdict.refusal())
         output.say("Recovering.")
         with stopped_node.locked(data_dir):
@@ -177,7 +177,7 @@ def _recover(
 
 
 def _addresses(data_dir: str, options: dict[str, Any]) -> Addresses:
-    """Return what the node has noted while it ran. Its options stand in if an older version ran last."""
+    """Return the public addresses that the node has recorded, or those in its options if an older version ran last."""
     listed = options.get("public-urls", ())
     urls = listed.split(",") if isinstance(listed, str) else listed
     return notes.read(data_dir, ADDRESSES, Addresses) or Addresses(options.get("domain", ""), [*filter(None, urls)])

@@ -14,7 +14,7 @@ from raftchat.cli.turns import ask_node, restart_in_turn
 from raftchat.datadir.files import free_bytes
 
 _NEEDING_A_BLOCK = "0.5."
-"""This release passes its own check on a disk that root has filled, and then cannot write its lock."""
+"""The version prefix of the release that passes its start check on a disk that root has filled, but cannot start."""
 EPILOG = """
 \b
 Examples:

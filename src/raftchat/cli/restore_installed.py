@@ -50,7 +50,7 @@ class InstalledRestore:
         self._directory = Path(node.data_dir).resolve()
         self._drops_members = alone
         self.revived: list[str] | None = None
-        """The changes of accounts that only the replaced directory has. None: it cannot tell."""
+        """The account changes that the restore undoes, one line each. None: they are not known."""
         if alone:
             self._members = {node.id: self._url}
         elif cluster is not None:
@@ -125,7 +125,7 @@ class InstalledRestore:
                 raise StorageError("the node is running: first run `systemctl stop raft-chat` on each server") from None
 
     def _warn_if_chat_serves(self) -> None:
-        """On a terminal, ask as well. Raises Abort."""
+        """Warn if another member still has a leader, and on a terminal ask whether to continue. Raises Abort."""
         with contextlib.suppress(NotAsked):  # A lost or damaged directory is the usual reason for a restore.
             if (member := serving_member(str(self._directory))) is not None:
                 output.say(f"{member} {_STILL_SERVES}", err=True)
@@ -148,7 +148,7 @@ class InstalledRestore:
         """Give the restored directory to the service's account, and make the configuration fit it."""
         for path in [*new.rglob("*"), new]:
             os.lchown(path, uid, gid)
-        os.sync()  # The owners, and the copied keys.
+        os.sync()  # Make the new owners and the copied keys durable.
         # A single node refuses to start with a longer list.
         if not self._configured.items() <= self._members.items():
             installed.set_cluster(self._members)

@@ -139,7 +139,7 @@ def settings_of(options: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def check_sign_on(config: Config) -> None:
-    """Warn of a provider that admits everybody, and of a secret that all can read. Raises NodeFailed without one."""
+    """Warn of a provider that admits everybody, and of a world-readable secret. Raises NodeFailed without a secret."""
     if not config.oidc_issuer:
         return
     try:

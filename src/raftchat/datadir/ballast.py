@@ -61,7 +61,7 @@ def make(data_dir: str, wanted_bytes: int, beside_bytes: int) -> bool:
 
 
 def divide(data_dir: str, segment_size_bytes: int) -> None:
-    """Move the file's space into the parts that are missing, if this user needs parts. Stops where the disk refuses."""
+    """Move the ballast's space into its missing parts, on ext4 and unless run as root. Stops at a disk error."""
     with contextlib.suppress(OSError):
         if not os.geteuid() or (left_bytes := _file_bytes(data_dir)) <= SPENT_BYTES:
             return
@@ -77,7 +77,7 @@ def divide(data_dir: str, segment_size_bytes: int) -> None:
 
 
 def _part_sizes(total_bytes: int, segment_bytes: int) -> list[int]:
-    """Many small parts for seals, indexes and snapshots, and a few large ones for rewritten and new segments."""
+    """Return the parts' sizes: many small ones for seals, indexes and snapshots, and a few large ones for segments."""
     sizes = [part_bytes(segment_bytes, 256)] * 63 + [short_segment_bytes(segment_bytes)] * 24
     sizes += [part_bytes(segment_bytes, 8)] * 4 + [part_bytes(segment_bytes, 2)]
     return sizes + [part_bytes(segment_bytes, 1)] * (total_bytes // segment_bytes)

@@ -44,7 +44,7 @@ class ClusterView:
     is_serving: bool | None = None
     """The node has caught up with a leader, and answers clients. None: it is older than 0.5.0, and does not say."""
     history: History | None = None
-    """None: the node is older than 0.6.0."""
+    """The node's description of its history. None: the node is older than 0.6.0."""
 
     @property
     def has_begun(self) -> bool:

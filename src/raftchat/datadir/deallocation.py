@@ -71,7 +71,7 @@ def make_empty_with_blocks(path: str, size_bytes: int) -> None:
 
 
 def _fallocate(fd: int, mode: int, offset: int, size_bytes: int) -> None:
-    """Raises OSError."""
+    """Call fallocate(2). Raises OSError."""
     fallocate = getattr(ctypes.CDLL(None, use_errno=True), "fallocate", None)
     if fallocate is None:
         raise OSError(errno.ENOSYS, "fallocate")
@@ -81,7 +81,7 @@ def _fallocate(fd: int, mode: int, offset: int, size_bytes: int) -> None:
 
 
 def is_on_ext4(directory: str) -> bool:
-    """Raises OSError."""
+    """Whether the directory is on an ext4 file system. Raises OSError."""
     fd = os.open(directory, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
     try:
         return _file_system(fd) == _EXT4

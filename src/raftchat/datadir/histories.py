@@ -38,17 +38,17 @@ _NOUNS = {
 }
 
 Presence = Literal["running", "silent", "stopped", "ended"]
-"""`stopped`: it may be started again. `ended`: it refuses to start."""
+"""The state of another history's node. `stopped`: it may be started again. `ended`: it refuses to start."""
 
 
 class Fork(Struct, frozen=True):
-    """Where a takeover has left an epoch."""
+    """The point in the log at which a takeover ended an epoch."""
 
     kept_index: int
     kept_term: int
-    """0: the log no longer has that entry."""
+    """The term at `kept_index`. 0: the log no longer has that entry."""
     age_ms: int | None
-    """How long ago, so that no two clocks are compared. None: the log no longer tells, or is dated ahead."""
+    """The takeover's age, so that no two clocks are compared. None: the log no longer tells, or is dated ahead."""
 
 
 class Holdings(Struct):
@@ -58,10 +58,10 @@ class Holdings(Struct):
     """The last entry that both share."""
     counts: dict[str, int] = field(default_factory=dict)
     accounts: list[tuple[str, int]] = field(default_factory=list)
-    """Keys of `counts`, each with an account that it concerns. IDs, because this is sent without encryption."""
+    """Pairs of a key of `counts` and an affected account's ID. No names, because this is sent unencrypted."""
     last_time_ms: int = 0
     is_partial: bool = False
-    """Some of the entries could not be read."""
+    """Whether the counts are incomplete, because some entries could not be read."""
 
     def in_words(self, name_of: Callable[[int], str]) -> str:
         """Return "390 posts and 1 disabled account (bob)", for example. Empty if there is nothing."""
@@ -86,14 +86,14 @@ class History(Struct):
     epochs: tuple[int, ...]
     """The ended epochs, and then the present one."""
     forks: dict[int, Fork] = field(default_factory=dict)
-    """By ended epoch. One is missing until the node has applied its takeover."""
+    """The fork of each ended epoch. It is missing until the node has applied that takeover."""
     served_ms: int = 0
     """For how long the node has had a leader, without a gap that is longer than a few elections. 0: it has none."""
     data_dir: str = ""
     holds: dict[int, Holdings] = field(default_factory=dict)
-    """By the other history's epoch."""
+    """What only this history holds, by the epoch of the history that it is compared with."""
     goes_on: dict[int, bool] = field(default_factory=dict)
-    """The epochs beside which this node has decided to go on. True: its majority never stopped serving."""
+    """The other epochs despite which this node has decided to keep running. True: its majority never stopped."""
     presence: Presence = "running"
 
 
@@ -115,7 +115,7 @@ class OtherNode(Struct, rename="pascal"):
 
 class Others(Struct):
     epoch: int
-    """This node's epoch. A note of another one is void."""
+    """This node's epoch when it wrote the file. A file from another epoch is ignored."""
     nodes: list[OtherNode] = field(default_factory=list)
     goes_on: dict[int, bool] = field(default_factory=dict)
 
@@ -129,7 +129,7 @@ class Addresses(Struct):
     domain: str = ""
     public_urls: list[str] = field(default_factory=list)
     apis: dict[str, str] = field(default_factory=dict)
-    """By peer URL, the URL of that member's HTTP API as it shows it to its own machine."""
+    """The URL of each member's HTTP API, by its peer URL. The host may be a loopback address."""
 
 
 def export_command(data_dir: str, epoch: int, after: int) -> str:
@@ -139,7 +139,7 @@ def export_command(data_dir: str, epoch: int, after: int) -> str:
 
 
 def what_only_it_holds(data_dir: str, holds: str | None, epoch: int, after: int) -> str:
-    """Return the sentences for the log of a node whose history ends."""
+    """Return log text that says which data only this directory has, and how to export its messages."""
     if holds == "":
         return "This directory has no post or change that the other history lacks"
     known = "This directory may have messages that the chat lacks" if holds is None else f"Only here: {holds}"

@@ -14,7 +14,7 @@ from raftchat.datadir.files import write_durably
 from raftchat.datadir.segment_files import SegmentFile
 
 SKIPPED_IDS = 10**12
-"""To use up the gap, the lost entries' record headers alone would have had to fill 48 TB."""
+"""How many IDs are skipped. To use as many, the lost entries' record headers alone would have filled 48 TB."""
 
 
 def write_segment(empty: SegmentFile, length: int) -> SegmentFile:

@@ -41,7 +41,7 @@ RESTORING = "restoring"
 IMPORTING = "importing"
 FORMAT = 1
 _TAKEOVER_FORMAT = 3
-"""Version 0.5.0 wrote format 2, whose plan ends with `noops`."""
+"""The file's format during a takeover. Version 0.5.0 wrote format 2, whose plan ends with `noops`."""
 _MAGIC = b"raft-chat identity "
 
 
@@ -56,11 +56,11 @@ class Takeover(NamedTuple):
     """The term of the new epoch's first entries."""
     time_ms: int
     noops: int
-    """The number of no-ops after those entries. Only version 0.5.0 plans any, in place of `gap`."""
+    """The number of no-ops after the takeover's entries. Only version 0.5.0 plans any, in place of `gap`."""
     gap: int = 0
-    """The number of IDs that are skipped before those entries."""
+    """The number of IDs that are skipped before the takeover's entries."""
     level: int = 5
-    """The feature level that they bring."""
+    """The feature level that the takeover's entries set."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -137,7 +137,7 @@ def is_complete_backup(directory: str) -> bool:
 
 
 def is_rotated_backup(directory: str) -> bool:
-    """Whether it is a finished backup that still lies in its folder of dated backups. Raises OSError."""
+    """Whether the directory is a finished backup inside a folder of dated backups. Raises OSError."""
     folder = os.path.dirname(os.path.realpath(directory))
     return os.path.exists(os.path.join(folder, OF_ROTATION)) and is_complete_backup(directory)
 

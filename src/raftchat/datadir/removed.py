@@ -31,7 +31,7 @@ class Ended(msgspec.Struct, rename="pascal"):
     after: int = 0
     """The last entry that both histories share."""
     was_survivor: bool = False
-    """This node was the recovered one, and has given way to the majority."""
+    """Whether `raft-chat recover` was run on this node, which then yielded to the majority."""
 
 
 def store(directory: str, index: int) -> None:

@@ -19,14 +19,14 @@ from raftchat.datadir.files import write_durably
 FILE_NAME = "options.toml"
 FORMER = "former-options.toml"
 SECRET = ("after-backup", "ping-url")
-"""Their values may hold a secret, so they are recorded as `HIDDEN`. Other secrets are in files that options name."""
+"""The options that may hold a secret, and are recorded as `HIDDEN`. Other secrets are in files that options name."""
 HIDDEN = "…"
 _HEADING = "# The options of a node's last start, for whoever restores its backup. Changes here have no effect.\n"
 _MISSED = (
     *("oidc-", "outgoing-proxy", "domain", "allow-origins", "public-urls", "trusted-proxies", "ping-url"),
     *("auth", "tls-cert", "ca-file"),
 )
-"""Prefixes of the options without which a feature or a protection ends unnoticed."""
+"""Prefixes of the options that `missed` reports: without them, a feature or a protection ends unnoticed."""
 
 
 def store(data_dir: str, options: Mapping[str, Any]) -> None:
@@ -47,7 +47,7 @@ def load(data_dir: str, name: str = FILE_NAME) -> dict[str, Any]:
 
 
 def copy(source: str, destination: str, name: str = FILE_NAME) -> None:
-    """Copy a directory's record, if it has a readable one, to `name` in another. Durable on return. Raises OSError."""
+    """Copy the recorded options, if readable, to `name` in `destination`. Durable on return. Raises OSError."""
     if load(source):
         write_durably(os.path.join(destination, name), Path(source, FILE_NAME).read_bytes())
 

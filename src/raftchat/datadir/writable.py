@@ -12,7 +12,7 @@ from raftchat.log import ballast_parts
 
 
 def require_writable(data_dir: str) -> None:
-    """Raise OSError if the files that each start writes cannot be opened for that, as on a read-only file system."""
+    """Raise OSError if the files that each start writes cannot be opened for writing, as on a read-only disk."""
     paths = [os.path.join(data_dir, name) for name in (lock.FILE_NAME, hard_state.FILE_NAME)]
     with contextlib.suppress(FileNotFoundError, ValueError):
         directory = log_directory(data_dir)

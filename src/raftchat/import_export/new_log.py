@@ -1,6 +1,6 @@
 """A log that is written without Raft, and the state that follows from it.
 
-The state may refuse any command. So each one is written with the words for its loss, or its writer takes the refusal.
+The state may refuse any command. So the caller describes what would then be lost, or handles the refusal itself.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from raftchat.import_export.model import Lose
 
 _TERM = 1
 _UNCHECKED_MAX = 10_000
-"""Fewer commands than the state remembers refusals."""
+"""The most commands that wait for `apply`. It must not exceed the number of refusals that the state remembers."""
 
 
 class NewLog:
@@ -30,7 +30,7 @@ class NewLog:
         self._sequence = 0
         self._lose = lose
         self._unchecked: list[tuple[int, str, str]] = []
-        """The commands that are not applied yet: index, and what is lost where if the state refuses them."""
+        """The commands that are not applied yet: the index, and the `what` and `where` to report for a refusal."""
         self.config = config
         self.time_ms = time_ms
         """The time of the entries that follow."""

@@ -82,7 +82,7 @@ class Roster:
         self._guests: dict[tuple[int, int], set[bytes]] = {}
         """By the number of an export and an account that is external in it: the keys of its rooms there."""
         self._factors: list[tuple[Account, Factors]] = []
-        """They are written after the marks, which need a login without a proof."""
+        """The second factors to import. They are written after the marks, which need a login without a factor."""
         self._memberships = Memberships(log, lose)
         self._stand_ins = StandIns(log, _IMPORT)
         self._visitors: list[tuple[bytes, int]] = []
@@ -190,7 +190,7 @@ class Roster:
         return self._state.accounts.by_id[account].name
 
     def _restrict(self, command: commands.Command, purpose: str) -> None:
-        """Write a command that takes rights away. Raises BadExport if it is refused: a report would close no door."""
+        """Write a command that takes rights away. Raises BadExport if it is refused, since the rights would stay."""
         if refusal := self._log.refusal_of(command):
             raise BadExport(f"the import could not {purpose}: {refusal}")
 
@@ -527,7 +527,7 @@ class Roster:
         access = self._state.access
         if key not in access.rooms or access.role(key, account) is not None:
             return
-        # If this is refused, so is the reaction, which is reported.
+        # If the membership is refused, so is the reaction, and that refusal is reported.
         if self._log.refusal_of(access_commands.set_member(key, account, RoomRole.MEMBER, _IMPORT)) is None:
             self._visitors.append((key, account))
 

@@ -46,7 +46,7 @@ class Failure(Enum):
     def is_refusal(self) -> bool:
         """Whether the entry is in the log, but lacked a right there (`ChatState.refused_writes`).
 
-        That holds for ROOM_ARCHIVED and all after it. Each of these is named after its error code.
+        These failures are ROOM_ARCHIVED and all after it. Each is named after its error code.
         """
         return self.value >= Failure.ROOM_ARCHIVED.value
 

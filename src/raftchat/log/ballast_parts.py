@@ -15,7 +15,7 @@ import os
 import signal
 
 FOLDER = "ballast.parts"
-"""In the data directory. Each part is named `SIZE-NUMBER`."""
+"""The parts' folder in the data directory. Each part is named `SIZE-NUMBER`."""
 BALLAST_NAME = "ballast"
 SPENT_BYTES = 1
 """The size of the file `ballast` while its space may be used."""
@@ -24,7 +24,7 @@ _BLOCK_BYTES = 4096
 
 
 def part_bytes(segment_size_bytes: int, divisor: int) -> int:
-    """Return that fraction of a segment in whole blocks."""
+    """Return the segment size divided by `divisor`, rounded up to whole blocks."""
     return -(-segment_size_bytes // (divisor * _BLOCK_BYTES)) * _BLOCK_BYTES
 
 
@@ -84,7 +84,7 @@ def create(path: str, flags: int, size_bytes: int) -> int:
 
 
 def keep_retired(path: str) -> None:
-    """Before a segment is unlinked: keep it for `create_compacted`, if its blocks would only go to root."""
+    """Keep a segment that is about to be unlinked for `create_compacted`, if its blocks would only go to root."""
     data_dir = os.path.dirname(os.path.dirname(path))
     kept = os.path.join(data_dir, FOLDER, _RETIRED)
     with contextlib.suppress(OSError):
@@ -101,7 +101,7 @@ def drop_retired(data_dir: str) -> None:
 
 
 def create_compacted(path: str, size_bytes: int) -> int:
-    """Like `create`, but the file may have old content. The caller overwrites it, and cuts off the rest.
+    """Open a file for a compacted segment. It may be a reused one, which the caller overwrites and truncates.
 
     `size_bytes`: 0 if it is unknown.
     """
@@ -122,7 +122,7 @@ def create_compacted(path: str, size_bytes: int) -> int:
 
 
 def free_rest(fd: int, size_bytes: int) -> None:
-    """Free what a finished file has beyond its size, if its blocks were taken over. Raises OSError."""
+    """Free a finished file's blocks beyond `size_bytes`, left from a part or a reused segment. Raises OSError."""
     status = os.fstat(fd)
     if status.st_size > size_bytes or status.st_blocks * 512 > size_bytes + 16 * _BLOCK_BYTES:
         os.ftruncate(fd, size_bytes)

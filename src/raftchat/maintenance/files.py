@@ -68,7 +68,7 @@ class StoreFiles:
         self._stopping = stopping
         self._made_ballast = False
         self._segment_size_bytes = config.segment_size_bytes
-        ballast.divide(self._data_dir, self._segment_size_bytes)  # An earlier version's is in one piece.
+        ballast.divide(self._data_dir, self._segment_size_bytes)  # Earlier versions made the ballast in one piece.
 
     def has_index(self, segment: _log.Segment) -> bool:
         return _log.has_index(segment)
@@ -130,7 +130,7 @@ class StoreFiles:
     def _compacted_bytes(
         self, segments: Sequence[_log.Segment], floors: Mapping[bytes, int], edits: Sequence[int]
     ) -> int:
-        """Return a bound of the result's size if it may need a part of the ballast, and otherwise 0."""
+        """Return an upper bound of the compacted segment's size if the ballast is spent, and otherwise 0."""
         if not ballast.is_spent(self._data_dir):
             return 0
         posts_bytes = self._reader.live_bytes(floors, segments[0].base_index, segments[-1].last_index)

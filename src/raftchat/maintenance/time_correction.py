@@ -21,7 +21,7 @@ from raftchat.units import rfc3339
 log = logging.getLogger(__name__)
 
 EARLIEST_MS = 1_798_761_600_000
-"""2027-01-01, before this version was made. A clock that shows less is wrong, as after its battery has died."""
+"""The earliest plausible time: 2027-01-01, before this version was made. A clock with a dead battery shows less."""
 _LOOK_MS = 1_000
 
 
@@ -65,10 +65,10 @@ class TimeCorrection:
             )
 
     def _gap_around(self, state: ChatState, time_ms: int) -> tuple[int, int]:
-        """Return the dates of the entries around a time, 0 if none was before it. If unknown, twice that time."""
+        """Return the dates of the entries before and after `time_ms`. 0: none is before. Both `time_ms` if unknown."""
 
         def date_ms(index: int) -> int:
-            """Of this entry or, if compaction has dropped it, of the next one."""
+            """Return the date of this entry or, if compaction has dropped it, of the next one."""
             found = self._reader.entries(index, state.applied_index, 0)
             return state.set_backs.ordered_ms(found[0].index, found[0].time_ms) if found else state.applied_time_ms
 

@@ -31,7 +31,7 @@ class TrustedTime:
         self.restart(log_time_ms)
 
     def restart(self, log_time_ms: int) -> None:
-        """Begin as at the process's start, because the clock or the log's time has been corrected."""
+        """Reset the trusted time as at process start, because the clock or the log's time has been corrected."""
         with self._lock:
             self._rules = RetentionClock(
                 *self._clocks(),

@@ -16,10 +16,10 @@ from raftchat.peers.codec import AnyMessage, ViewAnswer, ViewRequest
 from raftchat.units import TIME_MAX_MS
 
 _FIRST_REQUEST = 1 << 61
-"""A request's number is this plus the boot clock's reading. `MemberReports` counts its own from 1."""
+"""The base to which a clock request's number adds the boot clock. `MemberReports` numbers its requests from 1."""
 _LOOK_S = 1.0
 _ASK_INTERVAL_MS = 10_000
-"""While the clocks agree. Otherwise the members are asked at each look."""
+"""How often the members are asked for their clocks while these agree. Otherwise they are asked at each check."""
 _PUBLISHED_ERROR_MAX_MS = 250
 
 

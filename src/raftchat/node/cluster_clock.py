@@ -1,4 +1,4 @@
-"""Chooses the cluster's time from the voters' wall clocks, so that one wrong clock dates nothing.
+"""Chooses the cluster's time from the voters' wall clocks, so that one wrong clock cannot misdate entries.
 
 A node uses its own clock if a majority agrees with it, and otherwise the clock with which a majority agrees. Without
 such a majority, as with two voters or while the third is down, it keeps to the time that a majority last had. Failing
@@ -21,13 +21,13 @@ from raftchat.raft.quorum import majority
 log = logging.getLogger(__name__)
 
 _STEP_MS = 100
-"""If the wall clock has moved by more than this against the boot clock, the choice is made again."""
+"""How far the wall clock may move against the boot clock before the cluster's time is chosen again."""
 _ROUND_TRIP_MAX_MS = 2_000
-"""An answer that took longer does not replace an earlier one."""
+"""The longest round trip with which a reading of a peer's clock replaces an earlier one."""
 
 
 class ClusterClock:
-    """One per process. `boot_ms` is as `LogClock` takes it. An offset is a time minus the boot clock."""
+    """Chooses the cluster's time; one per process. An offset is a time minus `boot_ms`, the boot clock."""
 
     def __init__(
         self, config: Config, node_id: int, voters: Callable[[], Collection[int]], log_time_ms: Callable[[], int]
@@ -51,7 +51,7 @@ class ClusterClock:
         self.has_majority = False
         """Whether the clocks of a majority of voters show the cluster's time now."""
         self.restarts = 0
-        """How often a time that this process had relied on turned out to be wrong from its start."""
+        """How often the time that this process had used since its start turned out to be wrong."""
 
     @property
     def has_leapt(self) -> bool:
@@ -91,7 +91,7 @@ class ClusterClock:
         """Choose the cluster's time again. Call it now and then, because the voters and the log's time change."""
         voters, skew_max_ms = self._voters(), self._config.clock_skew_max_ms
         self._own_ms = own_ms = wall_ms - boot_ms
-        # A slow answer contradicts this node's clock only as far as it must.
+        # A slow answer gives a wide range of offsets. The one nearest to this node's clock counts.
         others = sorted(min(max(own_ms, low), high) for node, (low, high) in self._others.items() if node in voters)
         votes = [*others, own_ms] if self._node_id in voters else others
 
@@ -113,7 +113,7 @@ class ClusterClock:
             self._log_clock = LogClock(self._config)
 
     def _safest(self, offsets: list[float], log_offset_ms: float) -> float:
-        """Choose among clocks of which no majority agrees."""
+        """Return the offset to use when no majority of the clocks agrees."""
         skew_max_ms = self._config.clock_skew_max_ms
         for offset_ms in offsets:
             if self._agreed_ms is not None and abs(offset_ms - self._agreed_ms) <= skew_max_ms:

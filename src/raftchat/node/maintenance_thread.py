@@ -333,7 +333,7 @@ class MaintenanceThread:
 
     @property
     def state(self) -> ChatState:
-        """Another thread may read single values of it, but must not iterate."""
+        """The maintenance thread's state. Another thread may read single values, but must not iterate."""
         state: ChatState = self._maintenance.state
         return state
 

@@ -9,7 +9,7 @@ _REPLACED = re.compile(rb"(?m)/(libssl|libcrypto|libpython3[.0-9]*[0-9]|python3[
 
 
 def replaced_code(maps: Path = Path("/proc/self/maps")) -> list[str]:
-    """Return their names. Empty if the system does not tell."""
+    """Return the names of the loaded parts of Python and OpenSSL whose files were replaced. Empty if unknown."""
     try:
         return sorted({name.decode() for name in _REPLACED.findall(maps.read_bytes())})
     except OSError:

@@ -28,7 +28,7 @@ from raftchat.watched_threads import WatchedThread
 
 INTERVAL_S = 1.0
 _REPLACED_INTERVAL_S = 600
-"""A node may have tens of thousands of mappings."""
+"""How often to look for replaced code. Rarely, because a node may have tens of thousands of mappings."""
 _INODES_MIN = 256
 _LOCAL_SIGN_ON_OPTIONS = ("oidc_client_secret_file", "oidc_timeout_ms", "oidc_label")
 """These may differ between members."""
@@ -148,7 +148,7 @@ def _sign_on_digest(config: Config) -> str:
 
 
 def _shared_digests(config: Config) -> str:
-    """Return `flag=digest` for each further option that should be equal. One text, as reports nest only once."""
+    """Return `flag=digest` for more options that all nodes should share, as one string: reports nest only once."""
     values = {flag.name: getattr(config, flag.field) for flag in FLAGS} | {
         "--max-upload": config.upload_max_bytes,
         "--allow-origins": sorted(config.allow_origins),

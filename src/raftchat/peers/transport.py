@@ -79,9 +79,9 @@ class PeerEvents(Struct):
     on_epoch_ended: Callable[[str], None] = lambda url: None
     """The node at this URL says that the cluster was recovered without this node."""
     on_former_member: Callable[[Call, int], bool] = lambda call, level: True
-    """A node of an ended epoch has called, which understands this feature level. True: tell it of the end."""
+    """Called when a node of an ended epoch dials, with its feature level. True: tell it that the epoch has ended."""
     on_history: Callable[[History], None] = lambda history: None
-    """A node of another epoch has described itself."""
+    """Called with the history that a node of another epoch has sent."""
 
 
 class Peers(SendQueues):

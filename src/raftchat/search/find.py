@@ -172,7 +172,7 @@ class Search:
                 self._keep(found)
 
     def _has_wanted_date(self, id: int) -> bool:
-        """The range of IDs decides that, unless the log's time was set back."""
+        """Whether the message's date is in the searched range. Without a set-back, the range of IDs ensures that."""
         state, (since_ms, until_ms) = self._state, self._dates_ms
         posts = self._reader.entries(id, id) if state.set_backs and (since_ms or until_ms < inf) else ()
         return all(

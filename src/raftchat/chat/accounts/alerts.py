@@ -41,7 +41,7 @@ class Alert(StrEnum):
     SIGNED_UP = "sign up"
     """Single sign-on created the account. Only administrators get this alert. From feature level 5 on."""
     ENTRIES_LOST = "lose entries"
-    """`raft-chat recover` was run. It is of no account, and all but administrators get it. From feature level 6 on."""
+    """`raft-chat recover` was run. Sent to all people but administrators. From feature level 6 on."""
 
 
 class Alerting(NamedTuple):

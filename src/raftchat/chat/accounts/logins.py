@@ -30,7 +30,7 @@ def login_of(session: Session) -> Session | None:
 
 
 def lacks_factor(state: ChatState, session: Session) -> bool:
-    """Whether it is a login by password, of an account that has yet to set up the second factor that it needs."""
+    """Whether the session is a password login whose account has yet to set up a required second factor."""
     factors = state.factors
     if factors.required is Required.NOBODY or session.kind is not SessionKind.LOGIN:
         return False

@@ -47,7 +47,7 @@ class Policies(Part):
         self.rooms: dict[bytes, Policy] = {}
         """By room key; the room need not exist."""
         self.are_paused = False
-        """No policy removes anything, because a takeover may have lost a change of one. An administrator ends that
+        """Whether retention is paused, because a takeover may have lost a policy change. An administrator resumes it
         by setting the cluster's policy, or by dismissing the health problem."""
 
     @command(KIND_RETENTION)

@@ -41,7 +41,7 @@ class Policy:
 
     @property
     def removes_messages(self) -> bool:
-        """Whether it has a limit by which messages or their files are removed."""
+        """Whether the policy has a limit by which messages or their files are removed."""
         limits = self.max_age_ms, self.max_messages, self.max_bytes, self.max_file_bytes, self.max_rooms
         return any(limit is not None for limit in limits)
 

@@ -70,7 +70,7 @@ class RemovedRooms(Part):
         self._expire(time_ms)
 
     def add_refused(self, post: Entry) -> None:
-        """Record a refused post that would have been its room's first. No room can tell a retry that it is gone."""
+        """Record a refused post to a room that does not exist as removed, so that a retry is not taken as posted."""
         self._add(post.key, _Removal(post.index, post.index, post.time_ms, ()))
         self._expire(post.time_ms)
 

@@ -50,7 +50,7 @@ KEPT_MS = 7 * 86_400_000
 UNDATED = -1
 """As a room's end: its time in the trash has not begun yet."""
 PAUSED = -2
-"""As a room's end: it stays until an administrator has decided, because a lost entry may have restored it."""
+"""The `until_ms` of a room that stays until an administrator decides, because a lost entry may have restored it."""
 NO_END_MS = TIME_MAX_MS
 
 
@@ -167,7 +167,7 @@ class Trash(Part):
     @on(TimeSetBack)
     def _move_times(self, state: ChatState, back: TimeSetBack) -> None:
         for key, each in self.rooms.items():
-            # The rooms that the wrong clock has dated get their whole time again.
+            # Rooms that were deleted under the wrong clock get their full time in the trash again.
             if back.is_certain and back.to_ms + KEPT_MS < each.expires_ms <= back.from_ms + KEPT_MS:
                 self.rooms[key] = each._replace(time_ms=back.past(each.time_ms), until_ms=back.to_ms + KEPT_MS)
 

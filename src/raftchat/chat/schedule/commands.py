@@ -73,7 +73,7 @@ class Change(ScheduleAct, tag="change"):
     """Whether to end the reminder's repetition."""
     counted_ms: _Time = 0
     drops_preview: bool = False
-    """The new text lacks the preview's link. The proposer decides that: versions may parse Markdown differently."""
+    """Whether the new text lacks the preview's link. Set by the proposer: versions may parse Markdown differently."""
 
 
 class Cancel(ScheduleAct, tag="cancel"):

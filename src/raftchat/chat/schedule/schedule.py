@@ -71,7 +71,7 @@ FOR_ROOM_MAX = 100
 ROOM_GONE = ("room_not_found", "room_became_public")
 """After these failures, the room's name means other readers than those for whom the message was written."""
 _UPGRADE_AFTER_RESTORE_MS = 600_000
-"""A feature level that rises this soon after a restored cluster's start is that of the program that restored it."""
+"""How soon after a restored cluster's start a rise of the feature level counts as part of the restore."""
 
 _STORED = tuple[list[tuple[Positive, Positive]], list[tuple[Positive, Positive, dict[Digest, Natural]]], bool, Natural]
 
@@ -267,7 +267,7 @@ class Schedule(TablePart):
 
     @on(LevelRaised)
     def _follow_older_restore(self, state: ChatState, raised: LevelRaised) -> None:
-        """The restore of an older backup must give the state that its own version would, so it could hold none back."""
+        """Hold back scheduled messages when the level rises after a restore. At the backup's level, none could be."""
         is_recent = self.restored_ms > 0 and raised.entry.time_ms < self.restored_ms + _UPGRADE_AFTER_RESTORE_MS
         if raised.before < SAFEGUARDS_LEVEL <= state.level and (self.is_just_restored or is_recent):
             self._hold_back_all("restored")
@@ -277,7 +277,7 @@ class Schedule(TablePart):
         self._hold_back_all("recovered")
 
     def _hold_back_all(self, code: str) -> None:
-        """Hold back all that others would read: it may have been posted, changed or deleted since."""
+        """Hold back all scheduled messages except reminders: lost entries may have posted, changed or deleted them."""
         for account in sorted(self._counts):
             for item in self.rows.of_account(account):
                 if not item.is_reminder:

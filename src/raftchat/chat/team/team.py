@@ -161,7 +161,7 @@ class Team(Part):
 
     @on(SettingTimeBack)
     def _forget_newer_rooms(self, state: ChatState, setting: SettingTimeBack) -> None:
-        """Afterwards the dates no longer tell which rooms became private after an invite (`_join_rooms`)."""
+        """Drop from each invite the rooms made private after it. After a set-back, `_join_rooms` could not tell."""
         for digest, invite in self.invites.items():
             private = ((room, state.access.rooms.get(room.encode())) for room in invite.rooms)
             rooms = [room for room, each in private if each is None or each.made_ms <= invite.created_ms]

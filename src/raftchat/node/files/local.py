@@ -161,7 +161,7 @@ class LocalFiles:
     def _round(self, state: ChatState, now_ms: float) -> float:
         config, inventory = self._config, self.inventory
         time_ms = self.time_ms()
-        # The ends of unposted uploads were counted from the former time.
+        # The expiry times of unposted uploads were computed before the clock was set.
         was_time_set = abs(time_ms - now_ms - self._offset_ms) > config.clock_leap_max_ms
         if scans := now_ms >= self._scan_ms or was_time_set:
             self._offset_ms = time_ms - now_ms

@@ -11,7 +11,7 @@ from raftchat.datadir.histories import Addresses
 from raftchat.datadir.ownership import Ask
 
 _PAUSE_S = 1.0
-"""Members shake hands twice, and one that restarts in a loop must not keep this node busy."""
+"""The pause between updates. Members shake hands twice, and one that restarts in a loop must not cause much work."""
 
 
 class MemberAddresses:
@@ -23,7 +23,7 @@ class MemberAddresses:
         self._has_news = asyncio.Event()
 
     def heard(self, url: str | None) -> None:
-        """Called after a handshake with the member at this peer URL, which may have restarted with another port."""
+        """Have the member at this peer URL asked for its address. Call it after a handshake: the port may be new."""
         if url:
             self._urls.add(url)
             self._has_news.set()

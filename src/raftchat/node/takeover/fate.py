@@ -23,7 +23,7 @@ class Fate(Enum):
     ENDS = auto()
     GOES_ON = auto()
     NEVER_STOPPED = auto()
-    """It goes on, and the survivor may give way to it."""
+    """The history goes on, and its majority never stopped serving, so the survivor may yield to it."""
 
 
 def last_common(ours: Sequence[int], theirs: Sequence[int]) -> int:
@@ -36,16 +36,19 @@ def has_leader(view: ClusterView) -> bool:
 
 
 def of_former_member(own: History, fellows: Sequence[ClusterView], survivor: History | None, now_ms: int) -> Fate:
-    """`fellows`: the other members of its epoch that answer. `survivor`: None if that runs version 0.5.0."""
+    """Decide whether the history of a member that a takeover has left behind ends.
+
+    `fellows`: the other members of its epoch that answer. `survivor`: None if the survivor runs version 0.5.0.
+    """
     side = [own, *(view.history for view in fellows if view.history)]
     is_old_one_serving = any(has_leader(view) for view in fellows if view.history is None)
-    if survivor is None:  # It does not say when it took over.
+    if survivor is None:  # Version 0.5.0 does not say when it took over.
         return Fate.GOES_ON if is_old_one_serving or any(each.served_ms for each in side) else Fate.ENDS
     epoch, age_ms = survivor.epochs[-1], survivor.forks[own.epochs[-1]].age_ms
     if any(each.goes_on.get(epoch) or (age_ms is not None and each.served_ms > age_ms) for each in side):
         return Fate.NEVER_STOPPED
     held = own.holds[epoch]
-    # They may have served all along, and restarted in turn.
+    # The former members may have served all along, and restarted in turn.
     if age_ms is None:
         was_used = bool(held.counts) or any(each.served_ms for each in side)
     else:
@@ -56,7 +59,7 @@ def of_former_member(own: History, fellows: Sequence[ClusterView], survivor: His
 
 
 def of_survivor(own: History, former: History, *, is_alone: bool) -> Fate:
-    """`former`: a node of an epoch that this history has ended."""
+    """Decide whether the survivor's history ends. `former`: that of a node which the takeover has left behind."""
     epoch = own.epochs[-1]
     if epoch not in former.goes_on or epoch not in former.holds or former.presence != "running":
         return Fate.UNDECIDED

@@ -44,14 +44,14 @@ log = logging.getLogger(__name__)
 ROUND_S = 1.0
 _PAUSE_S = 0.05
 _SEARCH_S = 10.0
-"""How often the nodes are asked that are not known to run."""
+"""How often to poll the nodes that are not known to run."""
 _SEARCH_FOR_MS = 30 * 86_400_000
-"""After that, the address of a lost server is likely to be a stranger's. A survivor that starts still calls here."""
+"""How long to poll former members. Later, a stranger may have the address. A survivor that starts still calls here."""
 _SILENT_S = 15.0
 _GAP_ELECTIONS = 10
 """A node that has had no leader for this many election timeouts has stopped serving."""
 _SENTENCE_S = 3.0
-"""For how long the finding holds that former members of 0.5.0 do not serve. They dial at least once a second."""
+"""How long a former member of 0.5.0 that had no leader counts as not serving. It dials at least once a second."""
 
 
 class Host(msgspec.Struct):
@@ -112,19 +112,19 @@ class Histories:
 
     def as_member(self) -> dict[str, Any]:
         """Return `OtherHistories` for `GET /raft`, if there are any."""
-        # Until this node has decided, one of the two is likely to end within a moment.
+        # Until this node has decided, one of the two histories is likely to end within a moment.
         nodes = [each for each in self._nodes.values() if each.presence != "running" or each.epoch in self._goes_on]
         return {"OtherHistories": msgspec.to_builtins(nodes)} if nodes else {}
 
     def refused_by(self, url: str) -> None:
-        """The node at `url` says that it has ended this node's epoch."""
+        """Schedule a query of the node at `url`, which says that it has ended this node's epoch."""
         if not any(each.url == url and each.presence == "running" for each in self._nodes.values()):
             self._to_ask.add(url)
             self._wake.set()
 
     def called(self, call: Call, level: int) -> bool:
-        """Handle a call from an ended epoch. Return whether to tell the caller so, which stops one before 0.6.0."""
-        if level < TAKEOVER_LEVEL:  # It cannot say whether it serves.
+        """Handle a call from an ended epoch. Return whether to say that it has ended, which stops a pre-0.6.0 node."""
+        if level < TAKEOVER_LEVEL:  # The caller is too old to say whether it serves.
             self._oldest.called(call)
         elif level < HISTORY_LEVEL:
             found_s, node = self._not_serving_s.pop(call.url, (-inf, None))
@@ -137,12 +137,12 @@ class Histories:
     def _called_by_older(self, call: Call) -> None:
         self.refused_by(call.url)
         if time.monotonic() > self._unanswered_s.setdefault(call.url, time.monotonic()) + _SILENT_S:
-            # It runs, and a firewall keeps this node from asking whether it serves.
+            # The caller runs, and a firewall keeps this node from asking whether it serves.
             self._goes_on.setdefault(epoch := self._own.ended_epochs[-1], False)
             self._record(OtherNode(epoch, call.node, call.url, "running"))
 
     def told(self, theirs: History) -> None:
-        """A node has described itself in its request."""
+        """Record the history that another node has sent with its request, and start comparing it with this node's."""
         if self._is_other(theirs.cluster_id, theirs.epochs) and is_peer_url(theirs.url):
             self._record(self._node_of(theirs))
             if theirs.presence == "running":
@@ -172,7 +172,7 @@ class Histories:
                 await asyncio.sleep(_PAUSE_S)
 
     async def stop(self) -> None:
-        """Tell the running nodes of other histories, and the log, what only this one holds. Writes have ended."""
+        """Log what only this history holds, and tell the running nodes of other histories. Call it after writes end."""
         if urls := self._urls("running"):
             async with self._deciding:
                 self._presence = "stopped"
@@ -198,7 +198,7 @@ class Histories:
         for epoch in self._own.ended_epochs:
             if (index := takeovers.kept.get(epoch)) is not None:
                 try:
-                    # A takeover of version 0.5.0 has left these only in the log.
+                    # A takeover by version 0.5.0 has left its term and time only in the log.
                     term, time_ms = takeovers.ends.get(epoch) or (
                         entries.term_at(index),
                         entries.entries(index + 1, index + 1)[0].time_ms,
@@ -234,7 +234,7 @@ class Histories:
         return {*self._former.urls} - {*self._host.raft.membership.members.values(), *self._urls("ended")}
 
     def _spawn(self, name: str, work: Callable[[], Coroutine[Any, Any, None]]) -> None:
-        """Run one task for each name, so that a node which does not answer delays no other."""
+        """Start `work` unless a task of this name runs. With a task per node, a silent node delays no other."""
         if name in self._asking and self._asking[name].done():
             self._asking.pop(name).result()
         if name not in self._asking:
@@ -249,9 +249,9 @@ class Histories:
             return None
 
     def _has_left(self, url: str) -> None:
-        """The machine at this URL answers, but no node of another history does."""
+        """Mark the nodes at this URL as stopped: the machine answers, but no node of another history does."""
         for key, node in self._nodes.items():
-            # One that still calls is only behind a firewall.
+            # A node that still calls is only behind a firewall.
             if node.url == url and node.presence != "ended" and time.monotonic() > self._heard_s[key] + 3 * ROUND_S:
                 node.presence = "stopped"
 
@@ -304,7 +304,7 @@ class Histories:
         return [view for view in views if (view.cluster_id, view.epoch) == (self._own.cluster_id, epoch)]
 
     async def _meet_older(self, url: str, view: ClusterView) -> None:
-        """Meet a node before 0.6.0, which counts nothing, and stops as soon as it hears that its epoch has ended."""
+        """Handle another history's node before 0.6.0, which counts nothing and stops once told its epoch has ended."""
         self._unanswered_s.pop(url, None)
         if view.standing is None:
             return
@@ -345,7 +345,7 @@ class Histories:
             held = await self._count(epoch)
             ended.holds, ended.after, self._presence = self._in_words(held), held.after, "ended"
             if not await self._ask_all({*urls} - {self._own.own_url}, self.history()):
-                await asyncio.sleep(3 * ROUND_S)  # Only they can connect, and they ask every round.
+                await asyncio.sleep(3 * ROUND_S)  # Only the other side can connect, and it asks every round.
         try:
             removed.store_ended(self._data_dir, ended)
         except OSError as error:  # After another start, the node decides again.
@@ -365,7 +365,7 @@ class Histories:
         before = self._nodes.get(key)
         if before is not None and before.presence == "ended" and time.monotonic() < self._heard_s[key] + _SILENT_S:
             return  # An answer that was under way when the node ended.
-        if before is not None and node.holds is None and node.data_dir:  # It has restarted, and not counted yet.
+        if before is not None and node.holds is None and node.data_dir:  # The node has restarted, and not counted yet.
             node = msgspec.structs.replace(before, presence=node.presence)
         if (held := self._holds.get(node.epoch)) is not None:
             node.own_holds = self._in_words(held)

@@ -48,7 +48,7 @@ _OTHER_KINDS = (
     *(KIND_PURGE, KIND_REACTION, KIND_REMOVE_ROOM, KIND_SAVE, KIND_SCHEDULE, KIND_SETTINGS),
     *(KIND_TEAM, KIND_TOPIC, KIND_TRASH, KIND_CALLS, KIND_LINK_PREVIEWS, KIND_RETENTION),
 )
-"""What people change, apart from messages and accounts. Read marks and a node's own entries do not count."""
+"""The entry kinds that count as other changes. Read marks and a node's own entries do not count."""
 _KEYS = {KIND_POST: "posts", KIND_EDIT: "edits", KIND_DELETE: "deletions"} | dict.fromkeys(_OTHER_KINDS, "other")
 _ACTS = {act: act for act in ("register", "disable", "delete", "password", "role", "revoke")} | {"enable": "other"}
 _KEYS_BY_ACT = {
@@ -56,9 +56,9 @@ _KEYS_BY_ACT = {
     KIND_SIGN_ON: {"link": "password", "unlink": "other"},
     KIND_ASSISTANT: {"switch": "other", "consent": "other", "replayed": "revoke"},
 }
-"""For the kinds of which only some acts count. Nobody would miss a login, or the refresh of a token."""
+"""The count's key by act, for the kinds of which only some acts count. Logins and token refreshes do not."""
 _STEP_BYTES = 64 * 1024
-"""So much is counted between two turns of the event loop."""
+"""How many bytes of the log are counted per iteration of the event loop."""
 
 
 def last_shared(log: _log.Log, forks: Iterable[Fork]) -> int:
@@ -74,7 +74,7 @@ def last_shared(log: _log.Log, forks: Iterable[Fork]) -> int:
 
 
 class Tally:
-    """Reads each committed entry once, however often it is asked."""
+    """Counts what people have written after the entry `after`. Each committed entry is read only once."""
 
     def __init__(self, log: _log.Log, after: int) -> None:
         self._log = log
@@ -82,7 +82,7 @@ class Tally:
         self._committed = Holdings(after)
 
     async def holdings(self, commit_index: int, sender: str) -> Holdings:
-        """Count up to the log's end, because others may have committed more. The notices of `sender` do not count."""
+        """Return the counts, without the notices of `sender`. Uncommitted entries count: others may have committed."""
         notice = b'"User":%b' % orjson.dumps(sender)
         await self._count(self._committed, self._counted_index, commit_index, notice)
         self._counted_index = max(self._counted_index, commit_index)
@@ -112,7 +112,7 @@ class Tally:
             await asyncio.sleep(0)
 
     def _read_older(self, held: Holdings, index: int, last_index: int) -> tuple[list[_log.Entry], int]:
-        """Read on from before the last compacted segment, which may be only a takeover's gap in the IDs.
+        """Read entries at or before the last compacted segment, which may be only a takeover's gap in the IDs.
 
         Returns some entries after `index`, and the index up to which there are no others.
         """

@@ -37,12 +37,12 @@ class Way(NamedTuple):
     host: str
     port: int
     name: str
-    """The name that is asked for."""
+    """The host name to send in the request."""
     path: str = "/readyz"
 
 
 def ways_to(places: Sequence[Place], known: Addresses, usual_port: int) -> list[Way]:
-    """`usual_port`: the HTTP port that is assumed for a member whose own is not known."""
+    """Return the addresses at which to look for serving members. `usual_port`: assumed where a member's is unknown."""
     ways = [_way(0, url) for url in known.public_urls]
     hosts = [(0, known.domain)]
     for node, url in places:

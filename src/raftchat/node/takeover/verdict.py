@@ -26,10 +26,10 @@ class Sign(NamedTuple):
     """An answer at an address where people reach the chat."""
 
     node: int
-    """0: the address is that of all members."""
+    """The member that is expected at the address. 0: all members share the address."""
     url: str
     is_serving: bool
-    """The node has a leader."""
+    """Whether the node that answered has a leader."""
 
 
 class NoView(Enum):
@@ -120,7 +120,7 @@ class Verdict:
         return self._refusal_by_signs(is_serving=True)
 
     def _refusal_by_signs(self, *, is_serving: bool) -> str:
-        """A node that has described itself at its peer port is judged by that."""
+        """Return why the signs of life forbid a takeover, or "". Nodes that answered at their peer port are skipped."""
         unseen = {place.node for place in self._answers} - {
             place.node for place, answer in self._answers.items() if isinstance(answer, ClusterView)
         }

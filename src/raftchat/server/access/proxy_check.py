@@ -17,12 +17,12 @@ from raftchat.server.services.setbacks import Setbacks, Work
 
 
 def check_proxy(services: Services, scope: Scope) -> None:
-    """Note whether the request of a successful login has told the client's own address."""
+    """Record for the health hint whether a successful login came through a proxy that hides the client's address."""
     client, headers, setbacks = scope.get("client"), dict(scope["headers"]), Setbacks.of(services)
     if client is None:
         return
     host, origin, has_header = client[0], headers.get(b"origin", b""), b"x-forwarded-for" in headers
-    # Without an origin elsewhere, it may be a script or a browser on the proxy's own machine.
+    # Without a remote origin, the client may be a script or a browser on the proxy's own machine.
     is_remote_page = bool(origin) and not is_loopback_origin(origin)
     has_ended_tls = is_remote_page and origin.startswith(b"https:") and not is_tls(scope.get("scheme"))
     if isinstance(client, ForwardedClient) and has_header:
@@ -31,7 +31,7 @@ def check_proxy(services: Services, scope: Scope) -> None:
         if is_remote_page and not has_header:
             reason = f"the trusted proxy {host} sets no X-Forwarded-For, so its visitors can claim any address"
             setbacks.failed(Work.PROXY, reason)
-    # The header from a public address is rather that of a proxy in a visitor's own network.
+    # From a public address, X-Forwarded-For more likely comes from a proxy in the visitor's own network.
     elif has_ended_tls or (has_header and _is_private(host)):
         reason = (
             f"the proxy {host} is not in --trusted-proxies, so all its visitors count as one, and a stranger's wrong "

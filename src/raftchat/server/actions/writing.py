@@ -105,6 +105,6 @@ def failed(services: Services, failure: Failure, *, keyed: bool = False) -> Prob
     """Count a failed post and return its answer. `keyed`: it has an idempotency key, so a retry is always safe."""
     if failure is Failure.UNKNOWN:
         services.counters.posts_unknown += 1
-    elif not failure.is_refusal:  # That is no fault of the cluster.
+    elif not failure.is_refusal:  # A refusal for lack of a right is no fault of the cluster.
         services.counters.posts_failed += 1
     return failed_post(failure, keyed=keyed)

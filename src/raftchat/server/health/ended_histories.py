@@ -18,7 +18,7 @@ class EndedHistories(Feature):
         services.signals.on(_SIGNAL, self._dismissed)
 
     def dismiss(self) -> None:
-        """It takes effect within a second. A member that is down now reports the problem again when it is back."""
+        """Have all members dismiss `history_ended` within a second. One that is down reports it again on its return."""
         self._services.signals.send(_SIGNAL)
 
     def _dismissed(self) -> None:

@@ -58,7 +58,7 @@ class Facts(Struct, frozen=True):
     failing_bots: Mapping[str, str] = {}
     """By name: why the requests to a bot fail."""
     routes: Sequence[Route] = ()
-    """Whether people get in at each public address and URL."""
+    """The result of the reachability check for each public address and URL."""
 
     def setback(self, work: Work, node: int = 0) -> str:
         """Return why `work` keeps failing on `node`, or an empty string. Node 0 stands for the leader."""

@@ -159,7 +159,7 @@ class HealthWatch:
             for finding in self._lasting(assessment)
             if finding.id not in health.open
             or finding.is_critical > health.open[finding.id].is_critical
-            # A further node of an ended history may hold more than was told.
+            # Another node of an ended history may hold more than was announced.
             or (finding.code == HISTORY_ENDED and finding.detail != health.open[finding.id].detail)
         ]
         now_ms = services.replica.log_time_ms

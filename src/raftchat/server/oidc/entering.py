@@ -22,7 +22,7 @@ from raftchat.server.services.services import Services
 log = logging.getLogger(__name__)
 
 _UNIQUE_SUBJECT_MIN_CHARACTERS = 16
-"""Two providers may give the same short `sub`, such as a row number, to different people."""
+"""The length from which a `sub` counts as unique. Two providers may give a short one to different people."""
 
 
 class Entered(NamedTuple):

@@ -1,4 +1,4 @@
-"""Tells the administrators of a person whom the provider no longer admits, and who has another way in."""
+"""Tells the administrators of a person whom the provider no longer admits, but who has a password or an API token."""
 
 from __future__ import annotations
 
@@ -11,7 +11,10 @@ from raftchat.server.services.wording import Markdown, load_catalog_for
 
 
 async def tell_of_leaver(services: Services, account_id: int, revision: int) -> None:
-    """`revision`: that of the refused renewal, so that each refusal is told once. Raises Problem."""
+    """Notify the administrators if the account still has a password or an API token. Raises Problem.
+
+    `revision`: that of the refused renewal, so that each refusal is reported once.
+    """
     state = services.replica.state
     account = state.accounts.by_id.get(account_id)
     if account is None or account.disabled:

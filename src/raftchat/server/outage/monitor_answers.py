@@ -1,6 +1,6 @@
 """Recognises the answers by which a monitor says, with status 200, that it has not counted a ping.
 
-The words are ours: an answer may quote the URL, which is a secret.
+The reasons never quote the answer, because it may contain the URL, which is a secret.
 """
 
 from __future__ import annotations

@@ -65,7 +65,7 @@ class Pinging:
         for attempt in range(_ATTEMPTS):
             await asyncio.sleep(attempt * self._interval_s * _RETRY_SHARE)
             error = await request_ping(self._services.config)
-            if not error or error == monitor_answers.RATE_LIMITED:  # A further request would make that worse.
+            if not error or error == monitor_answers.RATE_LIMITED:  # A retry would worsen the rate limit.
                 break
         self._log_change(f"The request of --ping-url fails: {error}" if error else _WORKING)
         with suppress(OSError):  # A full disk is a problem of its own, and the next ping tries again.
@@ -96,7 +96,7 @@ async def request_ping(config: Config) -> str:
 
 
 async def _start_of_body(connection: Connection) -> bytes:
-    """Read what comes soon. The status alone counts for a monitor whose body is late or broken."""
+    """Return the start of the body, as far as it arrives in time. If it is late or broken, the status alone counts."""
     body = b""
     with suppress(OSError, h11.RemoteProtocolError):
         async with asyncio.timeout(_BODY_WAIT_S):

@@ -1,4 +1,4 @@
-"""Checks the way by which people come: port 443 of the names of `--domain`, and the URLs of `--public-urls`.
+"""Checks that the chat is publicly reachable: at port 443 of the names of `--domain`, and at `--public-urls`.
 
 probing  every node requests each of them
 routes   decides from the nodes' answers, from earlier ones and from real visitors which are blocked

@@ -33,7 +33,7 @@ HISTORY_HEADER = "X-Raft-History"
 
 
 def history_header(services: Services) -> str:
-    """Return what all members of one history have in common. Empty while this node may still join another."""
+    """Return the cluster id and epoch as a header value. Empty while this node may still join another history."""
     replica = services.replica
     return f"{replica.cluster_id}-{replica.epoch}" if replica.applied_index else ""
 
@@ -104,7 +104,7 @@ async def request(host: str, url: Target, *, checks_expiry: bool = False) -> Att
     """Request `/livez` of `url` at that name or address.
 
     Any certificate will do, since no secret is sent and people may trust other authorities than this server does.
-    `checks_expiry`: except one that has expired.
+    `checks_expiry`: report an expired certificate as an error.
     """
     try:
         async with asyncio.timeout(_TIMEOUT_S):

@@ -1,4 +1,4 @@
-"""Decides for each public address and URL whether people get in there.
+"""Decides for each public address and URL whether people can reach the chat there.
 
 A failed request alone proves nothing: a NAT may hide the address from the nodes. It takes a second sign: a node answers
 on port 80 of the same address, or the same request has worked before. And a real visitor outweighs both, since a
@@ -17,10 +17,10 @@ FAILURES_MIN = 3
 """A route is blocked once this many checks in a row have failed. Fewer may be a restart or an election."""
 VISIT_VALID_MS = 14 * 86_400_000
 OTHER_HISTORY_CHECKS = 8
-"""A proxy may pass only some of the requests on to the other history."""
+"""For how many checks a URL counts as leading to another history. A proxy may send only some requests there."""
 
 State = Literal["open", "local", "visited", "failing", "unknown"]
-"""`open`: another machine gets in. `local`: only tried from its own. `visited`: the nodes do not get in, people do."""
+"""A route's state. `open`: reached from another machine. `local`: only from its own. `visited`: only by visitors."""
 
 
 class Attempt(Struct):
@@ -33,7 +33,7 @@ class Attempt(Struct):
 
 
 class Report(Struct):
-    """What one node has found."""
+    """The results of one node's probes."""
 
     serves_https: bool
     attempts: dict[str, Attempt]
@@ -47,11 +47,11 @@ class Route(Struct):
     state: State = "unknown"
     error: str = ""
     witnesses: list[int] = []
-    """The nodes that got in when any last did."""
+    """The nodes whose probes succeeded in the last check in which any did."""
     failures: int = 0
     failing_since_ms: int = 0
     peer_url: str = ""
-    """That of `node`. A server that replaces it elsewhere is not expected at this address."""
+    """The peer URL of `node`. A server that replaces it elsewhere is not expected at this address."""
     other_history_checks: int = 0
     """For how many more checks the URL counts as leading to another history, too."""
 
@@ -61,7 +61,7 @@ class Route(Struct):
 
     @property
     def entrance(self) -> str:
-        """The key of the visits that may have come this way."""
+        """The key under which visits by this route are recorded."""
         return self.target if is_url(self.target) else entrance_at(self.node, self.target)
 
 
@@ -70,7 +70,7 @@ def is_url(target: str) -> bool:
 
 
 def entrance_at(node: int, address: str) -> str:
-    """Name a node's port 443 for one version of IP. Behind NAT, a visitor's connection tells no more."""
+    """Return the key for visits to a node's port 443 over IPv4 or IPv6. Behind NAT, a connection tells no more."""
     return f"{node}/{6 if ':' in address.removeprefix('::ffff:') else 4}"
 
 
@@ -84,7 +84,7 @@ def judge(
     *,
     awaits_visitors: bool = False,
 ) -> list[Route]:
-    """Return the routes that follow `last`.
+    """Return each target's route, updated from `last` with the nodes' new reports.
 
     `visits`: the time of the last visitor at each entrance. `members`: the peer URL of each. `awaits_visitors`: an
     earlier version has served people without noting them, so a route that has never worked proves nothing yet.
@@ -118,7 +118,7 @@ def _judged(last: Route, reports: Mapping[int, Report], visits: Mapping[str, int
     failed = {node: each for node, each in attempts.items() if each.error}
     telling = [each.error for node, each in failed.items() if each.node or node in last.witnesses]
     route = replace(last, node=owner, error=next(iter(telling or (each.error for each in failed.values())), ""))
-    # A node closes port 443 by itself while it starts or is cut off, and health has other words for that.
+    # A node closes port 443 by itself while it starts or is cut off, and health reports that as another problem.
     if not is_url(last.target) and not (owner in reports and reports[owner].serves_https):
         return _undecided(replace(route, error=""))
     if not telling:
@@ -137,7 +137,7 @@ def _judged(last: Route, reports: Mapping[int, Report], visits: Mapping[str, int
 
 
 def _undecided(route: Route) -> Route:
-    """A blocked route is so again with its next failure, so that a restart does not seem to mend it."""
+    """Return the route as `unknown`. A blocked one keeps its failure count, so that a restart does not clear it."""
     if route.failures >= FAILURES_MIN:
         return replace(route, state="unknown")
     return replace(route, state="unknown", failures=0, failing_since_ms=0)

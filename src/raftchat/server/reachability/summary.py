@@ -1,4 +1,4 @@
-"""Says what is known of the way by which people come, for health and `raft-chat dns`."""
+"""Describes the chat's public reachability, for health and `raft-chat dns`."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""On the leader, checks regularly whether people get in. All workers hear the result, and tell of their visitors."""
+"""On the leader, checks public reachability regularly. All workers get the result, and report their visitors."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ _RECHECK_SHARE = 1 / 5
 _VISIT_PAUSE_S = 5
 _HOUR_MS = 3_600_000
 _AWAITS_VISITORS_MS = 4 * 24 * _HOUR_MS
-"""A long weekend."""
+"""How long after an upgrade a route that never worked is excused, so that a visitor can come: a long weekend."""
 
 
 class Knowledge(msgspec.Struct):
@@ -41,7 +41,7 @@ class Knowledge(msgspec.Struct):
     visits: dict[str, int] = {}
     """The time of day of the last visitor at each entrance."""
     awaits_visitors_until_ms: int = 0
-    """Set when the checks begin on a domain that an earlier version has served, which noted no visitors."""
+    """The end of the wait for a first visitor. Set if an earlier version, which noted none, has served the domain."""
 
 
 class Reachability(Feature):
@@ -69,7 +69,7 @@ class Reachability(Feature):
         return max(self._known.visits.values(), default=0)
 
     def note_visitor(self, scope: Scope) -> None:
-        """Note a request that has opened its own connection. An older connection may outlast a firewall's change."""
+        """Record a visitor. Only for a request that opened its connection: an older one may predate a firewall rule."""
         services, now_s = self._services, self._services.clock_s()
         entrance = self._entrance_of(scope) if services.config.public_urls else ""
         if entrance and now_s >= self._told_s.get(entrance, -inf) + _VISIT_PAUSE_S:
@@ -97,7 +97,7 @@ class Reachability(Feature):
         return [url for url in config.public_urls if url != f"https://{config.domain}"]
 
     async def run(self) -> None:
-        """For one worker of each node."""
+        """Run the periodic checks while this node leads. Call it in one worker of each node."""
         services = self._services
         if not services.config.public_urls:
             return
@@ -161,7 +161,7 @@ class Reachability(Feature):
         self._known.visits[entrance] = self._services.time_ms()
 
     async def _save(self) -> None:
-        """Keep what has worked before over a restart. Visits are written once an hour."""
+        """Store the routes and visits for the next start. New visits alone cause a write only once an hour."""
         known = replace(self._known, visits=dict(self._known.visits))
         if (essence := (known.routes, {key: at // _HOUR_MS for key, at in known.visits.items()})) != self._saved:
             with suppress(OSError):  # A full disk is a problem of its own.

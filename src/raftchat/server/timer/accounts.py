@@ -134,7 +134,7 @@ class AccountDuties:
         sender = await sender_account(services)
         for reader in readers:
             if reader not in services.replica.state.accounts.by_id:
-                continue  # It was deleted while the others were told.
+                continue  # The account was deleted while the other readers were notified.
             text = write(Markdown(await load_catalog_for(services.replica.state, reader)))
             await post_once(services, {sender.id, reader}, encode_post(sender.name, text), f"alert {id}")
         await commit_change(services, AlertPosted(id).command())

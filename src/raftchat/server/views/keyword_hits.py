@@ -19,7 +19,7 @@ from raftchat.server.services.applying.replica import Replica
 
 _STEP_POSTS = 128
 _STEP_CHARACTERS = 64_000
-"""Of the texts that may have a keyword. Further ones wait for later steps."""
+"""How many characters of candidate texts one step searches. Further texts wait for later steps."""
 _PATTERN_ROWS = 30
 """The memory that a pattern takes besides its IDs, in rows of 8 bytes."""
 

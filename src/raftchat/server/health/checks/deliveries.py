@@ -93,7 +93,7 @@ def _restore(facts: Facts) -> Iterator[Finding]:
 
 
 def _takeover(facts: Facts) -> Iterator[Finding]:
-    """Report the removals that wait since a takeover, because a lost entry may have called them off."""
+    """Report that retention or the trash is paused since a takeover, because lost entries may have changed them."""
     steps = {}
     if facts.state.policies.are_paused:
         steps["retention"] = "repeat any lost change of a retention policy, the rooms' first"

@@ -18,7 +18,7 @@ from raftchat.server.reachability.routes import Route
 HISTORY_ENDED = "history_ended"
 _SERVICE_DIRECTORY = "/var/lib/raft-chat"
 _PLAIN_PATH = re.compile(r"/[^`\x00-\x1f\x7f]{0,1000}")
-"""A remedy is not escaped, so it takes no other path from another node."""
+"""The paths from another node that a remedy may quote. Remedies are not escaped."""
 _STOP = "`systemctl disable --now raft-chat`, if it is a service"
 
 

@@ -25,7 +25,7 @@ def _hanging_disk(facts: Facts, member: Member) -> Iterator[Finding]:
 
 
 def _public_access(facts: Facts) -> Iterator[Finding]:
-    """Report all addresses in one finding, because they usually share one firewall."""
+    """Report the blocked public addresses, all in one finding, because they usually share one firewall."""
     if detail := why_blocked(facts.routes):
         running = [member.id for member in facts.status.members if not facts.is_down(member)]
         stale = {address for _, address in facts.state.domain_names.dns.stale}

@@ -138,7 +138,7 @@ class Replica(SliceLoop):
         await self._has_replayed.wait()
 
     def is_unexpired(self, expires_ms: int, lifetime_ms: int) -> bool:
-        """Whether a signed ticket is still valid. One from before the log's time was set back is not."""
+        """Whether a signed ticket is still valid: neither expired, nor dated ahead by a clock since corrected."""
         return self.log_time_ms < expires_ms and not self.is_from_wrong_clock(expires_ms, lifetime_ms)
 
     def is_from_wrong_clock(self, expires_ms: int, lifetime_ms: int) -> bool:

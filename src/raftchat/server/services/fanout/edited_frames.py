@@ -18,7 +18,7 @@ class Reader(FrameSource, rendering.Reader, Protocol):
 
 
 class FramesWithout:
-    """A FrameSource that skips refused posts. One that would have been its room's first is not listed as deleted."""
+    """A FrameSource that skips refused posts. A refused post to a nonexistent room is not listed as deleted."""
 
     def __init__(self, source: FrameSource, skipped: Sequence[int]) -> None:
         """`skipped`: ascending IDs."""
