@@ -44,7 +44,7 @@ def test_a_reply_and_a_reaction_appear_in_room_thread_search_and_inbox(office: O
 
 
 @pytest.mark.parametrize(("more", "unread"), [({}, []), ({"KeepUnread": True}, ["What now, @yan?"])])
-def test_a_reply_takes_its_thread_out_of_the_unread_inbox_unless_it_keeps_it(office: Office, more, unread) -> None:
+def test_a_reply_marks_its_thread_read_unless_keep_unread_is_set(office: Office, more, unread) -> None:
     office.commit(raise_level(KEEP_UNREAD_LEVEL))
     root = office.call(office.zoe, "post", RoomName="hall", Message="Lunch?")["ID"]
     asked = office.call(office.zoe, "post", RoomName="hall", Message="What now, @yan?", ReplyTo=root)["ID"]

@@ -1,4 +1,4 @@
-"""A backup records its node's options, and cannot be mistaken for a node's directory or for the chat's newest copy."""
+"""A restored node reports the options it lacks, no node starts on a backup, and an empty chat is not copied offsite."""
 
 import subprocess
 
@@ -30,7 +30,7 @@ def test_restored_node_reports_the_options_that_it_lacks_until_their_file_is_del
     wait_for("its end", lambda: not admin.health()["Problems"])
 
 
-def test_only_absent_options_of_features_are_missed(tmp_path):
+def test_only_absent_feature_options_are_reported_after_a_restore(tmp_path):
     (old := tmp_path / "old").mkdir()
     saved_options.store(str(old), {"workers": 4, "domain": "a.example.org", "oidc-scopes": ["openid"], "ping-url": "u"})
     saved_options.copy(str(old), str(tmp_path), saved_options.FORMER)
@@ -40,7 +40,7 @@ def test_only_absent_options_of_features_are_missed(tmp_path):
     assert saved_options.missed(str(tmp_path)) == []
 
 
-def test_restored_node_misses_the_options_that_kept_strangers_out(tmp_path):
+def test_restored_node_reports_missing_auth_and_tls_options(tmp_path):
     (old := tmp_path / "old").mkdir()
     saved_options.store(str(old), {"auth": "required", "tls-cert": "/etc/chat.pem", "workers": 4})
     saved_options.copy(str(old), str(tmp_path), saved_options.FORMER)

@@ -1,4 +1,4 @@
-"""A restored chat gives no ID again that the original may have used after its backup."""
+"""A restored chat reuses no ID that the original may have assigned after its backup."""
 
 from contextlib import closing
 

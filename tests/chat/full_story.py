@@ -106,7 +106,7 @@ class FullStory(Story):
             step += 1
 
     def _principal(self, command):
-        """Mostly none, so that commands take effect. Its own generator leaves the rest of the story as it is."""
+        """Return a random principal, mostly none. A separate generator leaves the rest of the story unchanged."""
         random, state = Random(self.log.last_index), self.state
         if command.kind < KIND_POST or random.random() > (0.5 if command.kind == KIND_POST else 0.03):
             return b""

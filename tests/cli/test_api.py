@@ -31,7 +31,7 @@ def test_a_change_of_the_members_is_one_request(
     node.status, node.answer = 204, None
     result = invoke("member", *command.split())
     assert result.exit_code == 0, result.output
-    # For the advice on DNS, and on dead voters.
+    # These commands read /raft first, for their advice on DNS and on dead voters.
     reads = [("GET", "/raft", b"")] if command in ("remove 3", "add 4 http://d:1") else []
     assert node.asked == [*reads, (method, path, body)]
 

@@ -1,4 +1,4 @@
-"""Commands that are given at an unlucky moment say so. A table of answers stands in for the node."""
+"""Commands warn of an unfinished replacement or a dead voter. A table of answers stands in for the node."""
 
 import pytest
 from click.testing import CliRunner

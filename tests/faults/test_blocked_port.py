@@ -50,7 +50,7 @@ def single(net):
     return first
 
 
-def test_three_servers_notice_a_firewall_and_believe_a_visitor():
+def test_three_servers_report_a_blocked_port_until_a_visitor_gets_through():
     with Internet() as net:
         first, second, third = net.three().machines
         wait_for_access(second, "'confirmed'")
@@ -69,7 +69,7 @@ def test_three_servers_notice_a_firewall_and_believe_a_visitor():
 
 
 @pytest.mark.parametrize(("network", "words"), [(Internet, "Only the same machine"), (BehindNat, "may hide")])
-def test_single_server_says_that_it_has_not_checked(network, words):
+def test_single_server_reports_public_access_as_not_checked(network, words):
     with network() as net:
         first = single(net)
         net.request(first, "GET", "/team/check").raise_for_status()

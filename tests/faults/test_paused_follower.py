@@ -1,4 +1,4 @@
-"""A follower that was paused while a right ended takes no post by that right."""
+"""A follower that was paused while a right was revoked accepts no post that needs that right."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ ENDS = [("POST", "/logout", 401), ("DELETE", "/rooms/vault/members/yan", 403)]
 
 @pytest.mark.deep
 @pytest.mark.process
-def test_no_post_follows_the_end_of_its_right() -> None:
+def test_paused_follower_refuses_posts_whose_right_was_revoked_meanwhile() -> None:
     with Cluster(3) as cluster:
         cluster.start()
         leader = cluster.leader()

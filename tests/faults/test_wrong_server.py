@@ -1,4 +1,4 @@
-"""Real nodes: one server's wrong clock dates nothing, and a log that is ahead already is set back."""
+"""Real nodes: one server's wrong clock misdates no entry, and a log that is ahead already is set back."""
 
 import json
 import subprocess
@@ -73,7 +73,7 @@ def test_server_that_boots_with_a_wrong_clock_and_leads_ends_no_login_and_misdat
         return "hands leadership over: its wall clock" in wrong.said()
 
     wait_for("it hands over", has_handed_over, 60)
-    # After one handover it stays, since the other clock may be no better.
+    # After one handover the node stays leader, since the other clock may be no better.
     wait_for("it leads again", leads, 60)
     assert abs(post(wrong, admin.token)) < 30
     link = admin.ask("POST", "/users/ada/reset-link", {})
@@ -86,7 +86,7 @@ def test_server_that_boots_with_a_wrong_clock_and_leads_ends_no_login_and_misdat
 
 @deep
 @pytest.mark.parametrize("size", [1, 3])
-def test_log_that_a_release_has_dated_ahead_is_set_back_by_the_upgrade(new_cluster, size):
+def test_log_dated_ahead_under_the_last_release_is_set_back_after_the_upgrade(new_cluster, size):
     cluster = new_cluster(size)
     for node in cluster:
         with_limits(node, **QUICK)

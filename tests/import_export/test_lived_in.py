@@ -52,7 +52,7 @@ def followers(state, root):
 
 
 @pytest.mark.parametrize("have_factors", [False, True])
-def test_every_choice_about_a_room_stays(team, have_factors):
+def test_import_keeps_joins_stars_and_notification_choices(team, have_factors):
     random = Random(1)
     for name in NAMES if have_factors else ():
         team.do(ImportFactor(team.ids[name], "", ["a" * 64], "A" * 32).command())

@@ -1,4 +1,4 @@
-"""No command of an import is refused unnoticed: the report names its loss, or the import stops."""
+"""An import reports each command that the state refuses, or stops."""
 
 import ast
 from contextlib import closing

@@ -1,4 +1,4 @@
-"""When the leader sets the log's time back, and what the log, retention and idempotency keys make of it."""
+"""When the leader sets the log's time back, and how that affects the log, retention and idempotency keys."""
 
 from contextlib import closing
 
@@ -57,7 +57,7 @@ def test_log_that_began_in_the_future_is_set_back_at_once(tmp_path):
         assert [each[2:] for each in store.state.set_backs.all] == [(store.clock.wall_ms(), False)]
 
 
-def test_clock_from_before_this_version_never_sets_the_log_back(tmp_path):
+def test_clock_showing_a_date_before_this_release_never_sets_the_log_back(tmp_path):
     with closing(restarted(new_store(tmp_path), -3 * YEAR_MS)) as store:
         store.rounds(ms=SETTLE_MS)
         assert not store.state.set_backs

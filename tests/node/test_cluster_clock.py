@@ -18,7 +18,7 @@ YEAR_MS = 366 * 24 * HOUR_MS
 
 
 class Node:
-    """Node 1. All clocks are given as their error."""
+    """The `ClusterClock` of node 1. Each clock is given as its offset from the true time."""
 
     def __init__(self, error_ms, voters=3, log_ms=-HOUR_MS):
         self.error_ms, self.log_ms, self.boot_ms = error_ms, log_ms, 0
@@ -56,7 +56,7 @@ def test_of_two_clocks_that_differ_the_earlier_one_counts_unless_it_is_behind_th
     assert not right.clock.is_confirmed
 
 
-def test_time_that_a_majority_had_outlasts_a_partner_that_returns_behind():
+def test_last_agreed_time_is_kept_when_the_other_voters_clock_falls_behind():
     node = Node(0, voters=2, log_ms=-MONTH_MS).hears(0)
     assert node.hears(-HOUR_MS).stamp() == 0
 
@@ -67,7 +67,7 @@ def test_cluster_that_was_off_for_a_month_goes_on_at_the_present():
     assert Node(YEAR_MS, log_ms=-MONTH_MS).hears(0).stamp() == 0
 
 
-def test_answers_that_were_held_up_contradict_no_clock():
+def test_delayed_clock_answers_do_not_change_the_chosen_time():
     node = Node(0).hears(0, 0, late_ms=HOUR_MS)
     assert (node.stamp(), node.clock.is_wrong) == (0, False)
     assert Node(YEAR_MS).hears(0, 0).hears(0, 0, late_ms=HOUR_MS).stamp() == 0

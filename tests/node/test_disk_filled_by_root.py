@@ -30,7 +30,7 @@ AS_USER = (
 
 @pytest.fixture
 def disk():
-    """Its reserve is larger than the ballast and all that the tests remove."""
+    """Yield a mounted ext4 whose reserve for root is larger than the ballast and all that the tests remove."""
     with tempfile.TemporaryDirectory(prefix="raft-chat-test-") as scratch:
         os.chmod(scratch, 0o755)
         with mounted_ext4(Path(scratch), 96 * MIB, 40) as directory:
@@ -62,7 +62,7 @@ def test_the_lock_is_taken_again_without_a_free_block(disk):
 
 
 def test_a_lock_without_a_block_spends_the_ballast_or_names_the_remedy(disk):
-    """0.5.0 leaves such a lock when it fails to start."""
+    """Version 0.5.0 leaves an empty lock file when it fails to start."""
     (disk / "node" / "LOCK").touch()
     ballast.make(str(disk / "node"), MIB, 0)
     fill_as_root(disk)
@@ -84,7 +84,7 @@ def test_dividing_the_ballast_takes_no_more_space_and_can_be_repeated(disk):
     assert sum(each.stat().st_blocks * 512 for each in (disk / "node").rglob("*")) < 3.05 * SEGMENT_BYTES
 
 
-def test_the_parts_are_freed_where_that_gives_the_user_space(disk):
+def test_spending_the_ballast_deletes_its_parts_if_the_user_gets_their_space(disk):
     with as_user(disk) as data_dir:
         make_ballast(data_dir)
         ballast.spend(data_dir)
@@ -92,7 +92,7 @@ def test_the_parts_are_freed_where_that_gives_the_user_space(disk):
 
 
 @pytest.mark.parametrize("exhaust", [fill_as_root, use_up_inodes])
-def test_an_identity_gets_a_part_at_once_and_a_snapshot_when_the_ballast_is_spent(disk, exhaust):
+def test_ballast_parts_serve_the_identity_at_once_but_snapshots_only_once_spent(disk, exhaust):
     with as_user(disk) as data_dir:
         make_ballast(data_dir)
         os.mkdir(f"{data_dir}/snapshots")
@@ -138,7 +138,7 @@ def test_root_leaves_no_temporary_file_that_the_node_could_not_replace(disk):
 
 @pytest.fixture
 def node(new_cluster, disk):
-    """It has several segments: the first ones of the room `old`, the later ones with a quarter of `stays`."""
+    """A node on `disk` with several segments: the first hold the room `old`, and a quarter of the rest is `stays`."""
     node = new_cluster(1, "--segment-size", "2MiB")[1]
     node.command = [*AS_USER, *node.command, "--data-dir", str(disk / "node")]
     node.start()
@@ -176,7 +176,7 @@ def test_the_node_restarts_serves_reads_and_frees_what_is_removed(node, disk):
     filler.unlink()
     wait_for("posts again", lambda: node.post("stays", TEXT).status_code == 201, 60)
     for _ in range(5):
-        node.must_post("stays", TEXT)  # They outgrow the short segment.
+        node.must_post("stays", TEXT)  # These posts outgrow the short segment.
     assert not (disk / "node" / ballast_parts.FOLDER / "retired").exists()
     assert node.stop() == 0
     command("verify", disk / "node")
@@ -201,7 +201,7 @@ def test_the_node_starts_after_a_torn_write(node, disk):
 
 @pytest.mark.process
 @pytest.mark.deep
-def test_without_inodes_the_node_restarts_and_health_names_them(node, disk):
+def test_without_free_inodes_the_node_restarts_and_health_reports_the_shortage(node, disk):
     use_up_inodes(disk)
     assert "The node is ready." in restart(disk).stdout
     wait_for("the problem", lambda: "hardly any inodes" in node.get("/team/health").text)

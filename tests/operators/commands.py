@@ -36,7 +36,7 @@ def prepare(day):
 
 
 def _typed(*arguments):
-    """Return a command with these arguments, of which a function of the day and the node is called first."""
+    """Return a command with these arguments. A callable argument is replaced by its result for the day and node."""
     return lambda day, node: day.type(node, *(each(day, node) if callable(each) else each for each in arguments))
 
 
@@ -75,7 +75,7 @@ HARMLESS = {
     "import in place": _import_in_place,
     "key in place": _typed("key", "new", lambda day, node: _key(node)[1]),
 }
-"""These must leave the cluster as it is, whatever they answer."""
+"""The commands that must leave the cluster as it is, whatever they answer."""
 
 
 def _recover(day, node):
@@ -111,4 +111,4 @@ GRAVE = {
     "demote": _typed("member", "demote", _other_id),
     "restart now": _typed("restart", "--now", "--timeout", "5s", "--data-dir", _data),
 }
-"""These may end nodes, or begin another history."""
+"""The commands that may stop nodes for good, or begin another history."""

@@ -52,7 +52,7 @@ class Day:
         return self.cluster.directory / f"disk-{node.id}" / "data"
 
     def type(self, node, *arguments):
-        """Run a command as root on that node's server. It may be refused, but only in plain words."""
+        """Run a command as root on that node's server. It may be refused, but only with a message, not a traceback."""
         command = [*self.cluster.inside(node.id), *raft_chat(), *map(str, arguments)]
         environment = os.environ | node.environment
         done = subprocess.run(

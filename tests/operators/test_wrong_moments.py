@@ -26,7 +26,7 @@ pytestmark = [
 MOMENTS = ("cut_off", "behind", "full", "wrongly_dated")
 MANNERS = ("once", "twice", "on two servers")
 SEED = randrange(10**6) if FRESH else 0
-"""A failed test has its seed in its name. Put it here to repeat it."""
+"""The seed of the generated cases. To repeat a failed test, put the seed from its name here."""
 IN_EVERY_RUN = ("recover", "cut_off")
 
 
@@ -50,7 +50,7 @@ def day():
 
 
 def settled_chats(day):
-    """Wait until a chat answers, and until no node calls it healthy that there are two. Returns the chats."""
+    """Return the chats once exactly one answers, or several do and no node reports `ok`."""
 
     def probe():
         chats = day.chats()
@@ -72,7 +72,7 @@ def unnamed_losses(day):
 
 
 @pytest.mark.parametrize(("commands", "moment", "manner", "seed"), list(days()))
-def test_command_at_a_wrong_moment_loses_nothing_unnamed_and_health_stays_true(day, commands, moment, manner, seed):
+def test_mistimed_command_loses_no_message_unreported_and_health_stays_true(day, commands, moment, manner, seed):
     first, second = Random(seed).sample(day.cluster.nodes, 2)
     day.post_everywhere()
     prepare(day)

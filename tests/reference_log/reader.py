@@ -35,7 +35,7 @@ class KeyRun(NamedTuple):
     referring: tuple[int, ...] = ()
     """Those of `rich` with a member other than `Mentions` and `Guest`."""
     principals: list[int] = []  # noqa: RUF012
-    """Those that its posts have, in order. One that repeats the one before is left out."""
+    """The principals of the run's posts, in order, without consecutive duplicates."""
 
 
 class Mapped(NamedTuple):

@@ -26,7 +26,7 @@ from tests.support.server.worker import running
 from tests.support.waiting import later, wait_for
 
 LATE = "so late"
-"""As long as "in time": `drivers` pads a body, and posts share a permit only if their padding is the same."""
+"""The late post's text. As long as "in time": `drivers` pads bodies, and only equal padding shares a permit."""
 KEY = {"Idempotency-Key": "once"}
 HOUR_MS = 3_600_000
 
@@ -60,7 +60,7 @@ class Lagging(Office):
         return [each.result(20) for each in results][-1]
 
     def unheard(self, command):
-        """Another node has appended this command."""
+        """Append a command as another node would, without telling the worker."""
         self.worker.call(lambda: self.raft.append(self.worker.server._services.pack(*command)))
 
     def revocation(self, name="yan"):
@@ -119,7 +119,7 @@ def test_a_post_after_the_end_of_its_right_is_refused_and_reaches_nobody(team, e
 
 
 @pytest.mark.parametrize("driver", ["ASGI", "fast path", "fast path in C", "WebSocket", "form"])
-def test_each_driver_names_its_principal(team, driver):
+def test_each_driver_has_a_post_refused_after_removal_from_the_room(team, driver):
     with ExitStack() as stack:
         post = drivers(team, team.yan, stack)[driver]
         assert [post(NAME, {"Message": "in time"}) for _ in range(3)] == [POSTED] * 3
@@ -171,19 +171,19 @@ def test_a_scheduled_message_of_an_account_that_was_just_disabled_is_not_posted(
     assert team.texts(team.zoe, "hall") == ["first", "tick"]
 
 
-def test_a_room_in_the_trash_takes_no_post(team):
+def test_a_post_to_a_room_just_moved_to_the_trash_is_refused(team):
     team.unheard(TrashRoom(team.account("root")).command(b"hall"))
     problem(team.post(team.yan, LATE, "hall"), 403, "room_in_trash", retryable=False)
 
 
 @pytest.mark.parametrize("who", ["", "bob"])
-def test_a_room_that_was_made_private_takes_no_outsider(team, who):
+def test_an_outsiders_post_to_a_room_just_made_private_is_refused(team, who):
     team.unheard(access.make_private(b"new", accounts.By(team.account("zoe"), "")))
     problem(team.post(who and team.bob, LATE, "new"), 403, "room_private", retryable=False)
     assert team.texts(team.zoe, "new") == []
 
 
-def test_a_closed_team_takes_no_guest(team):
+def test_a_guests_post_to_a_team_just_closed_is_refused(team):
     answer = team.race(
         lambda: team.ok("PUT", "/team/profile", team.root, {"Closed": True}), lambda: team.post("", LATE, "hall")
     )
@@ -191,7 +191,7 @@ def test_a_closed_team_takes_no_guest(team):
 
 
 @pytest.mark.parametrize(("registered", "status"), [("guest", 401), ("another", 201)])
-def test_a_guest_loses_only_the_name_that_was_registered(team, registered, status):
+def test_a_guests_post_is_refused_only_if_its_name_was_just_registered(team, registered, status):
     team.unheard(accounts.register(registered, "hash", accounts.Role.MEMBER, ADMIN))
     assert team.post("", LATE, "hall").status_code == status
 
@@ -210,7 +210,7 @@ def test_an_external_person_who_left_posts_no_more(team):
     problem(answer, 403, "room_private", retryable=False)
 
 
-def test_a_post_that_is_stamped_after_the_last_day_is_refused(team):
+def test_a_post_stamped_after_an_external_persons_last_day_is_refused(team):
     team.make_external(Until=rfc3339(team.raft.time_ms + HOUR_MS).decode())
     team.write(team.yan, "in time", "hall")
     team.raft.time_ms += HOUR_MS
@@ -272,7 +272,7 @@ def test_a_node_that_is_behind_does_not_confirm_a_retry_of_a_refused_post(team):
     ("method", "path", "code"),
     [("DELETE", "/rooms/hall/hooks/{ID}", "hook_not_found"), ("POST", "/users/yan/disable", "account_disabled")],
 )
-def test_a_hook_posts_no_more(team, method, path, code):
+def test_a_hooks_post_is_refused_once_the_hook_is_deleted_or_its_creator_disabled(team, method, path, code):
     hook = team.ok("POST", "/rooms/hall/hooks", team.yan, {})
     who = team.yan if method == "DELETE" else team.root
     send = lambda: team.ask("POST", hook["URL"], body={"text": LATE})  # noqa: E731
@@ -312,7 +312,7 @@ def test_a_change_of_a_message_after_the_end_of_its_right_has_no_effect(team, me
     before = team.ok("GET", f"/rooms/{NAME}", team.zoe)
     team.unheard(team.revocation() if is_revoked else access.remove_member(NAME.encode(), team.account("yan"), ADMIN))
     answer = team.ask(method, f"/rooms/{NAME}/{path.format(id)}", team.yan, body)
-    # Deleting what one cannot see is no fault.
+    # Deleting a message that one cannot see is no error.
     assert answer.status_code == (401 if is_revoked else 204 if method == "DELETE" else 404)
     assert team.ok("GET", f"/rooms/{NAME}", team.zoe) == before
 

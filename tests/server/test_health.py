@@ -634,7 +634,7 @@ def other_history(node, presence, holds, posts=0, **fields):
     return known | {"Posts": posts, "After": 7, "DataDir": "/data/a b"} | fields
 
 
-def test_another_history_is_told_at_once_and_again_when_a_node_of_it_holds_more(team):
+def test_another_history_is_announced_at_once_and_again_when_one_of_its_nodes_holds_more(team):
     team.reports[2] = {"OtherHistories": [other_history(4, "running", "1 post", 1, OwnHolds="")]}
     (notice,) = team.check()
     assert ("Critical" in notice, "Only there: 1 post. Only here: nothing." in notice) == (True, True)
@@ -655,7 +655,7 @@ def test_history_that_holds_nothing_is_a_problem_only_while_it_may_run(team, pre
     assert team.problems() == [("history_ended", None)] * is_told
 
 
-def test_member_with_another_history_is_not_to_be_simply_started_again(team):
+def test_remedy_for_a_stopped_member_with_another_history_is_to_move_its_directory(team):
     team.reports |= {2: {"OtherHistories": [other_history(3, "stopped", "", URL="http://node3:12379")]}, 3: None}
     (problem,) = team.health()["Problems"]
     assert (problem["Code"], "move its data directory away" in problem["Remedy"]) == ("member_down", True)

@@ -58,7 +58,7 @@ def test_changed_issuer_is_a_problem_until_it_is_named_or_most_people_have_moved
         (sign_on_at(NEW), False),
     ],
 )
-def test_public_provider_without_a_rule_is_a_problem_of_a_closed_team(team_with, options, is_told):
+def test_closed_team_reports_a_public_provider_that_admits_everybody(team_with, options, is_told):
     team = team_with(**options)
     assert team.problems() == []
     team.commit(set_closed(ADMIN, closed=True))

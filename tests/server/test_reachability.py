@@ -1,4 +1,4 @@
-"""Whether people get in: what the nodes conclude. tests/faults/test_blocked_port.py has real firewalls."""
+"""How the nodes judge public reachability. tests/faults/test_blocked_port.py has real firewalls."""
 
 import asyncio
 import datetime
@@ -66,7 +66,7 @@ def state(routes):
         pytest.param([(SILENT, OPEN, SILENT)] + [(SILENT, None, SILENT)] * 5, "unchecked", id="the witness is down"),
     ],
 )
-def test_silence_counts_as_blocked_only_with_a_second_sign(rounds, expected):
+def test_silent_port_counts_as_blocked_only_if_port_80_answers_or_it_worked_before(rounds, expected):
     assert state(after(*rounds)) == expected
 
 
@@ -94,7 +94,7 @@ def test_restart_of_a_blocked_node_does_not_begin_the_count_again():
         (False, {"1/4": NOW_MS - VISIT_VALID_MS}, "blocked"),
     ],
 )
-def test_visitor_by_the_same_way_shows_that_only_the_nodes_are_kept_out(has_worked, visits, expected):
+def test_recent_visitor_on_the_same_route_keeps_it_from_counting_as_blocked(has_worked, visits, expected):
     last = after((OWN, OPEN)) if has_worked else ()
     assert state(after(*[(OWN, ONLY_PORT_80)] * 3, visits=visits, last=last)) == expected
 
@@ -131,7 +131,7 @@ def test_url_is_blocked_only_if_it_has_worked_before():
     assert state(after((Attempt(),), *[(SILENT,)] * 3, target=URL)) == "blocked"
 
 
-def test_url_that_fails_beside_a_working_one_may_be_that_of_a_missing_member():
+def test_failing_url_beside_a_working_one_is_not_blocked_while_a_member_is_missing():
     urls, routes = [URL, f"{URL}:8443"], []
     for second in (Attempt(), SILENT, SILENT, SILENT):
         reports = {1: Report(False, dict(zip(urls, (Attempt(), second), strict=True)))}
@@ -139,7 +139,7 @@ def test_url_that_fails_beside_a_working_one_may_be_that_of_a_missing_member():
     assert state(routes) == "unchecked"
 
 
-def test_people_are_shut_out_only_where_no_way_is_left():
+def test_people_count_as_shut_out_only_if_no_route_works():
     (blocked,) = after(*[(OWN, ONLY_PORT_80)] * 3)
     (other,) = after((Attempt(node=2), Attempt(is_local=True, node=2)), target="192.0.2.2")
     assert [is_shut_out([blocked, other], nodes) for nodes in ([1], [2], [1, 2])] == [True, False, False]
@@ -151,7 +151,7 @@ def requested(url):
     return asyncio.run(probing.request("127.0.0.1", target_of(url), checks_expiry=True))
 
 
-def test_request_tells_the_chat_from_other_answers():
+def test_probe_distinguishes_the_chat_from_other_servers():
     with Receiver() as proxy:
         assert requested(proxy.url).error == "the answer is 200, and not the chat's"
         proxy.status = 502

@@ -1,4 +1,4 @@
-"""What a takeover holds back because the lost entries may have called it off, and who is told. On one worker."""
+"""What a takeover pauses because lost entries may have cancelled it, and who is notified. On one worker."""
 
 import asyncio
 from dataclasses import replace
@@ -35,7 +35,7 @@ def text_of(number):
 
 
 class Survivor(Office):
-    """The room `old` has been in the trash since day 0."""
+    """An `Office` to take over, whose room `old` has been in the trash since day 0."""
 
     def __init__(self, worker, level):
         self.ada = member(worker, "ada", Role="admin")
@@ -47,7 +47,7 @@ class Survivor(Office):
         assert self.ask("POST", "/rooms/old/trash", self.ada).status_code == 204
 
     def on_day(self, number):
-        """Move the log's time there, and run the leader's tasks once."""
+        """Move the log's time to that day, and run the leader's tasks once."""
         self.worker.raft.time_ms = day(number)
         self.commit(raise_level(3))
         for task in (TrashExpiry, Timer):

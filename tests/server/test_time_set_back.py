@@ -83,7 +83,7 @@ def test_logins_and_invites_that_the_wrong_date_ended_stay_ended(chat):
     assert chat.joins("kim", chat.invite())
 
 
-def test_external_persons_last_day_stays_reached(chat):
+def test_external_persons_expired_access_stays_expired_after_a_set_back(chat):
     assert chat.ask("PUT", "/team/profile", chat.ada, {"Closed": True}).is_success
     assert chat.ask("PUT", "/users/bob/role", chat.ada, {"Role": "external", "Until": text_of(9)}).is_success
     chat.on_day(366)
@@ -192,7 +192,7 @@ def test_signed_ticket_from_the_wrong_date_is_void(chat):
     assert [chat.services.replica.is_unexpired(day(number) + 60_000, 60_000) for number in (1, 366)] == [True, False]
 
 
-def test_administrators_are_told_in_a_notice_and_the_audit_log(chat):
+def test_set_back_is_reported_in_a_notice_and_the_audit_log(chat):
     chat.leap()
     assert chat.ask("PUT", "/me/settings", chat.ada, {"Language": "de"}).is_success
     chat.set_back()

@@ -123,7 +123,7 @@ def test_leaver_is_out_within_a_day(new_office: NewOffice, how: str, caplog: pyt
     ("how", "has_token", "is_told"),
     [("left the group", True, True), ("left the group", False, False), ("token revoked", True, False)],
 )
-def test_administrators_are_told_of_a_certain_leaver_with_an_api_token(
+def test_administrators_are_told_if_a_person_no_longer_admitted_has_an_api_token(
     new_office: NewOffice, how: str, has_token: bool, is_told: bool
 ) -> None:
     office = new_office(oidc_allowed_groups=["staff"])

@@ -32,14 +32,14 @@ def test_survivor_keeps_both_certificates_and_is_healthy_once_dns_is_changed() -
 
 
 def block(net: Internet, *ports: int) -> None:
-    """Keep the third machine and the others from each other's ports. Without any, lift that."""
+    """Block these ports between the third machine and the others. Without ports, lift the block."""
     listed = ", ".join(map(str, ports))
     rules = f"tcp dport {{ {listed} }} drop; tcp sport {{ {listed} }} drop;"
     table = f"table ip t {{ chain c {{ type filter hook input priority 0; {rules} }}; }}" if ports else ""
     subprocess.run([*net.machines[2].inside, "nft", "-f", "-"], input=f"flush ruleset\n{table}", text=True, check=True)
 
 
-def test_blocked_peer_port_hides_no_majority_and_dns_shows_two_histories_to_both() -> None:
+def test_recover_finds_a_majority_behind_a_blocked_peer_port_and_both_histories_raise_the_alarm() -> None:
     with Internet() as net:
         first, _, third = net.three().machines
         assert third.node.stop() == 0
@@ -62,7 +62,7 @@ def test_blocked_peer_port_hides_no_majority_and_dns_shows_two_histories_to_both
         wait_for("the alarm ends", lambda: ("two_histories", None) not in first.problems(), 90)
 
 
-def test_restored_copy_that_shares_the_name_with_its_original_is_approved_by_neither() -> None:
+def test_restored_copy_and_original_under_one_domain_both_report_wrong_dns() -> None:
     with Internet() as net:
         first, second, _ = net.machines
         net.dns.records[DOMAIN] = [first.address]

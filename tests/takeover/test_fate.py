@@ -147,7 +147,7 @@ def test_history_and_other_histories_survive_the_wire() -> None:
         (Sign(0, "https://a", True), (2, 3), "", ""),
     ],
 )
-def test_node_that_answers_people_is_not_lost(sign: Sign, lost: tuple[int, ...], early: str, late: str) -> None:
+def test_public_answer_prevents_a_takeover(sign: Sign, lost: tuple[int, ...], early: str, late: str) -> None:
     own = identity.bootstrap(1, URLS)
     verdict = Verdict(own, Membership(own.members), Standing(1, 5), lost)
     verdict.note({Place(node, URLS[node - 1]): NoView.DARK for node in (2, 3)})

@@ -56,7 +56,7 @@ class MemoryLog:
     def append(
         self, kind: int, key: bytes = b"", value: bytes = b"", time_ms: int | None = None, meta: bytes = b""
     ) -> int:
-        """Its index. Time goes on by a millisecond, or to `time_ms`, and back only as in the real log."""
+        """Append an entry; return its index. Time advances by 1 ms or to `time_ms`. Only a set-back lowers it."""
         last_ms = self.all[-1].time_ms if self.all and (kind != KIND_SET_TIME_BACK or time_ms is None) else 0
         time_ms = last_ms + 1 if time_ms is None else max(last_ms, time_ms)
         self.all.append(Entry(self.last_index + 1, time_ms, kind, key, value, meta))

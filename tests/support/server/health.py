@@ -43,7 +43,7 @@ class Watched(Office):
         self.watch = HealthWatch(self.worker.server._services)
 
     def check(self, after_s=0, times=1):
-        """Returns the notices that ada gets meanwhile."""
+        """Let time pass, run the health check, and return the new notices to the administrator ada."""
         before = len(self.notices())
         time_passes(self.worker, after_s)
         self.worker.raft.time_ms = int(self.worker.server._replica.log_time_ms)
