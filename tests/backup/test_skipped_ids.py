@@ -4,12 +4,16 @@ from contextlib import closing
 
 import pytest
 
+from raftchat._log import pack
+from raftchat.backup.emptiness import is_empty
 from raftchat.chat.feature_level import raise_level
 from raftchat.config import Config
-from raftchat.datadir.id_gap import SKIPPED_IDS
+from raftchat.datadir.id_gap import SKIPPED_IDS, gap_after
 from raftchat.node.open_directory import open_directory
+from raftchat.server.views.tails import NAME_BITS
 from tests.backup.edited_directory import Node
 from tests.support.command_line import invoke
+from tests.support.storage.data_dir import DataDir
 
 
 def restored(source, target):
@@ -34,3 +38,18 @@ def test_each_restore_skips_ids_unless_an_older_version_could_restore_the_same_b
         room: max(posts) for room, posts in node.posts.items() if posts
     }
     assert restored(tmp_path / "once", tmp_path / "twice") == (once + skipped + 1, rooms)
+
+
+def test_restored_chat_that_nobody_has_used_still_counts_as_empty(tmp_path):
+    with closing(node := DataDir(tmp_path / "original")):
+        node.log.append(pack(*raise_level(6)), node.term, 1)
+        node.sync()
+    assert restored(node.path, tmp_path / "new")[0] > SKIPPED_IDS
+    assert is_empty(str(tmp_path / "new"))
+
+
+def test_gaps_end_before_they_use_up_the_ids_that_unread_counts_can_hold():
+    index = 0
+    while gap := gap_after(index):
+        index += gap
+    assert 500 * SKIPPED_IDS < index <= (1 << 64 - NAME_BITS) // 2

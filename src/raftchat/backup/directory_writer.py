@@ -246,7 +246,7 @@ class DirectoryWriter:
                 f"the state counts {state.rooms.message_count} messages, but the segments hold {records}"
             )
         # Skip no IDs in an older backup: another server may restore it with that version, and the logs must match.
-        if state.level >= SAFEGUARDS_LEVEL and not self._cluster.is_import:
+        if state.level >= SAFEGUARDS_LEVEL and not self._cluster.is_import and id_gap.gap_after(candidate.last_index):
             made += [self._write_gap_after(last) for last in made[-1:]]
             apply_runs(state, candidate.last_index + id_gap.SKIPPED_IDS, [])
         for segment in made:

@@ -13,6 +13,7 @@
 | `removed` | this node was removed, or left behind by `recover`: removed.py | the node finds out again |
 | `other-histories`, `former-members` | what a node has met since a `recover`: histories.py | running ones call again |
 | `member-addresses` | where the members serve people: histories.py | written at the next start |
+| `options.toml`, `former-options.toml` | now, and before a restore: saved_options.py | written again |
 | `restoring` | a restore is unfinished, and no node starts here: identity.py | give the restore command again |
 | `cluster.key` | made by a first node, or received with a token: cli/join_options.py | copy it from another node |
 | `joined.json` | the options that came with a token, beside their files: joined.py | join with a new token |

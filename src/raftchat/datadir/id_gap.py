@@ -13,8 +13,15 @@ from raftchat.datadir import segment_files
 from raftchat.datadir.files import write_durably
 from raftchat.datadir.segment_files import SegmentFile
 
-SKIPPED_IDS = 10**12
-"""How many IDs are skipped. To use as many, the lost entries' record headers alone would have filled 48 TB."""
+SKIPPED_IDS = 10**10
+"""How many IDs are skipped. To use as many, the lost entries' record headers alone would have filled 480 GB."""
+_INDEX_MAX = 2**43
+"""Half of the IDs that fit into the rows of `log/authors.pyx`, which is enough for 879 gaps."""
+
+
+def gap_after(last_index: int) -> int:
+    """Return how many IDs to skip after this one: none once further gaps could leave too few for messages."""
+    return SKIPPED_IDS if last_index + SKIPPED_IDS <= _INDEX_MAX else 0
 
 
 def write_segment(empty: SegmentFile, length: int) -> SegmentFile:

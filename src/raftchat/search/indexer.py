@@ -17,6 +17,7 @@ from typing import NamedTuple, Protocol
 from raftchat._log import LogError, Mapped
 from raftchat.config import Config
 from raftchat.datadir.files import free_bytes
+from raftchat.datadir.id_gap import SKIPPED_IDS
 from raftchat.datadir.segment_files import read_header
 from raftchat.log.mapping import map_read_only
 from raftchat.search._match import Records
@@ -85,7 +86,10 @@ class Indexer:
 
     def lag_entries(self, extent: Extent) -> int:
         """Committed entries that a search has to scan."""
-        return sum(max(0, last + 1 - self._of(segment).next_index) for segment, last in self._pending(extent))
+        lags = (max(0, last + 1 - self._of(segment).next_index) for segment, last in self._pending(extent))
+        return sum(
+            lag % SKIPPED_IDS for lag in lags
+        )  # The IDs that a takeover or a restore has skipped are no entries.
 
     def _pending(self, extent: Extent) -> list[tuple[Segment, int]]:
         """The segments that are not fully indexed, newest first, each with its last committed index."""

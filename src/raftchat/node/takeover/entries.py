@@ -9,14 +9,14 @@ from raftchat import _log
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.takeovers import SAFEGUARDS_LEVEL, TakeOver
 from raftchat.datadir.hard_state import HardStateFile
-from raftchat.datadir.id_gap import SKIPPED_IDS
+from raftchat.datadir.id_gap import gap_after
 from raftchat.datadir.identity import Identity, Takeover
 from raftchat.raft import Membership
 
 
 def plan(log: _log.Log, hard: HardStateFile, complete_time_ms: int, now_ms: int) -> Takeover:
     term = max(hard.term, log.last_term) + 1
-    return Takeover(log.last_index, complete_time_ms, term, now_ms, 0, SKIPPED_IDS, SAFEGUARDS_LEVEL)
+    return Takeover(log.last_index, complete_time_ms, term, now_ms, 0, gap_after(log.last_index), SAFEGUARDS_LEVEL)
 
 
 def append(log: _log.Log, hard: HardStateFile, own: Identity) -> None:
