@@ -69,7 +69,6 @@ def test_command_gets_the_path_but_no_files_or_variables_of_its_caller(arguments
     ("command", "error", "output"),
     [
         ("echo first; echo second >&2; false; echo third", "exit code 1", "first second"),
-        ("tar c no-such-folder | cat >/dev/null", "exit code 2", "previous errors"),
         ("no-such-program", "exit code 127", "not found"),
         ("kill -9 $$", "signal 9", ""),
         ("seq 200000; exit 3", "exit code 3", "199999 200000"),
@@ -107,6 +106,13 @@ def test_running_command_keeps_its_backup_from_rotation_and_dies_with_the_backup
     assert "interrupted" in last_offsite.read("node").error
     run(*BACKUP, "--after-backup", "true")
     assert (copied.exists(), last_offsite.read("node").failed_ms) == (False, 0)
+
+
+@pytest.mark.parametrize(
+    ("command", "is_told"), [("false | true", True), ("false || true", False), ("bash -o pipefail -c ': | :'", False)]
+)
+def test_pipeline_that_would_hide_a_failure_is_pointed_out(command, is_told):
+    assert ("pipefail" in run(*BACKUP, "--after-backup", command)) == is_told
 
 
 def test_stale_backup_is_not_copied(monkeypatch):

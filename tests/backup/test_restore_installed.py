@@ -146,14 +146,15 @@ def test_another_id_or_a_local_directory_is_not_taken_for_the_installed_node() -
     assert identity_of("copy").member_id == 1
 
 
-def test_restore_names_the_rights_that_the_replaced_directory_had_taken_away() -> None:
+@pytest.mark.parametrize("source", ["monday", "tuesday"])
+def test_restore_names_the_rights_that_the_replaced_directory_had_taken_away(source: str) -> None:
     ids: dict[str, int] = {}
 
     def register(node: Node) -> None:
         for name in ("ada", "bob", "cyd", "dan", "eve"):
             ids[name] = node.say(account_commands.register(name, "hash"))
         for name in ("ada", "dan"):
-            node.say(account_commands.set_role(ids[name], Role.ADMIN, ADMIN))
+            ids["last"] = node.say(account_commands.set_role(ids[name], Role.ADMIN, ADMIN))
 
     def end_rights(node: Node) -> None:
         register(node)
@@ -163,17 +164,19 @@ def test_restore_names_the_rights_that_the_replaced_directory_had_taken_away() -
 
     shutil.rmtree(systemd.DATA)
     Node(Path.cwd() / "monday", register)
-    Node(systemd.DATA, end_rights)
-    named = re.findall(r"(?m)^  (\w+ (?:was|got) .*)", restore("monday --installed"))
+    for directory in (Path.cwd() / "tuesday", systemd.DATA):
+        Node(directory, end_rights)
+    named = re.findall("since then, (.*)", restore(f"{source} --installed --up-to-entry {ids['last']}"))
     assert named == ["bob was disabled", "cyd was deleted", "dan got the role member"]
-    assert "disable again whoever has left" in restore("monday --installed"), "the directory is another cluster's now"
+    assert "since then" not in restore("monday --installed"), "the directory is another cluster's now"
 
 
 @pytest.mark.parametrize("is_interactive", [False, True])
 def test_restore_beside_a_serving_majority_warns_and_on_a_terminal_asks(monkeypatch, is_interactive) -> None:
     own = identity_of(systemd.DATA)
+    systemd.DATA.rename("copy")
     view = ClusterView(own.cluster_id, own.epoch, 1, URLS, "", standing=Standing(1, 1, False, True))
     monkeypatch.setattr(peer_access, "survey", lambda places, *_: {places[0]: view})
     monkeypatch.setattr(restore_installed, "is_interactive", lambda: is_interactive)
-    assert "still serves the chat" in restore("best --installed", code=int(is_interactive))
-    assert (identity_of(systemd.DATA) == own) == is_interactive
+    assert "still serves the chat" in restore("copy --installed", code=int(is_interactive))
+    assert systemd.DATA.exists() != is_interactive

@@ -69,6 +69,12 @@ HARMLESS = {
     "export": _typed("export", _new, "--data-dir", _data),
     "transfer to itself": _typed("member", "transfer", _own_id),
     "invite": _typed("member", "invite", "--replace", _other_id),
+    "add a member again": _typed(
+        "member", "add", _other_id, lambda day, node: day.cluster.peers[_other_id(day, node) - 1]
+    ),
+    "promote a voter": _typed("member", "promote", _other_id),
+    "dns": _typed("dns"),
+    "order certificates": _typed("certificate", "order", "--force"),
     "dismiss": _typed("dismiss", "no_alarm"),
     "trust in place": _typed("trust", _data),
     "restore in place": _typed("restore", _backup_of, "--data-dir", _data),

@@ -4,22 +4,17 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from raftchat.backup.copies import Copy
 from raftchat.backup.failed_entries import state_in
 from raftchat.chat.state import ChatState
 
 
-def revived(backup: str, later: str) -> list[str] | None:
-    """Return a line for each account that lost a right between the directories `backup` and `later`.
+def revived(restored: str, last_index: int, replaced: str) -> list[str]:
+    """Return a line for each account that has lost a right in the directory `replaced`, and has it in `restored`.
 
-    None: one is unreadable, they belong to different chats, or `later` is the older one.
+    `last_index`: the last entry that was restored. Empty if `replaced` ends before that, or cannot be read.
     """
-    before, after = state_in(backup), state_in(later)
-    if before is None or after is None or after.applied_index < before.applied_index:
-        return None
-    return (
-        list(_changes(before, after)) if Copy(backup).identity.cluster_id == Copy(later).identity.cluster_id else None
-    )
+    before, after = state_in(restored), state_in(replaced)
+    return [] if before is None or after is None or after.applied_index <= last_index else [*_changes(before, after)]
 
 
 def _changes(before: ChatState, after: ChatState) -> Iterator[str]:

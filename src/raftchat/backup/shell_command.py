@@ -24,8 +24,12 @@ OUTPUT_MAX_BYTES = 8192
 """How much of the end of a command's output is kept."""
 GRACE_S = 3.0
 """How long processes get to end by themselves, before the next stronger signal."""
+PIPELINE_WARNING = (
+    "Of a pipeline in --after-backup only the last program's exit code counts, so an incomplete copy would pass as "
+    "good. Run it as bash -o pipefail -c '…'"
+)
 _POLL_S = 0.05
-_SHELL, _BASH = "/bin/sh", "/bin/bash"
+_SHELL = "/bin/sh"
 _VARIABLE = "RAFTCHAT_AFTER_BACKUP"
 """Hands the command to the shell. As an argument, every user of the machine could read it."""
 
@@ -57,12 +61,17 @@ def check(command: str) -> None:
         raise ValueError("the command must not run in the background: leave out the last &")
 
 
+def hides_failures(command: str) -> bool:
+    """Return whether the command has a pipeline without `pipefail`, in which only the last program can fail."""
+    return bool(re.search(r"(?<!\|)\|(?!\|)", command)) and "pipefail" not in command
+
+
 def run(command: str, environment: Mapping[str, str], timeout_s: float) -> Ended:
-    """Run a shell command without input, a terminal or any open file of the caller. Raises OSError."""
+    """Run the command with `sh -e`, without input, a terminal or any open file of the caller. Raises OSError."""
     guard_program = [sys.executable, "-I", "-S", __file__]
     with subprocess.Popen(guard_program, stdin=subprocess.PIPE, bufsize=0, start_new_session=True) as guard:
         shell = subprocess.Popen(
-            [*_shell_for(command), "-ec", f'eval "unset {_VARIABLE}; ${_VARIABLE}"'],
+            [_SHELL, "-ec", f'eval "unset {_VARIABLE}; ${_VARIABLE}"'],
             env={**environment, _VARIABLE: command},
             stdin=subprocess.DEVNULL,
             stdout=subprocess.PIPE,
@@ -84,15 +93,6 @@ def run(command: str, environment: Mapping[str, str], timeout_s: float) -> Ended
                 shell.poll()  # No wait: a process on a network disk that hangs may outlast even SIGKILL.
             output.read(0)
     return Ended(code, output.end.decode(errors="replace"), has_left)
-
-
-def _shell_for(command: str) -> list[str]:
-    """Return the shell's arguments. A pipeline gets `pipefail` if available, so `tar | ssh` fails if `tar` does."""
-    for shell in ([_SHELL], [_BASH, "--posix"]) if re.search(r"(?<!\|)\|(?!\|)", command) else ():
-        with contextlib.suppress(FileNotFoundError):
-            if not subprocess.run([*shell, "-o", "pipefail", "-c", ":"], capture_output=True).returncode:
-                return [*shell, "-o", "pipefail"]
-    return [_SHELL]
 
 
 class _Output:

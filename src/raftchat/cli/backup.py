@@ -15,7 +15,7 @@ import click
 import xxhash
 
 from raftchat._log import CorruptLog
-from raftchat.backup import rotation, uploaded_files
+from raftchat.backup import rotation, shell_command, uploaded_files
 from raftchat.backup.backup import Backup, OnProgress
 from raftchat.backup.backup import backup as make_backup
 from raftchat.backup.emptiness import is_empty
@@ -141,6 +141,8 @@ class BackupRun:
         if self.after.command and is_empty(path):
             self.say(f"{path}: --after-backup is not run: the chat is empty, and must not replace another's copies")
             return
+        if shell_command.hides_failures(self.after.command):
+            self.say(shell_command.PIPELINE_WARNING)
         self.after.run(self.source, path)
         if self.after.command:
             self.say(f"{path}: the command of --after-backup has succeeded")

@@ -75,8 +75,13 @@ def serving_member(directory: str) -> Place | None:
         own, security = found.own, security_of(found.own.own_url, options)
     except (StorageError, OSError, NodeFailed, click.ClickException) as error:
         raise NotAsked(str(error)) from None
-    history = own.cluster_id, own.epoch
-    for place, view in survey(other_members(found, options), own.member_id, security).items():
-        if isinstance(view, ClusterView) and (view.cluster_id, view.epoch) == history and has_leader(view):
-            return place
-    return None
+    views = serving_views(other_members(found, options), own.member_id, security)
+    return next(
+        (at for at, view in views.items() if (view.cluster_id, view.epoch) == (own.cluster_id, own.epoch)), None
+    )
+
+
+def serving_views(places: list[Place], node_id: int, security: PeerSecurity) -> dict[Place, ClusterView]:
+    """Ask these nodes, and return the answers of those that have a leader."""
+    answers = survey(places, node_id, security)
+    return {place: view for place, view in answers.items() if isinstance(view, ClusterView) and has_leader(view)}

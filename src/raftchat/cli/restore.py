@@ -130,7 +130,9 @@ def restore(
     for entry in made.without:
         flags += ["--without-entry", str(entry.index)]
     if service is not None:
-        _tell_accounts(service.revived)
+        output.echo(_ACCOUNTS)
+        for line in service.revived(made.last_index):
+            output.echo(f"  since then, {line}", is_bad=True)
         former_options.tell(target, service.node.options)
         if epoch is None and sum(map(bool, cluster)) > 1:
             # The other servers' own backups have the same path, but are other copies.
@@ -174,19 +176,6 @@ def _report(made: Restored, target: str, *, was_cut: bool) -> None:
     for line in made.ended:
         output.echo(line)
     output.echo(f"paused: pings of --ping-url; unless this is a drill, delete {target}/{pings.PAUSED}")
-
-
-def _tell_accounts(revived: list[str] | None) -> None:
-    if revived is None:
-        output.echo(_ACCOUNTS)
-    elif revived:
-        output.echo(
-            "accounts are as in the copy. Repeat these later changes, unless you meant to undo them:", is_bad=True
-        )
-        for line in revived:
-            output.echo(f"  {line}")
-    else:
-        output.echo("accounts are as in the copy; the previous directory shows no later leaver or new password")
 
 
 def _service(source: str, cluster: list[str], *, installed: bool, alone: bool) -> InstalledRestore | None:

@@ -18,12 +18,15 @@ from raftchat.backup.revived import revived
 from raftchat.cli import installed, output, systemd
 from raftchat.cli.grants import is_interactive
 from raftchat.cli.param_types import GivenPath
-from raftchat.cli.peer_access import NotAsked, serving_member
+from raftchat.cli.peer_access import known_options, security_of, serving_views
 from raftchat.cli.stopped_node import start_service
+from raftchat.console.exits import NodeFailed
 from raftchat.datadir import identity, joined, lock
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.files import sync_directory
 from raftchat.node.repair.at_start import newest_membership
+from raftchat.node.takeover.verdict import Place
+from raftchat.raft import Membership
 from raftchat.units import format_cluster
 
 _STILL_SERVES = (
@@ -34,6 +37,14 @@ _JOIN_AGAIN = (
     "To add a former server again, stop its node, move its data directory away, and run there what `raft-chat member "
     "invite` prints here. Until then keep it stopped, or it may go on with the old chat."
 )
+
+
+def _cluster_id(directory: str) -> str:
+    """Return the id of the directory's cluster, or an empty string if it has none that can be read."""
+    with contextlib.suppress(StorageError, OSError):
+        if (own := identity.load(directory)) is not None:
+            return own.cluster_id
+    return ""
 
 
 class InstalledRestore:
@@ -49,15 +60,20 @@ class InstalledRestore:
         self.node, self._source, self._url = node, source, self._configured[node.id]
         self._directory = Path(node.data_dir).resolve()
         self._drops_members = alone
-        self.revived: list[str] | None = None
-        """The account changes that the restore undoes, one line each. None: they are not known."""
+        self._source_id, self._replaced_id = _cluster_id(source), _cluster_id(node.data_dir)
+        self._kept: Path | None = None
+        """Where the replaced directory is now."""
+        known = self._membership_in(node.data_dir) or self._membership_in(source)
+        self._former_members = self._configured | dict(known.members if known else {})
         if alone:
             self._members = {node.id: self._url}
         elif cluster is not None:
             self._members = {each: url for each, url in enumerate(cluster, 1) if url}
-        else:
-            # The configuration comes last, because it lacks the members that have joined after this one.
-            self._members = self._voters_in(node.data_dir) or self._voters_in(source) or self._configured
+        elif known is not None:
+            self._members = {**known.voters, node.id: self._url}
+            self._drops_members = len(self._members) < len(known.members)
+        else:  # The configuration comes last, because it lacks the members that have joined after this one.
+            self._members = self._configured
         if self._members.get(node.id) != self._url:
             raise click.UsageError(
                 f"this server is installed as node {node.id} at {self._url}, and --cluster does not have it there. "
@@ -65,16 +81,14 @@ class InstalledRestore:
             )
         self.cluster = format_cluster(self._members).split(",")
 
-    def _voters_in(self, directory: str) -> dict[int, str]:
-        """Return this node and the voters that the directory knows. Empty if it is unreadable, or lacks this node."""
+    def _membership_in(self, directory: str) -> Membership | None:
+        """Return the members that the directory knows. None if it is unreadable, or lacks this node."""
         with contextlib.suppress(StorageError, LogError, OSError, ValueError):
             if (own := identity.load(directory)) is not None:
                 membership = newest_membership(directory, own)
                 if membership.members.get(self.node.id) == self._url:
-                    voters = {**membership.voters, self.node.id: self._url}
-                    self._drops_members = len(voters) < len(membership.members)
-                    return voters
-        return {}
+                    return membership
+        return None
 
     @contextlib.contextmanager
     def replacing(self) -> Iterator[str]:
@@ -82,7 +96,6 @@ class InstalledRestore:
         directory, user = self._directory, systemd.account()
         self._require_stopped()
         self._warn_if_chat_serves()
-        self.revived = revived(self._source, str(directory))
         names = set(os.listdir(directory)) - {LOST_AND_FOUND} if directory.exists() else set()
         is_mounted = os.path.ismount(directory)
         if is_mounted and names and identity.RESTORING not in names:
@@ -109,7 +122,7 @@ class InstalledRestore:
             self._copy_keys(new)
             self._prepare(new, user.pw_uid, user.pw_gid)
             if directory.exists() and os.listdir(directory):
-                directory.rename(old)
+                self._kept = directory.rename(old)
                 output.echo(f"Kept the previous directory as {old}")
             new.rename(directory)
             sync_directory(str(directory.parent))
@@ -126,11 +139,23 @@ class InstalledRestore:
 
     def _warn_if_chat_serves(self) -> None:
         """Warn if another member still has a leader, and on a terminal ask whether to continue. Raises Abort."""
-        with contextlib.suppress(NotAsked):  # A lost or damaged directory is the usual reason for a restore.
-            if (member := serving_member(str(self._directory))) is not None:
-                output.say(f"{member} {_STILL_SERVES}", err=True)
+        try:
+            security = security_of(self._url, known_options(str(self._directory), self.node, {}))
+        except (OSError, StorageError, NodeFailed, click.ClickException) as error:
+            output.say(f"The other members were not asked whether they still serve the chat: {error}", err=True)
+            return
+        places = [Place(node, url) for node, url in self._former_members.items() if node != self.node.id]
+        for place, view in serving_views(places, self.node.id, security).items():
+            if view.cluster_id in (self._source_id, self._replaced_id):
+                output.say(f"{place} {_STILL_SERVES}", err=True)
                 if is_interactive():
                     click.confirm("Restore all the same?", abort=True, err=True)
+                return
+
+    def revived(self, last_index: int) -> list[str]:
+        """After the restore, list the later changes of accounts that the replaced directory has, one line each."""
+        is_same_chat = self._source_id and self._source_id == self._replaced_id
+        return revived(str(self._directory), last_index, str(self._kept)) if self._kept and is_same_chat else []
 
     def _copy_keys(self, new: Path) -> None:
         """Copy the files that the node needs from its old directory and that no backup has, such as a cluster key."""

@@ -16,6 +16,7 @@ from urllib.parse import urlsplit
 import click
 
 from raftchat import text_files
+from raftchat.backup import shell_command
 from raftchat.cli import installed, output, systemd
 from raftchat.cli.installed import NODE_OPTIONS
 from raftchat.cli.join_options import (
@@ -106,6 +107,8 @@ def install(dry_run: bool, **given: str | bool | None) -> None:
             secrets[systemd.KEY], options["cluster-key-file"] = _key(named["cluster-key-file"]), str(systemd.KEY)
         elif key := _first_key(options):
             secrets[systemd.KEY], options["cluster-key-file"] = key, str(systemd.KEY)
+        if shell_command.hides_failures(named.get("after-backup", "")):
+            output.say(f"Warning: {shell_command.PIPELINE_WARNING}", err=True)
         texts = systemd.units(options["data-dir"])
         if options != stored:
             texts[systemd.CONFIG] = _config_text(options, hides_secrets=dry_run)
