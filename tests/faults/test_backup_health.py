@@ -202,7 +202,8 @@ def test_replaced_server_does_not_show_the_backup_of_the_dead_one(net):
     assert re.search("newest backup: .* of node 1,", first.machine.run("status"))
     third.start(*first.machine.run("member", "invite").split()[3:])
     wait_for("health", lambda: first.health("Verdict") == "ok")
-    assert [backup["Node"] for backup in first.health("Backups")] == [1]
+    # The new node 3 counts as the old one until its first report has arrived.
+    wait_for("one backup", lambda: [backup["Node"] for backup in first.health("Backups")] == [1])
 
 
 @pytest.mark.deep
