@@ -10,7 +10,7 @@ from raftchat._log import CorruptLog
 from raftchat.chat.attention.push import AddDevice
 from raftchat.chat.events import Restored, Restoring
 from raftchat.chat.feature_level import raise_level
-from raftchat.chat.health import Announce
+from raftchat.chat.health import Announce, GoodBackup, NoteBackup
 from raftchat.chat.hooks.commands import Delivery, Progress, report_progress
 from raftchat.chat.schedule.commands import Add, Content
 from raftchat.chat.schedule.rows import Rows
@@ -187,6 +187,12 @@ def test_a_notice_that_is_refused_is_a_problem_until_it_is_posted(team, monkeypa
             team.announce()
     assert ("notices_failing", None) in team.problems()
     assert (len(team.check()), team.problems()) == (1, [("member_down", 3)])
+
+
+def test_remedy_names_the_server_whose_clock_the_majority_contradicts(team):
+    team.reports[3] = {"TimeMs": now_ms() + 365 * DAY_MS}
+    (problem,) = team.health()["Problems"]
+    assert ("365 days ahead" in problem["Detail"], "the server of node 3" in problem["Remedy"]) == (True, True)
 
 
 def test_log_time_ahead_of_the_clocks_is_a_problem(team):
@@ -432,7 +438,10 @@ def test_backup_of_a_replaced_or_removed_server_is_neither_shown_nor_the_newest(
 
 def test_backup_that_a_wrong_clock_has_dated_ahead_does_not_hide_an_overdue_one(team):
     team.reports[2] = {"Backup": {"TimeMs": now_ms() + 366 * DAY_MS, "Index": 5}}
-    team.reports[3] = {"Backup": {"TimeMs": now_ms() - 3 * DAY_MS, "Index": 5}}
+    team.check()
+    assert team.state.health.backups[2].time_ms == pytest.approx(now_ms(), abs=60_000)
+    assert team.problems() == []
+    team.commit(NoteBackup(2, GoodBackup(now_ms() - 3 * DAY_MS, 5)).command())  # As if that check were so long ago.
     assert team.problems() == [("backup_overdue", None)]
 
 

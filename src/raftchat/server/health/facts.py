@@ -93,7 +93,16 @@ class Facts(Struct, frozen=True):
         silent = {member.id for member in self.status.members if not member.version}
         known = {node: each if node in silent else each.lost() for node, each in self.state.health.backups.items()}
         reported = {member.id: member.backup for member in self.status.members if member.backup.time_ms}
-        return known | {node: GoodBackup(each.time_ms, each.index) for node, each in reported.items()}
+        backups = known | {node: GoodBackup(each.time_ms, each.index) for node, each in reported.items()}
+        return {node: self._not_dated_ahead(node, backup) for node, backup in backups.items()}
+
+    def _not_dated_ahead(self, node: int, backup: GoodBackup) -> GoodBackup:
+        """Date a backup from a clock that was ahead by its first report, or it would hide that no later one is made."""
+        latest_ms, noted = self.now_ms + self.config.clock_leap_max_ms, self.state.health.backups.get(node)
+        if backup.time_ms <= latest_ms:
+            return backup
+        is_noted = noted is not None and noted.last_index == backup.last_index and noted.time_ms <= latest_ms
+        return noted if noted and is_noted else backup._replace(time_ms=int(self.now_ms))
 
     @property
     def kept_backups(self) -> dict[int, GoodBackup]:

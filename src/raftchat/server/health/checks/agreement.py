@@ -11,6 +11,7 @@ from raftchat.config import AUTH_MODES, FEATURE_LEVEL
 from raftchat.server.health.facts import Facts, Finding, format_time
 
 _LOG_AHEAD_MAX_MS = 600_000
+_DAY_S = 86_400
 
 
 def _clocks(facts: Facts) -> Iterator[Finding]:
@@ -20,12 +21,16 @@ def _clocks(facts: Facts) -> Iterator[Finding]:
     for member in members:
         if abs(skew_ms := member.time_ms - right_ms) > facts.config.clock_skew_max_ms:
             other = next(each.id for each in members if each.time_ms == right_ms)
+            agreeing = sum(abs(each.time_ms - right_ms) <= facts.config.clock_skew_max_ms for each in members)
+            where = f"the server of node {member.id}" if 2 * agreeing > len(members) else "both servers"
+            seconds = round(abs(skew_ms) / 1000)
+            skew = f"{seconds} s" if seconds < 2 * _DAY_S else f"{round(seconds / _DAY_S)} days"
             yield Finding(
                 "clocks_apart",
                 member.id,
-                f"The clock of node {member.id} is {round(abs(skew_ms) / 1000)} s "
+                f"The clock of node {member.id} is {skew} "
                 f"{'ahead of' if skew_ms > 0 else 'behind'} that of node {other}.",
-                "Run `timedatectl set-ntp true` on both servers. If that is not supported, first install the package "
+                f"Run `timedatectl set-ntp true` on {where}. If that is not supported, first install the package "
                 "`systemd-timesyncd`.",
             )
 

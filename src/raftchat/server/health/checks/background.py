@@ -113,7 +113,12 @@ def _schedule(facts: Facts) -> Iterator[Finding]:
             "schedule_stuck",
             0,
             f"A scheduled message or reminder has been due since {format_time(int(due_ms))}.",
-            f"The leader says why: {READ_LOG}. `raft-chat member transfer` lets another node try.",
+            f"The leader says why: {READ_LOG}. "
+            + (
+                "`raft-chat member transfer` lets another node try."
+                if len(facts.status.voters) > 1
+                else "Check its clock."
+            ),
         )
 
 

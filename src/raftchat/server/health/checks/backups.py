@@ -8,8 +8,6 @@ from raftchat.datadir.saved_options import FORMER
 from raftchat.server.health.facts import Facts, Finding, format_time
 from raftchat.server.health.members import Member
 
-_AHEAD_MAX_MS = 86_400_000
-
 
 def _last_backup(facts: Facts, member: Member) -> Iterator[Finding]:
     backup = member.backup
@@ -32,10 +30,7 @@ def _last_backup(facts: Facts, member: Member) -> Iterator[Finding]:
 
 def _backup_age(facts: Facts) -> Iterator[Finding]:
     """Report that the newest backup is too old. If all were lost, the next is due as if they were still there."""
-    times_ms = [backup.time_ms for backup in (facts.kept_backups or facts.backups).values()]
-    # A backup that a wrong clock has dated ahead must not hide that no later one was made.
-    corrected_ms = max((each.to_ms for each in facts.state.set_backs.all), default=0)
-    newest_ms = max((each if each <= facts.now_ms + _AHEAD_MAX_MS else corrected_ms for each in times_ms), default=0)
+    newest_ms = max((backup.time_ms for backup in (facts.kept_backups or facts.backups).values()), default=0)
     lost = "" if facts.kept_backups else ", and it was deleted, or its node was removed or has a new directory"
     if newest_ms and 0 < facts.config.backup_overdue_ms < facts.now_ms - newest_ms:
         yield Finding(
