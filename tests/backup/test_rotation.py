@@ -9,15 +9,18 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 import pytest
+from click.testing import CliRunner
 
 from raftchat import _log
 from raftchat.backup import rotation
 from raftchat.backup.backup import backup
 from raftchat.backup.verify import verify
 from raftchat.chat.files.attachments import attachment
+from raftchat.cli import main
 from raftchat.datadir import hard_state, incarnation, removed
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.file_store import FileStore
+from raftchat.datadir.lock import is_rotated_backup
 from tests.support.nodes.cluster import raft_chat
 from tests.support.storage.data_dir import DataDir, contents, flip, restored
 
@@ -149,3 +152,16 @@ def test_backup_succeeds_with_a_torn_index_or_hard_state(node: DataDir, folder: 
     assert (report.corrupt, report.last_index) == ([], 91)
     restored(folder / "latest", folder.with_name("restored"))
     assert len(contents(folder.with_name("restored"))["a"]) == 91
+
+
+def test_commands_change_no_dated_backup_and_point_from_the_folder_to_the_latest(node: DataDir, folder: Path) -> None:
+    def answer(*arguments: object) -> tuple[int, str]:
+        result = CliRunner().invoke(main, [*map(str, arguments)])
+        return result.exit_code, " ".join(result.output.split())
+
+    assert answer("backup", folder, "--keep", 2, "--data-dir", node.path)[0] == 0
+    code, said = answer("trust", folder / "latest")
+    assert (code, "is a backup" in said, is_rotated_backup(str(folder / "latest"))) == (3, True, True)
+    new = folder.with_name("new")
+    for command in (("verify", folder), ("restore", folder, "--data-dir", new), ("export", new, "--data-dir", folder)):
+        assert f"such as {folder}/latest" in answer(*command)[1]

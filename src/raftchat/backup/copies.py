@@ -30,6 +30,7 @@ from raftchat.datadir import hard_state, identity, incoming, lock, segment_files
 from raftchat.datadir.bad_sectors import UNREADABLE
 from raftchat.datadir.errors import CorruptFile, StorageError
 from raftchat.datadir.identity import Identity
+from raftchat.datadir.lock import advice_for_folder
 from raftchat.datadir.segment_files import SegmentFile
 from raftchat.datadir.segment_records import Fault, Records
 from raftchat.datadir.snapshot import Snapshot
@@ -116,6 +117,7 @@ class Copy:
         if found is None:
             raise StorageError(
                 f"{directory} has no identity file: it is not a copy of a node's data directory, or not a whole one"
+                + advice_for_folder(directory)
             )
         self.identity: Identity = found
         self.faults: list[str] = []

@@ -22,6 +22,7 @@ from raftchat.backup.table_repair import LostKeys
 from raftchat.datadir import hard_state, identity, incoming, lock, segment_files, snapshot
 from raftchat.datadir.errors import CorruptFile, StorageError
 from raftchat.datadir.identity import Identity
+from raftchat.datadir.lock import advice_for_folder
 from raftchat.datadir.segment_files import INDEX_MAX, SegmentFile
 from raftchat.datadir.snapshot import SegmentName
 
@@ -45,7 +46,8 @@ def identity_of(source: str, *, incomplete: bool) -> tuple[Identity, str]:
         return found, ""
     directories = [os.path.join(source, _place(source, name)) for name in ("log", "snapshots")]
     if not any(map(os.path.isdir, directories)):
-        raise StorageError(f"{source} has no identity file: it is not a copy of a node's data directory")
+        advice = advice_for_folder(source)
+        raise StorageError(f"{source} has no identity file: it is not a copy of a node's data directory{advice}")
     if not os.path.lexists(path) and not incomplete:
         raise StorageError(
             f"{source} has no identity file: it is not a whole copy of a node's data directory, as one that was broken "

@@ -36,6 +36,7 @@ from raftchat.datadir import (
 )
 from raftchat.datadir.bad_sectors import UNREADABLE, is_read_failure
 from raftchat.datadir.errors import CorruptFile, ForeignFile, StorageError
+from raftchat.datadir.lock import advice_for_folder
 from raftchat.datadir.segment_files import INDEX_MAX, SegmentFile
 from raftchat.datadir.segment_records import Fault, Records
 from raftchat.log import author_index
@@ -126,7 +127,10 @@ class _Verifier:
 
     def run(self) -> Report:
         if not {identity.FILE_NAME, hard_state.FILE_NAME, "log", "snapshots"}.intersection(os.listdir(self._directory)):
-            raise StorageError(f"{self._directory} is not a data directory of raft-chat: it holds no node's files")
+            advice = advice_for_folder(self._directory)
+            raise StorageError(
+                f"{self._directory} is not a data directory of raft-chat: it holds no node's files{advice}"
+            )
         files = _listing(self._directory)
         files.pop(ballast.FILE_NAME, None)  # It has no content.
         self._report.copied = lock.is_copy(self._directory)

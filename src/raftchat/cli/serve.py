@@ -56,7 +56,7 @@ from raftchat.console import logs
 from raftchat.console.exits import CANNOT_START, DONE, NodeFailed
 from raftchat.datadir import identity, joined, last_offsite, ownership
 from raftchat.datadir.files import make_directory_durably
-from raftchat.datadir.lock import DirectoryLock, is_rotated_backup
+from raftchat.datadir.lock import DirectoryLock
 from raftchat.ipc.transfer_progress import OnProgress
 from raftchat.peers import calls
 from raftchat.peers.listen import shown
@@ -511,11 +511,6 @@ def _join(data_dir: str, node_id: int, cluster: list[str], ask: ownership.Ask, h
 
 def _lock_directory(data_dir: str) -> contextlib.closing[DirectoryLock]:
     with ownership.as_node_failure(data_dir):
-        if is_rotated_backup(data_dir):
-            raise NodeFailed(
-                CANNOT_START,
-                f"{data_dir} is a backup, which a node would change. Run `raft-chat restore {data_dir}` instead",
-            )
         make_directory_durably(data_dir)
         return contextlib.closing(DirectoryLock(data_dir))
 

@@ -10,7 +10,7 @@ import click
 from raftchat.cli import output
 from raftchat.cli.param_types import GivenPath
 from raftchat.cli.peer_access import NotAsked, serving_member
-from raftchat.datadir import identity, incarnation, lock
+from raftchat.datadir import identity, incarnation, lock, removed
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.lock import DirectoryLock
 from raftchat.node.takeover.verdict import Place
@@ -48,6 +48,9 @@ def trust(directory: str) -> None:
             _chown_to_owner(directory)
     if serving is not None:
         output.say(f"{directory}: nothing to do. {serving} has a leader, so start this node, and it recovers.")
+        return
+    if os.path.exists(os.path.join(directory, removed.FILE_NAME)):
+        output.say(f"{directory}: the node is no member any more. {removed.how_to_return(directory)}.")
         return
     click.echo(
         f"{directory}: the node counts as soon as it is started"

@@ -30,7 +30,11 @@ class DirectoryLock:
     """Held from construction to `close`, and by whoever inherits `fd`."""
 
     def __init__(self, directory: str) -> None:
-        """Raises StorageError, naming the owner, if another process has it; OSError if the file cannot be made."""
+        """Raises StorageError if another process has it, or it is a dated backup; OSError if the file cannot be made."""
+        if is_rotated_backup(directory):
+            raise StorageError(
+                f"{directory} is a backup, which a node would change. Run `raft-chat restore {directory}` instead"
+            )
         self.fd = os.open(os.path.join(directory, FILE_NAME), os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o600)
         give_up = time.monotonic() + ORPHANS_WAIT_S
         while not self._try():
@@ -140,6 +144,12 @@ def is_rotated_backup(directory: str) -> bool:
     """Whether the directory is a finished backup inside a folder of dated backups. Raises OSError."""
     folder = os.path.dirname(os.path.realpath(directory))
     return os.path.exists(os.path.join(folder, OF_ROTATION)) and is_complete_backup(directory)
+
+
+def advice_for_folder(directory: str) -> str:
+    """Return the end of an error message if `directory` is a folder of dated backups, and else an empty string."""
+    is_folder = os.path.exists(os.path.join(directory, OF_ROTATION))
+    return f". It is a folder of backups: name one, such as {os.path.join(directory, 'latest')}" if is_folder else ""
 
 
 def mark_complete_backup(directory: str) -> None:
