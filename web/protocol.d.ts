@@ -1351,6 +1351,7 @@ export type OtherHistory = {
   Posts?: number;
   After?: number;
   DataDir?: string;
+  IsCountStale?: boolean;
   OwnHolds?: string | null;
 };
 

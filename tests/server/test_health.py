@@ -658,6 +658,12 @@ def test_another_history_is_announced_at_once_and_again_when_one_of_its_nodes_ho
     assert [(each["Code"], each["Dismissible"]) for each in team.health()["Problems"]] == [("history_ended", True)]
 
 
+@pytest.mark.parametrize("holds", ["", "2 posts"])
+def test_history_that_was_killed_is_said_to_hold_perhaps_more_than_its_last_count(team, holds):
+    team.reports[2] = {"OtherHistories": [other_history(4, "stopped", holds, IsCountStale=True)]}
+    assert "after its last answer is not counted" in team.health()["Problems"][0]["Detail"]
+
+
 @pytest.mark.parametrize(("presence", "is_told"), [("ended", False), ("stopped", False), ("silent", True)])
 def test_history_that_holds_nothing_is_a_problem_only_while_it_may_run(team, presence, is_told):
     team.reports[2] = {"OtherHistories": [other_history(4, presence, "")]}

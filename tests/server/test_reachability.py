@@ -126,6 +126,11 @@ def test_visitors_are_awaited_only_if_the_domain_is_older_than_the_first_check(t
         )
 
 
+def test_summary_names_a_foreign_server_that_has_always_answered_at_the_url():
+    routes = after((Attempt("the answer is 200, and not the chat's"),), target=URL)
+    assert f"At {URL}, the answer is 200" in summary(Config(public_urls=[URL]), routes, 0).detail
+
+
 def test_url_is_blocked_only_if_it_has_worked_before():
     assert state(after(*[(SILENT,)] * 5, target=URL)) == "unchecked"
     assert state(after((Attempt(),), *[(SILENT,)] * 3, target=URL)) == "blocked"

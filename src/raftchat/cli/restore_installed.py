@@ -26,7 +26,6 @@ from raftchat.datadir.errors import StorageError
 from raftchat.datadir.files import sync_directory
 from raftchat.node.repair.at_start import newest_membership
 from raftchat.node.takeover.verdict import Place
-from raftchat.raft import Membership
 from raftchat.units import format_cluster
 
 _STILL_SERVES = (
@@ -63,15 +62,15 @@ class InstalledRestore:
         self._source_id, self._replaced_id = _cluster_id(source), _cluster_id(node.data_dir)
         self._kept: Path | None = None
         """Where the replaced directory is now."""
-        known = self._membership_in(node.data_dir) or self._membership_in(source)
-        self._former_members = self._configured | dict(known.members if known else {})
+        members, voters = self._members_in(node.data_dir) or self._members_in(source) or ({}, {})
+        self._former_members = self._configured | members
         if alone:
             self._members = {node.id: self._url}
         elif cluster is not None:
             self._members = {each: url for each, url in enumerate(cluster, 1) if url}
-        elif known is not None:
-            self._members = {**known.voters, node.id: self._url}
-            self._drops_members = len(self._members) < len(known.members)
+        elif members:
+            self._members = {**voters, node.id: self._url}
+            self._drops_members = len(self._members) < len(members)
         else:  # The configuration comes last, because it lacks the members that have joined after this one.
             self._members = self._configured
         if self._members.get(node.id) != self._url:
@@ -81,13 +80,13 @@ class InstalledRestore:
             )
         self.cluster = format_cluster(self._members).split(",")
 
-    def _membership_in(self, directory: str) -> Membership | None:
-        """Return the members that the directory knows. None if it is unreadable, or lacks this node."""
+    def _members_in(self, directory: str) -> tuple[dict[int, str], dict[int, str]] | None:
+        """Return the directory's members, and the voters among them. None if it is unreadable, or lacks this node."""
         with contextlib.suppress(StorageError, LogError, OSError, ValueError):
             if (own := identity.load(directory)) is not None:
                 membership = newest_membership(directory, own)
                 if membership.members.get(self.node.id) == self._url:
-                    return membership
+                    return dict(membership.members), dict(membership.voters)
         return None
 
     @contextlib.contextmanager

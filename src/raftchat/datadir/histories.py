@@ -109,6 +109,8 @@ class OtherNode(Struct, rename="pascal"):
     posts: int = 0
     after: int = 0
     data_dir: str = ""
+    is_count_stale: bool = False
+    """The node has vanished without a last count, so it may hold more than `holds`."""
     own_holds: str | None = None
     """What only this node's history has."""
 

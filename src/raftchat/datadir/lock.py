@@ -30,7 +30,7 @@ class DirectoryLock:
     """Held from construction to `close`, and by whoever inherits `fd`."""
 
     def __init__(self, directory: str) -> None:
-        """Raises StorageError if another process has it, or it is a dated backup; OSError if the file cannot be made."""
+        """Raises StorageError if the directory is locked or a dated backup; OSError if the file cannot be made."""
         if is_rotated_backup(directory):
             raise StorageError(
                 f"{directory} is a backup, which a node would change. Run `raft-chat restore {directory}` instead"

@@ -253,6 +253,7 @@ class Histories:
         for key, node in self._nodes.items():
             # A node that still calls is only behind a firewall.
             if node.url == url and node.presence != "ended" and time.monotonic() > self._heard_s[key] + 3 * ROUND_S:
+                node.is_count_stale |= node.presence != "stopped"
                 node.presence = "stopped"
 
     async def _ask_all(self, urls: Iterable[str], telling: History | None = None) -> list[ClusterView]:

@@ -77,6 +77,7 @@ class OtherHistory(Shape):
     posts: Annotated[int, Rule("The number of posts among that.")] = 0
     after: Annotated[int, Rule("The last entry that both histories share; 0: that is not known.")] = 0
     data_dir: Annotated[str, Rule("Its data directory. Empty: that is not known.")] = ""
+    is_count_stale: Annotated[bool, Rule("It has vanished without a last count, and may hold more.")] = False
     own_holds: Annotated[str | None, Rule("What only this cluster's history has.")] = None
 
 

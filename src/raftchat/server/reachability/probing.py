@@ -19,7 +19,7 @@ from raftchat import dialling
 from raftchat.chat.addresses import Target, target_of
 from raftchat.public_ports import HTTPS_PORT
 from raftchat.server.domain.probes import Probes, probe
-from raftchat.server.reachability.routes import Attempt, Report, is_url
+from raftchat.server.reachability.routes import NOT_THE_CHAT, Attempt, Report, is_url
 from raftchat.server.services.feature import Feature
 from raftchat.server.services.services import Services
 
@@ -138,7 +138,7 @@ async def _request(host: str, url: Target, tls: ssl.SSLContext | None) -> Attemp
         while b'"Live":true' not in answer:
             if len(answer) > _ANSWER_MAX_BYTES or not (more := await stream.reader.read(_ANSWER_MAX_BYTES)):
                 status = re.match(rb"HTTP/1\.[01] ([0-9]{3})", answer)
-                return Attempt(f"the answer is {status[1].decode()}, and not the chat's" if status else "no answer")
+                return Attempt(f"the answer is {status[1].decode()}, {NOT_THE_CHAT}" if status else "no answer")
             answer += more
     history = re.search(rb"(?im)^%b: *([!-~]{1,100})" % HISTORY_HEADER.encode(), answer)
     return Attempt(is_local=is_same_machine(own, other), history=history[1].decode() if history else "")

@@ -15,6 +15,8 @@ from msgspec.structs import replace
 
 FAILURES_MIN = 3
 """A route is blocked once this many checks in a row have failed. Fewer may be a restart or an election."""
+NOT_THE_CHAT = "and not the chat's"
+"""Ends the error of an attempt that another server has answered."""
 VISIT_VALID_MS = 14 * 86_400_000
 OTHER_HISTORY_CHECKS = 8
 """For how many checks a URL counts as leading to another history. A proxy may send only some requests there."""

@@ -7,7 +7,7 @@ from typing import Annotated, Literal
 
 from raftchat.config import Config
 from raftchat.server.http.shape import Rule, Shape
-from raftchat.server.reachability.routes import Route, State, is_url
+from raftchat.server.reachability.routes import NOT_THE_CHAT, Route, State, is_url
 from raftchat.units import rfc3339
 
 
@@ -47,6 +47,11 @@ def summary(config: Config, routes: Sequence[Route], visit_ms: int) -> PublicAcc
         sentence.format(_listed(found))
         for state, sentence in _SENTENCES.items()
         if (found := [route for route in routes if route.state == state])
+    ]
+    sentences += [
+        f"At {route.target}, {route.error}."
+        for route in routes
+        if route.state == "unknown" and NOT_THE_CHAT in route.error
     ]
     is_confirmed = all(route.state == "open" for route in routes)
     if not any(route.state in ("open", "failing") for route in routes):

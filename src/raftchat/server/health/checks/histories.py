@@ -19,6 +19,7 @@ HISTORY_ENDED = "history_ended"
 _SERVICE_DIRECTORY = "/var/lib/raft-chat"
 _PLAIN_PATH = re.compile(r"/[^`\x00-\x1f\x7f]{0,1000}")
 """The paths from another node that a remedy may quote. Remedies are not escaped."""
+_SECRET = "Keep that file secret: it also has the accounts and private rooms."
 _STOP = "`systemctl disable --now raft-chat`, if it is a service"
 
 
@@ -100,7 +101,8 @@ def _ended(facts: Facts) -> Iterator[Finding]:
     details, remedies = [], []
     for nodes in _histories(facts.status):
         fullest, presences = nodes[0], {each.presence for each in nodes}
-        if "running" in presences or (fullest.holds == "" and "silent" not in presences):
+        may_hold_more = "silent" in presences or all(each.is_count_stale for each in nodes)
+        if "running" in presences or (fullest.holds == "" and not may_hold_more):
             continue
         where = f"Another history of this chat, on {_named([fullest])},"
         if "silent" in presences:
@@ -112,6 +114,8 @@ def _ended(facts: Facts) -> Iterator[Finding]:
             details.append("It may have posts and changes that this one lacks.")
         elif fullest.holds:
             details.append(f"Only there: {fullest.holds}.")
+        if fullest.holds is not None and may_hold_more:
+            details.append("What was posted or changed there after its last answer is not counted.")
         remedies.append(_how_to_get(fullest))
     if details:
         remedies.append(f"Repeat here the changes that matter, and run `raft-chat dismiss {HISTORY_ENDED}`.")
@@ -122,7 +126,7 @@ def _how_to_get(node: OtherHistory) -> str:
     is_known = _PLAIN_PATH.fullmatch(node.data_dir)
     command = export_command(node.data_dir if is_known else _SERVICE_DIRECTORY, node.epoch, node.after)
     doubt = "" if is_known else ", or name its own data directory"
-    return f"To get its messages, run `{command}` as root on the server of node {node.node}{doubt}."
+    return f"To get its messages, run `{command}` as root on the server of node {node.node}{doubt}. " + _SECRET
 
 
 OF_MEMBER = ()
