@@ -10,6 +10,7 @@ import pytest
 
 from raftchat.cli import node_process
 from raftchat.cli.turns import NotReady, RestartFailed, ask_node, restart_in_turn
+from raftchat.config import FEATURE_LEVEL
 from tests import released
 from tests.support.nodes.administrator import Admin
 from tests.support.nodes.cluster import Cluster, new_key, raft_chat
@@ -177,7 +178,7 @@ def test_nodes_of_0_4_0_are_upgraded_in_the_order_of_their_ids(tmp_path, monkeyp
         at_once_under_posts(cluster, upgrade)
         assert [node.id for node in order] == [1, 2, 3]
         assert_one_at_a_time(cluster)
-        wait_for("the level has risen", lambda: admin.ask("GET", "/raft")["FeatureLevel"] == 5)
+        wait_for("the level has risen", lambda: admin.ask("GET", "/raft")["FeatureLevel"] == FEATURE_LEVEL)
 
 
 def test_service_that_runs_on_another_directory_is_not_taken_for_stopped(tmp_path, monkeypatch):
