@@ -105,7 +105,10 @@ def _trust_old_copy(day, node):
     (day.directory(node).parent / "filler").unlink(missing_ok=True)
     shutil.copytree(day.cluster.directory / f"copy-{node.id}", day.directory(node))
     day.type(node, "trust", day.directory(node))
+    advised = re.search(r"Node (\d) at .* run `raft-chat recover` there", " ".join(day.transcript[-1].split()))
     day.start(node)
+    if advised:
+        _recover(day, day.cluster[int(advised[1])])
 
 
 GRAVE = {

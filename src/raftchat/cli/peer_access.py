@@ -15,7 +15,6 @@ from raftchat.datadir import joined, saved_options
 from raftchat.datadir.cluster_view import ClusterView
 from raftchat.datadir.errors import StorageError
 from raftchat.node.takeover import survivor
-from raftchat.node.takeover.fate import has_leader
 from raftchat.node.takeover.survey import survey
 from raftchat.node.takeover.survivor import Survivor
 from raftchat.node.takeover.verdict import Place
@@ -66,8 +65,8 @@ def other_members(found: Survivor, options: dict[str, Any]) -> list[Place]:
     return [Place(node, url) for url, node in urls.items() if url and url != own.own_url and node != own.member_id]
 
 
-def serving_member(directory: str) -> Place | None:
-    """Return another member of the stopped node's cluster that has a leader, if any. Raises NotAsked."""
+def fellow_views(directory: str) -> dict[Place, ClusterView]:
+    """Return the answers of the stopped node's fellow members that are of its history. Raises NotAsked."""
     try:
         found, recorded = survivor.read(directory), saved_options.load(directory)
         options = {name: recorded[name] for name in _CREDENTIALS if name in recorded}
@@ -75,13 +74,10 @@ def serving_member(directory: str) -> Place | None:
         own, security = found.own, security_of(found.own.own_url, options)
     except (StorageError, OSError, NodeFailed, click.ClickException) as error:
         raise NotAsked(str(error)) from None
-    views = serving_views(other_members(found, options), own.member_id, security)
-    return next(
-        (at for at, view in views.items() if (view.cluster_id, view.epoch) == (own.cluster_id, own.epoch)), None
-    )
+    views, history = views_of(other_members(found, options), own.member_id, security), (own.cluster_id, own.epoch)
+    return {place: view for place, view in views.items() if (view.cluster_id, view.epoch) == history}
 
 
-def serving_views(places: list[Place], node_id: int, security: PeerSecurity) -> dict[Place, ClusterView]:
-    """Ask these nodes, and return the answers of those that have a leader."""
-    answers = survey(places, node_id, security)
-    return {place: view for place, view in answers.items() if isinstance(view, ClusterView) and has_leader(view)}
+def views_of(places: list[Place], node_id: int, security: PeerSecurity) -> dict[Place, ClusterView]:
+    """Ask these nodes, and return the answers of those that describe themselves."""
+    return {place: view for place, view in survey(places, node_id, security).items() if isinstance(view, ClusterView)}

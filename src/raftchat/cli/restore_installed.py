@@ -18,13 +18,14 @@ from raftchat.backup.revived import revived
 from raftchat.cli import installed, output, systemd
 from raftchat.cli.grants import is_interactive
 from raftchat.cli.param_types import GivenPath
-from raftchat.cli.peer_access import known_options, security_of, serving_views
+from raftchat.cli.peer_access import known_options, security_of, views_of
 from raftchat.cli.stopped_node import start_service
 from raftchat.console.exits import NodeFailed
 from raftchat.datadir import identity, joined, lock
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.files import sync_directory
 from raftchat.node.repair.at_start import newest_membership
+from raftchat.node.takeover.fate import has_leader
 from raftchat.node.takeover.verdict import Place
 from raftchat.units import format_cluster
 
@@ -144,8 +145,8 @@ class InstalledRestore:
             output.say(f"The other members were not asked whether they still serve the chat: {error}", err=True)
             return
         places = [Place(node, url) for node, url in self._former_members.items() if node != self.node.id]
-        for place, view in serving_views(places, self.node.id, security).items():
-            if view.cluster_id in (self._source_id, self._replaced_id):
+        for place, view in views_of(places, self.node.id, security).items():
+            if has_leader(view) and view.cluster_id in (self._source_id, self._replaced_id):
                 output.say(f"{place} {_STILL_SERVES}", err=True)
                 if is_interactive():
                     click.confirm("Restore all the same?", abort=True, err=True)

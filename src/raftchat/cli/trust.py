@@ -7,9 +7,10 @@ from contextlib import closing
 
 import click
 
+from raftchat.backup.copies import Copy
 from raftchat.cli import output
 from raftchat.cli.param_types import GivenPath
-from raftchat.cli.peer_access import NotAsked, serving_member
+from raftchat.cli.peer_access import NotAsked, fellow_views
 from raftchat.datadir import identity, incarnation, lock, removed
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.lock import DirectoryLock
@@ -26,10 +27,10 @@ is no leader. Use this command for directories that were copied while all nodes 
 copies after a system change. Trusting a majority of them is enough.
 
 A copy that is older than its node's last write lacks acknowledged messages, and trusting it may lose them on all nodes.
-So the command asks the other members, and trusts nothing while one has a leader. If they are stopped, it cannot know:
-for such a copy, create a new cluster with raft-chat restore.
+So the command asks the other members, and trusts nothing while one has a leader or newer entries. If they are stopped,
+it cannot know: for such a copy, create a new cluster with raft-chat restore.
 
-Exit codes: 0 done, 2 wrong usage, 3 the node runs, or this directory has to recover, 4 corrupt data.
+Exit codes: 0 done, 2 wrong usage, 3 the node runs, or this directory has to recover or is outdated, 4 corrupt data.
 """
 
 
@@ -60,11 +61,26 @@ def trust(directory: str) -> None:
 
 
 def _serving_member(directory: str) -> Place | None:
+    """Return a member from whose cluster this node can recover. Raises StorageError if the copy is known to be old."""
     try:
-        return serving_member(directory)
+        views = fellow_views(directory)
     except NotAsked as error:
         output.say(f"The other members were not asked whether they have gone on: {error}", err=True)
         return None
+    standings = {place: view.standing for place, view in views.items() if view.standing is not None}
+    complete = {place: each for place, each in standings.items() if not each.is_recovering}
+    serving = next((place for place, each in standings.items() if each.has_leader), None)
+    if serving is not None and (len(complete) == len(standings) or 2 * len(complete) > len(views[serving].members)):
+        return serving
+    best = next(Copy(directory).candidates(), None)
+    newest = max(complete, key=lambda place: complete[place].log_end, default=None)
+    if newest is not None and best is not None and complete[newest].log_end > (best.last_term, best.last_index):
+        raise StorageError(
+            f"{newest} has entries that this copy lacks, and too few nodes are left to recover from. To go on with "
+            "all that it has, run `raft-chat recover` there. If all nodes were copied while they were stopped, stop "
+            "that node, and repeat this command"
+        )
+    return None
 
 
 def _chown_to_owner(directory: str) -> None:

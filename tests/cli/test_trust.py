@@ -1,0 +1,40 @@
+"""`raft-chat trust` decides by the other members' answers whether a copy may count."""
+
+import shutil
+
+import pytest
+
+from raftchat.cli import peer_access
+from raftchat.datadir import incarnation
+from raftchat.datadir.cluster_view import ClusterView, Standing
+from tests.support.command_line import invoke
+from tests.support.storage.data_dir import DataDir
+
+URLS = [f"http://127.0.0.1:{node}" for node in (1, 2, 3)]
+SERVES, AHEAD, BEHIND = Standing(9, 99, False, True), Standing(9, 99, False, False), Standing(0, 0, False, False)
+RECOVERS = Standing(9, 99, True, False)
+
+
+@pytest.mark.parametrize(
+    ("standings", "code", "said", "is_trusted"),
+    [
+        pytest.param([], 0, "counts as soon", True, id="all are stopped"),
+        pytest.param([RECOVERS, RECOVERS], 0, "counts as soon", True, id="all are copies"),
+        pytest.param([BEHIND, RECOVERS], 0, "counts as soon", True, id="this copy is the most recent"),
+        pytest.param([SERVES, SERVES], 0, "it recovers", False, id="the others go on"),
+        pytest.param([SERVES, RECOVERS], 3, "`raft-chat recover` there", False, id="a second old copy, at once"),
+        pytest.param([AHEAD, RECOVERS], 3, "`raft-chat recover` there", False, id="a second old copy, later"),
+    ],
+)
+def test_copy_is_trusted_only_if_no_member_is_known_to_have_more(
+    tmp_path, monkeypatch, standings, code, said, is_trusted
+):
+    (original := DataDir(tmp_path / "original", URLS)).post("a", 3)
+    original.close()
+    incarnation.begin(str(original.path), incarnation.NOT_RECOVERING)
+    copy, own = shutil.copytree(original.path, tmp_path / "copy"), original.identity
+    views = [ClusterView(own.cluster_id, own.epoch, 1, own.members, "", standing=each) for each in standings]
+    monkeypatch.setattr(peer_access, "survey", lambda places, *_: dict(zip(places, views, strict=False)))
+    result = invoke("trust", str(copy))
+    assert (result.exit_code, said in " ".join(result.output.split())) == (code, True), result.output
+    assert bool(incarnation.why_recovering(str(copy))) != is_trusted
