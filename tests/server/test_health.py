@@ -192,7 +192,7 @@ def test_a_notice_that_is_refused_is_a_problem_until_it_is_posted(team, monkeypa
 def test_remedy_names_the_server_whose_clock_the_majority_contradicts(team):
     team.reports[3] = {"TimeMs": now_ms() + 365 * DAY_MS}
     (problem,) = team.health()["Problems"]
-    assert ("365 days ahead" in problem["Detail"], "the server of node 3" in problem["Remedy"]) == (True, True)
+    assert ("365 days ahead" in problem["Detail"], "the machine of node 3" in problem["Remedy"]) == (True, True)
 
 
 def test_log_time_ahead_of_the_clocks_is_a_problem(team):

@@ -28,12 +28,19 @@ const withCode = (text) => text.split("`").map((part, at) => (at % 2 ? html`<cod
  * The texts of the button that dismisses a hint or a problem, and of its question.
  * @param {string} code
  */
-export const dismissalTexts = (code) => (code === "paused_since_recover"
-  ? { yes: t("Resume deletion"), question: t("Resume deletion?"), explain: t("Retention and the trash will remove messages for good again.") }
-  : ["off_since_restore", "offsite_ended"].includes(code)
-  // Translators: "Them" are features that are off since a restore, or off-site copies of backups.
-  ? { yes: t("Leave them off"), question: t("Leave them off?"), explain: t("Administrators will not be reminded again. You can still turn them on later.") }
-  : { yes: t("Dismiss"), question: t("Dismiss this hint?"), explain: t("Administrators will not see this hint again unless a backup is restored.") });
+export function dismissalTexts(code) {
+  if (code === "paused_since_recover") {
+    return { yes: t("Resume deletion"), question: t("Resume deletion?"), explain: t("Retention and the trash will remove messages for good again.") };
+  }
+  if (code === "history_ended") {
+    return { yes: t("Dismiss"), question: t("Dismiss this problem?"), explain: t("First export the messages that you need from the other copy.") };
+  }
+  if (["off_since_restore", "offsite_ended"].includes(code)) {
+    // Translators: "Them" are features that are off since a restore, or off-site copies of backups.
+    return { yes: t("Leave them off"), question: t("Leave them off?"), explain: t("Administrators will not be reminded again. You can still turn them on later.") };
+  }
+  return { yes: t("Dismiss"), question: t("Dismiss this hint?"), explain: t("Administrators will not see this hint again unless a backup is restored.") };
+}
 
 /** @param {Problem} problem @param {(code: string) => void} dismiss */
 const problemView = ({ Code, Detail, Remedy, Since, Dismissible }, dismiss) => html`<li>

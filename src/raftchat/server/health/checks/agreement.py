@@ -22,7 +22,7 @@ def _clocks(facts: Facts) -> Iterator[Finding]:
         if abs(skew_ms := member.time_ms - right_ms) > facts.config.clock_skew_max_ms:
             other = next(each.id for each in members if each.time_ms == right_ms)
             agreeing = sum(abs(each.time_ms - right_ms) <= facts.config.clock_skew_max_ms for each in members)
-            where = f"the server of node {member.id}" if 2 * agreeing > len(members) else "both servers"
+            where = f"the machine of node {member.id}" if 2 * agreeing > len(members) else "both servers"
             seconds = round(abs(skew_ms) / 1000)
             skew = f"{seconds} s" if seconds < 2 * _DAY_S else f"{round(seconds / _DAY_S)} days"
             yield Finding(

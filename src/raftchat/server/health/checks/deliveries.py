@@ -99,13 +99,13 @@ def _takeover(facts: Facts) -> Iterator[Finding]:
         steps["retention"] = "repeat any lost change of a retention policy, the rooms' first"
     if rooms := len(facts.state.trash.paused()):
         steps[f"the trash ({rooms} room{'s' * (rooms > 1)})"] = (
-            "take the rooms that should stay out of the trash with `raft-chat room restore NAME`"
+            "bring back the rooms that you want to keep, with `raft-chat room restore NAME`"
         )
     if steps:
         yield Finding(
             "paused_since_recover",
             0,
-            f"Since the cluster was recovered, these remove nothing until you decide: {', '.join(steps)}.",
+            f"Since the cluster was recovered, nothing is removed by {' or '.join(steps)} until you decide.",
             f"First {', and '.join(steps.values())}. Then run `raft-chat dismiss paused_since_recover`.",
         )
 

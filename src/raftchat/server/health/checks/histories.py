@@ -126,7 +126,7 @@ def _how_to_get(node: OtherHistory) -> str:
     is_known = _PLAIN_PATH.fullmatch(node.data_dir)
     command = export_command(node.data_dir if is_known else _SERVICE_DIRECTORY, node.epoch, node.after)
     doubt = "" if is_known else ", or name its own data directory"
-    return f"To get its messages, run `{command}` as root on the server of node {node.node}{doubt}. " + _SECRET
+    return f"To get its messages, run `{command}` as root on the machine of node {node.node}{doubt}. " + _SECRET
 
 
 OF_MEMBER = ()
