@@ -14,10 +14,11 @@ import os
 import subprocess
 import sys
 import time
-from functools import partial
+from functools import cache, partial
 from pathlib import Path
 from typing import Any
 
+import httpx2
 import pytest
 from websockets.sync.client import connect
 
@@ -26,6 +27,7 @@ from bench.alternating import Load, compare_loads
 from bench.bench_rest import POST, cpu_s
 from tests import released
 from tests.support.nodes.cluster import Cluster, new_key
+from tests.support.nodes.people import PASSWORD
 from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.timeout(3600)
@@ -41,9 +43,22 @@ TEXT = "The quick brown fox jumps over the lazy dog, again and again."
 AIM = "its CPU time <= 1.05 ×"
 
 
-def post(cluster: Cluster, *, spread: bool = False) -> wrk.Rate:
+@cache
+def member_header(url: str) -> str:
+    """Register the account that posts at the node with this URL, and return the header of its login."""
+    body = {"User": "bench", "Password": PASSWORD}
+    httpx2.post(f"{url}/users", json=body).raise_for_status()
+    return f"Authorization: Bearer {httpx2.post(f'{url}/login', json=body).json()['Token']}"
+
+
+def post(
+    cluster: Cluster, *, spread: bool = False, connections: int = CONNECTIONS, as_member: bool = False
+) -> wrk.Rate:
     urls = [node.url for node in (cluster if spread else [cluster.leader()])]
-    rate = wrk.run(urls, seconds=SECONDS, connections=CONNECTIONS, method="POST", path="/rooms/bench", body=POST)
+    headers = [member_header(cluster[1].url)] if as_member else []
+    rate = wrk.run(
+        urls, seconds=SECONDS, connections=connections, method="POST", path="/rooms/bench", body=POST, headers=headers
+    )
     time.sleep(BACKGROUND_S)
     return rate
 
@@ -77,6 +92,8 @@ LOADS = {
     WITH_KEY: (3, post),
     "posts to the leader of 3 nodes": (3, post),
     "posts to all 3 nodes": (3, partial(post, spread=True)),
+    "a guest's lone posts, 3 nodes": (3, partial(post, connections=1)),
+    "a member's posts, 3 nodes": (3, partial(post, as_member=True)),
     "posts, 1 node": (1, post),
     "pages of 50, 3 nodes": (3, read),
     "pages of 50, 1 node": (1, read),

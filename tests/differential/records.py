@@ -17,6 +17,7 @@ from raftchat.chat.commands import KIND_DELETE, KIND_EDIT
 from raftchat.chat.messages.keys import META_SIZE_BYTES, Keyed, Keys, Known, digest_of, meta_of
 from raftchat.chat.messages.message import encode_post, members_in
 from raftchat.chat.principals import in_meta
+from raftchat.chat.schedule.commands import KIND_SCHEDULE
 from raftchat.config import Config
 from tests.support.fuzz import Mutator
 
@@ -35,8 +36,9 @@ def _walk(data: bytes) -> tuple[int, list[Keyed], bool] | None:
         at = start + size + -size % 8
         if not kind or at > len(data) or key_size + meta_size > size or any(data[start + size : at]):
             return None
-        if meta_size == META_SIZE_BYTES and kind in (_log.KIND_POST, KIND_EDIT, KIND_DELETE):
-            found.append((index, time_ms, data[start + key_size :][:meta_size]))
+        has_key = META_SIZE_BYTES <= meta_size <= META_SIZE_BYTES + 8  # A principal may follow it.
+        if has_key and kind in (_log.KIND_POST, KIND_EDIT, KIND_DELETE, KIND_SCHEDULE):
+            found.append((index, time_ms, data[start + key_size :][:META_SIZE_BYTES]))
         is_stamped = any((checksum, synced, index, term, time_ms))
         is_proposal &= not is_stamped and kind >= _log.KIND_POST and _HEADER.size + size <= _RECORD_MAX_BYTES
         count += 1
@@ -55,8 +57,9 @@ def fuzz_batches(seed: int) -> Counter[str]:
     random = mutator.random
 
     def record() -> bytes:
-        parts = (random.randbytes(size) for size in (random.randrange(9), random.randrange(50), random.choice((0, 24))))
-        return _log.pack(random.choice((1, 16, 16, 21, 22, 23)), *parts)
+        meta_size = random.choice((0, META_SIZE_BYTES)) + random.choice((0, 0, 1, 8, 9))
+        parts = (random.randbytes(size) for size in (random.randrange(9), random.randrange(50), meta_size))
+        return _log.pack(random.choice((1, 16, 16, 21, 22, 23, KIND_SCHEDULE)), *parts)
 
     for _ in range(1000):
         data = mutator.one_of([b"".join(record() for _ in range(random.randrange(4)))])
