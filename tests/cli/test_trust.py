@@ -1,5 +1,6 @@
 """`raft-chat trust` decides by the other members' answers whether a copy may count."""
 
+import os
 import shutil
 
 import pytest
@@ -19,7 +20,7 @@ RECOVERS = Standing(9, 99, True, False)
     ("standings", "code", "said", "is_trusted"),
     [
         pytest.param([], 0, "counts as soon", True, id="all are stopped"),
-        pytest.param([RECOVERS, RECOVERS], 0, "counts as soon", True, id="all are copies"),
+        pytest.param([RECOVERS, RECOVERS], 0, "has a more recent copy", True, id="all are copies"),
         pytest.param([BEHIND, RECOVERS], 0, "counts as soon", True, id="this copy is the most recent"),
         pytest.param([SERVES, SERVES], 0, "it recovers", False, id="the others go on"),
         pytest.param([SERVES, RECOVERS], 3, "`raft-chat recover` there", False, id="a second old copy, at once"),
@@ -33,8 +34,11 @@ def test_copy_is_trusted_only_if_no_member_is_known_to_have_more(
     original.close()
     incarnation.begin(str(original.path), incarnation.NOT_RECOVERING)
     copy, own = shutil.copytree(original.path, tmp_path / "copy"), original.identity
+    for path in (copy, *copy.iterdir()) if os.geteuid() == 0 else ():
+        os.chown(path, 65534, 65534)
     views = [ClusterView(own.cluster_id, own.epoch, 1, own.members, "", standing=each) for each in standings]
     monkeypatch.setattr(peer_access, "survey", lambda places, *_: dict(zip(places, views, strict=False)))
     result = invoke("trust", str(copy))
     assert (result.exit_code, said in " ".join(result.output.split())) == (code, True), result.output
     assert bool(incarnation.why_recovering(str(copy))) != is_trusted
+    assert (copy / incarnation.FILE_NAME).stat().st_uid == copy.stat().st_uid

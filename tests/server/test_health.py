@@ -443,6 +443,14 @@ def test_backup_that_a_wrong_clock_has_dated_ahead_does_not_hide_an_overdue_one(
     assert team.problems() == []
     team.commit(NoteBackup(2, GoodBackup(now_ms() - 3 * DAY_MS, 5)).command())  # As if that check were so long ago.
     assert team.problems() == [("backup_overdue", None)]
+    team.reports[2] = {"Backup": {"TimeMs": now_ms(), "Index": 5}}
+    assert team.problems() == [("backup_overdue", None)], "also once the wrong date has come"
+
+
+def test_copy_that_a_wrong_clock_has_dated_ahead_does_not_hide_that_the_command_never_runs(team):
+    offsite = {"ExpectedMs": now_ms() - 3 * DAY_MS, "TimeMs": now_ms() + 366 * DAY_MS}
+    team.reports[2] = {"Backup": {"TimeMs": now_ms(), "Index": 5}, "Offsite": offsite}
+    assert team.problems() == [("offsite_failed", 2)]
 
 
 def test_backup_is_still_overdue_after_the_only_server_that_made_any_was_replaced(team):
@@ -662,6 +670,12 @@ def test_another_history_is_announced_at_once_and_again_when_one_of_its_nodes_ho
 def test_history_that_was_killed_is_said_to_hold_perhaps_more_than_its_last_count(team, holds):
     team.reports[2] = {"OtherHistories": [other_history(4, "stopped", holds, IsCountStale=True)]}
     assert "after its last answer is not counted" in team.health()["Problems"][0]["Detail"]
+
+
+def test_member_that_has_missed_the_last_count_of_a_history_does_not_make_it_a_problem(team):
+    team.reports[2] = {"OtherHistories": [other_history(4, "stopped", "")]}
+    team.reports[3] = {"OtherHistories": [other_history(4, "stopped", "", IsCountStale=True)]}
+    assert team.problems() == []
 
 
 @pytest.mark.parametrize(("presence", "is_told"), [("ended", False), ("stopped", False), ("silent", True)])

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from contextlib import closing
+from contextlib import ExitStack, closing, suppress
 
 import click
 
@@ -14,6 +14,8 @@ from raftchat.cli.peer_access import NotAsked, fellow_views
 from raftchat.datadir import identity, incarnation, lock, removed
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.lock import DirectoryLock
+from raftchat.node.takeover import survivor
+from raftchat.node.takeover.fate import has_leader
 from raftchat.node.takeover.verdict import Place
 
 EPILOG = """
@@ -27,8 +29,8 @@ is no leader. Use this command for directories that were copied while all nodes 
 copies after a system change. Trusting a majority of them is enough.
 
 A copy that is older than its node's last write lacks acknowledged messages, and trusting it may lose them on all nodes.
-So the command asks the other members, and trusts nothing while one has a leader or newer entries. If they are stopped,
-it cannot know: for such a copy, create a new cluster with raft-chat restore.
+So the command asks the other members, and trusts nothing while one has a leader, or votes and has newer entries. If
+they are stopped, it cannot know: for such a copy, create a new cluster with raft-chat restore.
 
 Exit codes: 0 done, 2 wrong usage, 3 the node runs, or this directory has to recover or is outdated, 4 corrupt data.
 """
@@ -42,11 +44,11 @@ def trust(directory: str) -> None:
     with output.exit_on_error():
         if identity.load(directory) is None:
             raise StorageError(f"{directory} is not the data directory of a node: it has no identity file")
-        with closing(DirectoryLock(directory)):
+        with closing(DirectoryLock(directory)), ExitStack() as stack:
+            stack.callback(_chown_to_owner, directory)  # Also after a refusal, or the node could not start.
             is_copy = incarnation.resume(directory).recovering in incarnation.LOOKS_COPIED
             serving = _serving_member(directory) if is_copy else None
             trusted = serving is None and incarnation.trust(directory)
-            _chown_to_owner(directory)
     if serving is not None:
         output.say(f"{directory}: nothing to do. {serving} has a leader, so start this node, and it recovers.")
         return
@@ -67,14 +69,20 @@ def _serving_member(directory: str) -> Place | None:
     except NotAsked as error:
         output.say(f"The other members were not asked whether they have gone on: {error}", err=True)
         return None
-    standings = {place: view.standing for place, view in views.items() if view.standing is not None}
+    voters = survivor.read(directory).membership.voters
+    standings = {place: view.standing for place, view in views.items() if view.standing and place.node in voters}
     complete = {place: each for place, each in standings.items() if not each.is_recovering}
-    serving = next((place for place, each in standings.items() if each.has_leader), None)
-    if serving is not None and (len(complete) == len(standings) or 2 * len(complete) > len(views[serving].members)):
+    serving = next((place for place, view in views.items() if has_leader(view)), None)
+    if serving is not None and (len(complete) == len(standings) or 2 * len(complete) > len(voters)):
         return serving
     best = next(Copy(directory).candidates(), None)
-    newest = max(complete, key=lambda place: complete[place].log_end, default=None)
-    if newest is not None and best is not None and complete[newest].log_end > (best.last_term, best.last_index):
+    newer = [place for place, each in standings.items() if best and each.log_end > (best.last_term, best.last_index)]
+    newest = max(newer, key=lambda place: (place in complete, standings[place].log_end), default=None)
+    if newest is not None and newest not in complete:  # Copies that were made together may differ in their ends too.
+        output.say(
+            f"Warning: {newest} has a more recent copy. Trust that one too, before you start this node.", err=True
+        )
+    elif newest is not None:
         raise StorageError(
             f"{newest} has entries that this copy lacks, and too few nodes are left to recover from. To go on with "
             "all that it has, run `raft-chat recover` there. If all nodes were copied while they were stopped, stop "
@@ -88,4 +96,5 @@ def _chown_to_owner(directory: str) -> None:
     if os.geteuid() == 0:
         owner = os.stat(directory)
         for name in (incarnation.FILE_NAME, lock.FILE_NAME):
-            os.chown(os.path.join(directory, name), owner.st_uid, owner.st_gid)
+            with suppress(FileNotFoundError):
+                os.chown(os.path.join(directory, name), owner.st_uid, owner.st_gid)

@@ -99,10 +99,10 @@ class Facts(Struct, frozen=True):
     def _not_dated_ahead(self, node: int, backup: GoodBackup) -> GoodBackup:
         """Date a backup from a clock that was ahead by its first report, or it would hide that no later one is made."""
         latest_ms, noted = self.now_ms + self.config.clock_leap_max_ms, self.state.health.backups.get(node)
-        if backup.time_ms <= latest_ms:
-            return backup
-        is_noted = noted is not None and noted.last_index == backup.last_index and noted.time_ms <= latest_ms
-        return noted if noted and is_noted else backup._replace(time_ms=int(self.now_ms))
+        # The note is itself an entry, so a later backup has a higher index.
+        if noted and noted.last_index == backup.last_index > 0 and noted.time_ms <= latest_ms:
+            return noted if noted.time_ms < backup.time_ms - self.config.clock_leap_max_ms else backup
+        return backup if backup.time_ms <= latest_ms else backup._replace(time_ms=int(self.now_ms))
 
     @property
     def kept_backups(self) -> dict[int, GoodBackup]:

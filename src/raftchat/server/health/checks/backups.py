@@ -66,7 +66,10 @@ def _offsite_failure(facts: Facts, member: Member) -> Iterator[Finding]:
 def _offsite_age(facts: Facts, member: Member) -> Iterator[Finding]:
     """Report a node's command that nothing runs, unless a missing backup explains that."""
     offsite, is_told = member.offsite, ("offsite_failed", member.id) in facts.state.health.open
-    since_ms = max(offsite.expected_ms, offsite.time_ms)
+    latest_ms = facts.now_ms + facts.config.clock_leap_max_ms  # A later time is from a wrong clock, and proves nothing.
+    since_ms = max(
+        (each for each in (offsite.expected_ms, offsite.time_ms) if 0 < each <= latest_ms), default=facts.now_ms
+    )
     if not offsite.expected_ms or offsite.failed_ms or not 0 < facts.config.backup_overdue_ms < facts.now_ms - since_ms:
         return
     if is_told or not (offsite.started_ms or any(_last_backup(facts, member)) or any(_backup_age(facts))):

@@ -28,7 +28,10 @@ def _histories(status: ClusterStatus) -> Iterator[list[OtherHistory]]:
     # A member that has missed a node's end still calls it silent or stopped.
     heard = sorted(
         (each for member in status.members for each in member.other_histories),
-        key=lambda each: (each.presence == "running", each.presence != "silent", each.presence == "ended", each.posts),
+        key=lambda each: (
+            *(each.presence == "running", each.presence != "silent", each.presence == "ended"),
+            *(each.posts, not each.is_count_stale),
+        ),
     )
     nodes = {(each.epoch, each.node): each for each in heard}.values()
     ranked = sorted(
