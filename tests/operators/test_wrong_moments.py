@@ -50,12 +50,16 @@ def day():
 
 
 def settled_chats(day):
-    """Return the chats once exactly one answers, or several do and no node reports `ok`."""
+    """Return the chats once exactly one answers; or several do, none reports `ok`, and the first knows of another."""
 
     def probe():
-        chats = day.chats()
-        verdicts = [health["Verdict"] for node in day.cluster if (health := day.health(node))]
-        return chats if len(chats) == 1 or (chats and "ok" not in verdicts) else None
+        if len(chats := day.chats()) <= 1:
+            return chats
+        healths = {node.id: health for node in day.cluster if (health := day.health(node))}
+        # A mere `member_down` is no reason yet for the operator to stop the other chat.
+        codes = {each["Code"] for node in chats[0] for each in healths.get(node.id, {}).get("Problems", ())}
+        is_told = codes & {"two_histories", "second_chat"}
+        return chats if is_told and all(each["Verdict"] != "ok" for each in healths.values()) else None
 
     return wait_for("one chat answers, or health tells of two", probe, 60, 0.5)
 
