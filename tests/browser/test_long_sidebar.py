@@ -114,6 +114,9 @@ def test_sections_show_and_change_without_a_websocket(new_context, node):
     page.route_web_socket("**/ws*", lambda socket: socket.close())
     page.reload()
     expect(section(page, "Work")).to_have_text(["ops"])
+    # The page's start moves the focus and the rooms' links, and the key must come after both.
+    expect(page.locator("#message")).to_be_focused()
+    expect(page.locator("#rooms .name")).to_have_text(["ops", "general"])
     room_link(page, "general").press("ArrowRight")
     page.get_by_role("menuitem", name="Move to section").click()
     page.get_by_role("menuitemradio", name="Work").click()
