@@ -50,7 +50,7 @@ def day():
 
 
 def settled_chats(day):
-    """Return the chats once exactly one answers; or several do, none reports `ok`, and the first knows of another."""
+    """Wait until one chat answers, or health reports that several do. Return the nodes of each, the largest first."""
 
     def probe():
         if len(chats := day.chats()) <= 1:

@@ -14,7 +14,7 @@ from raftchat.datadir.files import write_durably
 from raftchat.datadir.segment_files import SegmentFile
 
 SKIPPED_IDS = 10**10
-"""How many IDs are skipped. To use as many, the lost entries' record headers alone would have filled 480 GB."""
+"""How many IDs a takeover or a restore skips. No lost log is that long: its record headers would fill 480 GB."""
 _INDEX_MAX = 2**43
 """Half of the IDs that fit into the rows of `log/authors.pyx`, which is enough for 879 gaps."""
 
@@ -25,7 +25,7 @@ def gap_after(last_index: int) -> int:
 
 
 def write_segment(empty: SegmentFile, length: int) -> SegmentFile:
-    """Write a compacted segment without records that begins like `empty`. Durable on return. Raises OSError."""
+    """Durably write the segment that skips `length` IDs, at the place that the header `empty` names. Raises OSError."""
     gap = replace(
         empty,
         path=segment_files.path_of(os.path.dirname(empty.path), empty.sequence, empty.base_index, 1),

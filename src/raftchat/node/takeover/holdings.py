@@ -56,7 +56,7 @@ _KEYS_BY_ACT = {
     KIND_SIGN_ON: {"link": "password", "unlink": "other"},
     KIND_ASSISTANT: {"switch": "other", "consent": "other", "replayed": "revoke"},
 }
-"""The count's key by act, for the kinds of which only some acts count. Logins and token refreshes do not."""
+"""Maps an entry's kind and act to its key in `Holdings.counts`. Other acts, such as logins, are not counted."""
 _STEP_BYTES = 64 * 1024
 """How many bytes of the log are counted per iteration of the event loop."""
 
@@ -112,7 +112,7 @@ class Tally:
             await asyncio.sleep(0)
 
     def _read_older(self, held: Holdings, index: int, last_index: int) -> tuple[list[_log.Entry], int]:
-        """Read entries at or before the last compacted segment, which may be only a takeover's gap in the IDs.
+        """Read old entries from their segment's file. A compacted segment makes the count partial, unless it is a gap.
 
         Returns some entries after `index`, and the index up to which there are no others.
         """

@@ -33,7 +33,7 @@ _RECHECK_SHARE = 1 / 5
 _VISIT_PAUSE_S = 5
 _HOUR_MS = 3_600_000
 _AWAITS_VISITORS_MS = 4 * 24 * _HOUR_MS
-"""How long after an upgrade a route that never worked is excused, so that a visitor can come: a long weekend."""
+"""After an upgrade, an address that the nodes never reached is not called blocked for this long: a long weekend."""
 
 
 class Knowledge(msgspec.Struct):
