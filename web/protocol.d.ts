@@ -1076,6 +1076,7 @@ export type Member = {
   DiskFull?: boolean;
   Waiting?: string;
   Contradicts?: string;
+  RejectsLeader?: string;
   DiffersIn?: "cluster" | "key";
   CalledBy?: string;
   OtherHistories?: OtherHistory[];

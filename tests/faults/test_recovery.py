@@ -15,6 +15,7 @@ from random import Random
 import httpx2
 import pytest
 
+from raftchat.datadir.hard_state import commit_hint
 from tests.faults.hot_copy import Chatter, copy_in_disorder
 from tests.support.nodes.cluster import Cluster, Node, command, raft_chat, tell_the_same
 from tests.support.plain import NO_TLS
@@ -118,6 +119,45 @@ def test_a_directory_that_was_rolled_back_counts_for_nothing_until_the_others_ar
     for node in cluster:
         wait_for("the same everywhere", lambda node=node: texts(node, "general") >= kept, 60)  # type: ignore[misc]
         assert texts(node, "general") - kept <= {"must not be taken"}
+
+
+@pytest.mark.deep
+def test_every_node_names_the_member_that_holds_posts_which_a_disk_snapshot_has_lost(new_cluster):
+    cluster = new_cluster(3).start()
+    leader = cluster.leader()
+    rolled, other = cluster.followers()
+    rolled.stop()
+    snapshot = shutil.copytree(rolled.data_dir, cluster.directory / "snapshot")
+    rolled.start()
+    rolled.wait_ready()
+    other.stop()
+    lost = post_many(leader, "general", 30, "lost ")
+    rolled.kill()
+    wait_for("the commit is stored", lambda: commit_hint(str(leader.data_dir)) == status(leader)["CommitIndex"], 60)
+    leader.kill()
+    # The directory and its hard state keep their inodes, as on a disk that was rolled back.
+    for path in rolled.data_dir.iterdir():
+        if path.is_dir():
+            shutil.rmtree(path)
+    shutil.copytree(snapshot, rolled.data_dir, dirs_exist_ok=True)
+    other.start()
+    rolled.start()
+    rolled.wait_ready()
+    leader.start()
+
+    def told(node):
+        asks = [node.command[0], "status", "--url", node.url]
+        said = subprocess.run(asks, capture_output=True, text=True, check=False)
+        return " ".join(said.stdout.split())
+
+    for node in cluster:
+        wait_for("the member is named", lambda node=node: f"Node {leader.id} rejects the leader" in told(node), 60)
+        assert "raft-chat export" in told(node)
+        assert "raft-chat recover" not in told(node)
+    leader.stop()
+    exported = cluster.directory / "lost.jsonl"
+    subprocess.run([leader.command[0], "export", exported, "--data-dir", leader.data_dir], check=True)
+    assert all(f'"{text}"' in exported.read_text() for text in lost)
 
 
 def test_a_moved_directory_just_works(new_cluster: Callable[..., Cluster]) -> None:

@@ -147,6 +147,6 @@ def test_a_node_that_contradicts_this_one_is_named_with_the_remedy_now_and_then(
     told = [text for level, text in lines(caplog) if level == "ERROR"]
     assert len(told) == 1
     assert f"Node 3 contradicts this node: {what[3]}. " in told[0]
-    assert "start it with an empty --data-dir" in told[0]
+    assert "`raft-chat status` names the one to replace. Keep its directory" in told[0]
     w.check(REPEAT_INTERVAL_MS + 2, Role.FOLLOWER, 1, 0, dict, what)
     assert [level for level, _ in lines(caplog)] == ["ERROR"]

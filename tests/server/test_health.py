@@ -58,6 +58,7 @@ def test_the_verdict_follows_the_reports(team):
         ({"Role": "learner"}, "two_voters", "warning", 0),
         ({"Damage": {"Files": 2, "Reason": "nobody has it"}}, "damage", "warning", 1),
         ({"Contradicts": "entry 5"}, "damage", "warning", 1),
+        ({"RejectsLeader": "entry 5"}, "damage", "warning", 0),
         (failed_read(), "disk_failing", "warning", 1),
         ({"Stuck": "the snapshot keeps failing"}, "maintenance_stuck", "warning", 1),
         ({"Stuck": "the vacuum waits", "DiskFull": True}, "disk_full", "critical", 0),

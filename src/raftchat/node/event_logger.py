@@ -73,9 +73,8 @@ class EventLogger:
                 self._contradicted[node] = now_ms + REPEAT_INTERVAL_MS
                 log.error(
                     "Node %d contradicts this node: %s. The files of one of the two are not those that it wrote, as "
-                    "after a copy was laid over them. It is the one that lags in `raft-chat status`, asked of a node "
-                    "that has a leader: stop that one, and start it with an empty --data-dir; it gets everything from "
-                    "the others",
+                    "after a disk was rolled back. `raft-chat status` names the one to replace. Keep its directory, "
+                    "which may hold acknowledged messages that the others lack",
                     node,
                     what,
                 )

@@ -29,6 +29,7 @@ OWN = frozenset(
         "FailedRead",
         "Upgrade",
         "OtherHistories",
+        "RejectsLeader",
         "MissedOptions",
         "ReplacedCode",
         *("Crashes", "StalledThread"),

@@ -9,6 +9,7 @@ It runs between turns, so it only reads memory and never touches a file.
 `Recovery`: why this member is not complete and what it waits for, or null.
 `DiskFull`: for other members, known only to the leader. `RemovalHeldBack`: only on the leader.
 `Contradicts`: a member's claim that conflicts with this node's state.
+`RejectsLeader`: such a claim of the leader, which this node therefore does not follow. The leader does not know that.
 `FeatureLevel`: the cluster's level; for a member, the highest it understands, or null if it is unreachable.
 """
 
@@ -52,6 +53,8 @@ def status_of(
     disk_full = driver.disk_state[0]
     itself = {"DiskFull": disk_full, **_held_back(status, store), **recovery.as_member()}
     itself |= {"Files": files, **vitals, **workers.internal_error()}
+    if claim := raft.contradictions.get(raft.rejected_leader):
+        itself["RejectsLeader"] = claim
     return {
         "ID": status.node_id,
         "Leader": status.leader,

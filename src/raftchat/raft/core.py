@@ -362,6 +362,11 @@ class Raft:
         return recovery.is_new(self._s)
 
     @property
+    def rejected_leader(self) -> int:
+        """The leader of this term if it has contradicted this node, which then does not follow it. Otherwise 0."""
+        return self._s.following.rejected_leader
+
+    @property
     def contradictions(self) -> Mapping[int, str]:
         """Node → its recent claim that contradicts this node's state. The claim was ignored."""
         s = self._s

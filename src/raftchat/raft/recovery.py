@@ -37,7 +37,7 @@ Without Stable Storage", DISC 2017).
 A disk that was rolled back in place, as by a virtual machine's snapshot, looks like the original, so its member comes
 up with the same incarnation. A follower never removes what it acknowledged in a term. If it lacks that, its leader
 stops counting it and tells it, and it recovers. Until then, for about one heartbeat, it may vote wrongly. After a
-change of leader nobody notices. So this repairs an accident, and is no way to put back a member.
+change of leader only the former leader can notice, by a `Contradiction`. So this is no way to put back a member.
 
 In a new cluster all directories are empty. A member is complete as soon as every other member has said, since this
 one started, that it has no term and no entry (`Raft-Chat-New` in `peers/handshake.py`). A forgotten vote or

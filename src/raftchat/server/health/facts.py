@@ -71,6 +71,11 @@ class Facts(Struct, frozen=True):
         return self.lag_ms.get(member.id, 0) > self.config.member_lag_max_ms
 
     @property
+    def rejects_leader(self) -> bool:
+        """Whether the node that answers does not follow the leader, because their logs contradict each other."""
+        return any(each.rejects_leader for each in self.status.members if each.id == self.status.id)
+
+    @property
     def majority(self) -> int:
         return len(self.status.voters) // 2 + 1
 
@@ -81,6 +86,7 @@ class Facts(Struct, frozen=True):
             member
             for member in self.status.voters
             if not (self.is_down(member) or member.recovering or member.disk_full or self.is_behind(member))
+            and not member.rejects_leader
         ]
         return max(0, len(able) - self.majority) if self.status.leader else 0
 

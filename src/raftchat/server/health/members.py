@@ -133,6 +133,7 @@ class Member(Shape):
     time_ms: int = 0
     options: Options | None = None
     missed_options: tuple[str, ...] = ()
+    rejects_leader: str = ""
     replaced_code: str = ""
     disk: MemberDisk | None = None
     flushing_ms: int = 0

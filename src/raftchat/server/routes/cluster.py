@@ -398,6 +398,7 @@ def _member_shape() -> Json:
                 "type": "string",
                 "description": "A claim of the member that contradicts this node's state.",
             },
+            "RejectsLeader": text | {"description": "A claim of the leader that contradicts the member's own state."},
             "DiffersIn": {"enum": ["cluster", "key"], "description": "Why the node at its URL refuses this one."},
             "CalledBy": text | {"description": "A node of another cluster that takes this single node for its member."},
             "OtherHistories": {

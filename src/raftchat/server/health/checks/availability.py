@@ -39,6 +39,8 @@ def _availability(facts: Facts, member: Member) -> Iterator[Finding]:
             f"This may be a second chat: the cluster at {member.called_by} still has node {member.id} as its member.",
             f"To keep this chat, stop that cluster's nodes. To return to that cluster, stop this node, {_START_EMPTY}",
         )
+    elif member.rejects_leader:
+        return  # It looks down or behind, but `damage` has the remedy.
     elif facts.is_down(member) and _has_other_history(facts, member):
         yield Finding(
             "member_down",
@@ -91,13 +93,18 @@ def _quorum(facts: Facts) -> Iterator[Finding]:
     voters = facts.status.voters
     if not facts.status.leader:
         up = sum(not facts.is_down(member) for member in voters)
+        remedy = (
+            "Start the missing nodes, and check the network. If they are lost for good, run `raft-chat recover` as "
+            "root on a server that is left. It says what may be lost, and asks before it changes anything."
+        )
+        if facts.rejects_leader:
+            remedy = "The others have a leader, which this node rejects. Replace this node's directory."
         yield Finding(
             "no_leader",
             0,
             f"Node {facts.status.id} has no leader, so nobody can post there. It reaches {up} of "
             f"{counted(len(voters), 'voter')}, and needs {facts.majority}.",
-            "Start the missing nodes, and check the network. If they are lost for good, run `raft-chat recover` as "
-            "root on a server that is left. It says what may be lost, and asks before it changes anything.",
+            remedy,
             True,
         )
     if len(voters) == 2:

@@ -7,6 +7,8 @@ from collections.abc import Iterator
 from raftchat.server.health.facts import Facts, Finding, counted, format_time
 from raftchat.server.health.members import Member
 
+_EXPORT = "Keep the moved directory: `raft-chat export lost.jsonl --data-dir DIRECTORY` writes its messages to a file."
+
 
 def _damage(facts: Facts, member: Member) -> Iterator[Finding]:
     replace = (
@@ -14,9 +16,16 @@ def _damage(facts: Facts, member: Member) -> Iterator[Finding]:
         "only two voters it must be removed first and then added again. Replace no other directory until "
         "`raft-chat status --wait` returns, or files may be lost."
     )
-    if member.contradicts:
+    if member.rejects_leader:
+        detail = (
+            f"Node {member.id} rejects the leader: {member.rejects_leader}. Some member's disk was rolled back or its "
+            f"files were overwritten, so node {member.id} may hold the only copy of acknowledged messages."
+        )
+        yield Finding("damage", member.id, detail, f"On node {member.id}, {replace} {_EXPORT}")
+    elif member.contradicts and not facts.rejects_leader:
         detail = f"Node {member.id} contradicts node {facts.status.id}: {member.contradicts}."
-        yield Finding("damage", member.id, detail, f"Find the node that lags in `raft-chat status`, and {replace}")
+        remedy = f"Find the node that lags in `raft-chat status`, and {replace} {_EXPORT}"
+        yield Finding("damage", member.id, detail, remedy)
     elif member.damage.files:
         why = f"The repair fails: {member.damage.reason}." if member.damage.reason else "The repair is under way."
         remedy = f"Start all other nodes, which have the data for the repair. If the damage stays, {replace}"
