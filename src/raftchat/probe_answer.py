@@ -1,4 +1,4 @@
-"""The text with which port 80 of a node with `--domain` says which node it is, and of which history."""
+"""The answer to a probe of port 80, by which a node with `--domain` names its cluster, its id and its epoch."""
 
 from __future__ import annotations
 

@@ -125,7 +125,7 @@ def keep_copy(path: str) -> str:
 
 
 def _flush_names(folder: str) -> None:
-    """Make the folder's new file survive a power cut, unless the user may only write there."""
+    """Fsync the folder, so that its new file survives a power cut. Skipped if the user may not read the folder."""
     with contextlib.suppress(PermissionError):
         fd = os.open(folder or ".", os.O_RDONLY | os.O_DIRECTORY)
         try:

@@ -20,7 +20,7 @@ print(datetime(2027, 1, 15, tzinfo=zone_named("America/Vancouver")).strftime("%z
 
 @pytest.mark.parametrize(("release", "offset"), [("2025b", "-0700"), (None, "-0700"), ("2999a", "-0800")])
 def test_system_time_zones_are_used_only_if_newer_than_tzdata(tmp_path, release, offset):
-    """Vancouver has kept summer time since 2026. This system has it change with Los Angeles, as it did before."""
+    """Vancouver stays on summer time since 2026. The fake system database still has its old rules, Los Angeles's."""
     (tmp_path / "America").mkdir()
     shutil.copy(Path(tzdata.__file__).with_name("zoneinfo") / "America/Los_Angeles", tmp_path / "America/Vancouver")
     if release:

@@ -17,7 +17,7 @@ def name(text, *, replacing):
 
 
 def invoke(monkeypatch, command, arguments, answer, typed=None):
-    """Run a command against a node that always gives this answer. Returns its result, and the paths of its changes."""
+    """Run a command against a node that always gives `answer`. Return the result, and the paths of its writes."""
     sent = []
     monkeypatch.setattr(
         api, "ask", lambda url, path, method="GET", *_: answer if method == "GET" else sent.append(path)

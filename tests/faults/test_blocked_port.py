@@ -60,7 +60,7 @@ def test_three_servers_report_a_blocked_port_until_a_visitor_gets_through():
             wait_for_access(second, "'blocked'")
             assert "critical" in said(second, "status", "--check", code=1)
         wait_for_access(second, "'confirmed'")
-        with blocked([third], "10.0.0.0/29"):  # The nodes, and not the hub.
+        with blocked([third], "10.0.0.0/29"):  # Blocks the nodes' addresses, but not the hub's.
             wait_for_access(first, "'blocked'")
             assert "warning" in said(first, "status")
             net.request(third, "GET", "/team/check").raise_for_status()

@@ -138,7 +138,7 @@ def test_root_leaves_no_temporary_file_that_the_node_could_not_replace(disk):
 
 @pytest.fixture
 def node(new_cluster, disk):
-    """A node on `disk` with several segments: the first hold the room `old`, and a quarter of the rest is `stays`."""
+    """A node on `disk` with several segments. The first ones hold the room `old`; `stays` has a quarter of the rest."""
     node = new_cluster(1, "--segment-size", "2MiB")[1]
     node.command = [*AS_USER, *node.command, "--data-dir", str(disk / "node")]
     node.start()

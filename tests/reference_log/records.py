@@ -145,7 +145,7 @@ def principal_size(header: Header) -> int:
 
 
 def blank(record: Buffer, segment_id: int) -> bytes:
-    """The record of a post without its text and principal, else as it is; it is checksummed under the segment's id."""
+    """Return the record checksummed under `segment_id`. A post loses its text and principal; others keep theirs."""
     header = read_header(record, 0)
     start = RECORD_HEADER_BYTES + header.key_size + header.meta_size
     size = RECORD_HEADER_BYTES + header.body_size - start

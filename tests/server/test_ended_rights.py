@@ -1,4 +1,4 @@
-"""A write is refused if its entry follows the end of its right, although its worker had not yet heard of that end."""
+"""A write is refused if the log revokes its right first, even if the worker had not yet applied the revocation."""
 
 from __future__ import annotations
 

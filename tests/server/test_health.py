@@ -442,7 +442,7 @@ def test_backup_that_a_wrong_clock_has_dated_ahead_does_not_hide_an_overdue_one(
     team.check()
     assert team.state.health.backups[2].time_ms == pytest.approx(now_ms(), abs=60_000)
     assert team.problems() == []
-    team.commit(NoteBackup(2, GoodBackup(now_ms() - 3 * DAY_MS, 5)).command())  # As if that check were so long ago.
+    team.commit(NoteBackup(2, GoodBackup(now_ms() - 3 * DAY_MS, 5)).command())  # Backdate the first report.
     assert team.problems() == [("backup_overdue", None)]
     team.reports[2] = {"Backup": {"TimeMs": now_ms(), "Index": 5}}
     assert team.problems() == [("backup_overdue", None)], "also once the wrong date has come"

@@ -38,7 +38,7 @@ ONLY_PORT_80, SILENT = Attempt("no answer", node=1), Attempt("no answer")
 
 
 def after(*rounds, target=ADDRESS, visits=None, serves=True, last=(), members=MEMBERS, **more):
-    """Return the routes after these checks, a second apart. Each has the attempts of the nodes 1, 2 and so on."""
+    """Return the routes after these rounds of checks, a second apart. A round has one attempt per node, from node 1."""
     for number, attempts in enumerate(rounds):
         reports = {node: Report(serves, {target: each}) for node, each in enumerate(attempts, 1) if each}
         last = judge([target], reports, last, visits or {}, NOW_MS + 1000 * number, members, **more)

@@ -1,4 +1,4 @@
-"""Which of two histories ends by itself, what is counted of each, and which signs of life forbid a takeover."""
+"""Which of two histories ends by itself, how their holdings are counted, and which signs of life forbid a takeover."""
 
 from __future__ import annotations
 

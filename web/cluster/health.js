@@ -51,7 +51,11 @@ const problemView = ({ Code, Detail, Remedy, Since, Dismissible }, dismiss) => h
   ${Dismissible && html`<button type="button" @click=${() => dismiss(Code)}>${dismissalTexts(Code).yes}</button>`}
 </li>`;
 
-/** A blocked address is among the problems, and an older server tells nothing. @param {Health["PublicAccess"] | undefined} access */
+/**
+ * Shows whether public access was checked. Shows nothing for a blocked address, which is listed among the problems,
+ * or for an older server, which sends no `access`.
+ * @param {Health["PublicAccess"] | undefined} access
+ */
 const accessView = (access) => access && access.State !== "blocked" && html`<li id="public-access">
   <strong>${access.State === "confirmed" ? t("The servers reach the chat's public addresses.") : t("Access from outside has not been checked.")}</strong>
   <span lang="en" dir="ltr">${withServers(access.Detail)}</span>

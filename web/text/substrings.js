@@ -1,11 +1,11 @@
-// Finds many strings in a text at once, in a time that grows only with the text plus the strings (Aho-Corasick).
+// Finds many strings in a text at once, in time linear in the length of the text plus the strings (Aho-Corasick).
 
 /**
- * A beginning of one of the strings. `fallback` is the longest other beginning that it ends with.
+ * A node of the trie: a prefix of one of the strings. `fallback` is its longest proper suffix that is also a prefix.
  * @typedef {{ next: Map<string, Prefix>, fallback?: Prefix, whole?: string }} Prefix
  */
 
-/** Returns a function that gives those of the strings that a text contains. @param {string[]} strings */
+/** Returns a function that finds which of `strings` a text contains. @param {string[]} strings */
 export function substringFinder(strings) {
   /** @type {Prefix} */
   const root = { next: new Map() };

@@ -9,7 +9,7 @@ from raftchat.chat.state import ChatState
 
 
 def revived(restored: str, last_index: int, replaced: str) -> list[str]:
-    """Return a line for each account that has lost a right in the directory `replaced`, and has it in `restored`.
+    """Return a line for each account to which the restore gives back a right that it had lost in `replaced`.
 
     `last_index`: the last entry that was restored. Empty if `replaced` ends before that, or cannot be read.
     """

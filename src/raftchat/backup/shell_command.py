@@ -62,7 +62,7 @@ def check(command: str) -> None:
 
 
 def hides_failures(command: str) -> bool:
-    """Return whether the command has a pipeline without `pipefail`, in which only the last program can fail."""
+    """Return whether the command has a pipeline without `pipefail`, which hides failures before the last program."""
     return bool(re.search(r"(?<!\|)\|(?!\|)", command)) and "pipefail" not in command
 
 

@@ -136,7 +136,7 @@ def advance(
 
 
 def leave_out(state: ChatState, source: Source, entry: Entry) -> None:
-    """Pass the next entry without its effect. A node may do so only if all nodes do, or the states would differ."""
+    """Skip the next entry without applying its effect. All nodes must skip it, or their states would differ."""
     assert entry.index == state.applied_index + 1, (entry.index, state.applied_index)
     room = state.room(entry.key) if entry.kind == KIND_POST else None
     if room is None:

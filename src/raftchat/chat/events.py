@@ -149,7 +149,7 @@ class Restored(NamedTuple):
 
 
 class TakenOver(NamedTuple):
-    """`raft-chat recover` has made one node the cluster's only member. Unlike a restore, that ends no session."""
+    """`raft-chat recover` has made one node the cluster's only member. Unlike a restore, a takeover ends no session."""
 
     node: int
     ended_epoch: int
@@ -164,9 +164,9 @@ class SettingTimeBack(NamedTuple):
 
 
 class TimeSetBack(NamedTuple):
-    """The log's time has gone back (`set_backs.py`). A part that compares a stored time with it must move that time.
+    """The log's time was set back (`set_backs.py`). Each part must adjust the times that it compares with log time.
 
-    What had ended by `from_ms` must stay ended, and nothing may last longer by the clock's error.
+    What had expired by `from_ms` must stay expired, and the clock's error must not extend any lifetime.
     """
 
     entry_index: int
@@ -185,11 +185,11 @@ class TimeSetBack(NamedTuple):
         return min(time_ms, max(1, time_ms - (self.from_ms - self.to_ms)))
 
     def end(self, ends_ms: int, made_ms: int) -> int:
-        """Return the corrected expiry of an item made at `made_ms`. It is shifted only if the wrong clock dated it."""
+        """Return an item's corrected expiry, which is shifted only if the wrong clock dated `made_ms`."""
         return self.shifted(ends_ms) if made_ms > self.to_ms else self.fixed_end(ends_ms)
 
     def fixed_end(self, ends_ms: int) -> int:
-        """Return the corrected expiry for a fixed date: unchanged, but not in the future if it had been reached."""
+        """Return the corrected expiry for a fixed date: unchanged, but capped at the present if it had passed."""
         return ends_ms if ends_ms > self.from_ms else self.past(ends_ms)
 
 

@@ -64,7 +64,7 @@ def refusal(state: ChatState, entry: Entry) -> str | None:
         return None
     verdict = _judge(state, principal, entry.key, entry.time_ms)
     if verdict in ("room_private", "room_in_trash") and entry.kind != KIND_POST:
-        return "message_not_found"  # As a worker answers an edit or a reaction in a hidden room.
+        return "message_not_found"  # A worker gives the same error for an edit or reaction in a hidden room.
     if verdict == "name_registered" and not _has_new_accounts_name(state, principal >> _KIND_BITS, entry):
         return None
     return verdict if isinstance(verdict, str) else None
@@ -86,7 +86,7 @@ class ValidPrincipals:
         self.in_room.clear()
 
     def learn(self, state: ChatState, principal: int, key: bytes, time_ms: int) -> bool:
-        """Return whether the principal may post in a room up to that log time, and cache it if so."""
+        """Return whether the principal may post in the room `key` until `time_ms`, and cache a positive answer."""
         if isinstance(verdict := _judge(state, principal, key, time_ms), str):
             return False
         if len(self.in_public) + len(self.in_room) >= _CACHED_MAX:
@@ -144,7 +144,10 @@ def _guest_refusal(state: ChatState, unknown_from: int, key: bytes) -> str | Non
 
 
 def _has_new_accounts_name(state: ChatState, unknown_from: int, post: Entry) -> bool:
-    """Whether the post uses exactly the name of a new account. Look-alikes depend on a node's version of Unicode."""
+    """Whether a guest's post has exactly the name of an account whose ID is `unknown_from` or higher.
+
+    Look-alike names are not compared, because the result would depend on the node's version of Unicode.
+    """
     try:
         user = orjson.loads(b"{%b}" % post.value).get("User")
     except ValueError:
@@ -166,5 +169,5 @@ def _hidden(state: ChatState, account: Account | None, key: bytes) -> str | None
     """Return the error code if the account, or a guest, may not read the room."""
     if key not in state.access.rooms if account is None else state.may_read(account.id, key):
         return None
-    # An external person gets one answer for all names, so that it does not tell which exist.
+    # An external person always gets `room_private`, so the error does not reveal which rooms exist.
     return "room_in_trash" if key in state.trash.rooms and not (account and account.is_external) else "room_private"

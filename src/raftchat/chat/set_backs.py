@@ -41,7 +41,7 @@ class SetBack(NamedTuple):
 
 class SetBacks(Part):
     member = "SetBacks"
-    # A restored log has the same dates.
+    # A restore leaves the set-backs in place, because the restored log keeps its dates.
     unaffected_by = OF_EVERY_PART
 
     def __init__(self, journal: Journal) -> None:
@@ -65,15 +65,15 @@ class SetBacks(Part):
         return time_ms
 
     def latest_ms(self, time_ms: int) -> int:
-        """Return the latest time that it may really be, in case the last set-back came from a clock that is behind."""
+        """Return the latest possible true time for `time_ms`, if the last set-back came from a clock that is behind."""
         if not self.all or (last := self.all[-1]).is_certain or time_ms >= last.from_ms:
             return time_ms
         return time_ms + last.from_ms - last.to_ms
 
     def exported_until_ms(self, index: int, now_ms: int) -> int | None:
-        """Return the latest date that an export gives this entry, or None for any.
+        """Return the cap on this entry's date in an export, or None if there is no cap.
 
-        An uncertain correction counts only until the present is back at its former time: the dates may have been true.
+        An uncertain set-back caps dates only until `now_ms` reaches its `from_ms`, because they may have been true.
         """
         held = (each for each in self.all if index < each.entry_index and (each.is_certain or now_ms < each.from_ms))
         return min((each.to_ms for each in held), default=None)
@@ -95,8 +95,8 @@ class SetBacks(Part):
     def certainly_older(self, before_ms: int, now_ms: int) -> tuple[int, int]:
         """Return a date and an index: an entry with an earlier date, or a lower index, is older than `before_ms`.
 
-        An uncertain correction may have come from a clock that was behind. So it makes no entry older once the
-        present has reached the former time, and the dates between its two times then prove nothing.
+        An uncertain set-back may have come from a clock that was behind. Once `now_ms` reaches its `from_ms`, it no
+        longer ages the entries before it, and dates between its `to_ms` and `from_ms` do not prove an entry's age.
         """
         below = 0
         for each in reversed(self.all):

@@ -210,7 +210,7 @@ class ChatState:
             del self._refusals[next(iter(self._refusals))]
 
     def refuse_write(self, index: int, why: str) -> None:
-        """Have the proposal of this entry fail with the `Failure` that is named after the code."""
+        """Record that the entry was refused, so that its proposal fails with the `Failure` for the error code `why`."""
         self.refused_writes[index] = why
         if len(self.refused_writes) > _REFUSALS_MAX:
             del self.refused_writes[next(iter(self.refused_writes))]

@@ -13,7 +13,7 @@ from pathlib import Path
 
 
 def zone_named(name: str) -> tzinfo:
-    """Return the zone of that name, or UTC without a name and for one that this machine does not know."""
+    """Return the named time zone. Return UTC if the name is empty or unknown to this machine."""
     try:
         return _zone_class()(name) if name else UTC
     except (KeyError, ValueError, OSError):
@@ -32,7 +32,7 @@ def _zone_class() -> Callable[[str], tzinfo]:
 
 
 def newest_first(folders: Sequence[str]) -> list[str]:
-    """Sort folders of zones by their release, such as 2026b. One that does not name its release comes last."""
+    """Sort time zone databases by release (such as 2026b), newest first. Those without a release come last."""
     return sorted(folders, key=_release, reverse=True)
 
 

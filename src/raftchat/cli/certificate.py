@@ -101,7 +101,7 @@ def _replace(url: str, revoke: bool) -> None:
 
 
 def _continues(found: dict[str, Any], revoke: bool) -> bool:
-    """Ask on a terminal whether to continue an unfinished replacement, rather than spend new certificates again."""
+    """Ask on a terminal whether to continue an unfinished replacement, since starting over uses up certificates."""
     done = [each["Name"] for each in found["Names"] if each["ExpiresAt"] and not each["Replacing"]]
     # With `revoke`, an unfinished replacement that revokes nothing must not be continued instead.
     if not (done and _unfinished(found) and (found["Revoking"] or not revoke) and is_interactive()):

@@ -54,7 +54,7 @@ def _backup_run(config: Config, data_dir: str, timeout_ms: int) -> BackupRun:
 
 
 def _awaits_first_copy(config: Config, data_dir: str, newest: datetime) -> bool:
-    """Whether the chat has been used since a backup that was too empty to be copied off the machine."""
+    """Whether the first off-site copy is due: the newest backup was empty and not copied, but the chat is in use."""
     backup = rotation.path_at(Path(config.backup_dir), newest)
     return bool(config.after_backup) and is_empty(str(backup)) and not is_empty(data_dir)
 

@@ -1,4 +1,4 @@
-"""Tells after a restore which options of the copied node to give again."""
+"""Prints, after a restore, the options of the backed-up node that the administrator has to set again."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from raftchat.datadir import saved_options
 
 
 def tell(data_dir: str, installed: Collection[str] | None = None) -> None:
-    """Print the options of the copied node. With `installed`, the service's options, only those that it lacks."""
+    """Print the backed-up node's options, except those in `installed`, which the service already has."""
     former = saved_options.load(data_dir, saved_options.FORMER)
     if not former:
         output.echo("this copy does not record its node's options: add them, such as keys and sign-on")

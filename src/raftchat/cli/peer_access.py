@@ -1,4 +1,4 @@
-"""Finds out where a stopped node's peers are, and how to prove to them that a command speaks for that node."""
+"""Finds a stopped node's peers, and the key or certificates with which a command authenticates as that node."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ class NotAsked(Exception):
 
 
 def directory_and_service(data_dir: str | None) -> tuple[str, installed.InstalledNode | None]:
-    """Return the data directory, and the installed node if the directory is that node's."""
+    """Return the data directory and, if the installed service uses that directory, the installed node."""
     node = installed.node() if data_dir is None or os.access(systemd.CONFIG, os.R_OK) else None
     if node is not None and (data_dir is None or os.path.realpath(data_dir) == os.path.realpath(node.data_dir)):
         return node.data_dir, node
@@ -60,13 +60,13 @@ def security_of(url: str, options: dict[str, Any]) -> PeerSecurity:
 
 def other_members(found: Survivor, options: dict[str, Any]) -> list[Place]:
     own = found.own
-    # The options may name members that a node which is still catching up has not met in its log.
+    # The options may name members that are not yet in the log of a node that is catching up.
     urls = {url: node for node, url in (*enumerate(options["cluster"], 1), *found.membership.members.items())}
     return [Place(node, url) for url, node in urls.items() if url and url != own.own_url and node != own.member_id]
 
 
 def fellow_views(directory: str) -> dict[Place, ClusterView]:
-    """Return the answers of the stopped node's fellow members that are of its history. Raises NotAsked."""
+    """Ask a stopped node's peers for their views, and return those of its cluster and epoch. Raises NotAsked."""
     try:
         found, recorded = survivor.read(directory), saved_options.load(directory)
         options = {name: recorded[name] for name in _CREDENTIALS if name in recorded}
@@ -79,5 +79,5 @@ def fellow_views(directory: str) -> dict[Place, ClusterView]:
 
 
 def views_of(places: list[Place], node_id: int, security: PeerSecurity) -> dict[Place, ClusterView]:
-    """Ask these nodes, and return the answers of those that describe themselves."""
+    """Ask these nodes for their view of the cluster, and return the views of those that answer with one."""
     return {place: view for place, view in survey(places, node_id, security).items() if isinstance(view, ClusterView)}

@@ -45,7 +45,7 @@ def trust(directory: str) -> None:
         if identity.load(directory) is None:
             raise StorageError(f"{directory} is not the data directory of a node: it has no identity file")
         with closing(DirectoryLock(directory)), ExitStack() as stack:
-            stack.callback(_chown_to_owner, directory)  # Also after a refusal, or the node could not start.
+            stack.callback(_chown_to_owner, directory)  # Also after a refusal: root's files would block the node.
             is_copy = incarnation.resume(directory).recovering in incarnation.LOOKS_COPIED
             serving = _serving_member(directory) if is_copy else None
             trusted = serving is None and incarnation.trust(directory)
@@ -63,7 +63,10 @@ def trust(directory: str) -> None:
 
 
 def _serving_member(directory: str) -> Place | None:
-    """Return a member from whose cluster this node can recover. Raises StorageError if the copy is known to be old."""
+    """Return a serving member from which this node can recover, or None.
+
+    Raises StorageError if recovery is impossible, and another member has entries that this copy lacks.
+    """
     try:
         views = fellow_views(directory)
     except NotAsked as error:
@@ -78,7 +81,7 @@ def _serving_member(directory: str) -> Place | None:
     best = next(Copy(directory).candidates(), None)
     newer = [place for place, each in standings.items() if best and each.log_end > (best.last_term, best.last_index)]
     newest = max(newer, key=lambda place: (place in complete, standings[place].log_end), default=None)
-    if newest is not None and newest not in complete:  # Copies that were made together may differ in their ends too.
+    if newest is not None and newest not in complete:  # Even copies made together may end at different entries.
         output.say(
             f"Warning: {newest} has a more recent copy. Trust that one too, before you start this node.", err=True
         )

@@ -90,7 +90,7 @@ def _free_bytes(data_dir: str) -> int:
 
 
 def spend(data_dir: str) -> None:
-    """Free the reserved space. The parts stay if their blocks would only go to root. Raises OSError."""
+    """Free the ballast's space. Its parts are kept if their blocks would only refill root's reserve. Raises OSError."""
     os.truncate(os.path.join(data_dir, FILE_NAME), SPENT_BYTES)
     if _free_bytes(data_dir):
         for _, path in ballast_parts.listed(data_dir):

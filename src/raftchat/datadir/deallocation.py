@@ -57,9 +57,9 @@ def free_unused_tail(path: str, used_bytes: int) -> None:
 
 
 def make_empty_with_blocks(path: str, size_bytes: int) -> None:
-    """Create an empty file that has blocks for that size. Raises OSError; then there is no file."""
+    """Create an empty file with `size_bytes` of preallocated blocks. Raises OSError, and then leaves no file."""
     with contextlib.suppress(FileNotFoundError):
-        os.unlink(path)  # A copy may have a hard link to it.
+        os.unlink(path)  # Not truncated, because a copy of the directory may have a hard link to the file.
     fd = os.open(path, os.O_RDWR | os.O_CREAT | os.O_EXCL | os.O_CLOEXEC, 0o600)
     try:
         _fallocate(fd, _KEEP_SIZE, 0, size_bytes)

@@ -1,4 +1,4 @@
-"""What a node says of its history, and its notes on other histories of its cluster (`node/takeover/histories.py`).
+"""Describes a node's history, and stores its notes on the cluster's other histories (`node/takeover/histories.py`).
 
 | file | content |
 |---|---|
@@ -52,7 +52,7 @@ class Fork(Struct, frozen=True):
 
 
 class Holdings(Struct):
-    """What people have written in one history since it parted from another."""
+    """Counts of the posts and changes that only one history has, because they were made after the fork."""
 
     after: int
     """The last entry that both share."""
@@ -68,7 +68,7 @@ class Holdings(Struct):
         parts = []
         for key, nouns in _NOUNS.items():
             if count := self.counts.get(key):
-                # A later ID means another account in the other history, or none.
+                # An account created after the fork has no name here: the other history may have reused its ID.
                 names = [name_of(id) for each, id in self.accounts if each == key and id <= self.after]
                 named = f" ({', '.join(filter(None, names))})" if any(names) else ""
                 parts.append(f"{count} {nouns[count != 1]}{named}")
@@ -78,7 +78,7 @@ class Holdings(Struct):
 
 
 class History(Struct):
-    """What a node tells the nodes of another epoch of its cluster."""
+    """A node's description of its own history, which it sends to the nodes of another epoch of its cluster."""
 
     cluster_id: str
     node: int
@@ -98,7 +98,7 @@ class History(Struct):
 
 
 class OtherNode(Struct, rename="pascal"):
-    """A node of another history, as it was last heard."""
+    """The last known state of a node that belongs to another history."""
 
     epoch: int
     node: int
@@ -135,7 +135,7 @@ class Addresses(Struct):
 
 
 def export_command(data_dir: str, epoch: int, after: int) -> str:
-    """Return the command that writes the messages of that epoch which follow the entry `after`. 0: all of them."""
+    """Return the command that exports the epoch's messages after the entry `after`. With 0, it exports all messages."""
     only = ["--epoch", str(epoch), "--after", str(after)] if after else []
     return shlex.join(["raft-chat", "export", "lost.jsonl", *only, "--data-dir", data_dir])
 

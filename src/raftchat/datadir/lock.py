@@ -147,7 +147,7 @@ def is_rotated_backup(directory: str) -> bool:
 
 
 def advice_for_folder(directory: str) -> str:
-    """Return the end of an error message if `directory` is a folder of dated backups, and else an empty string."""
+    """Return advice to append to an error if `directory` is a folder of dated backups, and else an empty string."""
     is_folder = os.path.exists(os.path.join(directory, OF_ROTATION))
     return f". It is a folder of backups: name one, such as {os.path.join(directory, 'latest')}" if is_folder else ""
 

@@ -25,9 +25,9 @@ def read(data_dir: str, name: str, shape: type[T]) -> T | None:
 
 
 def write(data_dir: str, name: str, value: object, *, durably: bool = False) -> None:
-    """Replace the file. Raises OSError.
+    """Replace the note `name` in the data directory with `value`. Raises OSError.
 
-    A command writes `durably`, since nothing would write its note again. A node must not wait for the disk.
+    Commands pass `durably`, since nothing would rewrite a lost note. Nodes do not, as they must not wait for the disk.
     """
     fd, temporary = tempfile.mkstemp(".tmp", f"{name}.", data_dir)
     try:

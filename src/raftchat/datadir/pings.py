@@ -17,7 +17,7 @@ _ERROR = "ping-error"
 
 
 def pause(data_dir: str) -> None:
-    """Stop the pings until the administrator deletes the note. Durable on return. Raises OSError."""
+    """Write the note that pauses `--ping-url` until the administrator deletes it. Durable on return. Raises OSError."""
     text = b'"Delete this file to let the restored node request its --ping-url."'
     write_durably(os.path.join(data_dir, PAUSED), text)
 

@@ -53,14 +53,14 @@ def copy(source: str, destination: str, name: str = FILE_NAME) -> None:
 
 
 def missed(data_dir: str) -> list[str]:
-    """Return the names of the options that the node had before its restore, that matter, and that it lacks now."""
+    """Return the names of the options in `_MISSED` that the node had before its restore and lacks now."""
     former = load(data_dir, FORMER)
     present: Collection[str] = load(data_dir) if former else ()
     return [name for name in former if name.startswith(_MISSED) and name not in present] if present else []
 
 
 def as_flags(options: Mapping[str, Any]) -> list[str]:
-    """Write each option as on a command line."""
+    """Return the options as command-line flags, with their values quoted for a shell."""
     flags = []
     for name, value in options.items():
         if value is True:

@@ -57,7 +57,7 @@ def files_folder(destination: str) -> Path:
 def export(
     data_dir: str, destination: str, on_progress: OnProgress, *, seen_by: str | None = None, after: int = 0
 ) -> Written:
-    """The node may be running. Raises StorageError, LogError, OSError, BadEntry.
+    """Export a data directory, whose node may be running. Raises StorageError, LogError, OSError, BadEntry.
 
     `seen_by`: only what this account may read; empty: only public rooms. `after`: only the messages with a higher ID.
     """

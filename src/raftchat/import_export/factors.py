@@ -22,7 +22,7 @@ class Factors(msgspec.Struct):
 
 
 def checked_factors(account: Account, given: dict[str, Any]) -> Factors:
-    """Parse an account's exported factors. Raises BadExport, since a password alone would then open the account."""
+    """Parse an account's exported second factors. Raises BadExport, since skipping them would weaken the login."""
     try:
         return msgspec.convert(given, Factors)
     except msgspec.ValidationError as error:
@@ -30,7 +30,10 @@ def checked_factors(account: Account, given: dict[str, Any]) -> Factors:
 
 
 def add_factors(log: NewLog, account: Account, factors: Factors) -> str | None:
-    """Write an account's factors, after which the import cannot log in to it. Returns why some are lost, or None."""
+    """Write an account's second factors, and return why some were lost, or None.
+
+    Afterwards the import can no longer log in to the account.
+    """
     if log.state.factors.is_on(account.id):
         return "the person has others"
     commands = [ImportFactor(account.id, "import", factors.recovery, credential=each) for each in factors.passkeys]

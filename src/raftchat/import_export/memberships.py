@@ -78,7 +78,7 @@ class Memberships:
         )
 
     def _write(self, marks: list[Mark]) -> None:
-        """Write marks, and report those without effect. The state skips such a mark without refusing its entry."""
+        """Write marks, and report any that has no effect, since the state skips such a mark without refusing it."""
         log, state = self._log, self._log.state
         for mark in marks:
             log.append(set_marks([mark]), _CHOICES, mark.room)

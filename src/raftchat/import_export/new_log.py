@@ -60,7 +60,7 @@ class NewLog:
         self.apply()
 
     def refusal_of(self, command: Command) -> str | None:
-        """Append and apply a command. Returns why it had no effect, which the caller must report, or None."""
+        """Append and apply a command, and return why it had no effect, or None. The caller must report a refusal."""
         index = self._write(command)
         self.apply()
         return self.state.refusal(index)

@@ -60,9 +60,9 @@ def has_room(directory: str, size_bytes: int) -> bool:
 
 
 def take(path: str, size_bytes: int) -> bool:
-    """Rename the smallest part of at least that size to `path`, if the disk has no other room. False: none was taken.
+    """Rename the smallest sufficient ballast part to `path` if the disk is full. Return whether a part was taken.
 
-    The few files directly in a data directory get one at any time, and those in its folders once the ballast is spent.
+    A file directly in the data directory can always take a part; files in subfolders only once the ballast is spent.
     """
     directory = os.path.dirname(path)
     data_dir = directory if os.path.isdir(os.path.join(directory, FOLDER)) else os.path.dirname(directory)
@@ -84,7 +84,7 @@ def create(path: str, flags: int, size_bytes: int) -> int:
 
 
 def keep_retired(path: str) -> None:
-    """Keep a segment that is about to be unlinked for `create_compacted`, if its blocks would only go to root."""
+    """Keep a retired segment for reuse by `create_compacted`, if freeing it would only refill root's reserve."""
     data_dir = os.path.dirname(os.path.dirname(path))
     kept = os.path.join(data_dir, FOLDER, _RETIRED)
     with contextlib.suppress(OSError):
@@ -95,7 +95,7 @@ def keep_retired(path: str) -> None:
 
 
 def drop_retired(data_dir: str) -> None:
-    """Delete the kept segment, which holds removed messages. Raises OSError."""
+    """Delete the segment that `keep_retired` has kept, because it holds removed messages. Raises OSError."""
     with contextlib.suppress(FileNotFoundError):
         os.unlink(os.path.join(data_dir, FOLDER, _RETIRED))
 
@@ -109,7 +109,8 @@ def create_compacted(path: str, size_bytes: int) -> int:
     with contextlib.suppress(OSError), contextlib.ExitStack() as stack:
         if size_bytes:
             stack.callback(os.close, fd := os.open(kept, os.O_RDWR | os.O_CLOEXEC))
-            # A write lease is granted only if nobody else has the file open or mapped. Breaking it must not kill.
+            # A write lease is granted only if nobody else has the file open or mapped. A broken lease sends a signal,
+            # and SIGURG, unlike the default SIGIO, does not kill the process.
             fcntl.fcntl(fd, fcntl.F_SETSIG, signal.SIGURG)
             fcntl.fcntl(fd, fcntl.F_SETLEASE, fcntl.F_WRLCK)
             fcntl.fcntl(fd, fcntl.F_SETLEASE, fcntl.F_UNLCK)

@@ -156,7 +156,7 @@ class LogOwner(Protocol):
         there is none or this node does not lead."""
 
     def set_time_back(self, command: Command) -> bool:
-        """Append the command that sets the log's time back, and return whether it was (`Driver.set_time_back`)."""
+        """Append the command that sets the log's time back, and return whether it was appended (see `Driver`)."""
 
     def propose(self, commands: Sequence[Command]) -> int | None:
         """The first command's index, or None if the leader did not accept them. They are not committed yet."""

@@ -57,7 +57,7 @@ class TimeCorrection:
         has_leapt = after_ms - before_ms + self._config.clock_leap_max_ms >= state.applied_time_ms - wall_ms
         if not has_leapt and now_ms - self._ahead_since_ms < self._config.clock_settle_ms:
             return
-        # A log that began in the future may also be a young one, seen by a clock that is behind.
+        # Uncertain without an earlier entry: the log may just be new, and this node's clock behind.
         if self._owner.set_time_back(SetTimeBack(is_certain=has_leapt and before_ms > 0).command()):
             log.warning(
                 "A wrong clock has dated the log ahead: setting its time back to the present",
@@ -65,7 +65,10 @@ class TimeCorrection:
             )
 
     def _gap_around(self, state: ChatState, time_ms: int) -> tuple[int, int]:
-        """Return the dates of the entries before and after `time_ms`. 0: none is before. Both `time_ms` if unknown."""
+        """Return the dates of the entries just before and just after `time_ms`.
+
+        The first date is 0 if there is no earlier entry. Both are `time_ms` if the entries cannot be read.
+        """
 
         def date_ms(index: int) -> int:
             """Return the date of this entry or, if compaction has dropped it, of the next one."""
@@ -78,5 +81,5 @@ class TimeCorrection:
             if after > first or first == 1:
                 return date_ms(after - 1) if after > 1 else 0, date_ms(after)
         except self._faults:
-            pass  # The damage is reported by those who need the entries.
+            pass  # Other readers of these entries report the damage.
         return time_ms, time_ms

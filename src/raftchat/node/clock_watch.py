@@ -33,8 +33,8 @@ class ClockWatch:
         publish: Callable[[int | None], None],
         on_restart: Callable[[], None],
     ) -> None:
-        """`publish(offset)` is called when `ClusterClock.offset_ms` has changed, and `on_restart()` after that if
-        `ClusterClock.restarts` has."""
+        """`publish(offset)` is called when `ClusterClock.offset_ms` changes. If `ClusterClock.restarts` has changed
+        too, `on_restart()` is called afterwards."""
         self._node_id = node_id
         self._clock = clock
         self._network = network

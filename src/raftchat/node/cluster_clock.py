@@ -75,7 +75,7 @@ class ClusterClock:
         return self._log_clock.read(wall_ms + self.correction_ms, boot_ms, leads=leads)
 
     def heard(self, node: int, time_ms: int, asked_ms: float, wall_ms: int, boot_ms: float) -> None:
-        """Note the time that another node's clock showed between the boot clock's readings `asked_ms` and `boot_ms`."""
+        """Record another node's clock reading, taken between this node's boot clock times `asked_ms` and `boot_ms`."""
         if node in self._others and boot_ms - asked_ms > _ROUND_TRIP_MAX_MS:
             return
         self._others[node] = time_ms - boot_ms, time_ms - asked_ms
@@ -91,7 +91,7 @@ class ClusterClock:
         """Choose the cluster's time again. Call it now and then, because the voters and the log's time change."""
         voters, skew_max_ms = self._voters(), self._config.clock_skew_max_ms
         self._own_ms = own_ms = wall_ms - boot_ms
-        # A slow answer gives a wide range of offsets. The one nearest to this node's clock counts.
+        # A slow answer gives a wide range of offsets. Use the offset nearest to this node's clock.
         others = sorted(min(max(own_ms, low), high) for node, (low, high) in self._others.items() if node in voters)
         votes = [*others, own_ms] if self._node_id in voters else others
 

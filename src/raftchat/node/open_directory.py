@@ -123,7 +123,7 @@ def _open(config: Config, data_dir: str) -> OpenDirectory:
         if file.repaired:
             log.warning("One copy of term and vote was unreadable: repaired", extra={"path": hard_state_path(data_dir)})
         if own_identity.takeover is not None:
-            # The command has opened the log before, and the checks below would take an unfinished gap for damage.
+            # Finish first: `recover` has already opened the log, and the checks below take a partial ID gap for damage.
             _finish_takeover(config, data_dir, file, own_identity, own, start)
             return _open(config, data_dir)
         if own.recovering:

@@ -161,7 +161,7 @@ def _follower(status: Status, follower: FollowerStatus, now_ms: float, timeout_m
     fields: dict[str, Any] = {
         "MatchIndex": follower.match_index,
         "State": follower.state,
-        # The IDs that a takeover or a restore has skipped are no entries.
+        # The modulo leaves out the IDs that a takeover or a restore has skipped, which have no entries.
         "Lag": (status.last_index - follower.match_index) % SKIPPED_IDS,
         "LastContactMs": _ago_ms(follower.last_contact_ms, now_ms),
         "InflightBytes": follower.inflight_bytes,

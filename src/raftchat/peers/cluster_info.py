@@ -71,7 +71,10 @@ def decode(data: bytes) -> ClusterView:
 
 
 def fetch(url: str, node_id: int, security: PeerSecurity, history: History | None = None) -> ClusterView:
-    """Ask one node, and tell it `history` if that is given. `node_id` is this node's id. Raises OSError, ValueError."""
+    """Return a node's view of the cluster, and send it `history` if given. Raises OSError, ValueError.
+
+    `node_id`: the id of the node that asks.
+    """
     try:
         return decode(blocking_connection.ask(url, TIMEOUT_S, security, node_id, history))
     except HandshakeFailed as error:

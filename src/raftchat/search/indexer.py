@@ -87,7 +87,7 @@ class Indexer:
     def lag_entries(self, extent: Extent) -> int:
         """Committed entries that a search has to scan."""
         lags = (max(0, last + 1 - self._of(segment).next_index) for segment, last in self._pending(extent))
-        return sum(lag % SKIPPED_IDS for lag in lags)  # Skipped IDs are no entries.
+        return sum(lag % SKIPPED_IDS for lag in lags)  # The modulo leaves out skipped IDs, which have no entries.
 
     def _pending(self, extent: Extent) -> list[tuple[Segment, int]]:
         """The segments that are not fully indexed, newest first, each with its last committed index."""

@@ -140,7 +140,7 @@ class KeywordIndex:
         return [account for words, literal in found if not literal for account in self._owners[words]]
 
     def patterns_in(self, text: str) -> Set[Pattern]:
-        """Return the patterns of all accounts that match the text, and for each phrase found, one without `literal`."""
+        """Return all accounts' patterns that match the text, plus a pattern without `literal` for each phrase found."""
         if self._last[:2] != (text, self._changes):
             found = self._phrases.find(words_of(text))
             patterns = {Pattern(words, "") for words in found}

@@ -19,7 +19,7 @@ def now_ms():
 
 
 class Watched(Office):
-    """ada administers three healthy members. `reports` changes what they say; None: that member is down."""
+    """Three healthy members, with the administrator ada. `reports` overrides a member's report; None: it is down."""
 
     def __init__(self, worker):
         self.ada = member(worker, "ada", Role="admin")

@@ -1,4 +1,4 @@
-"""What a login needs in order to act, besides its own token: its parent login, and a second factor.
+"""Checks what a session needs besides a valid token: a parent login that has not ended, and a second factor.
 
 `server/services/web_sessions.py` explains page sessions.
 """
@@ -18,12 +18,12 @@ _LABEL = "page of login\u00a0"
 
 
 def label_of(login: Session) -> str:
-    """The label of this login's page sessions."""
+    """Return the label that marks a page session as belonging to this login."""
     return f"{_LABEL}{login.id}"
 
 
 def login_of(session: Session) -> Session | None:
-    """The parent login of a page session, or None if that has ended. For other sessions, the session itself."""
+    """Return a page session's parent login, or None if the login has ended. Any other session is returned itself."""
     if session.kind is not SessionKind.LOGIN or not session.label.startswith(_LABEL):
         return session
     return session.account.sessions.get(int(session.label.removeprefix(_LABEL)))

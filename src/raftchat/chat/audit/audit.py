@@ -112,7 +112,7 @@ class Audit(TablePart):
         return (listed[::-1] if newest_first else listed)[:limit]
 
     def first_id_at(self, state: ChatState, time_ms: float) -> int:
-        """The ID below which all records are older than this time."""
+        """Return the ID below which all audit records are older than `time_ms`."""
 
         def is_late(after: int) -> bool:
             found = self.records(after, limit=1)

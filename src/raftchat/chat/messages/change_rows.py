@@ -123,9 +123,9 @@ class ChangeRows:
         return (row[1] for row in self._entries(first_index, last_index))
 
     def next_after(self, index: int, keys: Container[bytes] | None) -> int | None:
-        """The first of `between` after `index` in one of these rooms, or with None in any. With dead rows.
+        """Return the first entry after `index` that is a message's last change, or None. Dead rows count too.
 
-        After a long look in vain, the entry reached.
+        `keys`: the rooms to search; None: all. After `_LOOK_AHEAD_ROWS` rows without a match, return the entry reached.
         """
         rows = islice(self._by_entry.scan(start=(index + 1,)), _LOOK_AHEAD_ROWS)
         for seen, (entry, _, key, _) in enumerate(rows, 1):

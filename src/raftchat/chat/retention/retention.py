@@ -267,7 +267,7 @@ class _Planner:
     def _look_at_waiting(self) -> None:
         """Measure what the deferred rooms will lose, so that the cluster's limits do not remove it elsewhere too."""
         ages = self._cluster.max_age_ms is not None
-        # All messages after a young enough one are young enough too.
+        # Messages age in ID order, so none after the first young message is too old.
         young = (cut.first_id for key, cut in self._cuts.items() if cut.first_id and key not in self._policies)
         first_young = min(young, default=self._state.applied_index + 1) if ages else 0
         for key, room in self._staying(self._state.rooms.items()):
@@ -290,7 +290,7 @@ class _Planner:
             return False
 
     def _older_than(self, age_ms: int) -> list[tuple[int, bytes]]:
-        """(first ID, key) of the rooms under the cluster's age limit with an older message, limited by `_least`.
+        """Return (first ID, key) of the rooms whose first message exceeds the cluster's age limit, up to `_least`.
 
         Messages age in the order of their IDs, so a binary search over the first IDs needs few lookups.
         """

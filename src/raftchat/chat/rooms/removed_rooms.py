@@ -70,7 +70,7 @@ class RemovedRooms(Part):
         self._expire(time_ms)
 
     def add_refused(self, post: Entry) -> None:
-        """Record a refused post to a room that does not exist as removed, so that a retry is not taken as posted."""
+        """Record a refused post to a nonexistent room as removed, so that its retry is not answered as a success."""
         self._add(post.key, _Removal(post.index, post.index, post.time_ms, ()))
         self._expire(post.time_ms)
 

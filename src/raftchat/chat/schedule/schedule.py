@@ -226,7 +226,7 @@ class Schedule(TablePart):
         self._journal.note(ScheduleChanged(item.account, item.id))
 
     def _keep_files(self, state: ChatState, id: int, account: int, sizes: dict[str, int]) -> None:
-        """Keep these files for an item, in place of those that it had."""
+        """Retain these files for the scheduled item `id`, and release its previous files."""
         for digest in sizes:
             state.files.keep(digest)
         self._release_files(state, id)
@@ -267,7 +267,7 @@ class Schedule(TablePart):
 
     @on(LevelRaised)
     def _follow_older_restore(self, state: ChatState, raised: LevelRaised) -> None:
-        """Hold back scheduled messages when the level rises after a restore. At the backup's level, none could be."""
+        """Hold back scheduled messages when the feature level rises after a restore whose level could not hold any."""
         is_recent = self.restored_ms > 0 and raised.entry.time_ms < self.restored_ms + _UPGRADE_AFTER_RESTORE_MS
         if raised.before < SAFEGUARDS_LEVEL <= state.level and (self.is_just_restored or is_recent):
             self._hold_back_all("restored")

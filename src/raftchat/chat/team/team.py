@@ -161,7 +161,10 @@ class Team(Part):
 
     @on(SettingTimeBack)
     def _forget_newer_rooms(self, state: ChatState, setting: SettingTimeBack) -> None:
-        """Drop from each invite the rooms made private after it. After a set-back, `_join_rooms` could not tell."""
+        """Drop from each invite the rooms that were made private after the invite was created.
+
+        After a set-back, `_join_rooms` could no longer tell these rooms by their dates.
+        """
         for digest, invite in self.invites.items():
             private = ((room, state.access.rooms.get(room.encode())) for room in invite.rooms)
             rooms = [room for room, each in private if each is None or each.made_ms <= invite.created_ms]

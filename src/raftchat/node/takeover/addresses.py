@@ -1,4 +1,4 @@
-"""Notes where the other members serve people, so that `raft-chat recover` can ask there (`signs.py`)."""
+"""Records the other members' public addresses, so that `raft-chat recover` can probe them (`signs.py`)."""
 
 from __future__ import annotations
 
@@ -23,7 +23,10 @@ class MemberAddresses:
         self._has_news = asyncio.Event()
 
     def heard(self, url: str | None) -> None:
-        """Have the member at this peer URL asked for its address. Call it after a handshake: the port may be new."""
+        """Schedule a query for the public address of the member at this peer URL.
+
+        Call it after each handshake, because a restarted member may have another port.
+        """
         if url:
             self._urls.add(url)
             self._has_news.set()

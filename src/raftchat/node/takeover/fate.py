@@ -36,7 +36,7 @@ def has_leader(view: ClusterView) -> bool:
 
 
 def of_former_member(own: History, fellows: Sequence[ClusterView], survivor: History | None, now_ms: int) -> Fate:
-    """Decide whether the history of a member that a takeover has left behind ends.
+    """Decide whether a former member's history ends. A former member is one that a takeover has left behind.
 
     `fellows`: the other members of its epoch that answer. `survivor`: None if the survivor runs version 0.5.0.
     """
@@ -53,13 +53,13 @@ def of_former_member(own: History, fellows: Sequence[ClusterView], survivor: His
         was_used = bool(held.counts) or any(each.served_ms for each in side)
     else:
         was_used = bool(held.counts) and held.last_time_ms > now_ms - age_ms
-    # Compaction may have taken entries out of the count, and a history that may hold something does not end by itself.
+    # A partial count may miss compacted entries, and a history that may hold data never ends by itself.
     was_used |= held.is_partial
     return Fate.GOES_ON if was_used or is_old_one_serving or any(epoch in each.goes_on for each in side) else Fate.ENDS
 
 
 def of_survivor(own: History, former: History, *, is_alone: bool) -> Fate:
-    """Decide whether the survivor's history ends. `former`: that of a node which the takeover has left behind."""
+    """Decide whether the survivor's history ends. `former`: the history of a member that was left behind."""
     epoch = own.epochs[-1]
     if epoch not in former.goes_on or epoch not in former.holds or former.presence != "running":
         return Fate.UNDECIDED

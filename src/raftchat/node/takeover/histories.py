@@ -111,8 +111,8 @@ class Histories:
         )
 
     def as_member(self) -> dict[str, Any]:
-        """Return `OtherHistories` for `GET /raft`, if there are any."""
-        # Until this node has decided, one of the two histories is likely to end within a moment.
+        """Return the field `OtherHistories` of `GET /raft`, or an empty dict if no other history is known."""
+        # Leave out a running history until its fate is decided: one of the two is likely to end within a moment.
         nodes = [each for each in self._nodes.values() if each.presence != "running" or each.epoch in self._goes_on]
         return {"OtherHistories": msgspec.to_builtins(nodes)} if nodes else {}
 
@@ -123,7 +123,10 @@ class Histories:
             self._wake.set()
 
     def called(self, call: Call, level: int) -> bool:
-        """Handle a call from an ended epoch. Return whether to say that it has ended, which stops a pre-0.6.0 node."""
+        """Handle a call from a node of an ended epoch, and return whether to tell the caller that its epoch has ended.
+
+        A node older than 0.6.0 stops for good when it is told.
+        """
         if level < TAKEOVER_LEVEL:  # The caller is too old to say whether it serves.
             self._oldest.called(call)
         elif level < HISTORY_LEVEL:
@@ -137,7 +140,7 @@ class Histories:
     def _called_by_older(self, call: Call) -> None:
         self.refused_by(call.url)
         if time.monotonic() > self._unanswered_s.setdefault(call.url, time.monotonic()) + _SILENT_S:
-            # The caller runs, and a firewall keeps this node from asking whether it serves.
+            # The caller is running, but a firewall keeps this node from asking whether it serves.
             self._goes_on.setdefault(epoch := self._own.ended_epochs[-1], False)
             self._record(OtherNode(epoch, call.node, call.url, "running"))
 
@@ -260,7 +263,7 @@ class Histories:
         return [view for view in await asyncio.gather(*(self._ask(url, telling) for url in urls)) if view]
 
     async def _visit(self, url: str) -> None:
-        # Whoever has the address by now hears nothing of this history before it has proved to be of this cluster.
+        # The URL may have a new owner, so send this history only to a node that has proved to be of this cluster.
         view = await self._ask(url, self.history() if url in self._urls("running") else None)
         if view is None:
             return
@@ -305,7 +308,7 @@ class Histories:
         return [view for view in views if (view.cluster_id, view.epoch) == (self._own.cluster_id, epoch)]
 
     async def _meet_older(self, url: str, view: ClusterView) -> None:
-        """Handle another history's node before 0.6.0, which counts nothing and stops once told its epoch has ended."""
+        """Handle a pre-0.6.0 node of another history. It sends no counts, and stops if told its epoch has ended."""
         self._unanswered_s.pop(url, None)
         if view.standing is None:
             return
@@ -365,7 +368,7 @@ class Histories:
         key = node.epoch, node.node
         before = self._nodes.get(key)
         if before is not None and before.presence == "ended" and time.monotonic() < self._heard_s[key] + _SILENT_S:
-            return  # An answer that was under way when the node ended.
+            return  # Ignore an answer that was sent before the node ended.
         if before is not None and node.holds is None and node.data_dir:  # The node has restarted, and not counted yet.
             node = msgspec.structs.replace(before, presence=node.presence)
         if (held := self._holds.get(node.epoch)) is not None:

@@ -62,7 +62,7 @@ _STEP_BYTES = 64 * 1024
 
 
 def last_shared(log: _log.Log, forks: Iterable[Fork]) -> int:
-    """Return the last entry of this log that the histories which began at these forks have too."""
+    """Return the index of this log's last entry that is shared with the histories that began at these forks."""
     shared = log.last_index
     for fork in forks:
         shared = min(shared, fork.kept_index)
@@ -82,7 +82,10 @@ class Tally:
         self._committed = Holdings(after)
 
     async def holdings(self, commit_index: int, sender: str) -> Holdings:
-        """Return the counts, without the notices of `sender`. Uncommitted entries count: others may have committed."""
+        """Return the counts of posts and changes, without the notices of `sender`.
+
+        Uncommitted entries count too, because other nodes may have committed them.
+        """
         notice = b'"User":%b' % orjson.dumps(sender)
         await self._count(self._committed, self._counted_index, commit_index, notice)
         self._counted_index = max(self._counted_index, commit_index)
@@ -114,7 +117,7 @@ class Tally:
     def _read_older(self, held: Holdings, index: int, last_index: int) -> tuple[list[_log.Entry], int]:
         """Read old entries from their segment's file. A compacted segment makes the count partial, unless it is a gap.
 
-        Returns some entries after `index`, and the index up to which there are no others.
+        Returns a batch of entries after `index`, possibly empty, and the last index that the batch covers.
         """
         segment = next(each for each in self._log.segments() if each.last_index > index)
         if segment.base_index > index + 1:  # The oldest segments were dropped, and perhaps the gap with them.
@@ -132,11 +135,11 @@ class Tally:
 def _count_account(held: Holdings, entry: _log.Entry) -> None:
     given = AccountAct.parse(entry)
     if isinstance(given, Revoke) and given.by is None and given.session is None:
-        return  # The leader writes this for an expired login. A plain logout looks the same.
+        return  # Not counted: the leader ends expired logins this way, and a plain logout looks the same.
     if key := _ACTS.get(given.act):
         _add(held, key, entry)
         if isinstance(given, OfAccount) and key != "other" and (key, given.account) not in held.accounts:
-            # Logouts are frequent, and must not displace a disabled account.
+            # Logouts are frequent, so they are sorted last and cannot push a disabled account off the list.
             named = sorted([*held.accounts, (key, given.account)], key=lambda each: each[0] == "revoke")
             held.accounts = named[:NAMED_MAX]
 

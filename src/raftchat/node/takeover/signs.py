@@ -1,4 +1,4 @@
-"""Looks for signs of life where people reach the other members, because a firewall may block only the peer ports.
+"""Probes the other members' public addresses for signs of life, because a firewall may block only the peer ports.
 
 It asks at the members' hosts, at the addresses of `--domain` and of their own names, and at `--public-urls`. It sends
 no secret, and an answer can only keep a takeover from happening, so certificates are not checked.
@@ -66,7 +66,7 @@ def _way(node: int, url: str) -> Way:
 
 
 def signs_of_life(ways: Sequence[Way], own: Identity) -> list[Sign]:
-    """Ask every address of every way at once. That takes a few seconds if one does not answer."""
+    """Probe all addresses in parallel, and return the signs of life. A silent address costs a few seconds."""
     with ThreadPoolExecutor(4 * len(ways) or 1) as pool:
         resolved = {way for found in pool.map(lambda way: list(_resolved(way)), ways) for way in found}
         return list(filter(None, pool.map(lambda way: _sign(way, own), sorted(resolved))))
@@ -75,7 +75,7 @@ def signs_of_life(ways: Sequence[Way], own: Identity) -> list[Sign]:
 def _resolved(way: Way) -> Iterator[Way]:
     with suppress(OSError, UnicodeError):
         for address in dialling.resolve_blocking(way.host, way.port)[:_ADDRESSES_MAX]:
-            # This server's own node may still name the leader that was lost a moment ago.
+            # Skip this machine's own address: its node may still name the leader that was just lost.
             if is_loopback(address) or not _is_own(address, way.port):
                 yield way._replace(host=address)
 
@@ -106,7 +106,7 @@ def _sign(way: Way, own: Identity) -> Sign | None:
         return None
     if answer.get("Ready") is True and "Leader" in answer:
         return Sign(way.node, url, True)
-    # At an address of all members, this node itself may be the one that is not ready.
+    # At an address that all members share, `not_ready` proves nothing: it may come from this node itself.
     return Sign(way.node, url, False) if way.node and answer.get("code") == "not_ready" else None
 
 

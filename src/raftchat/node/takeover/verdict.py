@@ -23,7 +23,7 @@ class Place(NamedTuple):
 
 
 class Sign(NamedTuple):
-    """An answer at an address where people reach the chat."""
+    """A sign of life: an answer from another node at one of the chat's public addresses."""
 
     node: int
     """The member that is expected at the address. 0: all members share the address."""

@@ -148,7 +148,7 @@ class Manager(NamedTuple):
         await commit_account_change(services, self.session, command)
 
     def principal(self, services: Services) -> bytes:
-        """Return the principal for the command after `audit`, since the right may end between the two entries."""
+        """Return the principal for the command that follows the audit record, as the right may end between the two."""
         if self.session is None or self.by.account != self.session.account.id:
             return b""  # A local client's right comes from its connection.
         return principals.encode(services.replica.state, principals.Kind.MANAGER, self.session.id)

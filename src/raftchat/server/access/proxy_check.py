@@ -1,4 +1,4 @@
-"""Notices a reverse proxy that does not fit `--trusted-proxies`, for a hint of the cluster's health.
+"""Detects a reverse proxy that does not match `--trusted-proxies`, so that health can show a hint.
 
 Only successful logins count, so a stranger's headers cannot cause the hint.
 """
@@ -43,5 +43,5 @@ def check_proxy(services: Services, scope: Scope) -> None:
 def _is_private(host: str) -> bool:
     try:
         return ip_address(host).is_private
-    except ValueError:  # The admin socket's client has a name.
+    except ValueError:  # The admin socket's client has a name instead of an IP address.
         return False

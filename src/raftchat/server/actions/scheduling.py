@@ -158,7 +158,7 @@ async def change(
 
 
 def _loses_preview(services: Services, content: Content) -> bool:
-    """Whether to drop a changed message's preview: its link is gone, and the feature level allows that."""
+    """Whether to drop an edited scheduled message's preview because its link is gone, if the feature level allows."""
     is_linked = if_linked(content.link_preview, content.message, services.config.message_size_max_bytes)
     return bool(content.link_preview) and not is_linked and services.replica.state.level >= DROPS_PREVIEW_LEVEL
 

@@ -74,7 +74,7 @@ class Probes(Feature):
 
 
 async def probe(address: str, host: str, services: Services) -> int:
-    """Return the id of the member that answers at the address, or one of the constants above."""
+    """Return the id of the member that answers at the address, or SILENT, STRANGER or OTHER_CLUSTER."""
     try:
         async with asyncio.timeout(_TIMEOUT_S):
             reader, writer = await asyncio.open_connection(address, HTTP_PORT)
@@ -89,7 +89,10 @@ async def probe(address: str, host: str, services: Services) -> int:
 
 
 def who_answers(found: probe_answer.ProbeAnswer, cluster_id: str, epoch: int, level: int) -> int:
-    """Return the member's id, or one of the constants above. The other arguments describe the node that has asked."""
+    """Return the id of the member that sent `found`, or SILENT or OTHER_CLUSTER.
+
+    `cluster_id`, `epoch` and `level` are those of the node that has asked.
+    """
     if not found.cluster_id:
         return SILENT
     has_other_epoch = level >= probe_answer.EPOCH_LEVEL if found.epoch is None else found.epoch not in (0, epoch)

@@ -56,7 +56,7 @@ class Survey(NamedTuple):
         if self.addresses.get(name) == []:
             doubt = ", unless it is new and the leader's resolver still remembers it as missing"
             return f"{name} has no DNS record{doubt * (name in self.unconfirmed)}."
-        # Health looks for another cluster in this sentence, so a mere stranger must not hide one.
+        # Sorted so that another cluster is named before an unrelated server: health searches this sentence for it.
         foreign = sorted((who, address) for address, who in self.at(name).items() if who < 0)
         return next((f"At {address}, {who_is(who)} answers." for who, address in foreign), "")
 

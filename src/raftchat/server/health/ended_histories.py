@@ -18,13 +18,13 @@ class EndedHistories(Feature):
         services.signals.on(_SIGNAL, self._dismissed)
 
     def dismiss(self) -> None:
-        """Have all members dismiss `history_ended` within a second. One that is down reports it again on its return."""
+        """Have all members dismiss `history_ended` within a second. A member that is down will report it again."""
         self._services.signals.send(_SIGNAL)
 
     def _dismissed(self) -> None:
         data_dir = WorkerFiles.of(self._services).data_dir
         noted = notes.read(data_dir, histories.OTHERS, histories.Others)
-        # Otherwise the request would stay, and dismiss a history that ends later.
+        # Without a noted history, the dismissal would linger and apply to a history that ends later.
         if noted is not None and noted.nodes:
-            with contextlib.suppress(OSError):  # The problem then stays, beside that of the disk.
+            with contextlib.suppress(OSError):  # If the write fails, `history_ended` just stays open.
                 notes.write(data_dir, histories.DISMISSED, True)

@@ -103,7 +103,10 @@ class Facts(Struct, frozen=True):
         return {node: self._not_dated_ahead(node, backup) for node, backup in backups.items()}
 
     def _not_dated_ahead(self, node: int, backup: GoodBackup) -> GoodBackup:
-        """Date a backup from a clock that was ahead by its first report, or it would hide that no later one is made."""
+        """Return the backup, redated to its first report if a wrong clock dated it in the future.
+
+        A future date would hide that later backups are overdue.
+        """
         latest_ms, noted = self.now_ms + self.config.clock_leap_max_ms, self.state.health.backups.get(node)
         # The note is itself an entry, so a later backup has a higher index.
         if noted and noted.last_index == backup.last_index > 0 and noted.time_ms <= latest_ms:

@@ -13,7 +13,7 @@ from raftchat.server.services.wording import Markdown, load_catalog_for
 async def tell_of_leaver(services: Services, account_id: int, revision: int) -> None:
     """Notify the administrators if the account still has a password or an API token. Raises Problem.
 
-    `revision`: that of the refused renewal, so that each refusal is reported once.
+    `revision`: the revision of the refused renewal, so that each refusal is reported once.
     """
     state = services.replica.state
     account = state.accounts.by_id.get(account_id)

@@ -96,7 +96,7 @@ async def request_ping(config: Config) -> str:
 
 
 async def _start_of_body(connection: Connection) -> bytes:
-    """Return the start of the body, as far as it arrives in time. If it is late or broken, the status alone counts."""
+    """Return as much of the body's start as arrives in time. If it is late or broken, only the status counts."""
     body = b""
     with suppress(OSError, h11.RemoteProtocolError):
         async with asyncio.timeout(_BODY_WAIT_S):

@@ -1,4 +1,4 @@
-"""Checks that no other history answers under this chat's name, and names what only an ended one holds."""
+"""Checks that no other history serves under this chat's name, and reports data that only an ended history holds."""
 
 from __future__ import annotations
 
@@ -24,8 +24,8 @@ _STOP = "`systemctl disable --now raft-chat`, if it is a service"
 
 
 def _histories(status: ClusterStatus) -> Iterator[list[OtherHistory]]:
-    """Yield the nodes of each other history, the one with most posts first."""
-    # A member that has missed a node's end still calls it silent or stopped.
+    """Yield a list of nodes for each other history. In each list, the node with the most posts comes first."""
+    # Members may disagree on a node: one that has missed its end still reports it as silent or stopped.
     heard = sorted(
         (each for member in status.members for each in member.other_histories),
         key=lambda each: (

@@ -13,7 +13,7 @@ _PUBLIC_PROVIDERS = ("accounts.google.com", "appleid.apple.com", "codeberg.org",
 
 
 def _issuer(facts: Facts) -> Iterator[Finding]:
-    """Report an issuer that the options lack, while more enabled accounts use it than use the configured ones."""
+    """Report an OIDC issuer that is not configured, but has more enabled accounts than the configured issuers."""
     config, accounts = facts.config, facts.state.accounts.by_id
     if not config.oidc_issuer:
         return
