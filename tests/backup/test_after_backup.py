@@ -111,7 +111,7 @@ def test_running_command_keeps_its_backup_from_rotation_and_dies_with_the_backup
 @pytest.mark.parametrize(
     ("command", "is_told"), [("false | true", True), ("false || true", False), ("bash -o pipefail -c ': | :'", False)]
 )
-def test_pipeline_that_would_hide_a_failure_is_pointed_out(command, is_told):
+def test_after_backup_warns_of_a_pipeline_without_pipefail(command, is_told):
     assert ("pipefail" in run(*BACKUP, "--after-backup", command)) == is_told
 
 

@@ -51,6 +51,6 @@ def test_outcome_of_a_backup_is_durable(durable, tmp_path):
     ],
     ids=["cluster key", "token or passwords", "unit or configuration"],
 )
-def test_file_that_a_command_hands_to_its_user_is_durable(durable, tmp_path, write):
+def test_output_file_of_a_command_is_durable(durable, tmp_path, write):
     write(tmp_path / "file")
     assert durable == [tmp_path / "file"]

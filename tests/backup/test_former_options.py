@@ -13,7 +13,7 @@ from tests.support.waiting import wait_for
 
 
 @pytest.mark.process
-def test_restored_node_reports_the_options_that_it_lacks_until_their_file_is_deleted(new_cluster, tmp_path):
+def test_restored_node_reports_missing_options_until_former_options_toml_is_deleted(new_cluster, tmp_path):
     (node,), copy = new_cluster(1, "--allow-origins", "https://wiki.example.org").start(), new_cluster(1)
     node.must_post("ops", "hello")
     command("backup", tmp_path / "backups", "--keep", 1, "--data-dir", node.data_dir)

@@ -123,7 +123,7 @@ def test_mount_point_is_only_restored_into_while_it_is_empty(monkeypatch: pytest
     assert {"lost+found", "identity"} <= set(os.listdir(systemd.DATA))
 
 
-def test_options_that_the_copied_node_had_and_the_service_lacks_are_named_without_secrets() -> None:
+def test_restore_lists_backed_up_options_that_the_service_lacks_and_hides_secrets() -> None:
     systemd.CONFIG.write_text(systemd.CONFIG.read_text() + 'auth = "required"\n')
     had = {"auth": "required", "oidc-issuer": "https://id.example.org", "oidc-only": True, "ping-url": "https://k3y"}
     saved_options.store("best", had)
@@ -147,7 +147,7 @@ def test_another_id_or_a_local_directory_is_not_taken_for_the_installed_node() -
 
 
 @pytest.mark.parametrize("source", ["monday", "tuesday"])
-def test_restore_names_the_rights_that_the_replaced_directory_had_taken_away(source: str) -> None:
+def test_restore_lists_rights_that_were_revoked_after_the_backup(source: str) -> None:
     ids: dict[str, int] = {}
 
     def register(node: Node) -> None:
@@ -172,7 +172,7 @@ def test_restore_names_the_rights_that_the_replaced_directory_had_taken_away(sou
 
 
 @pytest.mark.parametrize("is_interactive", [False, True])
-def test_restore_beside_a_serving_majority_warns_and_on_a_terminal_asks(monkeypatch, is_interactive) -> None:
+def test_restore_warns_if_the_majority_still_serves_and_prompts_on_a_terminal(monkeypatch, is_interactive) -> None:
     own = identity_of(systemd.DATA)
     systemd.DATA.rename("copy")
     view = ClusterView(own.cluster_id, own.epoch, 1, URLS, "", standing=Standing(1, 1, False, True))

@@ -154,7 +154,7 @@ def test_backup_succeeds_with_a_torn_index_or_hard_state(node: DataDir, folder: 
     assert len(contents(folder.with_name("restored"))["a"]) == 91
 
 
-def test_commands_change_no_dated_backup_and_point_from_the_folder_to_the_latest(node: DataDir, folder: Path) -> None:
+def test_trust_refuses_a_dated_backup_and_commands_on_its_folder_suggest_latest(node: DataDir, folder: Path) -> None:
     def answer(*arguments: object) -> tuple[int, str]:
         result = CliRunner().invoke(main, [*map(str, arguments)])
         return result.exit_code, " ".join(result.output.split())

@@ -29,7 +29,7 @@ def restored(source, target):
 
 
 @pytest.mark.parametrize(("level", "skipped"), [(5, 0), (6, SKIPPED_IDS)])
-def test_each_restore_skips_ids_unless_an_older_version_could_restore_the_same_backup(tmp_path, level, skipped):
+def test_each_restore_skips_ids_from_feature_level_6_on(tmp_path, level, skipped):
     ends = []
     node = Node(tmp_path / "original", lambda node: ends.append(node.say(raise_level(level))))
     once, rooms = restored(node.path, tmp_path / "once")
@@ -48,7 +48,7 @@ def test_restored_chat_that_nobody_has_used_still_counts_as_empty(tmp_path):
     assert is_empty(str(tmp_path / "new"))
 
 
-def test_gaps_end_before_they_use_up_the_ids_that_unread_counts_can_hold():
+def test_id_gaps_stop_before_ids_overflow_the_unread_counts():
     index = 0
     while gap := gap_after(index):
         index += gap

@@ -29,7 +29,7 @@ def test_system_time_zones_are_used_only_if_newer_than_tzdata(tmp_path, release,
     assert subprocess.check_output([sys.executable, "-c", PRINT_OFFSET], env=environment, text=True).strip() == offset
 
 
-def test_folders_are_sorted_by_release_and_a_missing_one_comes_last(tmp_path):
+def test_time_zone_folders_are_sorted_by_release_with_a_missing_folder_last(tmp_path):
     for release in ("2026b", "2025z", "2026c-dirty"):
         (tmp_path / release).mkdir()
         (tmp_path / release / "tzdata.zi").write_text(f"# version {release}\n")

@@ -37,7 +37,7 @@ def invoke(monkeypatch, command, arguments, answer, typed=None):
     ],
     ids=["continued", "begun anew", "in a script", "now with revocation", "revocation continued"],
 )
-def test_repeated_force_offers_to_continue_the_unfinished_replacement(monkeypatch, flags, revoking, typed, path):
+def test_repeated_force_offers_to_continue_the_certificate_replacement(monkeypatch, flags, revoking, typed, path):
     monkeypatch.setattr(certificate, "is_interactive", lambda: typed is not None)
     monkeypatch.setattr(certificate, "_POLL_S", 0)
     names = [name("chat", replacing=False), name("n2.chat", replacing=True)]

@@ -127,7 +127,7 @@ def test_backup_unit_runs_the_command_of_the_node_until_it_is_removed(monkeypatc
     assert [path.stat().st_mode & 0o007 for path in with_secret] == [0]
 
 
-def test_install_warns_of_a_pipeline_that_would_hide_a_failed_copy() -> None:
+def test_install_warns_of_an_after_backup_pipeline_without_pipefail() -> None:
     assert "pipefail" in invoke("service install --after-backup 'tar c . | ssh vault'").output
 
 

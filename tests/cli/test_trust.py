@@ -27,7 +27,7 @@ RECOVERS = Standing(9, 99, True, False)
         pytest.param([AHEAD, RECOVERS], 3, "`raft-chat recover` there", False, id="a second old copy, later"),
     ],
 )
-def test_copy_is_trusted_only_if_no_member_is_known_to_have_more(
+def test_copied_directory_is_trusted_only_if_no_intact_member_has_a_newer_log(
     tmp_path, monkeypatch, standings, code, said, is_trusted
 ):
     (original := DataDir(tmp_path / "original", URLS)).post("a", 3)

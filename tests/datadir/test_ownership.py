@@ -52,7 +52,7 @@ def test_an_original_that_has_lost_entries_is_refused_and_a_copy_that_has_nobody
 
 
 @pytest.mark.parametrize("is_installed_unit", [False, True])
-def test_removed_member_exits_with_3_and_only_in_the_installed_unit_with_4(
+def test_removed_member_exits_with_4_in_the_installed_unit_and_otherwise_with_3(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, is_installed_unit: bool
 ) -> None:
     monkeypatch.setenv("NOTIFY_SOCKET", "")

@@ -81,7 +81,7 @@ def test_single_server_reports_public_access_as_not_checked(network, words):
                 assert "The last visitor came at" in text
 
 
-def test_neither_a_stopped_node_nor_one_of_the_last_release_counts_as_blocked():
+def test_port_of_a_stopped_or_older_node_is_not_reported_as_blocked():
     with Internet() as net:
         first, second, third = net.machines
         net.dns.records[DOMAIN] = [first.address]

@@ -384,7 +384,7 @@ def test_domain_is_changed_node_by_node_and_changed_back():
 
 
 @pytest.mark.deep
-def test_domain_changed_under_0_4_is_renewed_until_its_record_is_gone():
+def test_former_domain_from_0_4_keeps_its_certificate_until_its_dns_record_is_gone():
     with Internet(lifetime_s=60) as net:
         first = start_one(net, released.FOURTH.command())
         change_domain(first, NEW)

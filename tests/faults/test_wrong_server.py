@@ -47,7 +47,7 @@ def post(node, token):
         pytest.param(2, "-366d", True, marks=deep),
     ],
 )
-def test_server_that_boots_with_a_wrong_clock_and_leads_ends_no_login_and_misdates_nothing(
+def test_leader_booted_with_a_wrong_clock_expires_no_login_and_misdates_nothing(
     new_cluster, size, offset, beside_release
 ):
     wrong, other, *rest = cluster = new_cluster(size)
@@ -125,7 +125,7 @@ def test_log_dated_ahead_under_the_last_release_is_set_back_after_the_upgrade(ne
 
 
 @deep
-def test_single_server_works_normally_a_day_after_its_clock_was_set_right_while_it_ran(new_cluster, tmp_path):
+def test_single_server_works_normally_a_day_after_a_clock_correction_without_restart(new_cluster, tmp_path):
     (node,) = cluster = new_cluster(1)
     with_settable_clock(node)
     admin = Admin(cluster)

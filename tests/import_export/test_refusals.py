@@ -30,7 +30,7 @@ def replace_command(monkeypatch, kind, refusal):
     monkeypatch.setitem(state.COMMANDS, kind, state.COMMANDS[kind]._replace(apply=lambda *_: refusal))
 
 
-def test_each_refusal_is_reported_although_the_state_remembers_only_the_last(tmp_path, monkeypatch):
+def test_import_reports_more_refusals_than_the_state_remembers(tmp_path, monkeypatch):
     monkeypatch.setattr("raftchat.import_export.new_log._UNCHECKED_MAX", 5)
     monkeypatch.setattr(state, "_REFUSALS_MAX", 5)
     losses = []
@@ -46,7 +46,7 @@ def test_report_names_a_refused_command(tmp_path, monkeypatch):
     assert reported(imported(tmp_path), "title, archive or announcements: planted") == ["a"]
 
 
-def test_report_names_a_mark_that_the_state_skips_without_a_refusal(tmp_path, monkeypatch):
+def test_import_reports_a_mark_that_the_state_silently_skips(tmp_path, monkeypatch):
     replace_command(monkeypatch, KIND_MARKS, None)
     assert reported(imported(tmp_path), "stars and notifications: not stored") == ["ada in a"]
 
@@ -58,7 +58,7 @@ def test_import_stops_if_it_cannot_take_a_right_away(tmp_path, monkeypatch):
         imported(tmp_path, Disabled=True)
 
 
-def test_no_caller_discards_a_refusal():
+def test_import_code_never_discards_the_result_of_refusal_of():
     discarded = [
         f"{path.name}:{node.lineno}"
         for path in (ROOT / "src/raftchat/import_export").glob("*.py")

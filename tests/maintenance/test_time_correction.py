@@ -63,7 +63,7 @@ def test_clock_showing_a_date_before_this_release_never_sets_the_log_back(tmp_pa
         assert not store.state.set_backs
 
 
-def test_clock_that_was_behind_for_long_makes_retention_remove_nothing_early(tmp_path):
+def test_retention_removes_nothing_early_after_the_clock_was_behind_for_long(tmp_path):
     store = new_store(tmp_path)
     ids = post_for_days(store, 20)
     set_policy(store, Policy(max_age_ms=5 * DAY_MS + DAY_MS // 2))
@@ -105,7 +105,7 @@ def test_messages_dated_ahead_age_from_the_correction_and_survive_compaction(tmp
     assert not report.corrupt + report.unreadable
 
 
-def test_follower_accepts_an_earlier_time_only_in_the_entry_that_sets_it_back(tmp_path):
+def test_follower_accepts_an_earlier_timestamp_only_in_a_set_back_entry(tmp_path):
     logs = []
     for name in "ab":
         (tmp_path / name).mkdir()

@@ -49,7 +49,7 @@ def test_node_with_a_wrong_clock_stamps_the_majoritys_time_however_long_it_leads
 
 @pytest.mark.parametrize("voters", [2, 3])
 @pytest.mark.parametrize("error_ms", [YEAR_MS, -YEAR_MS])
-def test_of_two_clocks_that_differ_the_earlier_one_counts_unless_it_is_behind_the_log(voters, error_ms):
+def test_earlier_of_two_disagreeing_clocks_is_used_unless_it_is_behind_the_log(voters, error_ms):
     wrong, right = Node(error_ms, voters).hears(0), Node(0, voters).hears(error_ms)
     assert (wrong.stamp(), wrong.clock.is_wrong, right.stamp(), right.clock.is_wrong) == (0, True, 0, False)
     assert not wrong.clock.is_confirmed
@@ -61,7 +61,7 @@ def test_last_agreed_time_is_kept_when_the_other_voters_clock_falls_behind():
     assert node.hears(-HOUR_MS).stamp() == 0
 
 
-def test_cluster_that_was_off_for_a_month_goes_on_at_the_present():
+def test_cluster_that_was_off_for_a_month_stamps_the_current_time():
     node = Node(0, log_ms=-MONTH_MS).hears(3)
     assert (node.stamp(), node.clock.is_wrong, node.clock.is_confirmed) == (0, False, True)
     assert Node(YEAR_MS, log_ms=-MONTH_MS).hears(0).stamp() == 0
@@ -92,7 +92,7 @@ def test_clock_that_is_set_right_before_any_peer_answers_is_no_leap():
     assert (node.hears(0).stamp(), node.clock.is_wrong) == (0, False)
 
 
-def test_no_minority_of_wrong_clocks_dates_an_entry_of_an_elected_leader():
+def test_elected_leader_stamps_the_right_time_if_a_minority_of_clocks_is_wrong():
     random = Random(6)
     for _ in range(2000):
         voters = random.choice((3, 4, 5, 7))

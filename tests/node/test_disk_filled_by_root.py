@@ -52,7 +52,7 @@ def make_ballast(data_dir):
     assert ballast.size_bytes(data_dir) == 3 * SEGMENT_BYTES
 
 
-def test_the_lock_is_taken_again_without_a_free_block(disk):
+def test_directory_can_be_locked_again_on_a_full_disk(disk):
     with as_user(disk) as data_dir:
         DirectoryLock(data_dir).close()
     fill_as_root(disk)
@@ -61,7 +61,7 @@ def test_the_lock_is_taken_again_without_a_free_block(disk):
     assert (disk / "node" / "LOCK").read_text().startswith(f"{os.getpid()} ")
 
 
-def test_a_lock_without_a_block_spends_the_ballast_or_names_the_remedy(disk):
+def test_empty_lock_file_on_a_full_disk_spends_the_ballast_or_fails_with_advice(disk):
     """Version 0.5.0 leaves an empty lock file when it fails to start."""
     (disk / "node" / "LOCK").touch()
     ballast.make(str(disk / "node"), MIB, 0)
@@ -84,7 +84,7 @@ def test_dividing_the_ballast_takes_no_more_space_and_can_be_repeated(disk):
     assert sum(each.stat().st_blocks * 512 for each in (disk / "node").rglob("*")) < 3.05 * SEGMENT_BYTES
 
 
-def test_spending_the_ballast_deletes_its_parts_if_the_user_gets_their_space(disk):
+def test_spending_the_ballast_deletes_its_parts_if_the_node_can_use_the_freed_space(disk):
     with as_user(disk) as data_dir:
         make_ballast(data_dir)
         ballast.spend(data_dir)
@@ -92,7 +92,7 @@ def test_spending_the_ballast_deletes_its_parts_if_the_user_gets_their_space(dis
 
 
 @pytest.mark.parametrize("exhaust", [fill_as_root, use_up_inodes])
-def test_ballast_parts_serve_the_identity_at_once_but_snapshots_only_once_spent(disk, exhaust):
+def test_identity_may_use_ballast_parts_at_once_but_snapshots_only_after_spending(disk, exhaust):
     with as_user(disk) as data_dir:
         make_ballast(data_dir)
         os.mkdir(f"{data_dir}/snapshots")
@@ -107,7 +107,7 @@ def test_ballast_parts_serve_the_identity_at_once_but_snapshots_only_once_spent(
 
 
 @pytest.mark.parametrize("user", ["nobody", "a reader", "a backup"])
-def test_compaction_overwrites_a_retired_segment_only_if_nobody_else_has_it(disk, user):
+def test_compaction_reuses_a_retired_segment_only_if_it_is_neither_open_nor_linked(disk, user):
     with as_user(disk) as data_dir:
         make_ballast(data_dir)
         os.mkdir(f"{data_dir}/log")
@@ -163,7 +163,7 @@ def log_bytes(disk):
 
 
 @pytest.mark.process
-def test_the_node_restarts_serves_reads_and_frees_what_is_removed(node, disk):
+def test_node_on_a_full_disk_restarts_serves_reads_and_frees_deleted_rooms(node, disk):
     kept, filler = node.texts("stays", limit=1000), fill_as_root(disk)
     assert "The node is ready." in restart(disk).stdout
     assert node.texts("stays", limit=1000) == kept
@@ -184,7 +184,7 @@ def test_the_node_restarts_serves_reads_and_frees_what_is_removed(node, disk):
 
 @pytest.mark.process
 @pytest.mark.deep
-def test_the_node_starts_after_a_torn_write(node, disk):
+def test_node_on_a_full_disk_starts_after_a_torn_write(node, disk):
     kept = node.texts("stays", limit=1000)
     node.kill()
     with open(segment_files.paths(str(disk / "node" / "log"))[-1], "r+b") as file:

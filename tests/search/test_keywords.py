@@ -101,7 +101,7 @@ def index_of(*keywords_by_account):
     return index
 
 
-def test_overlapping_keywords_match_as_in_a_plain_search_here_and_in_the_page():
+def test_overlapping_keywords_match_like_a_naive_search_in_server_and_web_client():
     random = Random(1)
 
     def text(length):

@@ -102,7 +102,7 @@ ENDS = {
 
 
 @pytest.mark.parametrize("end", ENDS)
-def test_a_post_after_the_end_of_its_right_is_refused_and_reaches_nobody(team, end):
+def test_a_post_logged_after_its_right_was_revoked_is_refused_and_reaches_nobody(team, end):
     room, code, method, path, who, body = ENDS[end]
     team.ok("PUT", "/team/profile", team.root, {"Closed": True})
     with ExitStack() as stack:
@@ -119,7 +119,7 @@ def test_a_post_after_the_end_of_its_right_is_refused_and_reaches_nobody(team, e
 
 
 @pytest.mark.parametrize("driver", ["ASGI", "fast path", "fast path in C", "WebSocket", "form"])
-def test_each_driver_has_a_post_refused_after_removal_from_the_room(team, driver):
+def test_a_post_after_removal_from_the_room_is_refused_through_every_driver(team, driver):
     with ExitStack() as stack:
         post = drivers(team, team.yan, stack)[driver]
         assert [post(NAME, {"Message": "in time"}) for _ in range(3)] == [POSTED] * 3
@@ -128,12 +128,12 @@ def test_each_driver_has_a_post_refused_after_removal_from_the_room(team, driver
     assert team.state.changes.is_void(team.state.applied_index)
 
 
-def test_a_post_before_the_end_of_its_right_stays(team):
+def test_a_post_logged_before_its_right_was_revoked_is_kept(team):
     team.race(lambda: team.write(team.yan, "in time", NAME), lambda: team.ok("POST", "/logout", team.yan))
     assert team.texts(team.zoe) == [TEXT, "in time"]
 
 
-def test_the_end_of_another_right_refuses_no_post(team):
+def test_revoking_an_unrelated_right_does_not_refuse_a_post(team):
     other = login(team.worker, "yan")
     team.race(lambda: team.ok("POST", "/logout", other), lambda: team.write(team.yan, "rightful", NAME))
     assert team.texts(team.zoe) == [TEXT, "rightful"]
@@ -218,7 +218,7 @@ def test_a_post_stamped_after_an_external_persons_last_day_is_refused(team):
     assert team.texts(team.zoe, "hall") == ["first", "in time"]
 
 
-def test_a_permit_ends_with_an_external_persons_last_day(tmp_path):
+def test_a_fast_path_permit_expires_with_an_external_persons_access(tmp_path):
     now_s = [0.0]
     with running(tmp_path, config=FAST, clock_s=lambda: now_s[0]) as worker, ExitStack() as stack:
         team = Lagging(worker)
@@ -307,7 +307,7 @@ def test_a_revoked_token_posts_no_more_through_mcp(team):
     ],
 )
 @pytest.mark.parametrize("is_revoked", [True, False])
-def test_a_change_of_a_message_after_the_end_of_its_right_has_no_effect(team, method, path, body, is_revoked):
+def test_a_message_change_logged_after_its_right_was_revoked_has_no_effect(team, method, path, body, is_revoked):
     id = team.write(team.yan, "mine", NAME)
     before = team.ok("GET", f"/rooms/{NAME}", team.zoe)
     team.unheard(team.revocation() if is_revoked else access.remove_member(NAME.encode(), team.account("yan"), ADMIN))

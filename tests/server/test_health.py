@@ -437,7 +437,7 @@ def test_backup_of_a_replaced_or_removed_server_is_neither_shown_nor_the_newest(
     assert [each["Node"] for each in team.health()["Backups"]] == [2], "also while its successor is down"
 
 
-def test_backup_that_a_wrong_clock_has_dated_ahead_does_not_hide_an_overdue_one(team):
+def test_future_dated_backup_does_not_hide_that_backups_are_overdue(team):
     team.reports[2] = {"Backup": {"TimeMs": now_ms() + 366 * DAY_MS, "Index": 5}}
     team.check()
     assert team.state.health.backups[2].time_ms == pytest.approx(now_ms(), abs=60_000)
@@ -448,7 +448,7 @@ def test_backup_that_a_wrong_clock_has_dated_ahead_does_not_hide_an_overdue_one(
     assert team.problems() == [("backup_overdue", None)], "also once the wrong date has come"
 
 
-def test_copy_that_a_wrong_clock_has_dated_ahead_does_not_hide_that_the_command_never_runs(team):
+def test_future_dated_offsite_copy_does_not_hide_that_after_backup_never_runs(team):
     offsite = {"ExpectedMs": now_ms() - 3 * DAY_MS, "TimeMs": now_ms() + 366 * DAY_MS}
     team.reports[2] = {"Backup": {"TimeMs": now_ms(), "Index": 5}, "Offsite": offsite}
     assert team.problems() == [("offsite_failed", 2)]
@@ -652,7 +652,7 @@ def other_history(node, presence, holds, posts=0, **fields):
     return known | {"Posts": posts, "After": 7, "DataDir": "/data/a b"} | fields
 
 
-def test_another_history_is_announced_at_once_and_again_when_one_of_its_nodes_holds_more(team):
+def test_other_history_is_announced_at_once_and_again_when_more_posts_are_found(team):
     team.reports[2] = {"OtherHistories": [other_history(4, "running", "1 post", 1, OwnHolds="")]}
     (notice,) = team.check()
     assert ("Critical" in notice, "Only there: 1 post. Only here: nothing." in notice) == (True, True)
@@ -668,19 +668,19 @@ def test_another_history_is_announced_at_once_and_again_when_one_of_its_nodes_ho
 
 
 @pytest.mark.parametrize("holds", ["", "2 posts"])
-def test_history_that_was_killed_is_said_to_hold_perhaps_more_than_its_last_count(team, holds):
+def test_health_says_that_a_killed_historys_post_count_may_be_incomplete(team, holds):
     team.reports[2] = {"OtherHistories": [other_history(4, "stopped", holds, IsCountStale=True)]}
     assert "after its last answer is not counted" in team.health()["Problems"][0]["Detail"]
 
 
-def test_member_that_has_missed_the_last_count_of_a_history_does_not_make_it_a_problem(team):
+def test_empty_stopped_history_is_no_problem_despite_one_members_stale_count(team):
     team.reports[2] = {"OtherHistories": [other_history(4, "stopped", "")]}
     team.reports[3] = {"OtherHistories": [other_history(4, "stopped", "", IsCountStale=True)]}
     assert team.problems() == []
 
 
 @pytest.mark.parametrize(("presence", "is_told"), [("ended", False), ("stopped", False), ("silent", True)])
-def test_history_that_holds_nothing_is_a_problem_only_while_it_may_run(team, presence, is_told):
+def test_other_history_without_data_is_a_problem_only_while_it_may_be_running(team, presence, is_told):
     team.reports[2] = {"OtherHistories": [other_history(4, presence, "")]}
     assert team.problems() == [("history_ended", None)] * is_told
 

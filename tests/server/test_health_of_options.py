@@ -41,7 +41,7 @@ def hint(team, code):
 
 
 @pytest.mark.parametrize(("former", "problems"), [("", [("sign_on_issuer_changed", None)]), (OLD, [])])
-def test_changed_issuer_is_a_problem_until_it_is_named_or_most_people_have_moved(team_with, former, problems):
+def test_changed_oidc_issuer_is_a_problem_unless_former_issuer_is_set_or_few_use_it(team_with, former, problems):
     team = team_with(**sign_on_at(NEW, oidc_former_issuer=former))
     for name, issuer in (("zoe", OLD), ("yan", OLD), ("bob", NEW)):
         team.commit(sign_on.Import(team.account(name), issuer, name).command())
@@ -101,7 +101,7 @@ def test_hint_names_the_node_that_runs_a_replaced_openssl_or_python(team_with, t
         ([], {}, PASSWORD, ""),
     ],
 )
-def test_login_through_a_proxy_that_hides_its_visitors_brings_a_hint(team_with, trusted, headers, password, told):
+def test_login_through_a_proxy_that_hides_client_addresses_causes_a_hint(team_with, trusted, headers, password, told):
     team = team_with(trusted_proxies=trusted, public_urls=[NEW])
     url = f"http://127.0.0.1:{team.worker.port}/login"
     answer = httpx2.post(url, json={"User": "ada", "Password": password}, headers=headers, verify=NO_TLS)

@@ -76,7 +76,7 @@ def test_what_was_posted_before_is_so_also_by_the_word_of_a_node_that_is_behind(
 
 
 @pytest.mark.parametrize("is_refused", [False, True])
-def test_node_that_is_behind_answers_a_repeated_post_with_201_only_if_another_node_has_accepted_it(
+def test_lagging_node_answers_a_retry_with_201_only_if_another_node_confirms_the_post(
     tmp_path_factory: pytest.TempPathFactory, is_refused: bool
 ) -> None:
     with running(tmp_path_factory.mktemp("behind")) as behind, running(tmp_path_factory.mktemp("current")) as current:

@@ -118,7 +118,7 @@ def test_ping_trusts_the_ca_file_and_its_errors_do_not_name_the_host(tmp_path):
         (b'<html><form><input type="password">', "a web page"),
     ],
 )
-def test_ping_fails_if_the_monitor_says_with_200_that_it_did_not_count(body, error):
+def test_ping_fails_if_the_monitors_200_response_says_the_ping_was_ignored(body, error):
     with Receiver() as monitor:
         monitor.body = body
         said = asyncio.run(request_ping(Config(ping_url=f"{monitor.url}/key")))

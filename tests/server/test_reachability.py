@@ -66,7 +66,7 @@ def state(routes):
         pytest.param([(SILENT, OPEN, SILENT)] + [(SILENT, None, SILENT)] * 5, "unchecked", id="the witness is down"),
     ],
 )
-def test_silent_port_counts_as_blocked_only_if_port_80_answers_or_it_worked_before(rounds, expected):
+def test_silent_https_port_is_blocked_only_if_it_worked_before_or_port_80_answers(rounds, expected):
     assert state(after(*rounds)) == expected
 
 
@@ -79,7 +79,7 @@ def test_address_of_a_replaced_server_is_left_to_the_check_of_dns():
     assert state(after(*[(SILENT, SILENT)] * 5, last=after((OWN, OPEN)), members=moved)) == "unchecked"
 
 
-def test_restart_of_a_blocked_node_does_not_begin_the_count_again():
+def test_restart_of_a_blocked_node_does_not_reset_its_failure_count():
     restarted = after((None, SILENT), last=after(*[(OWN, ONLY_PORT_80)] * 3))
     assert state(after((OWN, ONLY_PORT_80), last=restarted)) == "blocked"
 
@@ -94,12 +94,12 @@ def test_restart_of_a_blocked_node_does_not_begin_the_count_again():
         (False, {"1/4": NOW_MS - VISIT_VALID_MS}, "blocked"),
     ],
 )
-def test_recent_visitor_on_the_same_route_keeps_it_from_counting_as_blocked(has_worked, visits, expected):
+def test_route_with_a_recent_visitor_does_not_count_as_blocked(has_worked, visits, expected):
     last = after((OWN, OPEN)) if has_worked else ()
     assert state(after(*[(OWN, ONLY_PORT_80)] * 3, visits=visits, last=last)) == expected
 
 
-def test_visitor_at_one_node_excuses_the_others_whose_firewall_also_keeps_the_nodes_out():
+def test_no_route_is_blocked_if_all_probes_fail_but_a_visitor_reaches_one_node():
     attempts = {ADDRESS: ONLY_PORT_80, "192.0.2.2": Attempt("no answer", node=2)}
     reports, routes = {1: Report(True, attempts), 2: Report(True, attempts)}, []
     for _ in range(5):
@@ -108,13 +108,13 @@ def test_visitor_at_one_node_excuses_the_others_whose_firewall_also_keeps_the_no
 
 
 @pytest.mark.parametrize(("has_worked", "expected"), [(False, "unchecked"), (True, "blocked")])
-def test_after_an_upgrade_only_a_port_that_has_worked_for_the_nodes_is_blocked(has_worked, expected):
+def test_after_an_upgrade_a_port_counts_as_blocked_only_if_a_probe_once_reached_it(has_worked, expected):
     last = after((OWN, OPEN)) if has_worked else ()
     assert state(after(*[(OWN, ONLY_PORT_80)] * 5, last=last, awaits_visitors=True)) == expected
 
 
 @pytest.mark.parametrize(("has_note", "age_ms", "awaits"), [(False, 1, True), (False, -1, False), (True, 1, False)])
-def test_visitors_are_awaited_only_if_the_domain_is_older_than_the_first_check(tmp_path, has_note, age_ms, awaits):
+def test_check_waits_for_visitors_only_if_the_domain_predates_the_first_check(tmp_path, has_note, age_ms, awaits):
     with running(tmp_path, config=FAST) as worker:
         watch = Reachability(services := worker.server._services)
         services.replica.state.domain_names.present_since_ms = watch._started_ms - age_ms
@@ -171,7 +171,7 @@ def test_probe_distinguishes_the_chat_from_other_servers():
 
 @pytest.mark.parametrize(("year", "error"), [(2020, "its certificate has expired"), (2200, "")])
 @pytest.mark.parametrize("is_trusted", [True, False])
-def test_request_takes_any_certificate_unless_it_is_known_to_have_expired(monkeypatch, year, error, is_trusted):
+def test_probe_accepts_any_certificate_except_a_trusted_but_expired_one(monkeypatch, year, error, is_trusted):
     authority, tls, trusting = trustme.CA(), ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER), ssl.create_default_context()
     authority.issue_cert("127.0.0.1", not_after=datetime.datetime(year, 1, 1)).configure_cert(tls)
     if is_trusted:
@@ -211,7 +211,7 @@ def test_failing_proxy_is_critical_and_stops_the_pings_until_a_visitor_comes(tmp
             assert (health()["Verdict"], bool(health()["PublicAccess"]["LastVisitor"])) == ("ok", True)
 
 
-def test_another_history_at_a_public_url_is_critical_until_it_no_longer_answers(tmp_path):
+def test_other_history_is_critical_while_it_answers_at_a_public_url(tmp_path):
     with Receiver() as proxy:
         proxy.body = b'{"Live":true}'
         with running(tmp_path, config=replace(FAST, reachability_interval_ms=30, public_urls=[proxy.url])) as worker:

@@ -86,7 +86,7 @@ def desk(tmp_path, request):
         assert ChatState.decode(encoded := worker.call(desk.state.encode)).encode() == encoded
 
 
-def test_scheduled_messages_wait_until_their_writer_confirms_them(desk):
+def test_takeover_holds_back_scheduled_messages_until_their_writer_confirms_them(desk):
     _, confirmed = (desk.schedule(text, 1).json()["ID"] for text in ("cancelled meanwhile", "still wanted"))
     note = {"Message": "water the plants", "At": text_of(1)}
     assert desk.ask("POST", "/me/reminders", desk.yan, note).status_code == 201
@@ -101,7 +101,7 @@ def test_scheduled_messages_wait_until_their_writer_confirms_them(desk):
 
 @pytest.mark.parametrize("desk", [5, 6], indirect=True)
 @pytest.mark.parametrize("is_import", [False, True])
-def test_restore_holds_back_future_messages_also_of_an_older_backup(desk, is_import):
+def test_restore_holds_back_scheduled_messages_even_from_an_older_backup(desk, is_import):
     desk.schedule("next week", 7)
     schedule, level = desk.state.schedule, desk.state.level
     desk.worker.call(lambda: schedule.handlers[Restored](schedule, desk.state, Restored(True, is_import)))
@@ -110,7 +110,7 @@ def test_restore_holds_back_future_messages_also_of_an_older_backup(desk, is_imp
     assert desk.waiting() == {"next week": None if is_import and level == 6 else "restored"}
 
 
-def test_trash_keeps_its_rooms_until_an_administrator_decides_and_for_seven_days_after(desk):
+def test_takeover_pauses_the_trash_until_seven_days_after_an_administrator_decides(desk):
     desk.take_over()
     desk.on_day(8)
     assert desk.in_trash() == ["old"]
@@ -125,7 +125,7 @@ def test_trash_keeps_its_rooms_until_an_administrator_decides_and_for_seven_days
 
 
 @pytest.mark.parametrize("ending", ["dismissal", "the cluster's policy"])
-def test_retention_waits_until_an_administrator_decides(desk, ending):
+def test_takeover_pauses_retention_until_an_administrator_decides(desk, ending):
     assert desk.ask("POST", "/rooms/old/restore", desk.ada).is_success
     desk.take_over()
     assert PAUSED not in desk.problems()  # Nothing would be removed anyway.
@@ -141,7 +141,7 @@ def test_retention_waits_until_an_administrator_decides(desk, ending):
     assert not desk.state.policies.are_paused
 
 
-def test_invites_and_reset_links_end_and_administrators_are_told(desk):
+def test_takeover_revokes_invites_and_reset_links_and_notifies_administrators(desk):
     assert desk.ask("POST", "/invites", desk.ada, {}).status_code == 201
     assert desk.ask("POST", "/users/yan/reset-link", desk.ada, {}).status_code == 201
     desk.take_over()
@@ -149,7 +149,7 @@ def test_invites_and_reset_links_end_and_administrators_are_told(desk):
     assert desk.state.health.notice.text.splitlines()[-1] == frames._links_ended(Markdown(ENGLISH))
 
 
-def test_every_member_hears_once_that_messages_may_be_missing_or_back(desk):
+def test_takeover_notifies_every_user_once_that_messages_may_be_missing(desk):
     desk.take_over()
     duties = AccountDuties(desk.worker.server._services)
     for _ in range(2):
@@ -160,7 +160,7 @@ def test_every_member_hears_once_that_messages_may_be_missing_or_back(desk):
 
 
 @pytest.mark.parametrize("desk", [5], indirect=True)
-def test_takeover_of_version_5_holds_nothing_back(desk):
+def test_takeover_at_feature_level_5_pauses_nothing(desk):
     desk.schedule("as before", 1)
     desk.take_over()
     assert not desk.state.alerts.pending

@@ -73,7 +73,7 @@ def chat(tmp_path):
         yield Chat(worker)
 
 
-def test_logins_and_invites_that_the_wrong_date_ended_stay_ended(chat):
+def test_logins_and_invites_expired_by_a_wrong_clock_stay_expired_after_a_set_back(chat):
     code = chat.invite()
     chat.on_day(366)
     chat.set_back()
@@ -91,7 +91,7 @@ def test_external_persons_expired_access_stays_expired_after_a_set_back(chat):
     assert chat.state.accounts.named("bob").has_ended(day(1))
 
 
-def test_logins_and_invites_from_the_wrong_date_keep_their_lifetime(chat):
+def test_future_dated_logins_and_invites_keep_their_lifetime_after_a_set_back(chat):
     chat.leap()
     codes = chat.invite(), chat.invite()
     chat.set_back()
@@ -103,14 +103,14 @@ def test_logins_and_invites_from_the_wrong_date_keep_their_lifetime(chat):
     assert not chat.works(chat.ada)
 
 
-def test_uncertain_correction_ends_no_login_when_the_clock_comes_back(chat):
+def test_uncertain_set_back_expires_no_login_when_the_clock_jumps_forward_again(chat):
     chat.leap()
     chat.set_back(is_certain=False)
     chat.on_day(367)
     assert chat.works(chat.ada)
 
 
-def test_new_invite_opens_a_private_room_from_the_wrong_date_and_an_older_invite_does_not(chat):
+def test_after_a_set_back_an_invite_opens_only_rooms_made_private_before_it(chat):
     chat.leap()
     assert chat.create("plans", chat.ada).is_success
     older = chat.invite(Rooms=["plans"])
@@ -122,7 +122,7 @@ def test_new_invite_opens_a_private_room_from_the_wrong_date_and_an_older_invite
     assert [each["User"] for each in chat.get("/rooms/plans/members")] == ["ada", "lou"]
 
 
-def test_room_that_was_deleted_on_the_wrong_date_leaves_the_trash_a_week_later(chat):
+def test_room_deleted_under_a_wrong_clock_leaves_the_trash_a_week_after_the_set_back(chat):
     chat.leap()
     chat.write(chat.ada, "x", "old")
     assert chat.ask("POST", "/rooms/old/trash", chat.ada).is_success
@@ -140,21 +140,21 @@ def test_room_that_was_deleted_while_the_clock_was_behind_keeps_its_week_in_the_
 
 
 @pytest.mark.parametrize(("is_certain", "until_ms"), [(True, day(1)), (False, None)])
-def test_export_keeps_dates_that_only_a_clock_which_was_behind_has_contradicted(chat, is_certain, until_ms):
+def test_export_uses_original_dates_once_time_catches_up_with_an_uncertain_set_back(chat, is_certain, until_ms):
     chat.leap()
     id = chat.write(chat.ada, "x")
     chat.set_back(is_certain=is_certain)
     assert [chat.state.set_backs.exported_until_ms(id, day(number)) for number in (2, 367)] == [day(1), until_ms]
 
 
-def test_takeover_from_the_wrong_date_keeps_its_age(chat):
+def test_future_dated_takeover_keeps_its_age_after_a_set_back(chat):
     chat.on_day(366, TakeOver(1, 1, 9, 5, day(0), 1).command())
     chat.on_day(368)
     chat.set_back(3)
     assert chat.state.takeovers.ends == {1: (1, day(1))}
 
 
-def test_messages_are_found_by_date_and_by_slacks_ts_on_both_sides(chat):
+def test_messages_before_and_after_a_set_back_are_found_by_date_and_slack_ts(chat):
     ids = [chat.write(chat.ada, "word")]
     chat.leap()
     ids += [chat.write(chat.ada, "word") for _ in range(20)]
@@ -173,7 +173,7 @@ def test_messages_are_found_by_date_and_by_slacks_ts_on_both_sides(chat):
     assert found == ids
 
 
-def test_search_and_audit_log_keep_the_dates_that_only_a_clock_which_was_behind_has_contradicted(chat):
+def test_search_and_audit_log_use_original_dates_after_a_mistaken_set_back(chat):
     ids = {}
     for number in (3, 5, 7):
         chat.on_day(number)
@@ -186,7 +186,7 @@ def test_search_and_audit_log_keep_the_dates_that_only_a_clock_which_was_behind_
     assert [each["Of"] for each in chat.get(f"/audit?since={text_of(4)}&until={text_of(6)}")] == ["day5"]
 
 
-def test_signed_ticket_from_the_wrong_date_is_void(chat):
+def test_future_dated_signed_ticket_is_invalid_after_a_set_back(chat):
     chat.leap()
     chat.set_back()
     assert [chat.services.replica.is_unexpired(day(number) + 60_000, 60_000) for number in (1, 366)] == [True, False]

@@ -71,7 +71,7 @@ def test_same_sub_counts_at_the_former_issuer_but_at_no_other(new_office: NewOff
 
 
 @pytest.mark.parametrize(("sub", "email"), [("1", "Ann@example.org"), ("f81d4fae-7dec-11d0-a765", "new@example.org")])
-def test_person_of_an_issuer_that_the_options_lack_gets_no_second_account(office: Office, sub: str, email: str) -> None:
+def test_person_linked_to_an_unconfigured_issuer_gets_no_second_account(office: Office, sub: str, email: str) -> None:
     office.commit(sign_on.Import(ann := imported(office, "ann", "ann"), "https://old.example.org", sub).command())
     office.commit(SetProfile(ann, email="ann@example.org").command())
     assert code_of(office.sign_on(office.browser(), sub, email=email)) == "sign_on_unavailable"

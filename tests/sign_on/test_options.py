@@ -68,7 +68,7 @@ def test_node_needs_its_secret_and_warns_if_everybody_is_admitted(
 
 
 @pytest.mark.parametrize(("mode", "is_told"), [(0o644, True), (0o640, False)])
-def test_node_warns_if_every_user_can_read_its_secret(
+def test_node_warns_of_a_world_readable_client_secret(
     mode: int, is_told: bool, caplog: pytest.LogCaptureFixture
 ) -> None:
     with tempfile.NamedTemporaryFile(dir="/tmp", buffering=0) as secret:  # Others may not enter `tmp_path`.

@@ -118,7 +118,7 @@ def test_gap_in_the_ids_takes_no_space_and_survives_a_restore_and_an_export(dire
     assert [line["ID"] for line in lines if "Message" in line] == [1, 2, 3, 8 + SKIPPED_IDS]
 
 
-def test_idempotency_key_of_a_kept_post_is_still_known(directory: Path) -> None:
+def test_idempotency_key_of_a_kept_post_survives_a_takeover(directory: Path) -> None:
     make_node_2(directory)
     meta = meta_of(b"key", b"ops", value := b'"User":"u","Message":"once"')
     with closing(open_directory(CONFIG, str(directory)).log) as log:
@@ -128,7 +128,7 @@ def test_idempotency_key_of_a_kept_post_is_still_known(directory: Path) -> None:
         assert opened.start.keys.find(meta, 5000).post_id == 5
 
 
-def test_posts_on_both_sides_of_the_gap_count_as_held_by_this_history(directory: Path) -> None:
+def test_holdings_count_posts_before_and_after_the_id_gap(directory: Path) -> None:
     make_node_2(directory)
     recover(directory)
     with closing(open_directory(CONFIG, str(directory)).log) as log:
@@ -147,7 +147,7 @@ def test_recovered_node_starts_from_its_older_snapshot_if_the_newer_is_damaged(d
         assert opened.history[-1] == (5 + SKIPPED_IDS, Membership({2: URLS[2]}))
 
 
-def test_interrupted_takeover_of_version_5_is_finished_as_it_was_planned(directory: Path) -> None:
+def test_interrupted_takeover_by_0_5_0_is_finished_with_its_original_plan(directory: Path) -> None:
     make_node_2(directory)
     body = (directory / "identity").read_bytes().splitlines()[1].replace(b'"Epoch":1', b'"Epoch":2')
     body = body[:-1] + b',"EndedEpochs":[1],"Takeover":[4,2000,10,5000,100]}'

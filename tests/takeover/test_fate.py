@@ -60,11 +60,11 @@ def fellow(history: History | None, *, has_leader: bool = False) -> ClusterView:
         (replace(FORMER, served_ms=1), [], None, Fate.GOES_ON),
     ],
 )
-def test_former_member_ends_only_if_its_side_was_down_and_unused_since(own, fellows, survivor, expected) -> None:
+def test_former_history_ends_only_if_it_had_downtime_and_no_later_writes(own, fellows, survivor, expected) -> None:
     assert fate.of_former_member(own, fellows, survivor, NOW_MS) is expected
 
 
-def test_survivor_ends_only_for_a_majority_that_never_stopped_and_has_decided_to_go_on() -> None:
+def test_survivors_history_ends_only_if_the_majority_never_stopped_and_continues() -> None:
     cases = itertools.product(({}, {9: False}, {9: True}), (0, 1), (1, 2), (False, True), ("running", "stopped"))
     ending = []
     for case in cases:
@@ -122,14 +122,14 @@ def test_history_whose_count_is_incomplete_does_not_end_by_itself() -> None:
     assert fate.of_survivor(replace(SURVIVOR, holds={1: partial}), former, is_alone=True) is Fate.GOES_ON
 
 
-def test_survivor_that_had_joined_by_a_token_is_not_told_to_start_without_its_directory(tmp_path) -> None:
+def test_ended_survivor_that_joined_by_token_is_advised_to_get_a_new_invite(tmp_path) -> None:
     ended = removed.Ended("http://a", was_survivor=True)
     assert "and start the node" in str(removed.left_behind(str(tmp_path), ended))
     (tmp_path / joined.FILE_NAME).touch()
     assert "member invite --replace" in str(removed.left_behind(str(tmp_path), ended))
 
 
-def test_history_and_other_histories_survive_the_wire() -> None:
+def test_history_and_other_histories_round_trip_through_their_wire_format() -> None:
     view = fellow(replace(SURVIVOR, goes_on={1: True}))
     assert cluster_info.decode(cluster_info.encode(view)) == view
     fields = {"1": {"OtherHistories": [{"Node": 3}]}}
@@ -147,7 +147,7 @@ def test_history_and_other_histories_survive_the_wire() -> None:
         (Sign(0, "https://a", True), (2, 3), "", ""),
     ],
 )
-def test_public_answer_prevents_a_takeover(sign: Sign, lost: tuple[int, ...], early: str, late: str) -> None:
+def test_answer_at_public_address_prevents_a_takeover(sign: Sign, lost: tuple[int, ...], early: str, late: str) -> None:
     own = identity.bootstrap(1, URLS)
     verdict = Verdict(own, Membership(own.members), Standing(1, 5), lost)
     verdict.note({Place(node, URLS[node - 1]): NoView.DARK for node in (2, 3)})
@@ -156,7 +156,7 @@ def test_public_answer_prevents_a_takeover(sign: Sign, lost: tuple[int, ...], ea
         assert expected in found if expected else not found
 
 
-def test_recover_asks_at_every_address_of_the_cluster_and_at_no_other() -> None:
+def test_recover_probes_exactly_the_clusters_own_addresses() -> None:
     places = [Place(2, URLS[1]), Place(3, URLS[2]), Place(4, "http://127.0.0.1:42379")]
     known = Addresses("", ["https://proxy.test"], {URLS[1]: "http://127.0.0.1:8000"})
     plain = {("proxy.test", 443), ("10.0.0.2", 8000), ("10.0.0.3", 12380)}
@@ -178,5 +178,5 @@ def test_recover_asks_at_every_address_of_the_cluster_and_at_no_other() -> None:
         (b"raft-chat  0\nepoch 0\n", 6, SILENT),
     ],
 )
-def test_address_of_another_history_counts_as_another_clusters(text: bytes, level: int, who: int) -> None:
+def test_probe_reports_another_history_as_another_cluster(text: bytes, level: int, who: int) -> None:
     assert who_answers(probe_answer.parse(text), "c", 9, level) == who
