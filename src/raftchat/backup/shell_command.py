@@ -25,8 +25,8 @@ OUTPUT_MAX_BYTES = 8192
 GRACE_S = 3.0
 """How long processes get to end by themselves, before the next stronger signal."""
 PIPELINE_WARNING = (
-    "Of a pipeline in --after-backup only the last program's exit code counts, so an incomplete copy would pass as "
-    "good. Run it as bash -o pipefail -c '…'"
+    "--after-backup has a pipeline, in which only the last program's exit code counts. An incomplete copy would then "
+    "pass as good. Run the command as bash -o pipefail -c '…'"
 )
 _POLL_S = 0.05
 _SHELL = "/bin/sh"

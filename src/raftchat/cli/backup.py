@@ -139,7 +139,7 @@ class BackupRun:
     def copy_off(self, path: str) -> None:
         """Run the command of --after-backup for a good backup. Raises NodeFailed."""
         if self.after.command and is_empty(path):
-            self.say(f"{path}: --after-backup is not run: the chat is empty, and must not replace another's copies")
+            self.say(f"{path}: --after-backup is not run: the chat is empty, and could overwrite real copies")
             return
         if shell_command.hides_failures(self.after.command):
             self.say(shell_command.PIPELINE_WARNING)

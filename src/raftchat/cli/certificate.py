@@ -107,11 +107,11 @@ def _continues(found: dict[str, Any], revoke: bool) -> bool:
     if not (done and _unfinished(found) and (found["Revoking"] or not revoke) and is_interactive()):
         return False
     text = (
-        f"An earlier replacement is not finished. Beginning anew replaces {', '.join(done)} once more, and Let's "
-        "Encrypt issues only five certificates a week for a name. That is needed only if keys were stolen since."
+        f"An earlier replacement is not finished. Starting over replaces {', '.join(done)} once more, and Let's "
+        "Encrypt issues only five certificates a week for a name. Start over only if keys were stolen since then."
     )
     output.echo(textwrap.fill(text, _WIDTH), err=True)
-    return click.confirm("Continue the earlier one?", default=True, err=True)
+    return click.confirm("Continue the earlier replacement?", default=True, err=True)
 
 
 def _outcome(url: str) -> dict[str, Any]:

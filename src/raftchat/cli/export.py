@@ -87,4 +87,4 @@ def _of_epoch(data_dir: str | None, epoch: int) -> str:
         for path in (data_dir, f"{data_dir.rstrip('/')}.old"):
             if (found := identity.load(path)) is not None and found.epoch == epoch:
                 return path
-    raise click.UsageError(f"{data_dir} has no data of epoch {epoch}; if you have moved that, name it with --data-dir")
+    raise click.UsageError(f"{data_dir} has no data of epoch {epoch}; if the data was moved, pass its new --data-dir")

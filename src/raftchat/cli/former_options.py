@@ -12,7 +12,7 @@ def tell(data_dir: str, installed: Collection[str] | None = None) -> None:
     """Print the backed-up node's options, except those in `installed`, which the service already has."""
     former = saved_options.load(data_dir, saved_options.FORMER)
     if not former:
-        output.echo("this copy does not record its node's options: add them, such as keys and sign-on")
+        output.echo("this copy does not record its node's options: set them again, such as keys and sign-on")
         return
     wanted = {name: value for name, value in former.items() if installed is None or name not in {*installed, "port"}}
     if not wanted:

@@ -16,7 +16,7 @@ from collections.abc import Iterator
 from datetime import timedelta
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, TextIO
+from typing import TYPE_CHECKING, Any, NamedTuple, TextIO
 
 import click
 from click.core import ParameterSource
@@ -149,8 +149,8 @@ taken, another node's directory, a newer format, a permission), 4 corrupt data, 
     default=(),
     show_default=False,
     help="URLs of all nodes' HTTP APIs, as browsers reach them. The web client switches to them when its node fails. "
-    "Requests to a host listed with https:// count as HTTPS, even if a proxy terminates TLS. Health checks that "
-    "they answer.",
+    "Requests to a host listed with https:// count as HTTPS, even if a proxy terminates TLS. The health check "
+    "probes these URLs.",
 )
 @option(
     "--trusted-proxies",
@@ -267,12 +267,30 @@ def serve(
                 for sock in bind_http(options["hosts"], options["port"]):
                     sock.close()
                 options |= options_of_newcomer(ctx, Path(data_dir), token, peer_url)
-        _run(forks, shared_options(ctx), **with_domain(options, typed_values(ctx)))
+        shared, checked = shared_options(ctx), _check_options(**with_domain(options, typed_values(ctx)))
+        with _failures_logged(checked.own.node_id):
+            if ctx.meta[_ONLY_CHECKS]:
+                _check_start(checked)
+            else:
+                _run(checked, forks, shared)
 
 
-def _run(
-    forks: Forks,
-    shared: dict[str, dict[str, Any]],
+class _CheckedOptions(NamedTuple):
+    """The options of `serve`, once they and the files that they name have been checked."""
+
+    own: Addresses
+    join: bool
+    data_dir: str
+    workers: int
+    config: Config
+    tls: tuple[str, str] | None
+    peer_files: PeerFiles
+    security: PeerSecurity
+    log_format: str
+    log_level: str
+
+
+def _check_options(
     node_id: int,
     cluster: list[str],
     join: bool,
@@ -290,10 +308,10 @@ def _run(
     log_format: str,
     log_level: str,
     **limits: Any,
-) -> None:
+) -> _CheckedOptions:
+    """Set up logging, and check the options and their files. Raises UsageError, or logs the failure and exits."""
     check_id(node_id, cluster)
     config = _config(backup_dir=backup_dir_of(backup_dir, data_dir), **settings_of(limits))
-    shows_bar = log_format == "text" and logs.is_coloured(sys.stderr)
     logs.set_node_id(node_id)
     logs.setup("node", log_format=log_format, level=log_level)
     warn_of_unknown(serve, os.environ)
@@ -305,42 +323,54 @@ def _run(
         check_outgoing(config)
         if tls is not None:
             server_context(*tls)
-        if click.get_current_context().meta[_ONLY_CHECKS]:
-            from raftchat.cli import start_check  # Imported late: it would delay every start.
+    return _CheckedOptions(own, join, data_dir, workers, config, tls, peer_files, security, log_format, log_level)
 
-            start_check.check(data_dir, own, config.domain, authenticates=security.authenticates, joins=join)
-            return
-        with _lock_directory(data_dir) as lock:
-            check_ports(config)
-            if not security.authenticates:
-                with ownership.as_node_failure(data_dir):
-                    peer_files = PeerFiles(cluster_key=own_key(data_dir, cluster))
-                security = peer_files.load()
-            peer, http = _bind_and_initialize(data_dir, own, security, peer_files.cluster_key, forks, config, join=join)
-            _note_after_backup(data_dir, config)
-            recorded_options.record(click.get_current_context(), data_dir)
-            scheme = "http" if tls is None else "https"
-            settings = NodeSettings(
-                node_id=node_id,
-                data_dir=data_dir,
-                workers=workers,
-                url=_url(scheme, hosts[0], http[0].getsockname()[1]),
-                http=http,
-                peer=peer,
-                announced=partial(_announced, data_dir, node_id, scheme, http),
-                cluster=cluster,
-                lock_fd=lock.fd,
-                config=config,
-                log_format=log_format,
-                log_level=log_level,
-                environ=os.environ,
-                peer_files=peer_files,
-                shared=shared,
-                tls=tls,
-                on_progress=progress_bar("Receiving", sys.stderr) if shows_bar else None,
-                forks=forks,
-            )
-            raise SystemExit(run_node(settings))
+
+def _check_start(options: _CheckedOptions) -> None:
+    """Carry out --check: print the version if the node could start. Raises NodeFailed."""
+    from raftchat.cli import start_check  # Imported late: it would delay every start.
+
+    domain, authenticates = options.config.domain, options.security.authenticates
+    start_check.check(options.data_dir, options.own, domain, authenticates=authenticates, joins=options.join)
+
+
+def _run(options: _CheckedOptions, forks: Forks, shared: dict[str, dict[str, Any]]) -> None:
+    """Lock the directory, bind the ports, run the node, and exit with its exit code. Raises NodeFailed."""
+    own, data_dir, config = options.own, options.data_dir, options.config
+    peer_files, security = options.peer_files, options.security
+    with _lock_directory(data_dir) as lock:
+        check_ports(config)
+        if not security.authenticates:
+            with ownership.as_node_failure(data_dir):
+                peer_files = PeerFiles(cluster_key=own_key(data_dir, own.cluster))
+            security = peer_files.load()
+        key_path = peer_files.cluster_key
+        peer, http = _bind_and_initialize(data_dir, own, security, key_path, forks, config, join=options.join)
+        _note_after_backup(data_dir, config)
+        recorded_options.record(click.get_current_context(), data_dir)
+        scheme = "http" if options.tls is None else "https"
+        shows_bar = options.log_format == "text" and logs.is_coloured(sys.stderr)
+        settings = NodeSettings(
+            node_id=own.node_id,
+            data_dir=data_dir,
+            workers=options.workers,
+            url=_url(scheme, own.hosts[0], http[0].getsockname()[1]),
+            http=http,
+            peer=peer,
+            announced=partial(_announced, data_dir, own.node_id, scheme, http),
+            cluster=own.cluster,
+            lock_fd=lock.fd,
+            config=config,
+            log_format=options.log_format,
+            log_level=options.log_level,
+            environ=os.environ,
+            peer_files=peer_files,
+            shared=shared,
+            tls=options.tls,
+            on_progress=progress_bar("Receiving", sys.stderr) if shows_bar else None,
+            forks=forks,
+        )
+        raise SystemExit(run_node(settings))
 
 
 def _note_after_backup(data_dir: str, config: Config) -> None:

@@ -70,7 +70,7 @@ def _serving_member(directory: str) -> Place | None:
     try:
         views = fellow_views(directory)
     except NotAsked as error:
-        output.say(f"The other members were not asked whether they have gone on: {error}", err=True)
+        output.say(f"Could not ask the other members whether they have newer data: {error}", err=True)
         return None
     voters = survivor.read(directory).membership.voters
     standings = {place: view.standing for place, view in views.items() if view.standing and place.node in voters}
@@ -83,13 +83,14 @@ def _serving_member(directory: str) -> Place | None:
     newest = max(newer, key=lambda place: (place in complete, standings[place].log_end), default=None)
     if newest is not None and newest not in complete:  # Even copies made together may end at different entries.
         output.say(
-            f"Warning: {newest} has a more recent copy. Trust that one too, before you start this node.", err=True
+            f"Warning: {newest} has a more recent copy. Run `raft-chat trust` there too, before you start this node.",
+            err=True,
         )
     elif newest is not None:
         raise StorageError(
-            f"{newest} has entries that this copy lacks, and too few nodes are left to recover from. To go on with "
-            "all that it has, run `raft-chat recover` there. If all nodes were copied while they were stopped, stop "
-            "that node, and repeat this command"
+            f"{newest} has entries that this copy lacks, and too few nodes are left to recover from. To keep those "
+            "entries, run `raft-chat recover` there. If all nodes were copied while they were stopped, stop that node, "
+            "and repeat this command"
         )
     return None
 
