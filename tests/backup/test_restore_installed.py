@@ -13,9 +13,11 @@ import pytest
 
 from raftchat.chat.accounts import account_commands
 from raftchat.chat.accounts.account_commands import Role
+from raftchat.chat.feature_level import raise_level
 from raftchat.cli import installed, peer_access, restore_installed, systemd
-from raftchat.datadir import identity, saved_options
+from raftchat.datadir import hard_state, identity, saved_options
 from raftchat.datadir.cluster_view import ClusterView, Standing
+from raftchat.datadir.id_gap import SKIPPED_IDS
 from raftchat.datadir.lock import DirectoryLock
 from tests.backup.edited_directory import Node
 from tests.support.command_line import invoke
@@ -30,7 +32,7 @@ OWNER = pwd.getpwuid(os.geteuid()) if os.geteuid() else pwd.getpwnam("nobody")
 def commands(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> list[str]:
     """Install node 2, whose options lack node 3, and make the backup `best`. Return the list of systemctl's calls."""
     asked: list[str] = []
-    for name in ("UNIT_DIRECTORY", "CONFIG", "DATA"):
+    for name in ("UNIT_DIRECTORY", "CONFIG", "DATA", "BACKUPS"):
         monkeypatch.setattr(systemd, name, tmp_path / getattr(systemd, name).relative_to("/"))
     monkeypatch.setattr(systemd, "run", lambda *command: asked.append(command[1]))
     monkeypatch.setattr(systemd, "account", lambda: OWNER)
@@ -81,6 +83,82 @@ def test_printed_command_restores_another_server_into_the_same_cluster() -> None
         1,
         identity_of(systemd.DATA).cluster_id,
     )
+
+
+def printed_command(line: str) -> str:
+    return re.findall("^  raft-chat restore (.*)", restore(line), re.M)[0]
+
+
+def gaps_in(directory: Path | str) -> int:
+    return hard_state.commit_hint(str(directory)) // SKIPPED_IDS
+
+
+def become_server(node: int) -> None:
+    systemd.CONFIG.write_text(f'id = {node}\ncluster = "{THREE}"\ndata-dir = "{Path.cwd()}/server-{node}"\n')
+
+
+@pytest.fixture
+def new_backup() -> None:
+    """Replace `best` by a backup whose restore skips IDs."""
+    shutil.rmtree("best")
+    Node(Path.cwd() / "best", lambda node: node.say(raise_level(6)))
+
+
+@pytest.mark.usefixtures("new_backup")
+def test_each_restore_of_one_backup_gives_new_ids_and_a_new_server_follows() -> None:
+    for gaps in (1, 2, 3):
+        line = printed_command("best --installed")
+        assert gaps_in(systemd.DATA) == gaps
+    become_server(1)
+    restore(line)
+    assert (gaps_in("server-1"), identity_of("server-1").cluster_id) == (3, identity_of(systemd.DATA).cluster_id)
+
+
+@pytest.mark.usefixtures("new_backup")
+@pytest.mark.parametrize("witness", ["damaged directory", "nightly backup"])
+def test_used_ids_are_known_without_a_sound_directory(witness: str) -> None:
+    restore("best --installed")
+    if witness == "nightly backup":
+        assert invoke("backup", str(systemd.BACKUPS), "--keep", "7").exit_code == 0
+        shutil.rmtree(systemd.DATA)
+    else:
+        for name in (identity.FILE_NAME, hard_state.FILE_NAME):
+            (systemd.DATA / name).write_bytes(b"damaged")
+    restore("best --installed")
+    assert gaps_in(systemd.DATA) == 2
+
+
+@pytest.mark.usefixtures("new_backup")
+def test_server_that_knows_higher_ids_than_the_first_refuses_its_command() -> None:
+    become_server(2)
+    restore("best --installed")
+    before = files_of(Path("server-2"))
+    become_server(1)
+    line = printed_command("best --installed")
+    become_server(2)
+    assert "without --epoch" in " ".join(restore(line, 3).split())
+    assert files_of(Path("server-2")) == before
+    line = printed_command("best --installed")
+    become_server(1)
+    restore(line)
+    assert identity_of("server-1").cluster_id == identity_of("server-2").cluster_id
+
+
+@pytest.mark.usefixtures("new_backup")
+@pytest.mark.parametrize(
+    ("first_flags", "vote", "refusal"),
+    [("", 0, "is restored already"), ("--no-retention", 0, ""), ("--no-retention", 1, "has seen ID")],
+)
+def test_node_that_has_run_takes_the_same_epoch_again_only_to_correct_a_restore_that_nobody_accepted(
+    first_flags: str, vote: int, refusal: str
+) -> None:
+    line = printed_command("best --installed")
+    become_server(1)
+    for _ in range(2):
+        restore(f"{line} {first_flags}")
+    with Path("server-1", hard_state.FILE_NAME).open("r+b") as file:
+        file.write(hard_state.encode(100, 9, vote, hard_state.commit_hint("server-1")))
+    assert refusal in " ".join(restore(line, 3 if refusal else 0).split())
 
 
 def test_node_restored_alone_from_its_own_directory_is_configured_as_the_only_member() -> None:

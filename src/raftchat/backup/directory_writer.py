@@ -58,6 +58,10 @@ class NewCluster:
     retention: bool = True
     """Whether the policies of the copy are in force."""
     is_import: bool = False
+    ids_above: int = 0
+    """An ID that was given after the copy was made. All members need the same, because it decides the gap."""
+    used_id: int = 0
+    """Such an ID that only this server knows. The restore is refused unless the gap passes it too."""
 
 
 def _keys_of(reader: _log.LogReader, first_index: int, last_index: int) -> list[memoryview]:
@@ -107,7 +111,9 @@ class DirectoryWriter:
         self._copy = copy
         self._candidate = candidate
         self._cluster = cluster
-        self._identity = new
+        self.identity = new
+        """Final after `make`, because the cluster id depends on the gap."""
+        self.skipped_ids = 0
         self._on_progress = on_progress
         self._gaps = gaps
         self._lost_keys = lost_keys
@@ -154,11 +160,27 @@ class DirectoryWriter:
             state = recounted(state, [*candidate.base, *candidate.tail])
             self.missing = counted - state.rooms.message_count
         if candidate.last_index:
+            self._choose_gap(state)
             settle(state, self._snapshots_directory)
             self._write_log(state)
         hard = hard_state.initial(candidate.last_term, state.applied_index)
         write_durably(os.path.join(self._data_dir, hard_state.FILE_NAME), hard)
         return state
+
+    def _choose_gap(self, state: ChatState) -> None:
+        cluster, last_index = self._cluster, self._candidate.last_index
+        # Skip no IDs in an older backup: another server may restore it with that version, and the logs must match.
+        if state.level < SAFEGUARDS_LEVEL or cluster.is_import:
+            return
+        self.skipped_ids = id_gap.gap_after(last_index, cluster.ids_above)
+        if id_gap.gap_after(last_index, cluster.used_id) > self.skipped_ids:
+            raise StorageError(
+                f"this server has seen ID {cluster.used_id}, which this restore would give again. If it is restored "
+                "already, just start it. Otherwise restore here without --epoch, and run the command that this prints "
+                "on all other servers"
+            )
+        if self.skipped_ids > id_gap.SKIPPED_IDS:
+            self.identity = identity.with_gap(self.identity, self.skipped_ids)
 
     def _needed_bytes(self) -> int:
         """An upper bound of the disk space needed."""
@@ -245,10 +267,9 @@ class DirectoryWriter:
             raise CandidateRejected(
                 f"the state counts {state.rooms.message_count} messages, but the segments hold {records}"
             )
-        # Skip no IDs in an older backup: another server may restore it with that version, and the logs must match.
-        if state.level >= SAFEGUARDS_LEVEL and not self._cluster.is_import and id_gap.gap_after(candidate.last_index):
+        if self.skipped_ids:
             made += [self._write_gap_after(last) for last in made[-1:]]
-            apply_runs(state, candidate.last_index + id_gap.SKIPPED_IDS, [])
+            apply_runs(state, candidate.last_index + self.skipped_ids, [])
         for segment in made:
             _log.write_index(segment)
         self._write_snapshot(made, state)
@@ -267,7 +288,7 @@ class DirectoryWriter:
             prev_term=header.last_term,
             prev_time_ms=header.last_time_ms,
         )
-        gap = id_gap.write_segment(successor, id_gap.SKIPPED_IDS)
+        gap = id_gap.write_segment(successor, self.skipped_ids)
         return _log.Segment(
             gap.sequence, gap.base_index, gap.segment_id, gap.path, gap.revision, gap.last_index, gap.size_bytes
         )
@@ -279,9 +300,9 @@ class DirectoryWriter:
                 index=state.applied_index,
                 term=self._candidate.last_term,
                 time_ms=self._candidate.last_time_ms,
-                cluster_id=self._identity.cluster_id,
-                epoch=self._identity.epoch,
-                membership=Membership(self._identity.members).encode(),
+                cluster_id=self.identity.cluster_id,
+                epoch=self.identity.epoch,
+                membership=Membership(self.identity.members).encode(),
                 segments=tuple(
                     snapshot.SegmentName(s.sequence, s.base_index, s.revision, s.last_index, s.segment_id, s.size_bytes)
                     for s in segments

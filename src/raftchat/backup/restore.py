@@ -63,6 +63,8 @@ class Restored:
     is_closed: bool = False
     without: list[LeftOut] = field(default_factory=list)
     """Entries before the last one that were not applied."""
+    skipped_ids: int = 0
+    """The number of IDs after the last entry that no new message gets."""
 
 
 def restore(
@@ -272,7 +274,7 @@ class _Attempts:
             str(view.gaps[-1]) if view.gaps and view.gaps[-1].is_end else view.with_source_paths(candidate.ends_because)
         )
         return Restored(
-            new,
+            directory.identity,
             candidate.last_index,
             sum(message_count(state, key) for key in state.rooms),
             len(state.rooms),
@@ -283,4 +285,5 @@ class _Attempts:
             ended=directory.ended,
             is_closed=state.team.closed,
             without=directory.without,
+            skipped_ids=directory.skipped_ids,
         )

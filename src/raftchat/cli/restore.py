@@ -19,6 +19,7 @@ from raftchat.cli.restore_installed import InstalledRestore
 from raftchat.cli.settings import option, typed_values
 from raftchat.cli.start_line import tell_start
 from raftchat.datadir import pings
+from raftchat.datadir.id_gap import INDEX_MAX, SKIPPED_IDS
 from raftchat.datadir.segment_files import new_segment_id
 
 EPOCHS = 2**31
@@ -70,6 +71,13 @@ Exit codes: 0 done, 2 wrong usage, 3 cannot read or write, 4 the copy is corrupt
     help="The new data directory. It must be empty or not exist.  [default: ./raft-chat-<id>]",
 )
 @click.option("--epoch", type=Number(2, 2**53), help="The epoch that the first node's restore printed.")
+@click.option(
+    "--ids-above",
+    metavar="ID",
+    type=Number(1, INDEX_MAX),
+    help="A message ID from after the last restore or recover, if the copy is older than that. New IDs skip its range. "
+    "--installed finds it itself.",
+)
 @click.option("--up-to-fault", is_flag=True, help="Skip what cannot be read or applied.")
 @click.option("--up-to-entry", metavar="N", type=Number(1, 2**63 - 1), help="The last entry of the copy to take.")
 @click.option(
@@ -93,6 +101,7 @@ def restore(
     cluster: list[str],
     data_dir: str | None,
     epoch: int | None,
+    ids_above: int | None,
     up_to_fault: bool,
     up_to_entry: int | None,
     without: tuple[int, ...],
@@ -106,12 +115,18 @@ def restore(
     else:
         node_id, cluster, data_dir = service.node.id, service.cluster, service.node.data_dir
     target = data_dir_of(data_dir, node_id)
+    with output.exit_on_error():
+        used_id = 0 if service is None else service.used_id(epoch)
+    # The first server chooses the gap together with the epoch. The others must take it as it is.
+    ids_above = max(ids_above or 0, used_id if epoch is None else 0)
     new = NewCluster(
         node_id,
         cluster,
         lambda old: epoch if epoch is not None else old + 1 + secrets.randbelow(EPOCHS),
         new_segment_id,
         retention=not no_retention,
+        ids_above=ids_above,
+        used_id=used_id,
     )
     with (
         output.exit_on_error(),
@@ -122,6 +137,7 @@ def restore(
             source, directory, new, on_progress, up_to_fault=up_to_fault, up_to_entry=up_to_entry, without=without
         )
     _report(made, target, was_cut=up_to_entry is not None)
+    _report_ids(made, max(ids_above, used_id), is_installed=installed)
     urls = ",".join(cluster)
     flags = [flag for flag, given in (("--up-to-fault", up_to_fault), ("--no-retention", no_retention)) if given]
     if made.left_out or made.lost_files:
@@ -129,6 +145,8 @@ def restore(
         flags += ["--up-to-entry", str(made.last_index)]
     for entry in made.without:
         flags += ["--without-entry", str(entry.index)]
+    if made.skipped_ids > SKIPPED_IDS:
+        flags += ["--ids-above", str(ids_above)]
     if service is not None:
         output.echo(_ACCOUNTS)
         for line in service.revived(made.last_index):
@@ -176,6 +194,16 @@ def _report(made: Restored, target: str, *, was_cut: bool) -> None:
     for line in made.ended:
         output.echo(line)
     output.echo(f"paused: pings of --ping-url; unless this is a drill, delete {target}/{pings.PAUSED}")
+
+
+def _report_ids(made: Restored, used_id: int, *, is_installed: bool) -> None:
+    """Print if IDs will be given twice, or else what a later restore must be told to avoid that."""
+    last_id = made.last_index + made.skipped_ids
+    if used_id > last_id:
+        reason = "the copy is older than version 0.6.0, or no more IDs can be skipped"
+        output.echo(f"IDs up to {used_id} may be given again: {reason}", is_bad=True)
+    elif made.skipped_ids and not is_installed:
+        output.echo(f"unless this is a drill, a later restore of this copy needs --ids-above {last_id}")
 
 
 def _service(source: str, cluster: list[str], *, installed: bool, alone: bool) -> InstalledRestore | None:

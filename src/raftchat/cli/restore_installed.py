@@ -15,13 +15,14 @@ import click
 from raftchat._log import LogError
 from raftchat.backup.backup import LOST_AND_FOUND
 from raftchat.backup.revived import revived
+from raftchat.backup.rotation import LATEST
 from raftchat.cli import installed, output, systemd
 from raftchat.cli.grants import is_interactive
 from raftchat.cli.param_types import GivenPath
 from raftchat.cli.peer_access import known_options, security_of, views_of
 from raftchat.cli.stopped_node import start_service
 from raftchat.console.exits import NodeFailed
-from raftchat.datadir import identity, joined, lock
+from raftchat.datadir import hard_state, id_gap, identity, joined, lock
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.files import sync_directory
 from raftchat.node.repair.at_start import newest_membership
@@ -32,6 +33,10 @@ from raftchat.units import format_cluster
 _STILL_SERVES = (
     "still serves the chat, so this restore would make a second one, without the newer messages. To repair only this "
     "server, move its data directory away and start the node. To go back to the backup, first stop all other nodes."
+)
+_RESTORED_ALREADY = (
+    "this node is restored already with this --epoch, and has run since: `systemctl start raft-chat` starts it. To go "
+    "back to the backup again, restore without --epoch"
 )
 _JOIN_AGAIN = (
     "To add a former server again, stop its node, move its data directory away, and run there what `raft-chat member "
@@ -90,6 +95,19 @@ class InstalledRestore:
                     return dict(membership.members), dict(membership.voters)
         return None
 
+    def used_id(self, epoch: int | None) -> int:
+        """Return the highest ID that the node's directory or newest nightly backup shows.
+
+        `epoch`: the one that another server's restore has printed, if any.
+        """
+        directory = str(self._directory)
+        with contextlib.suppress(StorageError, OSError):
+            own = identity.load(directory)
+            has_voted = any(slot is not None and slot.vote for slot in hard_state.read_slots(directory))
+            if own is not None and own.epoch == epoch and not has_voted:
+                return 0  # An earlier attempt at this restore, such as one with the wrong copy.
+        return max(map(id_gap.used_id_in, (directory, str(systemd.BACKUPS / LATEST))))
+
     @contextlib.contextmanager
     def replacing(self) -> Iterator[str]:
         """Yield where to restore to. Only if the block succeeds does that become the node's data directory."""
@@ -119,6 +137,9 @@ class InstalledRestore:
             new.mkdir(0o700)
             yield str(new)
             self._require_stopped()
+            # The node would stay a member of its cluster, and forget the entries that it has acknowledged.
+            if _cluster_id(str(new)) == self._replaced_id and hard_state.was_written(str(directory)):
+                raise StorageError(_RESTORED_ALREADY)
             self._copy_keys(new)
             self._prepare(new, user.pw_uid, user.pw_gid)
             if directory.exists() and os.listdir(directory):

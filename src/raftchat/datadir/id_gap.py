@@ -6,22 +6,38 @@ edit or read mark that waits in a client could meet another message than it mean
 
 from __future__ import annotations
 
+import contextlib
 import os
 from dataclasses import replace
 
-from raftchat.datadir import segment_files
+from raftchat.datadir import hard_state, segment_files
+from raftchat.datadir.errors import StorageError
 from raftchat.datadir.files import write_durably
 from raftchat.datadir.segment_files import SegmentFile
 
 SKIPPED_IDS = 10**10
-"""How many IDs a takeover or a restore skips. No lost log is that long: its record headers would fill 480 GB."""
-_INDEX_MAX = 2**43
+"""Each gap is a multiple of this. No lost log is that long: its record headers would fill 480 GB."""
+INDEX_MAX = 2**43
 """Half of the IDs that fit into the rows of `log/authors.pyx`, which is enough for 879 gaps."""
 
 
-def gap_after(last_index: int) -> int:
-    """Return how many IDs to skip after this one: none once further gaps could leave too few for messages."""
-    return SKIPPED_IDS if last_index + SKIPPED_IDS <= _INDEX_MAX else 0
+def gap_after(last_index: int, used_id: int = 0) -> int:
+    """Return how many IDs to skip after `last_index`: fewer or none where too few would be left for messages.
+
+    `used_id`: an ID of a later history. Its whole range of SKIPPED_IDS is passed, because higher ones may exist.
+    """
+    needed = 1 + max(0, used_id // SKIPPED_IDS - last_index // SKIPPED_IDS)
+    return SKIPPED_IDS * min(needed, max(0, INDEX_MAX - last_index) // SKIPPED_IDS)
+
+
+def used_id_in(directory: str) -> int:
+    """Return an ID from the newest range that a data directory or backup has, even a damaged one. 0: none is known."""
+    indexes = [0]
+    with contextlib.suppress(OSError):
+        indexes += [segment_files.base_index_of(path) - 1 for path in segment_files.paths(f"{directory}/log")]
+    with contextlib.suppress(OSError, StorageError):
+        indexes.append(hard_state.commit_hint(directory))
+    return max(indexes)
 
 
 def write_segment(empty: SegmentFile, length: int) -> SegmentFile:

@@ -87,6 +87,12 @@ def sequence_of(name: str) -> int | None:
     return int(match[1]) if match else None
 
 
+def base_index_of(path: str) -> int:
+    """Return the first index that a segment's name states, or 0 if it is not a segment's name."""
+    match = _NAME.fullmatch(os.path.basename(path))
+    return int(match[2]) if match else 0
+
+
 def path_of(log_directory: str, sequence: int, base_index: int, revision: int = 0) -> str:
     suffix = f"-{revision:04}" if revision else ""
     return os.path.join(log_directory, f"{sequence:08}-{base_index:020}{suffix}.log")

@@ -121,7 +121,7 @@ class Tally:
         """
         segment = next(each for each in self._log.segments() if each.last_index > index)
         if segment.base_index > index + 1:  # The oldest segments were dropped, and perhaps the gap with them.
-            held.is_partial |= segment.base_index != index + 1 + SKIPPED_IDS
+            held.is_partial |= (segment.base_index - index - 1) % SKIPPED_IDS != 0
             return [], segment.base_index - 1
         if segment.revision:
             held.is_partial |= segment.last_index - segment.base_index < SPAN_MAX_ENTRIES
