@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import os
 import pwd
 import re
@@ -102,6 +103,22 @@ def test_an_install_that_was_killed_before_it_enabled_the_units_is_completed(com
 def test_nothing_is_written(options: str, code: int, said: str, tmp_path: Path) -> None:
     assert said in invoke(f"service install {options}", code).output
     assert not list(tmp_path.iterdir())
+
+
+def test_install_on_a_full_disk_names_the_file_and_changes_nothing(monkeypatch, tmp_path: Path) -> None:
+    def files() -> dict[Path, bytes]:
+        return {path: path.read_bytes() for path in tmp_path.rglob("*") if path.is_file()}
+
+    def fail(descriptor: int) -> None:
+        if os.path.isfile(descriptor):
+            raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
+
+    invoke("service install")
+    before = files()
+    monkeypatch.setattr(os, "fsync", fail)
+    said = invoke("service install --port 1", 1).output
+    assert files() == before
+    assert re.search(f"{tmp_path}/etc/\\S+: No space left on device", said)
 
 
 def test_a_unit_written_by_hand_is_not_replaced() -> None:

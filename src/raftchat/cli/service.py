@@ -34,6 +34,7 @@ from raftchat.cli.serve import check_id
 from raftchat.cli.settings import SECRET_OPTION
 from raftchat.console.exits import NodeFailed
 from raftchat.datadir import identity, joined
+from raftchat.datadir.errors import explain_os_error
 from raftchat.datadir.ownership import as_node_failure
 from raftchat.dialling import resolve_blocking
 from raftchat.join_token import JoinToken
@@ -146,7 +147,9 @@ def uninstall() -> None:
 def _as_click_error() -> Iterator[None]:
     try:
         yield
-    except (OSError, NodeFailed) as error:
+    except OSError as error:
+        raise click.ClickException(explain_os_error(error)) from None
+    except NodeFailed as error:
         raise click.ClickException(str(error)) from None
 
 

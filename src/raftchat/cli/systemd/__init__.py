@@ -120,18 +120,24 @@ def make_directory(path: Path) -> None:
 def write(path: Path, data: bytes, only_for: pwd.struct_passwd | None = None) -> None:
     """Replace the file in one step, durably. Only root and the service can read a configuration that has a secret."""
     make_directory(path.parent)
-    with tempfile.NamedTemporaryFile(dir=path.parent, prefix=f".{path.name}.", delete=False) as file:
-        file.write(data)
-        file.flush()
-        if path.name.startswith(CONFIG.name) and SECRET_OPTION.search(data.decode(errors="replace")):
-            os.fchown(file.fileno(), -1, account().pw_gid)
-            os.fchmod(file.fileno(), 0o640)
-        elif only_for is None:
-            os.fchmod(file.fileno(), 0o644)
-        else:
-            os.fchown(file.fileno(), only_for.pw_uid, only_for.pw_gid)
-        os.fsync(file.fileno())
-    os.replace(file.name, path)
+    descriptor, temporary = tempfile.mkstemp(dir=path.parent, prefix=f".{path.name}.")
+    try:
+        with open(descriptor, "wb") as file:
+            file.write(data)
+            file.flush()
+            if path.name.startswith(CONFIG.name) and SECRET_OPTION.search(data.decode(errors="replace")):
+                os.fchown(file.fileno(), -1, account().pw_gid)
+                os.fchmod(file.fileno(), 0o640)
+            elif only_for is None:
+                os.fchmod(file.fileno(), 0o644)
+            else:
+                os.fchown(file.fileno(), only_for.pw_uid, only_for.pw_gid)
+            os.fsync(file.fileno())
+        os.replace(temporary, path)
+    except OSError as error:  # It names the temporary file, or none.
+        raise OSError(error.errno, error.strerror, str(path)) from None
+    finally:
+        Path(temporary).unlink(missing_ok=True)
     sync_directory(str(path.parent))
 
 
