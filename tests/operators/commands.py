@@ -1,8 +1,11 @@
 """What an operator may type on a server, with the steps that the manual puts around it."""
 
 import re
+import shlex
 import shutil
 from itertools import count
+
+from tests.support.waiting import wait_for
 
 _NUMBERS = count()
 
@@ -11,8 +14,8 @@ def _new_path(day, name):
     return day.cluster.directory / f"{name}-{next(_NUMBERS)}"
 
 
-def _key(node):
-    return node.command[node.command.index("--cluster-key-file") :][:2]
+def _key(day):
+    return ["--cluster-key-file", day.cluster.directory / "cluster.key"]
 
 
 def _other(day, node):
@@ -33,6 +36,19 @@ def prepare(day):
     for node in day.cluster:
         assert day.type(node, "backup", _backup_of(day, node), "--data-dir", day.directory(node))
         shutil.copytree(day.directory(node), day.cluster.directory / f"copy-{node.id}")
+
+
+def install(day):
+    """Install each node's service with the options that it has. From its next start on, it reads only that file."""
+    for node in day.cluster:
+        day.installed.add(node.id)
+        at = node.command.index("--id")
+        assert day.type(node, "service", "install", *node.command[at:])
+        node.command = [
+            *node.command[:at],
+            "--config",
+            str(day.directory(node).parent / "etc/raft-chat/raft-chat.toml"),
+        ]
 
 
 def _typed(*arguments):
@@ -79,14 +95,14 @@ HARMLESS = {
     "trust in place": _typed("trust", _data),
     "restore in place": _typed("restore", _backup_of, "--data-dir", _data),
     "import in place": _import_in_place,
-    "key in place": _typed("key", "new", lambda day, node: _key(node)[1]),
+    "key in place": _typed("key", "new", lambda day, node: _key(day)[1]),
 }
 """The commands that must leave the cluster as it is, whatever they answer."""
 
 
 def _recover(day, node):
     day.stop(node)
-    day.type(node, "recover", "--yes", "--wait", "0", "--data-dir", day.directory(node), *_key(node))
+    day.type(node, "recover", "--yes", "--wait", "0", "--data-dir", day.directory(node), *_key(day))
     day.start(node)
 
 
@@ -111,6 +127,45 @@ def _trust_old_copy(day, node):
         _recover(day, day.cluster[int(advised[1])])
 
 
+def _install_again(day, node):
+    """Change an option, and restart. Whether or not that is refused, the node must start from its configuration."""
+    day.type(node, "service", "install", "--request-timeout", f"{4000 + next(_NUMBERS)}ms", *_key(day))
+    day.stop(node)
+    day.start(node)
+
+
+def _restore_installed(day, node, *arguments):
+    """Restore one server. Returns the arguments that this prints for the other servers, if any."""
+    day.stop(node)
+    said = day.type(node, "restore", *arguments)
+    if said:
+        day.restored[node.id] = int(re.findall(r"entry (\d+)", said)[0])
+    return [shlex.split(line) for line in re.findall(r"^  raft-chat restore \./best (.*)", said, re.MULTILINE)]
+
+
+def _restore_installed_alone(day, node):
+    _restore_installed(day, node, _backup_of(day, node), "--installed", "--alone")
+    day.start(node)
+
+
+def _restore_all_servers(day, node):
+    """Begin on this server, and give the printed command on the others. No ID may then be acknowledged twice."""
+    for flags in _restore_installed(day, node, backup := _backup_of(day, node), "--installed"):
+        for other in day.cluster:
+            if other is not node:
+                _restore_installed(day, other, backup, *flags)
+    for each in day.cluster:
+        day.start(each)
+    wait_for("a post is acknowledged", day.post_everywhere, 60, 0.5)
+    assert len(set(day.acknowledged.values())) == len(day.acknowledged), day.acknowledged
+
+
+INSTALLED = {
+    "service install": _install_again,
+    "restore installed alone": _restore_installed_alone,
+    "restore all servers": _restore_all_servers,
+}
+"""The commands that need `install` first."""
 GRAVE = {
     "recover": _recover,
     "restore": _restore_alone,
@@ -119,5 +174,6 @@ GRAVE = {
     "remove another": _typed("member", "remove", _other_id, "--force"),
     "demote": _typed("member", "demote", _other_id),
     "restart now": _typed("restart", "--now", "--timeout", "5s", "--data-dir", _data),
+    **INSTALLED,
 }
 """The commands that may stop nodes for good, or begin another history."""

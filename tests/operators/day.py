@@ -6,8 +6,10 @@ import os
 import re
 import shlex
 import subprocess
+import sys
 from concurrent.futures import ThreadPoolExecutor
 from itertools import count
+from pathlib import Path
 
 import httpx2
 
@@ -24,6 +26,7 @@ from tests.support.rest import bearer
 ROOM = "ops"
 _DISK_BYTES = 64 << 20
 _FLAGS = ("--segment-size", "1MiB", "--max-upload", "1MiB", "--request-timeout", "4s")
+_RUN_INSTALLED = [sys.executable, "-P", str(Path(__file__).with_name("run_installed.py"))]
 
 
 class Day:
@@ -35,6 +38,8 @@ class Day:
         """The ID of each acknowledged message, by its text."""
         self.restored = {}
         """By the id of a restored node: the last entry that it has kept, as the command printed that."""
+        self.installed = set()
+        """The ids of the nodes whose commands see an installation on their disk."""
         for node in cluster:
             disk = stack.enter_context(small_disk.mounted(cluster.directory / f"disk-{node.id}", _DISK_BYTES))
             inside = cluster.inside(node.id)
@@ -53,7 +58,8 @@ class Day:
 
     def type(self, node, *arguments):
         """Run a command as root on that node's server. It may be refused, but only with a message, not a traceback."""
-        command = [*self.cluster.inside(node.id), *raft_chat(), *map(str, arguments)]
+        program = [*_RUN_INSTALLED, str(self.directory(node).parent)] if node.id in self.installed else raft_chat()
+        command = [*self.cluster.inside(node.id), *program, *map(str, arguments)]
         environment = os.environ | node.environment
         done = subprocess.run(
             command, cwd=self.cluster.directory, env=environment, input="", capture_output=True, text=True, timeout=120

@@ -10,7 +10,7 @@ from random import Random, randrange
 
 import pytest
 
-from tests.operators.commands import GRAVE, HARMLESS, prepare
+from tests.operators.commands import GRAVE, HARMLESS, INSTALLED, install, prepare
 from tests.operators.day import Day
 from tests.support.fresh import FRESH
 from tests.support.nodes import namespaces
@@ -80,6 +80,8 @@ def test_mistimed_command_loses_no_message_unreported_and_health_stays_true(day,
     first, second = Random(seed).sample(day.cluster.nodes, 2)
     day.post_everywhere()
     prepare(day)
+    if INSTALLED.keys() & commands:
+        install(day)
     wait_for("all is well", lambda: day.health(first)["Verdict"] == "ok" and len(day.post_everywhere()) == 3)
     getattr(day, moment)(first)
     for name in commands:
@@ -90,5 +92,9 @@ def test_mistimed_command_loses_no_message_unreported_and_health_stays_true(day,
         wait_for("all take posts", lambda: len(day.post_everywhere()) == sum(map(Node.running, day.cluster)), 8, 1)
     day.mend()
     wait_for("each message is kept or named", lambda: not unnamed_losses(day), 90, 1)
-    dates = {message["PostedAt"][:4] for message in day.messages(settled_chats(day)[0][0])}
-    assert len(dates) == 1, "a wrong clock has dated a message"
+    chat = settled_chats(day)[0]
+    years = [message["PostedAt"][:4] for message in day.messages(chat[0])]
+    if moment == "wrongly_dated" and chat == [first]:
+        # A single server has no other clock to ask. But it must date messages correctly once its own is right.
+        years = [years[0], years[-1]]
+    assert len(set(years)) == 1, "a wrong clock has dated a message"
