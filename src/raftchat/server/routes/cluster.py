@@ -324,9 +324,7 @@ def _schemas(config: Config) -> Json:
 
 def _member_shape() -> Json:
     number, yes_no = {"type": "integer"}, {"type": "boolean"}
-    digest = {"type": "string", "description": "A hash of its options for single sign-on; empty: it has none."}
     text = {"type": "string"}
-    domain = text | {"description": "Its `--domain` and `--acme-directory`; empty: it has no domain."}
     sent = {"SentBytes": number, "TotalBytes": number}
     return {
         "type": "object",
@@ -353,45 +351,7 @@ def _member_shape() -> Json:
             "CaughtUp": yes_no | {"description": "Whether a learner has caught up; known to the leader."},
             "Rounds": number | {"description": "Finished rounds of replication to a learner."},
             "Recovering": yes_no | {"description": "It is not complete: it lacks its log or its files."},
-            "Files": _FILES | {"description": "Its uploaded files. Missing: it did not answer, or is of version 0.2."},
-            "Options": {
-                "type": "object",
-                "description": "Its `--auth` and `--cluster`. Missing: it did not answer, or is older than 0.4.",
-                "properties": {"Auth": text, "Cluster": text, "SignOn": digest, "Domain": domain, "Shared": _SHARED},
-            },
-            "Version": {"type": "string", "description": "This and the next six are missing if `Options` is."},
-            "TimeMs": number | {"description": "Its clock, in milliseconds since 1970."},
-            "Disk": _DISK,
-            "Damage": _DAMAGE,
-            "FailedRead": _FAILED_READ,
-            "Stuck": text | {"description": "Why its maintenance makes no progress. Empty: it does."},
-            "Backup": _BACKUP,
-            "Certificates": {
-                "type": "object",
-                "description": "When `tls-cert`, `peer-cert` and `peer-ca` expire, in milliseconds since 1970.",
-                "additionalProperties": number,
-            },
-            "StalledThread": text | {"description": "A background thread of the member that hangs. Empty: none."},
-            "Crashes": {
-                "type": "object",
-                "description": "How often the member's processes have crashed within an hour. Missing: never.",
-                "properties": {"Count": number, "Last": text},
-            },
-            "FlushingMs": number | {"description": "How long the running flush of its log has taken; 0: none runs."},
-            "Ping": _PING,
-            "MissedOptions": {
-                "type": "array",
-                "items": text,
-                "description": "The options that it had before a restore, and lacks now. Missing: there are none.",
-            },
-            "ReplacedCode": text | {"description": "The parts of Python and OpenSSL that it runs in an old version."},
-            "Upgrade": _UPGRADE,
-            "Offsite": _OFFSITE,
-            "InternalError": {
-                "type": "object",
-                "description": "The last one that a worker of it has survived. Missing: none since the node's start.",
-                "properties": {"Summary": text, "AgoMs": number},
-            },
+            **_self_reported_properties(),
             "DiskFull": yes_no | {"description": "It has no space for posts; known to the leader."},
             "Waiting": {"type": "string", "description": "Why it cannot vote yet, or what it still has to fetch."},
             "Contradicts": {
@@ -412,6 +372,55 @@ def _member_shape() -> Json:
                 "description": "Only while the leader sends it a snapshot: how much has arrived.",
                 "properties": sent,
             },
+        },
+    }
+
+
+def _self_reported_properties() -> Json:
+    """Return the properties of a member that only the member itself knows."""
+    number = {"type": "integer"}
+    digest = {"type": "string", "description": "A hash of its options for single sign-on; empty: it has none."}
+    text = {"type": "string"}
+    domain = text | {"description": "Its `--domain` and `--acme-directory`; empty: it has no domain."}
+    return {
+        "Files": _FILES | {"description": "Its uploaded files. Missing: it did not answer, or is of version 0.2."},
+        "Options": {
+            "type": "object",
+            "description": "Its `--auth` and `--cluster`. Missing: it did not answer, or is older than 0.4.",
+            "properties": {"Auth": text, "Cluster": text, "SignOn": digest, "Domain": domain, "Shared": _SHARED},
+        },
+        "Version": {"type": "string", "description": "This and the next six are missing if `Options` is."},
+        "TimeMs": number | {"description": "Its clock, in milliseconds since 1970."},
+        "Disk": _DISK,
+        "Damage": _DAMAGE,
+        "FailedRead": _FAILED_READ,
+        "Stuck": text | {"description": "Why its maintenance makes no progress. Empty: it does."},
+        "Backup": _BACKUP,
+        "Certificates": {
+            "type": "object",
+            "description": "When `tls-cert`, `peer-cert` and `peer-ca` expire, in milliseconds since 1970.",
+            "additionalProperties": number,
+        },
+        "StalledThread": text | {"description": "A background thread of the member that hangs. Empty: none."},
+        "Crashes": {
+            "type": "object",
+            "description": "How often the member's processes have crashed within an hour. Missing: never.",
+            "properties": {"Count": number, "Last": text},
+        },
+        "FlushingMs": number | {"description": "How long the running flush of its log has taken; 0: none runs."},
+        "Ping": _PING,
+        "MissedOptions": {
+            "type": "array",
+            "items": text,
+            "description": "The options that it had before a restore, and lacks now. Missing: there are none.",
+        },
+        "ReplacedCode": text | {"description": "The parts of Python and OpenSSL that it runs in an old version."},
+        "Upgrade": _UPGRADE,
+        "Offsite": _OFFSITE,
+        "InternalError": {
+            "type": "object",
+            "description": "The last one that a worker of it has survived. Missing: none since the node's start.",
+            "properties": {"Summary": text, "AgoMs": number},
         },
     }
 
