@@ -617,7 +617,7 @@ export type DirectRoom = {
 };
 
 export type Dismissal = {
-  Code: "backups_on_same_disk" | "history_ended" | "no_alarm" | "off_since_restore" | "offsite_ended" | "paused_since_recover";
+  Code: "backups_on_same_disk" | "clock_not_synchronized" | "history_ended" | "metrics_public" | "no_alarm" | "off_since_restore" | "offsite_ended" | "paused_since_recover";
 };
 
 export type DnsRecord = {
@@ -1067,6 +1067,9 @@ export type Member = {
   Ping?: MemberPing;
   MissedOptions?: string[];
   ReplacedCode?: string;
+  ClockUnsynchronized?: boolean;
+  RoundTripsMs?: Record<string, number>;
+  OldUpgradeBackups?: string;
   Upgrade?: MemberUpgrade;
   Offsite?: MemberOffsite;
   InternalError?: {

@@ -219,6 +219,8 @@ class Config:
     """They are told again after this time."""
     alarm_delay_ms: int = 120_000
     """A node that has taken no posts for this long pushes straight to the administrators' devices."""
+    clock_sync_interval_ms: int = 600_000
+    """How often a node asks the kernel whether its clock is synchronized. Health hints at it after six failures."""
     reachability_interval_ms: int = 15_000
     """How often the nodes probe the chat's public addresses and URLs."""
     ping_interval_ms: int = 60_000

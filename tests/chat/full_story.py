@@ -396,7 +396,7 @@ class FullStory(Story):
         pick, state, name = self.random.choice, self.state, self.random.choice(("raft-chat", "u1"))
         notice, now_ms = pick((state.health.notice.id, self.log.last_index)), state.applied_time_ms
         problems = [health.OpenProblem(pick("ab"), pick((0, 1)), now_ms, TEXT, False) for _ in range(pick((0, 1, 3)))]
-        codes = [code for code in dismissals.DISMISSIBLE if state.level >= 6 or code != "paused_since_recover"]
+        codes = [code for code in dismissals.DISMISSIBLE if dismissals.level_for(code) <= max(state.level, 5)]
         return [
             health.CreateSender(name, names.guards(name)).command(),
             health.Announce(notice, TEXT, problems, pick((True, False))).command(),

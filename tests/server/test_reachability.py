@@ -228,3 +228,30 @@ def test_other_history_is_critical_while_it_answers_at_a_public_url(tmp_path):
             problems_with(f"{own}0", (["two_histories"], "critical"))
             problems_with(own, ([], "ok"))
             problems_with("", ([], "ok"))
+
+
+def test_metrics_are_not_requested_from_a_loopback_address():
+    with Receiver() as proxy:
+        proxy.body = b"# HELP raftchat_health"
+        assert (asyncio.run(probing.serves_metrics(target_of(proxy.url))), len(proxy.got)) == (False, 0)
+
+
+def test_metrics_at_a_public_address_are_a_hint_until_they_are_refused_or_it_is_dismissed(tmp_path, monkeypatch):
+    monkeypatch.setattr(probing, "is_public", lambda address: address == "127.0.0.1")
+    refusing, serving = b'{"Live":true}', b'{"Live":true} # HELP raftchat_health'
+    with Receiver() as proxy:
+        proxy.body = serving
+        with running(tmp_path, config=replace(FAST, reachability_interval_ms=10, public_urls=[proxy.url])) as worker:
+            admin, team = member(worker, "ada", Role="admin"), Away(worker)
+            team.commit(raise_level(6))
+
+            def is_hinted():
+                return f"{proxy.url}/metrics" in team.ask("GET", "/team/health", admin).raise_for_status().text
+
+            wait_for("the hint", is_hinted)
+            proxy.body = refusing
+            wait_for("its end", lambda: not is_hinted())
+            proxy.body = serving
+            wait_for("its return", is_hinted)
+            team.ask("POST", "/team/health/dismiss", admin, {"Code": "metrics_public"}).raise_for_status()
+            assert not is_hinted()

@@ -63,6 +63,10 @@ const HEADLINES = {
   options_differ: t("The servers have different settings."),
   proxy_misconfigured: t("A server cannot tell a proxy's visitors apart."),
   restart_needed: t("A server needs a restart to load an update."),
+  clock_not_synchronized: t("No time service keeps the clock right."),
+  metrics_public: t("The metrics are public."),
+  election_timeout_short: t("The servers are too far apart for their election timeout."),
+  old_upgrade_backup: t("An old backup still holds deleted messages."),
   no_notices: t("Nobody is notified of problems."),
 };
 

@@ -26,11 +26,18 @@ KIND_DISMISSAL = 74
 LEVEL = 5
 _NEW_SESSION_MS = 86_400_000
 
-Dismissible = Literal["backups_on_same_disk", "no_alarm", "off_since_restore", "offsite_ended", "paused_since_recover"]
+_SinceLevel5 = Literal["backups_on_same_disk", "no_alarm", "off_since_restore", "offsite_ended"]
+_SinceLevel6 = Literal["paused_since_recover", "clock_not_synchronized", "metrics_public"]
+Dismissible = Literal[_SinceLevel5, _SinceLevel6]
 DISMISSIBLE = get_args(Dismissible)
 """The codes of the hints and problems that can be dismissed."""
 RECURRING = ("offsite_ended", "paused_since_recover")
 """The codes of problems that are reported again after a dismissal if their cause recurs."""
+
+
+def level_for(code: str) -> int:
+    """Return the feature level from which all members can apply a dismissal of `code`."""
+    return 6 if code in get_args(_SinceLevel6) else LEVEL
 
 
 class Dismiss(Requested):

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import logging
 import os
+import re
 import time
 
 from msgspec import Struct
@@ -16,6 +17,9 @@ from raftchat.datadir.disks import share_a_disk
 log = logging.getLogger(__name__)
 
 FILE_NAME = "last-backup"
+UPGRADE_BACKUP_NAME = r"before-upgrade-(\d+\.\d+\.\w+|reinstalled)"
+"""The package puts such a folder beside the nightly backups."""
+UPGRADE_BACKUP_OLD_DAYS = 30
 _ERROR_MAX_CHARACTERS = 500
 
 
@@ -37,13 +41,25 @@ class BackupOutcome(Struct, rename="pascal"):
     """When the last good backup without `same_disk` ended. 0: there was none."""
     folder: tuple[bytes, int] | None = None
     """The path and inode of the folder of `--keep`, if the last good backup went to one on the data's disk."""
+    old_upgrade_backups: tuple[bytes, ...] = ()
+    """The paths of the old backups from before upgrades that lay beside the last good backup."""
 
     def is_deleted(self) -> bool:
-        """Whether that folder has no backup any more. In another container, the path may name another folder."""
+        """Whether that folder has no backup any more."""
+        names = self._names_in_folder()
+        return names is not None and all(name.startswith(b".") for name in names)
+
+    def remaining_upgrade_backups(self) -> list[bytes]:
+        """Return `old_upgrade_backups` without those that are known to be deleted since."""
+        names = self._names_in_folder() if self.old_upgrade_backups else None
+        return [path for path in self.old_upgrade_backups if names is None or os.path.basename(path) in names]
+
+    def _names_in_folder(self) -> list[bytes] | None:
+        """List that folder, or return None if this process cannot. In another container, its path may name another."""
         with contextlib.suppress(OSError):
             if self.folder is not None and os.stat(self.folder[0]).st_ino == self.folder[1]:
-                return all(name.startswith(b".") for name in os.listdir(self.folder[0]))
-        return False
+                return os.listdir(self.folder[0])
+        return None
 
 
 def read(data_dir: str) -> BackupOutcome:
@@ -54,10 +70,20 @@ def note_success(data_dir: str, index: int, destination: str, *, is_rotated: boo
     now_ms, same_disk = time.time_ns() // 1_000_000, share_a_disk(os.stat(data_dir).st_dev, os.stat(destination).st_dev)
     other_disk_ms = read(data_dir).other_disk_ms if same_disk else now_ms
     outcome = BackupOutcome(now_ms, index, same_disk=same_disk, other_disk_ms=other_disk_ms)
+    folder = os.path.dirname(os.path.abspath(os.fsencode(destination)))
+    if is_rotated:  # The backup looks, because the node may neither know this folder nor be able to read it.
+        outcome = replace(outcome, old_upgrade_backups=_old_upgrade_backups(folder))
     if is_rotated and same_disk:  # Any other backup may be moved away, and a network disk may hang.
-        folder = os.path.dirname(os.path.abspath(os.fsencode(destination)))
         outcome = replace(outcome, folder=(folder, os.stat(folder).st_ino))
     write_note(data_dir, FILE_NAME, outcome)
+
+
+def _old_upgrade_backups(folder: bytes) -> tuple[bytes, ...]:
+    limit_s = time.time() - UPGRADE_BACKUP_OLD_DAYS * 86_400
+    with contextlib.suppress(OSError), os.scandir(folder) as entries:
+        named = (each for each in entries if re.fullmatch(UPGRADE_BACKUP_NAME.encode(), each.name))
+        return tuple(sorted(each.path for each in named if each.stat().st_mtime < limit_s))
+    return ()
 
 
 def note_failure(data_dir: str, error: str, *, stale: bool = False, incomplete: bool = False) -> None:

@@ -12,6 +12,7 @@ from collections.abc import Callable, Iterable
 from raftchat.ipc.cluster_time import boot_ms, wall_ms
 from raftchat.node.cluster_clock import ClusterClock
 from raftchat.node.driver_interfaces import Network
+from raftchat.node.round_trips import RoundTrips
 from raftchat.peers.codec import AnyMessage, ViewAnswer, ViewRequest
 from raftchat.units import TIME_MAX_MS
 
@@ -43,6 +44,7 @@ class ClockWatch:
         self._on_restart = on_restart
         self._published_ms: int | None = None
         self._restarts = 0
+        self._round_trips = RoundTrips()
 
     async def run(self) -> None:
         clock, asked_ms = self._clock, boot_ms()
@@ -69,9 +71,15 @@ class ClockWatch:
             return True
         time_ms, asked_ms = message.members.get(str(sender), {}).get("TimeMs"), message.request - _FIRST_REQUEST
         if type(time_ms) is int and 0 <= time_ms < TIME_MAX_MS and asked_ms <= boot_ms():
+            self._round_trips.add(sender, boot_ms() - asked_ms, boot_ms())
             self._clock.heard(sender, time_ms, asked_ms, wall_ms(), boot_ms())
             self._publish_change()
         return True
+
+    def as_member(self) -> dict[str, dict[str, int]]:
+        """Return the fields for this node's member in `GET /raft`."""
+        shortest_ms = self._round_trips.shortest_ms()
+        return {"RoundTripsMs": shortest_ms} if shortest_ms else {}
 
     def _publish_change(self) -> None:
         old_ms, new_ms = self._published_ms, self._clock.offset_ms

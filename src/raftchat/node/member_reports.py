@@ -31,7 +31,7 @@ OWN = frozenset(
         "OtherHistories",
         "RejectsLeader",
         "MissedOptions",
-        "ReplacedCode",
+        *("ReplacedCode", "ClockUnsynchronized", "RoundTripsMs", "OldUpgradeBackups"),
         *("Crashes", "StalledThread"),
         *("FlushingMs", "Ping"),
         *("Files", "Options", "Recovering", "Waiting", "Version", "TimeMs", "Disk", "Damage", "Stuck"),

@@ -565,6 +565,7 @@ class RaftProcess:
             self._vitals.fields()
             | self._second_chat.as_member()
             | self._histories.as_member()
+            | self._clocks.as_member()
             | {"FlushingMs": round(flushing_s * 1000)},
             now_ms(),
             self._config.election_timeout_ms,

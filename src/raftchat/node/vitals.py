@@ -22,6 +22,7 @@ from raftchat.certificates import expiries
 from raftchat.config import FLAGS, Config
 from raftchat.datadir import crashes, failing_disk, last_backup, last_offsite, pings, saved_options, upgrade_note
 from raftchat.maintenance.interfaces import Counters
+from raftchat.node.clock_sync import ClockSync
 from raftchat.node.disk_trend import DiskTrend
 from raftchat.node.replaced_code import replaced_code
 from raftchat.watched_threads import WatchedThread
@@ -53,6 +54,7 @@ class Vitals:
         }
         self._replaced: list[str] = []
         self._replaced_due_s = 0.0
+        self._clock_sync = ClockSync(config.clock_sync_interval_ms)
         self._trend = DiskTrend(data_dir, config.disk_sample_interval_ms)
         self._from_files = self._read()
 
@@ -79,10 +81,11 @@ class Vitals:
         }
 
     def _read(self) -> dict[str, Any]:
+        last = last_backup.read(self._data_dir)
         fields: dict[str, Any] = {
             # Taken before the failed read, so that damage is never reported without that cause.
             "Damage": {"Files": self._store.damaged_files, "Reason": self._store.unrepaired},
-            "Backup": self._backup(),
+            "Backup": self._backup(last),
             "Offsite": self._offsite(),
             "Certificates": {option: int(end.timestamp() * 1000) for option, end in expiries(self._certificates)},
         }
@@ -96,6 +99,10 @@ class Vitals:
             self._replaced, self._replaced_due_s = replaced_code(), time.monotonic() + _REPLACED_INTERVAL_S
         if self._replaced:
             fields["ReplacedCode"] = ", ".join(self._replaced)
+        if self._clock_sync.is_unsynchronized():
+            fields["ClockUnsynchronized"] = True
+        if old := last.remaining_upgrade_backups():
+            fields["OldUpgradeBackups"] = ", ".join(path.decode(errors="replace") for path in old)
         fields["Ping"] = {
             "Configured": bool(self._config.ping_url),
             "Paused": pings.is_paused(self._data_dir),
@@ -120,11 +127,10 @@ class Vitals:
                 fields["Disk"]["LacksInodes"] = True
         return fields
 
-    def _backup(self) -> dict[str, Any]:
+    def _backup(self, last: last_backup.BackupOutcome) -> dict[str, Any]:
         """Report the last backup. One that was deleted, as to free a full disk, counts only if it was copied away."""
-        last = last_backup.read(self._data_dir)
         fields: dict[str, Any] = msgspec.to_builtins(last)
-        del fields["Folder"]
+        del fields["Folder"], fields["OldUpgradeBackups"]
         if last.is_deleted() and last_offsite.read(self._data_dir).time_ms < last.time_ms:
             fields |= {"Index": 0, "SameDisk": False}
         return fields

@@ -19,11 +19,11 @@ from raftchat.chat.feature_level import FIRST, KIND_LEVEL, KNOWN
 from raftchat.cli import output, systemd
 from raftchat.datadir import identity, snapshot
 from raftchat.datadir.errors import StorageError
+from raftchat.datadir.last_backup import UPGRADE_BACKUP_NAME
 
 BACKUPS_KEPT = 2
 """The number of former versions whose last backup stays."""
 ONLY_BY_BACKUP = 'Only a backup leads back: see "Going back" in /usr/share/doc/raft-chat/docs/upgrades.md.'
-_BACKUP_NAME = r"before-upgrade-(\d+\.\d+\.\w+|reinstalled)"
 _BATCH_ENTRIES = 1000
 
 
@@ -86,7 +86,7 @@ def back_up(data_dir: str, python: str, version: str) -> None:
     if done.returncode:
         output.echo(done.stderr.strip())
         output.echo(f"The backup from before this upgrade is {max(made)}.")  # `latest` never names a stale one.
-    others = [each for each in folder.parent.iterdir() if re.fullmatch(_BACKUP_NAME, each.name)]
+    others = [each for each in folder.parent.iterdir() if re.fullmatch(UPGRADE_BACKUP_NAME, each.name)]
     for old in sorted(others, key=lambda each: (each == folder, each.stat().st_mtime, each))[:-BACKUPS_KEPT]:
         shutil.rmtree(old)
         output.echo(f"Removed the older backup {old}.")

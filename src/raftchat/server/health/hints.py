@@ -3,14 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from itertools import pairwise
+from itertools import combinations, pairwise
+from math import ceil
 from typing import Annotated
 
+from raftchat.datadir.last_backup import UPGRADE_BACKUP_OLD_DAYS
 from raftchat.server.health.facts import COPY_AGE_MAX_INTERVALS, Facts
 from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.services.setbacks import Work
 
 DISMISSIBLE_RULE = Rule("Whether `POST /team/health/dismiss` takes its code.")
+_ROUND_TRIPS_MIN, _ROUND_TRIPS_ADVISED = 10, 12
+"""The election timeout, in round trips. The advice has a margin, so that the hint does not come back."""
 
 
 class HealthHint(Shape):
@@ -20,7 +24,10 @@ class HealthHint(Shape):
             "`no_backup`; `backups_on_same_disk`: a single server has no copy elsewhere; `no_notices`: nobody can be"
             " told of problems; `no_alarm`: nobody would be told of an outage; `options_differ`: members differ in"
             " options that should be equal; `proxy_misconfigured`: a proxy does not fit `--trusted-proxies`;"
-            " `restart_needed`: a member runs a Python or OpenSSL that was updated since. Later versions may add more."
+            " `restart_needed`: a member runs a Python or OpenSSL that was updated since;"
+            " `clock_not_synchronized`: no time service keeps any member's clock; `metrics_public`: a public URL serves"
+            " `/metrics`; `election_timeout_short`: the voters are too far apart for `--election-timeout`;"
+            " `old_upgrade_backup`: a member keeps an old backup from before an upgrade. Later versions may add more."
         ),
     ]
     detail: str
@@ -54,6 +61,10 @@ def hints(facts: Facts, auth: str) -> Iterator[HealthHint]:
         )
     yield from _options(facts)
     yield from _proxy(facts)
+    yield from _clock(facts)
+    yield from _metrics(facts)
+    yield from _election_timeout(facts)
+    yield from _upgrade_backups(facts)
     if outdated := [each for each in facts.status.members if each.replaced_code]:
         detail = " ".join(f"Node {each.id} still runs the old {each.replaced_code}." for each in outdated)
         yield HealthHint("restart_needed", detail, "Run `raft-chat restart` there, to load the system's update.", False)
@@ -84,6 +95,63 @@ def _proxy(facts: Facts) -> Iterator[HealthHint]:
             f"On node {setback.node}, {setback.reason}.",
             "If that is your proxy, let it set `X-Forwarded-For`, list it in `--trusted-proxies`, and run "
             "`raft-chat restart`.",
+            False,
+        )
+
+
+def _clock(facts: Facts) -> Iterator[HealthHint]:
+    """Yield a hint if no member's clock is synchronized. If one is, `clocks_apart` reports those that drift."""
+    members = facts.status.members
+    is_adrift = members and all(each.clock_unsynchronized for each in members)
+    if is_adrift and "clock_not_synchronized" not in facts.state.dismissals.hints:
+        clocks = "this server's clock" if len(members) == 1 else "the servers' clocks"
+        yield HealthHint(
+            "clock_not_synchronized",
+            f"No time service keeps {clocks}, so messages may be misdated, and expire at the wrong time.",
+            "Run `timedatectl set-ntp true`. If that is not supported, first install the package `systemd-timesyncd`. "
+            "If the time is kept by other means, run `raft-chat dismiss clock_not_synchronized`.",
+            True,
+        )
+
+
+def _metrics(facts: Facts) -> Iterator[HealthHint]:
+    urls = [f"{route.target}/metrics" for route in facts.routes if route.serves_metrics]
+    if urls and "metrics_public" not in facts.state.dismissals.hints:
+        yield HealthHint(
+            "metrics_public",
+            f"The chat's metrics can be read without a login at {' and '.join(urls)}.",
+            "Let a proxy refuse `/metrics`; the nodes look again within ten minutes. If strangers cannot get there, "
+            "run `raft-chat dismiss metrics_public`.",
+            True,
+        )
+
+
+def _election_timeout(facts: Facts) -> Iterator[HealthHint]:
+    """Yield a hint if two voters are too far apart. Of their two measurements, the shorter counts."""
+    measured = []
+    for one, other in combinations(facts.status.voters, 2):
+        both = one.round_trips_ms.get(str(other.id)), other.round_trips_ms.get(str(one.id))
+        measured.append((min((each for each in both if each is not None), default=0), one.id, other.id))
+    trip_ms, first, second = max(measured, default=(0, 0, 0))
+    if _ROUND_TRIPS_MIN * trip_ms > facts.config.election_timeout_ms:
+        yield HealthHint(
+            "election_timeout_short",
+            f"A round trip between nodes {first} and {second} takes at least {trip_ms} ms, so a short delay can start "
+            "a needless election.",
+            f"Give all nodes `--election-timeout {ceil(_ROUND_TRIPS_ADVISED * trip_ms / 1000)}s`, and run "
+            "`raft-chat restart`.",
+            False,
+        )
+
+
+def _upgrade_backups(facts: Facts) -> Iterator[HealthHint]:
+    if keeping := [each for each in facts.status.members if each.old_upgrade_backups]:
+        where = " ".join(f"Node {each.id} still has {each.old_upgrade_backups}." for each in keeping)
+        yield HealthHint(
+            "old_upgrade_backup",
+            f"A backup from before an upgrade is over {UPGRADE_BACKUP_OLD_DAYS} days old, and holds the messages that "
+            f"were deleted since. {where}",
+            "Delete it, or move it elsewhere to keep it. This hint then ends by the next backup.",
             False,
         )
 

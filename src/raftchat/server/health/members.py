@@ -135,6 +135,9 @@ class Member(Shape):
     missed_options: tuple[str, ...] = ()
     rejects_leader: str = ""
     replaced_code: str = ""
+    clock_unsynchronized: bool = False
+    round_trips_ms: dict[str, int] = field(default_factory=dict)
+    old_upgrade_backups: str = ""
     disk: MemberDisk | None = None
     flushing_ms: int = 0
     ping: MemberPing = field(default_factory=MemberPing)

@@ -10,13 +10,14 @@ from collections.abc import Collection, Sequence
 from contextlib import closing, suppress
 from functools import cache
 from ipaddress import ip_address
+from math import inf
 from typing import Any
 from uuid import uuid4
 
 import msgspec
 
 from raftchat import dialling
-from raftchat.chat.addresses import Target, target_of
+from raftchat.chat.addresses import Target, is_public, target_of
 from raftchat.public_ports import HTTPS_PORT
 from raftchat.server.domain.probes import Probes, probe
 from raftchat.server.reachability.routes import NOT_THE_CHAT, Attempt, Report, is_url
@@ -27,6 +28,9 @@ _TIMEOUT_S = 3.0
 _WAIT_S = _TIMEOUT_S + 2
 _ASK, _REPLY = "reach", "reached"
 _ANSWER_MAX_BYTES = 16384
+_LIVE, _METRIC = b'"Live":true', b"# HELP raftchat_"
+_METRICS_CHECKS = 40
+"""`/metrics` is requested once in so many checks: it costs more, and a proxy logs each refusal."""
 _EXPIRED = 10
 """OpenSSL's X509_V_ERR_CERT_HAS_EXPIRED."""
 HISTORY_HEADER = "X-Raft-History"
@@ -45,6 +49,8 @@ class Probing(Feature):
         """Whether this worker is the one that probes for its node."""
         self._rounds: dict[str, asyncio.Queue[tuple[int, Report]]] = {}
         self._tasks: set[asyncio.Task[None]] = set()
+        self._metrics: dict[str, tuple[float, bool]] = {}
+        """By URL: when to request `/metrics` again, and whether it was served."""
         services.signals.on(_ASK, self._asked, str, list)
         services.signals.on(_REPLY, self._replied, str, int, dict)
 
@@ -84,7 +90,12 @@ class Probing(Feature):
     async def _attempt(self, target: str) -> Attempt:
         if is_url(target):
             url = target_of(target)
-            attempt, own = await request(url.host, url, checks_expiry=True), history_header(self._services)
+            attempt, is_served = await asyncio.gather(
+                request(url.host, url, checks_expiry=True), self._serves_metrics(target)
+            )
+            if attempt.error:
+                self._metrics.pop(target, None)  # While the chat is down there, a refusal proves nothing.
+            attempt.serves_metrics, own = is_served, history_header(self._services)
             if not own or attempt.history == own:
                 attempt.history = ""
             return attempt
@@ -94,6 +105,15 @@ class Probing(Feature):
         )
         attempt.node, attempt.history = max(who, 0), ""  # The survey of the domain looks for other histories.
         return attempt
+
+    async def _serves_metrics(self, target: str) -> bool:
+        services = self._services
+        due_s, is_served = self._metrics.get(target, (-inf, False))
+        if services.clock_s() >= due_s:
+            is_served = await serves_metrics(target_of(target))
+            pause_s = _METRICS_CHECKS * services.config.reachability_interval_ms / 1000
+            self._metrics[target] = services.clock_s() + pause_s, is_served
+        return is_served
 
     def _replied(self, round_id: str, node: int, report: dict[str, Any]) -> None:
         if round_id in self._rounds:
@@ -124,22 +144,37 @@ async def request(host: str, url: Target, *, checks_expiry: bool = False) -> Att
         return Attempt(os.strerror(number).lower() if number > 0 else "no connection")
 
 
-async def _request(host: str, url: Target, tls: ssl.SSLContext | None) -> Attempt:
+async def serves_metrics(url: Target) -> bool:
+    """Whether a public address of `url` answers `/metrics`. Loopback and private addresses are not asked."""
+    with suppress(OSError, UnicodeError):  # Includes timeouts and errors of TLS.
+        async with asyncio.timeout(_TIMEOUT_S):
+            if public := [each for each in await _resolve(url.host, url.port) if is_public(each)]:
+                tls = _trusting_context() if url.scheme == "https" else None
+                with closing(await _connect(public, url, tls)) as stream:
+                    return _METRIC in await stream.get(url, "/metrics", until=_METRIC)
+    return False
+
+
+async def _resolve(host: str, port: int) -> Sequence[str]:
+    # In a thread: uvloop's own lookup reports a failure that comes after the timeout as a fault.
+    return await asyncio.to_thread(dialling.resolve_blocking, host, port)
+
+
+async def _connect(addresses: Sequence[str], url: Target, tls: ssl.SSLContext | None) -> _Stream:
     async def connect(address: str) -> _Stream:
         name = url.host if tls else None
         return _Stream(*await asyncio.open_connection(address, url.port, ssl=tls, server_hostname=name))
 
-    # In a thread: uvloop's own lookup reports a failure that comes after the timeout as a fault.
-    addresses = await asyncio.to_thread(dialling.resolve_blocking, host, url.port)
-    with closing(await dialling.race(addresses, connect)) as stream:
+    return await dialling.race(addresses, connect)
+
+
+async def _request(host: str, url: Target, tls: ssl.SSLContext | None) -> Attempt:
+    with closing(await _connect(await _resolve(host, url.port), url, tls)) as stream:
         own, other = ((stream.writer.get_extra_info(end) or [""])[0] for end in ("sockname", "peername"))
-        stream.writer.write(f"GET /livez HTTP/1.1\r\nHost: {url.authority}\r\nConnection: close\r\n\r\n".encode())
-        answer = b""
-        while b'"Live":true' not in answer:
-            if len(answer) > _ANSWER_MAX_BYTES or not (more := await stream.reader.read(_ANSWER_MAX_BYTES)):
-                status = re.match(rb"HTTP/1\.[01] ([0-9]{3})", answer)
-                return Attempt(f"the answer is {status[1].decode()}, {NOT_THE_CHAT}" if status else "no answer")
-            answer += more
+        answer = await stream.get(url, "/livez", until=_LIVE)
+    if _LIVE not in answer:
+        status = re.match(rb"HTTP/1\.[01] ([0-9]{3})", answer)
+        return Attempt(f"the answer is {status[1].decode()}, {NOT_THE_CHAT}" if status else "no answer")
     history = re.search(rb"(?im)^%b: *([!-~]{1,100})" % HISTORY_HEADER.encode(), answer)
     return Attempt(is_local=is_same_machine(own, other), history=history[1].decode() if history else "")
 
@@ -155,6 +190,16 @@ def is_same_machine(own: str, other: str) -> bool:
 class _Stream:
     def __init__(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         self.reader, self.writer = reader, writer
+
+    async def get(self, url: Target, path: str, *, until: bytes) -> bytes:
+        """Request `path`, and read the answer until it contains `until`, ends, or is too long."""
+        self.writer.write(f"GET {path} HTTP/1.1\r\nHost: {url.authority}\r\nConnection: close\r\n\r\n".encode())
+        answer = b""
+        while until not in answer and len(answer) <= _ANSWER_MAX_BYTES:
+            if not (more := await self.reader.read(_ANSWER_MAX_BYTES)):
+                break
+            answer += more
+        return answer
 
     def close(self) -> None:
         self.writer.transport.abort()

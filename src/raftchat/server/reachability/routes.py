@@ -32,6 +32,7 @@ class Attempt(Struct):
     """The member that has answered on port 80 of the address, if any."""
     history: str = ""
     """The cluster and epoch that have answered. A `Report` names only another history's."""
+    serves_metrics: bool = False
 
 
 class Report(Struct):
@@ -56,6 +57,8 @@ class Route(Struct):
     """The peer URL of `node`. A server that replaces it elsewhere is not expected at this address."""
     other_history_checks: int = 0
     """For how many more checks the URL counts as leading to another history, too."""
+    serves_metrics: bool = False
+    """Whether a node has got `/metrics` from a public address of the URL."""
 
     @property
     def is_blocked(self) -> bool:
@@ -94,11 +97,12 @@ def judge(
     known = {route.target: route for route in last if route.peer_url == members.get(route.node, "")}
     routes = [_judged(known.get(target, Route(target)), reports, visits, now_ms) for target in targets]
     for route in routes:
-        attempts = (each.attempts.get(route.target) for each in reports.values())
+        attempts = [each.attempts.get(route.target) for each in reports.values()]
         left = known[route.target].other_history_checks - 1 if route.target in known else 0
         route.other_history_checks = (
             OTHER_HISTORY_CHECKS if any(each and each.history for each in attempts) else max(left, 0)
         )
+        route.serves_metrics = any(each and each.serves_metrics for each in attempts)
         route.peer_url = members.get(route.node, "")
     states, is_complete = {route.state for route in routes}, reports.keys() >= members.keys()
 

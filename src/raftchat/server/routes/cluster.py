@@ -415,6 +415,13 @@ def _self_reported_properties() -> Json:
             "description": "The options that it had before a restore, and lacks now. Missing: there are none.",
         },
         "ReplacedCode": text | {"description": "The parts of Python and OpenSSL that it runs in an old version."},
+        "ClockUnsynchronized": {"type": "boolean", "description": "No time service has kept its clock for an hour."},
+        "RoundTripsMs": {
+            "type": "object",
+            "description": "By member: the shortest round trip of the last hour. Missing for the first ten minutes.",
+            "additionalProperties": number,
+        },
+        "OldUpgradeBackups": text | {"description": "The folders of its backups from before upgrades, after 30 days."},
         "Upgrade": _UPGRADE,
         "Offsite": _OFFSITE,
         "InternalError": {

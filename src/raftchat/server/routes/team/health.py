@@ -7,8 +7,7 @@ from typing import Literal
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.dismissals import LEVEL, Dismiss, Dismissible
-from raftchat.chat.takeovers import SAFEGUARDS_LEVEL
+from raftchat.chat.dismissals import Dismiss, Dismissible, level_for
 from raftchat.server.access.administration import cluster_manager
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import caller_of
@@ -56,7 +55,7 @@ async def _get_health(services: Services, request: Request) -> Response:
 async def _dismiss(services: Services, request: Request) -> Response:
     manager = cluster_manager(services, caller_of(request.scope))
     given = await read_shape(request, services.config, Dismissal)
-    await services.require_level(SAFEGUARDS_LEVEL if given.code == "paused_since_recover" else LEVEL)
+    await services.require_level(level_for(given.code))
     await manager.audit(services, "dismiss", given.code, {"Code": given.code})
     if given.code == "history_ended":
         EndedHistories.of(services).dismiss()
