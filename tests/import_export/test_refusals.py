@@ -59,10 +59,12 @@ def test_import_stops_if_it_cannot_take_a_right_away(tmp_path, monkeypatch):
 
 
 def test_import_code_never_discards_the_result_of_refusal_of():
+    sources = {path.name: path.read_text() for path in (ROOT / "src/raftchat/import_export").glob("*.py")}
+    assert any(".refusal_of(" in source for source in sources.values())
     discarded = [
-        f"{path.name}:{node.lineno}"
-        for path in (ROOT / "src/raftchat/import_export").glob("*.py")
-        for node in ast.walk(ast.parse(path.read_text()))
+        f"{name}:{node.lineno}"
+        for name, source in sources.items()
+        for node in ast.walk(ast.parse(source))
         if isinstance(node, ast.Expr) and getattr(getattr(node.value, "func", None), "attr", "") == "refusal_of"
     ]
     assert discarded == []
