@@ -15,8 +15,8 @@ import sys
 from collections.abc import AsyncIterator, Coroutine
 from typing import Any
 
-from raftchat import text_files
 from raftchat.client import Client, ClientError
+from raftchat.common import text_files
 
 BROKEN_PIPE, INTERRUPTED = 128 + 13, 128 + 2
 """The shell's exit codes for SIGPIPE and SIGINT."""

@@ -29,7 +29,14 @@ OWN_FILES = ROOT / "scripts/client_files"
 NAME = "raft-chat-client"
 SUMMARY = "The client of raft-chat: failover between nodes, no duplicate posts, no silent gaps in streams"
 VERSION: str = runpy.run_path(str(ROOT / "src/raftchat/__init__.py"))["__version__"]
-PYTHON_SOURCES = ("__init__.py", "py.typed", "dialling.py", "retry_after.py", "client/**/*.py")
+PYTHON_SOURCES = (
+    "__init__.py",
+    "py.typed",
+    "net/__init__.py",
+    "net/dialling.py",
+    "net/retry_after.py",
+    "client/**/*.py",
+)
 PYTHON_DEPENDENCIES = ("httpx2", "websockets")
 WS_VERSION = "8.23.4"
 

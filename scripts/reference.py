@@ -23,11 +23,11 @@ from raftchat import config
 from raftchat.cli import main
 from raftchat.cli.serve import serve
 from raftchat.cli.settings import ENVIRONMENT
+from raftchat.common.units import format_duration
 from raftchat.server.http.problems import KINDS
 from raftchat.server.monitoring import metrics
 from raftchat.server.openapi import document
 from raftchat.server.routing import declared_routes
-from raftchat.units import format_duration
 
 FOLDER = Path(__file__).resolve().parents[1] / "docs" / "reference"
 SOCKET = "/ws"

@@ -15,13 +15,13 @@ from typing import Any
 import pytest
 import uvloop
 
-from raftchat import dialling
-from raftchat.certificates import server_context
 from raftchat.chat.addresses import target_of
 from raftchat.cli import api
 from raftchat.client import Arrival, Client
 from raftchat.config import Config
 from raftchat.import_export import slack
+from raftchat.net import dialling
+from raftchat.net.certificates import server_context
 from raftchat.peers import blocking_connection
 from raftchat.peers.handshake import HandshakeFailed
 from raftchat.peers.security import PeerFiles

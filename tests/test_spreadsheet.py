@@ -8,7 +8,7 @@ import re
 
 import pytest
 
-from raftchat.spreadsheet import as_cell, as_json_cell
+from raftchat.common.spreadsheet import as_cell, as_json_cell
 
 PIECES = [*"=+-@＝,;\t\n\r\"' \u00a0a1", '""', "\r\n", "1+1"]
 

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from raftchat.text_files import Unreadable, decode, read, read_line
+from raftchat.common.text_files import Unreadable, decode, read, read_line
 
 TEXTS = ["correct horse\n", "pässwörd €5 “x”\n", "пароль на русском\n", "סיסמה ארוכה\n", "パスワード secret\n"]
 ENCODINGS = ["utf-8", "utf-8-sig", "utf-16", "utf-32"]

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import pytest
 
-from raftchat.units import format_duration, parse_duration_ms, parse_peer_url
+from raftchat.common.units import format_duration, parse_duration_ms, parse_peer_url
 
 
 @pytest.mark.parametrize(

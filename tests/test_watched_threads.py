@@ -2,7 +2,7 @@
 
 import threading
 
-from raftchat.watched_threads import WatchedEvent, WatchedThread, note_failure
+from raftchat.common.watched_threads import WatchedEvent, WatchedThread, note_failure
 from tests.support.waiting import wait_for
 
 

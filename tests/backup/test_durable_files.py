@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 
-from raftchat import text_files
 from raftchat.cli import systemd
+from raftchat.common import text_files
 from raftchat.datadir import identity, last_backup, pings
 from raftchat.peers import key_file
 from tests.backup.edited_directory import Node

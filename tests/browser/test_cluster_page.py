@@ -9,7 +9,7 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from raftchat.client import SyncClient
-from raftchat.join_token import JoinToken
+from raftchat.net.join_token import JoinToken
 from tests.browser.dialogs import act, answer
 from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import open_page, open_settings, visit

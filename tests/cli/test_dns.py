@@ -6,8 +6,8 @@ import socket
 
 import pytest
 
-from raftchat import dialling
-from raftchat.dns_steps import for_joining, for_leaving
+from raftchat.net import dialling
+from raftchat.net.dns_steps import for_joining, for_leaving
 from tests.cli.recording_node import Recording, node
 from tests.support.command_line import invoke
 

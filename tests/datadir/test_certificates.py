@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from raftchat.certificates import BadCertificate, _times, expiry, latest_expiry, server_context
+from raftchat.net.certificates import BadCertificate, _times, expiry, latest_expiry, server_context
 from raftchat.peers.tls import peer_contexts
 from raftchat.supervisor.certificate_watch import CertificateWatch, WatchedCertificate
 from tests.support.certificates import Authority

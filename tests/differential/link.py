@@ -8,12 +8,12 @@ from random import Random
 from types import SimpleNamespace
 from typing import Any
 
+from raftchat.common.units import rfc3339
 from raftchat.config import Config
 from raftchat.ipc import frames
 from raftchat.ipc.outcome import Posted
 from raftchat.server.services.link.pending import PendingPosts
 from raftchat.server.services.link.raft_link import RaftLink
-from raftchat.units import rfc3339
 from tests.support.frame_samples import DEAF
 
 _TERM = 2**63 + 5

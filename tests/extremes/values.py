@@ -9,7 +9,7 @@ from datetime import UTC, datetime, timedelta
 from functools import partial
 from typing import Any
 
-from raftchat.units import TIME_MAX_MS
+from raftchat.common.units import TIME_MAX_MS
 
 Json = dict[str, Any]
 Place = tuple[str | int, ...]

@@ -11,7 +11,7 @@ import httpx2
 import psutil
 import pytest
 
-from raftchat.units import parse_size
+from raftchat.common.units import parse_size
 from tests.support.nodes import namespaces
 from tests.support.nodes.administrator import Admin
 from tests.support.nodes.cluster import command

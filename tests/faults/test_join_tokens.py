@@ -11,7 +11,7 @@ from urllib.parse import urlsplit
 import pytest
 
 from raftchat.ipc.join_requests import JoinRequest
-from raftchat.join_token import JoinToken
+from raftchat.net.join_token import JoinToken
 from raftchat.peers import join_port
 from tests.support.certificates import Authority
 from tests.support.nodes import aged

@@ -15,12 +15,12 @@ import pytest
 import uvloop
 from click.testing import CliRunner
 
-from raftchat.certificates import BadCertificate, server_context
 from raftchat.chat.addresses import target_of
 from raftchat.cli.outgoing_options import check_outgoing
 from raftchat.cli.serve import serve
 from raftchat.config import Config
 from raftchat.console.exits import NodeFailed
+from raftchat.net.certificates import BadCertificate, server_context
 from raftchat.server.outgoing.request import post
 from tests.support.certificates import Authority
 from tests.support.nodes.cluster import free_port
@@ -67,7 +67,7 @@ def proxy(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Proxy]:
             raise socket.gaierror
         return DNS[host]
 
-    monkeypatch.setattr("raftchat.dialling.resolve", resolve)
+    monkeypatch.setattr("raftchat.net.dialling.resolve", resolve)
     for module in ("chat.addresses", "server.outgoing.client"):
         monkeypatch.setattr(f"raftchat.{module}.is_public", lambda address: address == PUBLIC)
     own = Authority(tmp_path).issue("receiver", *DNS, "unknown.test")

@@ -47,7 +47,7 @@ def test_an_internal_address_gets_nothing_until_it_is_allowed(monkeypatch: pytes
     async def resolve(host: str, port: int) -> list[str]:
         return ["127.0.0.1"]
 
-    monkeypatch.setattr("raftchat.dialling.resolve", resolve)
+    monkeypatch.setattr("raftchat.net.dialling.resolve", resolve)
     with Receiver() as receiver:
         url = f"http://bot.invalid:{receiver.server_port}"
         assert "leads to 127.0.0.1" in post(url).error

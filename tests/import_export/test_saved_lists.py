@@ -6,8 +6,8 @@ import stat
 import pytest
 from click.testing import CliRunner
 
-from raftchat import text_files
 from raftchat.cli.import_ import import_
+from raftchat.common import text_files
 from raftchat.import_export.model import BadExport
 from tests.support.storage.exports import Outcome, imported, lines
 

@@ -2,7 +2,7 @@ import socket
 
 import pytest
 
-from raftchat import dialling
+from raftchat.net import dialling
 from raftchat.server.outgoing import client
 from tests.links.support import ADDRESSES
 from tests.support.stand_ins.website import Website

@@ -11,7 +11,7 @@ from raftchat.chat.accounts.account_commands import LOOPBACK
 from raftchat.chat.commands import KIND_POST, Command, delete_message, remove_room
 from raftchat.chat.conversation.store import Conversation
 from raftchat.chat.messages.message import encode_post
-from raftchat.units import rfc3339
+from raftchat.common.units import rfc3339
 from tests.server.forum import forum
 from tests.support.server.team import NAME
 

@@ -9,7 +9,7 @@ from contextlib import closing
 import pytest
 from msgspec.structs import replace
 
-from raftchat import _log, probe_answer
+from raftchat import _log
 from raftchat.chat.accounts import sign_on
 from raftchat.chat.accounts.account_commands import Disable, bind_to_session, requester, revoke
 from raftchat.chat.accounts.names import guards
@@ -20,6 +20,7 @@ from raftchat.datadir import identity, joined, removed
 from raftchat.datadir.cluster_view import ClusterView, Standing
 from raftchat.datadir.histories import Addresses, Fork, History, Holdings
 from raftchat.datadir.segment_files import new_segment_id
+from raftchat.net import probe_answer
 from raftchat.node.takeover import fate
 from raftchat.node.takeover.fate import Fate
 from raftchat.node.takeover.holdings import Tally, last_shared

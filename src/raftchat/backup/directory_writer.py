@@ -27,13 +27,13 @@ from raftchat.chat.events import Restored, Restoring
 from raftchat.chat.messages.keys import META_SIZE_BYTES, Keys
 from raftchat.chat.state import ChatState
 from raftchat.chat.takeovers import SAFEGUARDS_LEVEL
+from raftchat.common.units import format_size
 from raftchat.config import Config
 from raftchat.datadir import hard_state, id_gap, identity, segment_files, snapshot, table_files
 from raftchat.datadir.errors import DISK_FULL, StorageError
 from raftchat.datadir.files import Buffer, free_bytes, make_directory_durably, sync_directory, write_durably
 from raftchat.maintenance.compaction import SPAN_MAX_ENTRIES
 from raftchat.raft import Membership
-from raftchat.units import format_size
 
 _SLICE_BYTES = 1 << 20
 """How much of the log is searched for keys at once."""

@@ -12,7 +12,7 @@ from raftchat.chat.events import OF_EVERY_PART, EntriesLost, Restored, TakenOver
 from raftchat.chat.journal import Journal
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.values import Natural, Positive, Value
-from raftchat.units import rfc3339
+from raftchat.common.units import rfc3339
 
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState

@@ -9,13 +9,13 @@ from dataclasses import dataclass, field
 
 import click
 
-from raftchat import text_files
 from raftchat.backup import shell_command
 from raftchat.cli.after_backup_options import CommandTimeout, ShellCommand
 from raftchat.cli.settings import PREFIX, normalized_name
+from raftchat.common import text_files
+from raftchat.common.units import format_duration
 from raftchat.console.exits import RUNTIME, NodeFailed
 from raftchat.datadir import last_offsite
-from raftchat.units import format_duration
 
 _OUTPUT_MAX_CHARACTERS = 500
 _SECRET_NAME = r"(?:password|passphrase|pass|secret|token|key)"

@@ -9,8 +9,8 @@ import click
 from raftchat.backup import shell_command
 from raftchat.cli.param_types import Age
 from raftchat.cli.settings import F, option
+from raftchat.common.units import format_duration
 from raftchat.config import Config
-from raftchat.units import format_duration
 
 _TIMEOUT_MAX_MS = 20 * 3_600_000
 """The longest time limit. Two runs of the installed timer may be only 22 hours apart."""

@@ -17,14 +17,15 @@ from urllib.request import HTTPRedirectHandler, ProxyHandler, Request, build_ope
 
 import click
 
-from raftchat import __version__, text_files
+from raftchat import __version__
 from raftchat.cli import admin_sockets, local_nodes, output, systemd
 from raftchat.cli.node_options import DEFAULT_PORT
 from raftchat.cli.param_types import expand_home
 from raftchat.cli.settings import Setting
+from raftchat.common import text_files
 from raftchat.console.exits import RUNTIME
 from raftchat.datadir.admin_handshake import CLOSED, NotAdmitted
-from raftchat.url_handler import SocketHandler, UrlHandler
+from raftchat.net.url_handler import SocketHandler, UrlHandler
 
 DEFAULT_URL = f"http://127.0.0.1:{DEFAULT_PORT}"
 """The URL of a node that was started without --port."""

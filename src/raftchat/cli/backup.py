@@ -28,11 +28,11 @@ from raftchat.cli.param_types import GivenPath, Number
 from raftchat.cli.settings import option
 from raftchat.cli.source_directory import SOURCE_DEFAULT, source_directory
 from raftchat.cli.verify import oldest_message
+from raftchat.common.units import format_size
 from raftchat.console.exits import CANNOT_START, CORRUPT, RUNTIME, NodeFailed
 from raftchat.datadir import found_damage, freshness, last_backup
 from raftchat.datadir.bad_sectors import is_read_failure
 from raftchat.datadir.file_store import FileStore
-from raftchat.units import format_size
 
 log = logging.getLogger(__name__)
 

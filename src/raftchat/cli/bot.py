@@ -12,11 +12,11 @@ from urllib.parse import quote
 
 import click
 
-from raftchat import text_files
 from raftchat.cli import api, output
 from raftchat.cli.api import example
 from raftchat.cli.param_types import GivenPath
 from raftchat.cli.secrets import check_out, write_token
+from raftchat.common import text_files
 from raftchat.console import terminal
 
 EPILOG = f"""

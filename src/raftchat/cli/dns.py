@@ -8,10 +8,10 @@ from typing import Any
 
 import click
 
-from raftchat import dns_steps
 from raftchat.cli import api, health, output
 from raftchat.console import terminal
 from raftchat.console.exits import RUNTIME
+from raftchat.net import dns_steps
 
 EPILOG = """
 \b
@@ -55,7 +55,7 @@ def dns(url: str, as_json: bool) -> None:
 
 
 def echo_steps(steps: Sequence[str], *, err: bool = True) -> None:
-    """Print the sentences of `dns_steps.py` as a list, if there are any."""
+    """Print the sentences of `net/dns_steps.py` as a list, if there are any."""
     if steps:
         output.say("", *dns_steps.as_list(steps), err=err)
 

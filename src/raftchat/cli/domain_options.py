@@ -12,7 +12,7 @@ import click
 from raftchat.cli.settings import F, option
 from raftchat.config import Config
 from raftchat.console.exits import CANNOT_START, NodeFailed
-from raftchat.public_ports import HTTP_PORT, HTTPS_PORT, listening
+from raftchat.net.public_ports import HTTP_PORT, HTTPS_PORT, listening
 
 _NAME = re.compile(r"([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)+[a-z]([a-z0-9-]{0,61}[a-z0-9])?")
 _NAME_MAX = 240

@@ -14,8 +14,8 @@ from raftchat.chat.team.emoji import normal_name
 from raftchat.cli import api, output
 from raftchat.cli.api import example
 from raftchat.cli.param_types import GivenPath
+from raftchat.common.units import format_size
 from raftchat.config import Config
-from raftchat.units import format_size
 
 EPILOG = f"""
 \b

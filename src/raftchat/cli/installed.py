@@ -11,12 +11,12 @@ from typing import Any, NamedTuple
 
 import click
 
-from raftchat import text_files
 from raftchat.cli import systemd
 from raftchat.cli.node_options import data_dir_of
 from raftchat.cli.serve import serve
 from raftchat.cli.settings import normalized_name
-from raftchat.units import format_cluster
+from raftchat.common import text_files
+from raftchat.common.units import format_cluster
 
 NODE_OPTIONS = {
     option.opts[0].removeprefix("--"): option

@@ -13,18 +13,18 @@ from urllib.parse import urlsplit
 import click
 from click.core import ParameterSource
 
-from raftchat import text_files
 from raftchat.cli.help import NODE_OPTION_GROUPS
 from raftchat.cli.param_types import GivenPath
 from raftchat.cli.settings import F, option, typed_values
+from raftchat.common import text_files
+from raftchat.common.units import parse_peer_url
 from raftchat.console.exits import CANNOT_START, NodeFailed
 from raftchat.datadir import identity, joined, ownership
 from raftchat.datadir.files import write_durably
 from raftchat.datadir.joined import COPIES, KEY_NAME
-from raftchat.join_token import JoinToken
+from raftchat.net.join_token import JoinToken
 from raftchat.peers.key_proof import KEY_SIZE_BYTES
 from raftchat.peers.peer_port import is_local
-from raftchat.units import parse_peer_url
 
 log = logging.getLogger(__name__)
 

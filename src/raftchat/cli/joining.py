@@ -14,17 +14,17 @@ from contextlib import closing
 from pathlib import Path
 from urllib.parse import urlsplit
 
-from raftchat import way_back
+from raftchat.common.units import format_cluster, parse_peer_url
 from raftchat.console.exits import CANNOT_START, NodeFailed
 from raftchat.datadir import joined
 from raftchat.datadir.joined import COPIES, JoinState
-from raftchat.dialling import create_connection
 from raftchat.ipc.join_requests import JoinAnswer, JoinRequest, OptionValue
-from raftchat.join_token import JoinToken
+from raftchat.net import dial_back
+from raftchat.net.dialling import create_connection
+from raftchat.net.join_token import JoinToken
 from raftchat.peers import join_port, nat, peer_port
 from raftchat.peers.handshake_messages import HandshakeFailed
 from raftchat.peers.listen import address_text, is_loopback
-from raftchat.units import format_cluster, parse_peer_url
 
 log = logging.getLogger(__name__)
 
@@ -117,7 +117,7 @@ class Join:
             self._is_behind_nat = nat.needs_nat(sock.getsockname()[0], sock.getpeername()[0])
             own, claim = self._peer_url or self._state.url or _own_url(sock), self._state.claim
             remedy = "stop that, or choose another port with --peer-url"
-            with way_back.answering(peer_port.listen(own, (), authenticates=True, joins=True, remedy=remedy), claim):
+            with dial_back.answering(peer_port.listen(own, (), authenticates=True, joins=True, remedy=remedy), claim):
                 self._store_url(own)
                 request = JoinRequest(self._token.secret, claim, own, answers=True, is_url_guessed=not self._peer_url)
                 return join_port.ask(sock, member.netloc, self._token.fingerprint, request)

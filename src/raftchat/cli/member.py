@@ -8,13 +8,13 @@ from typing import Any
 
 import click
 
-from raftchat import dns_steps
 from raftchat.cli import api
 from raftchat.cli.api import example
 from raftchat.cli.dns import echo_steps
 from raftchat.cli.param_types import Number
 from raftchat.cli.status import STATUS_FIELDS, table
 from raftchat.console import terminal
+from raftchat.net import dns_steps
 
 EPILOG = f"""
 \b

@@ -12,9 +12,9 @@ from typing import NamedTuple
 
 import click
 
-from raftchat import text_files
 from raftchat.cli import installed, systemd
 from raftchat.cli.settings import PREFIX, normalized_name
+from raftchat.common import text_files
 from raftchat.datadir import lock, writable
 from raftchat.datadir.errors import explain_os_error
 from raftchat.supervisor.supervisor import REEXEC_SIGNAL

@@ -9,12 +9,12 @@ from typing import Any
 
 import click
 
-from raftchat import text_files
-from raftchat.certificates import outgoing_context
 from raftchat.cli.param_types import GivenPath
 from raftchat.cli.settings import F, option
+from raftchat.common import text_files
 from raftchat.config import Config
 from raftchat.console.exits import CANNOT_START, NodeFailed
+from raftchat.net.certificates import outgoing_context
 
 
 class _ProxyUrl(click.ParamType):  # type: ignore[type-arg]  # generic only in newer versions

@@ -18,12 +18,12 @@ import click
 
 from raftchat._log import CorruptLog, LogError
 from raftchat.chat.errors import BadEntry
+from raftchat.common.units import format_size
 from raftchat.console import logs
 from raftchat.console.exits import CANNOT_START, CORRUPT, RUNTIME, NodeFailed
 from raftchat.console.terminal import as_text
 from raftchat.datadir import failing_disk
 from raftchat.datadir.errors import CorruptFile, StorageError, explain_os_error
-from raftchat.units import format_size
 
 log = logging.getLogger(__name__)
 

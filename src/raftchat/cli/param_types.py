@@ -11,8 +11,8 @@ from urllib.parse import urlsplit
 
 import click
 
-from raftchat import text_files
-from raftchat.units import parse_duration_ms, parse_peer_url, parse_size
+from raftchat.common import text_files
+from raftchat.common.units import parse_duration_ms, parse_peer_url, parse_size
 
 
 def expand_home(path: str) -> str:

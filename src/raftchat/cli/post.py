@@ -10,13 +10,13 @@ import uuid
 
 import click
 
-from raftchat import text_files
 from raftchat.cli import api, chat_client, output
 from raftchat.cli.param_types import GivenPath, Number
 from raftchat.client import File, SyncClient, Unknown
+from raftchat.common import text_files
+from raftchat.common.units import format_size
 from raftchat.config import Config
 from raftchat.console import terminal
-from raftchat.units import format_size
 
 EPILOG = (
     api.example(

@@ -13,7 +13,6 @@ from typing import Any
 
 import click
 
-from raftchat import dns_steps
 from raftchat.backup.directory_writer import segment_size_of
 from raftchat.backup.recency import Recency, recency_of
 from raftchat.chat.takeovers import SAFEGUARDS_LEVEL
@@ -23,18 +22,19 @@ from raftchat.cli.node_options import DEFAULT_PORT
 from raftchat.cli.param_types import Age, GivenPath, Number
 from raftchat.cli.peer_access import directory_and_service, known_options, other_members, security_of
 from raftchat.cli.settings import option
+from raftchat.common.units import format_duration, rfc3339
 from raftchat.config import Config
 from raftchat.console.exits import NodeFailed
 from raftchat.datadir import notes, writable
 from raftchat.datadir.cluster_view import Standing
 from raftchat.datadir.histories import ADDRESSES, Addresses
 from raftchat.datadir.ownership import log_directory
+from raftchat.net import dns_steps
 from raftchat.node.takeover import survivor
 from raftchat.node.takeover.signs import signs_of_life, ways_to
 from raftchat.node.takeover.survey import survey
 from raftchat.node.takeover.survivor import Survivor
 from raftchat.node.takeover.verdict import Verdict
-from raftchat.units import format_duration, rfc3339
 
 _ROUND_S = 1.0
 _PROGRESS_S = 15.0

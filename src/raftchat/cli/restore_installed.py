@@ -21,6 +21,7 @@ from raftchat.cli.grants import is_interactive
 from raftchat.cli.param_types import GivenPath
 from raftchat.cli.peer_access import known_options, security_of, views_of
 from raftchat.cli.stopped_node import start_service
+from raftchat.common.units import format_cluster
 from raftchat.console.exits import NodeFailed
 from raftchat.datadir import hard_state, id_gap, identity, joined, lock
 from raftchat.datadir.errors import StorageError
@@ -28,7 +29,6 @@ from raftchat.datadir.files import sync_directory
 from raftchat.node.repair.at_start import newest_membership
 from raftchat.node.takeover.fate import has_leader
 from raftchat.node.takeover.verdict import Place
-from raftchat.units import format_cluster
 
 _STILL_SERVES = (
     "still serves the chat, so this restore would make a second one, without the newer messages. To repair only this "

@@ -11,8 +11,8 @@ import click
 from raftchat.cli import api, lookalikes, output
 from raftchat.cli.api import example
 from raftchat.cli.help import AliasedGroup
+from raftchat.common.units import format_size
 from raftchat.console import terminal
-from raftchat.units import format_size
 
 PAGE = 1000
 MEMBER_FIELDS = ("User", "Role", "Since")

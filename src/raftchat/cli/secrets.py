@@ -13,11 +13,11 @@ from typing import BinaryIO, TypeVar, cast
 
 import click
 
-from raftchat import text_files
 from raftchat.cli import output
 from raftchat.cli.api import RequestFailed
 from raftchat.cli.param_types import GivenPath
 from raftchat.cli.settings import F
+from raftchat.common import text_files
 
 T = TypeVar("T")
 

@@ -21,7 +21,6 @@ from typing import TYPE_CHECKING, Any, NamedTuple, TextIO
 import click
 from click.core import ParameterSource
 
-from raftchat.certificates import BadCertificate, server_context
 from raftchat.cli import OWN_PROCESS, admin_sockets, local_nodes, recorded_options
 from raftchat.cli.after_backup_options import after_backup_options
 from raftchat.cli.domain_options import check_ports, domain_options, with_domain
@@ -51,6 +50,7 @@ from raftchat.cli.serve_options import (
 )
 from raftchat.cli.settings import config_option, option, typed_values, warn_of_unknown
 from raftchat.cli.sign_on_options import check_sign_on, settings_of, sign_on_options
+from raftchat.common.units import format_size
 from raftchat.config import AUTH_MODES, REQUEST_ELECTIONS_MIN, SEGMENT_HEADER_BYTES, SEGMENT_SIZE_END_BYTES, Config
 from raftchat.console import logs
 from raftchat.console.exits import CANNOT_START, DONE, NodeFailed
@@ -58,13 +58,13 @@ from raftchat.datadir import identity, joined, last_offsite, ownership
 from raftchat.datadir.files import make_directory_durably
 from raftchat.datadir.lock import DirectoryLock
 from raftchat.ipc.transfer_progress import OnProgress
+from raftchat.net.certificates import BadCertificate, server_context
 from raftchat.peers import calls
 from raftchat.peers.listen import shown
 from raftchat.peers.security import PeerFiles, PeerSecurity
 from raftchat.supervisor.forks import Forks
 from raftchat.supervisor.service_manager import waiting_to_join
 from raftchat.supervisor.supervisor import SHARED_MODULES, NodeSettings, run_node
-from raftchat.units import format_size
 
 if TYPE_CHECKING:
     from raftchat.datadir.cluster_view import ClusterView

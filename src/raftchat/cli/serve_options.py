@@ -10,9 +10,9 @@ from click.core import ParameterSource
 
 from raftchat.cli.param_types import Age, GivenPath, Number, PositiveSize, Rate, Size
 from raftchat.cli.settings import F, option
+from raftchat.common.units import format_duration, format_size
 from raftchat.config import EMPTY_ROOM_AGE_DEFAULT_MS, FLAGS, MIB, Config
 from raftchat.peers.security import PeerFiles
-from raftchat.units import format_duration, format_size
 
 STORE_EPILOG = """
 \b

@@ -15,7 +15,6 @@ from urllib.parse import urlsplit
 
 import click
 
-from raftchat import text_files
 from raftchat.backup import shell_command
 from raftchat.cli import installed, output, systemd
 from raftchat.cli.installed import NODE_OPTIONS
@@ -32,12 +31,13 @@ from raftchat.cli.joining import Join
 from raftchat.cli.param_types import GivenPath
 from raftchat.cli.serve import check_id
 from raftchat.cli.settings import SECRET_OPTION
+from raftchat.common import text_files
 from raftchat.console.exits import NodeFailed
 from raftchat.datadir import identity, joined
 from raftchat.datadir.errors import explain_os_error
 from raftchat.datadir.ownership import as_node_failure
-from raftchat.dialling import resolve_blocking
-from raftchat.join_token import JoinToken
+from raftchat.net.dialling import resolve_blocking
+from raftchat.net.join_token import JoinToken
 from raftchat.peers import key_file, nat, peer_port
 
 START_WAIT_S = 20.0

@@ -16,8 +16,8 @@ from typing import Any, TypeVar
 import click
 from click.core import ParameterSource
 
-from raftchat import text_files
 from raftchat.cli.param_types import GivenPath
+from raftchat.common import text_files
 
 log = logging.getLogger(__name__)
 

@@ -11,13 +11,13 @@ from typing import Any
 
 import click
 
-from raftchat import text_files
 from raftchat.cli.param_types import Age, GivenPath
 from raftchat.cli.settings import F, option
+from raftchat.common import text_files
+from raftchat.common.units import format_duration
 from raftchat.config import Config
 from raftchat.console.exits import CANNOT_START, NodeFailed
 from raftchat.peers.listen import is_loopback
-from raftchat.units import format_duration
 
 log = logging.getLogger(__name__)
 

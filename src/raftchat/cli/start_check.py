@@ -22,10 +22,10 @@ from raftchat.cli.node_ports import Addresses, bind_http, bind_peer
 from raftchat.console.exits import CANNOT_START, NodeFailed
 from raftchat.datadir import identity, incarnation, joined, lock, ownership, writable
 from raftchat.datadir.errors import StorageError
+from raftchat.net.public_ports import HTTP_PORT, HTTPS_PORT
 from raftchat.node.membership.cluster_list import ClusterList
 from raftchat.node.repair.at_start import newest_membership
 from raftchat.peers.security import PeerFiles
-from raftchat.public_ports import HTTP_PORT, HTTPS_PORT
 
 _PRIVILEGED_PORTS = range(1024)
 """The service may bind these, but a check that runs as its user lacks that capability."""

@@ -16,10 +16,10 @@ import click
 
 from raftchat.cli import api, health, output
 from raftchat.cli.complete_members import CompleteMembers, files_to_fetch
+from raftchat.common.units import format_size
 from raftchat.config import AUTH_MODES
 from raftchat.console import terminal
 from raftchat.console.exits import RUNTIME
-from raftchat.units import format_size
 
 WATCH_INTERVAL_S = 1.0
 PROGRESS_INTERVAL_S = 10.0

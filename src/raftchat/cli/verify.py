@@ -14,12 +14,12 @@ from raftchat.chat.state import ChatState
 from raftchat.cli import output
 from raftchat.cli.param_types import GivenPath
 from raftchat.cli.source_directory import installed_directory
+from raftchat.common.units import format_size
 from raftchat.console import terminal
 from raftchat.console.exits import CANNOT_START, CORRUPT, DONE
 from raftchat.datadir import found_damage
 from raftchat.node.missing_segments import first_message
 from raftchat.table.layers import Run
-from raftchat.units import format_size
 
 EPILOG = """
 \b

@@ -18,7 +18,7 @@ from raftchat.client.errors import Problem, Refused, Unknown, Unreachable
 from raftchat.client.failover import watching
 from raftchat.client.nodes import Nodes
 from raftchat.client.timing import Backoff, Clock, LoopClock, retry_after_s
-from raftchat.dialling import client_context
+from raftchat.net.dialling import client_context
 
 OnProgress = Callable[[int, int], None]
 """Bytes done, bytes in all. An upload that is repeated begins at 0 again."""

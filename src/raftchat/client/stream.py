@@ -16,7 +16,6 @@ from urllib.parse import urlencode, urlsplit
 from websockets.asyncio.client import ClientConnection, connect
 from websockets.exceptions import ConnectionClosed, InvalidStatus, WebSocketException
 
-from raftchat import dialling
 from raftchat.client.errors import Problem, Refused, Unreachable
 from raftchat.client.failover import Probe, watching
 from raftchat.client.nodes import Nodes
@@ -48,6 +47,7 @@ from raftchat.client.types import (
     Typing,
     UsedCommand,
 )
+from raftchat.net import dialling
 
 SILENCE_MAX_S = 60.0
 """A node sends a heartbeat every 25 s. After this much silence, the connection counts as dead."""

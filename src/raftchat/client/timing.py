@@ -6,7 +6,7 @@ import asyncio
 from random import Random
 from typing import Protocol
 
-from raftchat.retry_after import RETRY_AFTER_MAX_S, retry_after_s
+from raftchat.net.retry_after import RETRY_AFTER_MAX_S, retry_after_s
 
 __all__ = ["RETRY_AFTER_MAX_S", "Backoff", "Clock", "LoopClock", "retry_after_s"]
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import errno
 import os
 
-from raftchat import text_files
+from raftchat.common import text_files
 
 DISK_FULL = frozenset({errno.ENOSPC, errno.EDQUOT})
 """Values of `OSError.errno` for a full disk. They do not mean that the file is damaged."""

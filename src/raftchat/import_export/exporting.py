@@ -26,6 +26,7 @@ from raftchat.chat.events import AccountExported, Exported, MessageExported, Roo
 from raftchat.chat.messages.rendering import render_messages
 from raftchat.chat.rooms.people import people_seen_by
 from raftchat.chat.state import ChatState
+from raftchat.common.units import TIME_MAX_MS, rfc3339
 from raftchat.datadir.errors import CorruptFile, StorageError
 from raftchat.datadir.file_store import STEP_BYTES, FileStore
 from raftchat.datadir.files import sync_directory
@@ -33,7 +34,6 @@ from raftchat.import_export.jsonl import VERSION
 from raftchat.import_export.left_out import left_out_of, losses_in
 from raftchat.import_export.model import Counts, Loss
 from raftchat.import_export.passwords import private_opener
-from raftchat.units import TIME_MAX_MS, rfc3339
 
 log = logging.getLogger(__name__)
 

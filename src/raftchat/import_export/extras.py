@@ -16,6 +16,7 @@ from raftchat.chat.schedule.commands import Add, Content, Fail
 from raftchat.chat.schedule.repeat import Repeat
 from raftchat.chat.team import calls, emoji, groups
 from raftchat.chat.text import room_key
+from raftchat.common.units import rfc3339
 from raftchat.import_export.bot_members import checked_members
 from raftchat.import_export.history import History
 from raftchat.import_export.link_previews import add_preview_settings
@@ -25,7 +26,6 @@ from raftchat.import_export.roster import Roster
 from raftchat.import_export.sections import add_sections
 from raftchat.import_export.staging import Staging
 from raftchat.slack_text.emoji_names import emoji_of
-from raftchat.units import rfc3339
 
 _NO_MESSAGE = 1
 """The first entry is never a post. A reply to it stays a reply, and is not posted to the whole room."""

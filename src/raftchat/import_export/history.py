@@ -20,6 +20,7 @@ from raftchat.chat.files.attachments import ATTACHMENTS_MAX
 from raftchat.chat.links.preview import if_linked
 from raftchat.chat.messages.message import encode_post
 from raftchat.chat.team.emoji import is_new_name, name_in
+from raftchat.common.units import rfc3339
 from raftchat.import_export.bot_members import checked_members
 from raftchat.import_export.model import MALFORMED, MISSING_FILE, UNREADABLE, GoneMessage, Lose, Message
 from raftchat.import_export.new_log import NewLog
@@ -28,7 +29,6 @@ from raftchat.import_export.roster import Roster
 from raftchat.import_export.staging import Ref
 from raftchat.slack_text.emoji_names import usual_form
 from raftchat.slack_text.markdown import without_half_link
-from raftchat.units import rfc3339
 
 WITHOUT_ROOM = "message of a room that could not be made"
 _GONE = "tombstone of a thread's first message"

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from datetime import datetime
 from typing import Any
 
+from raftchat.common.units import TIME_MAX_MS
 from raftchat.import_export.mattermost_fields import is_time, unused_field, unused_fields
 from raftchat.import_export.mattermost_teams import Teams
 from raftchat.import_export.model import (
@@ -22,7 +23,6 @@ from raftchat.import_export.model import (
     text,
 )
 from raftchat.slack_text.emoji_names import emoji_of
-from raftchat.units import TIME_MAX_MS
 
 _LEVELS = {"all": "all", "mention": "mentions", "none": "nothing"}
 _KEPT_ROLES = frozenset(

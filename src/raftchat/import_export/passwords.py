@@ -17,8 +17,8 @@ from typing import NamedTuple
 
 from argon2 import PasswordHasher
 
-from raftchat import text_files
 from raftchat.chat.accounts.names import looks
+from raftchat.common import text_files
 from raftchat.config import NAME_SIZE_MAX_BYTES, Config
 from raftchat.import_export.model import BadExport
 

@@ -15,14 +15,14 @@ import time
 from contextlib import suppress
 from itertools import takewhile
 
-from raftchat import text_files
 from raftchat.chat.accounts import reset_links
 from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.accounts.names import looks
 from raftchat.chat.accounts.profiles import Profile
+from raftchat.common import text_files
+from raftchat.common.spreadsheet import as_cell
 from raftchat.import_export.model import BadExport
 from raftchat.import_export.passwords import private_opener
-from raftchat.spreadsheet import as_cell
 
 log = logging.getLogger(__name__)
 

@@ -41,12 +41,12 @@ from raftchat.import_export.model import (
     topic_of,
 )
 from raftchat.import_export.slack_export import DOCUMENTS, INTEGRATIONS, SlackExport, workspaces_in
-from raftchat.retry_after import retry_after_s
+from raftchat.net.retry_after import retry_after_s
+from raftchat.net.url_handler import UrlHandler
 from raftchat.slack_text.emoji_names import emoji_of
 from raftchat.slack_text.markdown import fenced, finished, link, literal
 from raftchat.slack_text.message import markdown_of
 from raftchat.slack_text.mrkdwn import url_of
-from raftchat.url_handler import UrlHandler
 
 FILES_URL = "https://files.slack.com/"
 """Links to other places are not downloaded."""

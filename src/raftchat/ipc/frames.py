@@ -59,12 +59,12 @@ from typing import Any, NamedTuple, cast
 
 import orjson
 
+from raftchat.common.units import TIME_MAX_MS
 from raftchat.ipc import membership_requests
 from raftchat.ipc._splitter import BadFrame as BadFrame
 from raftchat.ipc._splitter import FrameReader as FrameReader
 from raftchat.ipc._splitter import FrameSplitter as FrameSplitter
 from raftchat.ipc.membership_requests import Change, ChangeResult
-from raftchat.units import TIME_MAX_MS
 
 Buffer = bytes | bytearray | memoryview
 

@@ -25,7 +25,7 @@ class JoinRequest(Struct, rename="pascal"):
     address: str = ""
     """From which it has connected. The peer port sets it."""
     answers: bool = False
-    """Whether the newcomer answers the check of `way_back.py` at its peer port. Version 0.4.0 does not."""
+    """Whether the newcomer answers the check of `net/dial_back.py` at its peer port. Version 0.4.0 does not."""
     is_url_guessed: bool = False
     """Whether `url` is a guess and not from `--peer-url`. The cluster may then replace its host with `address`."""
 

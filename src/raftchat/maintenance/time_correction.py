@@ -13,10 +13,10 @@ from math import inf
 
 from raftchat.chat.set_backs import LEVEL, SetTimeBack
 from raftchat.chat.state import ChatState
+from raftchat.common.units import rfc3339
 from raftchat.config import Config
 from raftchat.maintenance.interfaces import Clock, Files, LogOwner, LogView, Reader
 from raftchat.maintenance.trusted_time import TrustedTime
-from raftchat.units import rfc3339
 
 log = logging.getLogger(__name__)
 

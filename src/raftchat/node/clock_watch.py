@@ -9,12 +9,12 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Iterable
 
+from raftchat.common.units import TIME_MAX_MS
 from raftchat.ipc.cluster_time import boot_ms, wall_ms
 from raftchat.node.cluster_clock import ClusterClock
 from raftchat.node.driver_interfaces import Network
 from raftchat.node.round_trips import RoundTrips
 from raftchat.peers.codec import AnyMessage, ViewAnswer, ViewRequest
-from raftchat.units import TIME_MAX_MS
 
 _FIRST_REQUEST = 1 << 61
 """The base to which a clock request's number adds the boot clock. `MemberReports` numbers its requests from 1."""

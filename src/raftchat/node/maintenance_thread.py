@@ -18,6 +18,7 @@ from raftchat import _log
 from raftchat.chat.commands import Command
 from raftchat.chat.state import ChatState
 from raftchat.chat.team.commands import new_code
+from raftchat.common.watched_threads import WatchedEvent, WatchedThread
 from raftchat.config import Config
 from raftchat.datadir import ballast
 from raftchat.datadir.deallocation import STEP_BYTES, free_unused_tail, freed_in_steps
@@ -41,7 +42,6 @@ from raftchat.node.membership import rules
 from raftchat.node.workers import Workers
 from raftchat.raft import Raft, Role
 from raftchat.search.indexer import Extent, IndexerThread
-from raftchat.watched_threads import WatchedEvent, WatchedThread
 
 T = TypeVar("T")
 

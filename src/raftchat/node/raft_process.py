@@ -24,6 +24,7 @@ import uvloop
 
 from raftchat import __version__, _log
 from raftchat.chat.feature_level import FIRST, KNOWN
+from raftchat.common.watched_threads import WatchedThread
 from raftchat.console import logs
 from raftchat.console.exits import CORRUPT, RUNTIME, NodeFailed
 from raftchat.datadir import failing_disk
@@ -83,7 +84,6 @@ from raftchat.peers.snapshot_files import SnapshotFiles
 from raftchat.peers.transport import LocalNode, PeerEvents, Peers
 from raftchat.raft import FollowerStatus, Persisted, Raft
 from raftchat.raft.quorum import majority
-from raftchat.watched_threads import WatchedThread
 
 log = logging.getLogger("raftchat.node.raft_process")  # __name__ is "__main__"
 

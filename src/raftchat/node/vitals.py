@@ -18,14 +18,14 @@ import msgspec
 import xxhash
 
 from raftchat import __version__
-from raftchat.certificates import expiries
+from raftchat.common.watched_threads import WatchedThread
 from raftchat.config import FLAGS, Config
 from raftchat.datadir import crashes, failing_disk, last_backup, last_offsite, pings, saved_options, upgrade_note
 from raftchat.maintenance.interfaces import Counters
+from raftchat.net.certificates import expiries
 from raftchat.node.clock_sync import ClockSync
 from raftchat.node.disk_trend import DiskTrend
 from raftchat.node.replaced_code import replaced_code
-from raftchat.watched_threads import WatchedThread
 
 INTERVAL_S = 1.0
 _REPLACED_INTERVAL_S = 600

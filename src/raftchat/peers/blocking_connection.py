@@ -10,7 +10,7 @@ from urllib.parse import urlsplit
 from msgspec.structs import replace
 
 from raftchat.datadir.histories import History
-from raftchat.dialling import create_connection
+from raftchat.net.dialling import create_connection
 from raftchat.peers import handshake
 from raftchat.peers.handshake import ClusterInfo, Dialled, Welcome
 from raftchat.peers.key_proof import Mac

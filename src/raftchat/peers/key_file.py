@@ -11,7 +11,7 @@ import re
 import shlex
 import stat
 
-from raftchat import text_files
+from raftchat.common import text_files
 from raftchat.console.exits import CANNOT_START, NodeFailed
 from raftchat.datadir.files import sync_directory
 from raftchat.peers.key_proof import KEY_SIZE_BYTES, ClusterKeys

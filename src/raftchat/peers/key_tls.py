@@ -14,8 +14,8 @@ from datetime import UTC, datetime
 from functools import cached_property
 from hashlib import sha256
 
-from raftchat.certificates import load_pem
-from raftchat.join_token import FINGERPRINT_SIZE_BYTES
+from raftchat.net.certificates import load_pem
+from raftchat.net.join_token import FINGERPRINT_SIZE_BYTES
 
 SERVER_NAME = "raft-chat"
 """`ssl` wants a name from the side that dials. Nobody checks it."""

@@ -8,8 +8,8 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from datetime import UTC, datetime
 
-from raftchat.certificates import BadCertificate, check_renewal
 from raftchat.console.exits import CANNOT_START, NodeFailed
+from raftchat.net.certificates import BadCertificate, check_renewal
 from raftchat.peers import key_file as cluster_key
 from raftchat.peers.handshake_messages import HandshakeFailed
 from raftchat.peers.key_proof import NONCE_SIZE_BYTES, ClusterKeys

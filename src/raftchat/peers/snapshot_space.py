@@ -9,10 +9,10 @@ import contextlib
 import logging
 from collections.abc import Callable
 
+from raftchat.common.units import format_size
 from raftchat.config import Config
 from raftchat.datadir.errors import DISK_FULL
 from raftchat.datadir.incoming import Incoming
-from raftchat.units import format_size
 
 log = logging.getLogger(__name__)
 

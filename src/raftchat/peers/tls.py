@@ -13,8 +13,8 @@ from dataclasses import dataclass
 
 from msgspec.structs import replace
 
-from raftchat.certificates import BadCertificate, load_chain, pem_file
 from raftchat.ipc.frames import Buffer
+from raftchat.net.certificates import BadCertificate, load_chain, pem_file
 from raftchat.peers.handshake_messages import Welcome
 
 RECORD_MAX_BYTES = 16 * 1024

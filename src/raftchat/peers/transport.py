@@ -19,8 +19,8 @@ from msgspec import Struct
 from raftchat.config import Config
 from raftchat.console.logs import LogThrottle
 from raftchat.datadir.histories import History
-from raftchat.dialling import resolve
 from raftchat.maintenance.io_throttle import FlushTimes, IoThrottle, transfer_throttle
+from raftchat.net.dialling import resolve
 from raftchat.peers import handshake
 from raftchat.peers._sending import SendQueues
 from raftchat.peers.address_book import AddressBook, Announcement

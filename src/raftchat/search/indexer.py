@@ -15,6 +15,7 @@ from collections.abc import Callable, Sequence
 from typing import NamedTuple, Protocol
 
 from raftchat._log import LogError, Mapped
+from raftchat.common.watched_threads import WatchedEvent, WatchedThread
 from raftchat.config import Config
 from raftchat.datadir.files import free_bytes
 from raftchat.datadir.id_gap import SKIPPED_IDS
@@ -24,7 +25,6 @@ from raftchat.search._match import Records
 from raftchat.search._runs import Damaged
 from raftchat.search.author_indexer import AuthorIndexer
 from raftchat.search.index_file import IndexFile, after, build_run, open_index, path_of
-from raftchat.watched_threads import WatchedEvent, WatchedThread
 
 log = logging.getLogger(__name__)
 

@@ -18,7 +18,6 @@ import sys
 import uvloop
 
 from raftchat import _log
-from raftchat.certificates import BadCertificate
 from raftchat.chat.errors import UnknownKind
 from raftchat.chat.state import ChatState
 from raftchat.console import logs
@@ -26,6 +25,7 @@ from raftchat.datadir import failing_disk, snapshot, table_files
 from raftchat.ipc import damaged_table
 from raftchat.ipc.child import ChildConfig, read_child_config
 from raftchat.ipc.pulse import TRACEBACK_SIGNAL, Pulse
+from raftchat.net.certificates import BadCertificate
 from raftchat.server.admin_listener import AdminListener
 from raftchat.server.monitoring.counters import Sums
 from raftchat.server.monitoring.resource_gauges import read_vitals

@@ -8,11 +8,12 @@ from urllib.parse import urlsplit
 
 import msgspec
 
-from raftchat import dns_steps, way_back
 from raftchat.chat.join_tokens import Admit, ClaimToken, Token
+from raftchat.common.units import parse_peer_url
 from raftchat.ipc.join_requests import JoinAnswer, JoinRequest
 from raftchat.ipc.membership_requests import IN_PROGRESS, Action, Change
-from raftchat.join_token import digest_of
+from raftchat.net import dial_back, dns_steps
+from raftchat.net.join_token import digest_of
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.files.storing import require_copied
 from raftchat.server.health.members import Member
@@ -21,7 +22,6 @@ from raftchat.server.routes.cluster import change_members
 from raftchat.server.routes.join_tokens import current_members, free_id, require_down, voters_down
 from raftchat.server.services.feature import Feature
 from raftchat.server.services.services import Services
-from raftchat.units import parse_peer_url
 
 log = logging.getLogger(__name__)
 
@@ -102,7 +102,7 @@ async def _reachable_url(request: JoinRequest, members: dict[int, Member]) -> st
         urls.insert(1 if is_known else 0, f"http://{request.address}:{port}")
     failures = []
     for url in dict.fromkeys(urls):
-        if not (reason := await way_back.why_unreachable(url, request.claim, answers=request.answers)):
+        if not (reason := await dial_back.why_unreachable(url, request.claim, answers=request.answers)):
             return url
         failures.append(f"{url} ({reason})")
     raise Problem(

@@ -13,6 +13,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 import raftchat
+from raftchat.common.units import format_duration
 from raftchat.config import Config
 from raftchat.server.access.respond import text_headers
 from raftchat.server.http import api
@@ -23,7 +24,6 @@ from raftchat.server.openapi_portable import portable
 from raftchat.server.routes.request import query_of
 from raftchat.server.routing import declared_routes
 from raftchat.server.services.services import Services
-from raftchat.units import format_duration
 
 _COMMON_PATH_PARAMETERS = {
     "room": {"$ref": "#/components/parameters/Room"},

@@ -18,7 +18,6 @@ from typing import Any, Protocol
 import msgspec
 
 from raftchat._log import CorruptLog, suspects
-from raftchat.certificates import BadCertificate, Renewable, renewed_server_context, server_context
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.datadir import failing_disk, table_files
@@ -29,6 +28,7 @@ from raftchat.ipc import heap
 from raftchat.ipc.cluster_time import ClusterTime, wall_ms
 from raftchat.ipc.event_loop import serve_socket
 from raftchat.ipc.frames import Hello
+from raftchat.net.certificates import BadCertificate, Renewable, renewed_server_context, server_context
 from raftchat.server.admin_listener import AdminListener
 from raftchat.server.admission import Admissions
 from raftchat.server.app import App

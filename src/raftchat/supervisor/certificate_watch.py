@@ -13,8 +13,8 @@ from datetime import UTC, datetime
 
 from msgspec import Struct
 
-from raftchat import certificates
-from raftchat.certificates import BadCertificate
+from raftchat.net import certificates
+from raftchat.net.certificates import BadCertificate
 
 log = logging.getLogger(__name__)
 

@@ -23,7 +23,6 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import Any
 
-from raftchat.certificates import latest_expiry, renewed_server_context
 from raftchat.config import CRASH_LOOP_MIN, Config
 from raftchat.console.exits import CANNOT_START, CORRUPT, DONE, RUNTIME, Damaged, NodeFailed
 from raftchat.datadir import crashes, removed
@@ -33,6 +32,7 @@ from raftchat.ipc import control, damaged_table
 from raftchat.ipc.child import COUNTED_BYTES, REMOVED_SIGNAL, ChildConfig, start_child
 from raftchat.ipc.pulse import Pulse
 from raftchat.ipc.transfer_progress import OnProgress
+from raftchat.net.certificates import latest_expiry, renewed_server_context
 from raftchat.peers.security import PeerFiles
 from raftchat.supervisor import read_failures
 from raftchat.supervisor.certificate_watch import CertificateWatch, WatchedCertificate

@@ -29,7 +29,7 @@ from raftchat.chat.journal import Journal
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.rooms.my_rooms import Left, Mark
 from raftchat.chat.values import Natural, Positive, Requested
-from raftchat.units import rfc3339
+from raftchat.common.units import rfc3339
 
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState

@@ -21,7 +21,7 @@ from raftchat.chat.journal import Journal
 from raftchat.chat.part import Part, on
 from raftchat.chat.schedule.clock import TimePassed
 from raftchat.chat.values import Positive
-from raftchat.units import rfc3339
+from raftchat.common.units import rfc3339
 
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState

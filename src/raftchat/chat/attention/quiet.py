@@ -23,7 +23,7 @@ from raftchat.chat.long_json import in_order
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.time_zones import zone_named
 from raftchat.chat.values import Natural, Omittable, Positive, Requested
-from raftchat.units import rfc3339
+from raftchat.common.units import rfc3339
 
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState

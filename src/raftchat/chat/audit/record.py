@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import Any, NamedTuple
 
-from raftchat.units import rfc3339
+from raftchat.common.units import rfc3339
 
 LEVEL = 5
 """From this feature level on, records have values, and are rows of the table."""

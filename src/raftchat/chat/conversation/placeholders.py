@@ -17,7 +17,7 @@ from raftchat.chat.messages.rendering import Reader
 from raftchat.chat.messages.thinned import Source, Thinned
 from raftchat.chat.rooms.room import Room
 from raftchat.chat.state import ChatState
-from raftchat.units import rfc3339
+from raftchat.common.units import rfc3339
 
 DELETED, EXPIRED = "deleted", "expired"
 

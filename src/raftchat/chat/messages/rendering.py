@@ -13,7 +13,7 @@ from raftchat.chat.kept_json import kept_json
 from raftchat.chat.messages.change_rows import Change
 from raftchat.chat.messages.message import fields_of
 from raftchat.chat.state import ChatState
-from raftchat.units import rfc3339
+from raftchat.common.units import rfc3339
 
 
 class Reader(Protocol):

@@ -9,8 +9,8 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from raftchat.chat.errors import Refused
+from raftchat.common.units import parse_duration_ms, parse_size
 from raftchat.config import EMPTY_ROOM_AGE_DEFAULT_MS
-from raftchat.units import parse_duration_ms, parse_size
 
 POLICY_MAX = 2**53 - 1
 """The largest limit, in milliseconds, bytes or items. Every JSON parser represents it exactly."""

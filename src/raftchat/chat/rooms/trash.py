@@ -36,7 +36,7 @@ from raftchat.chat.journal import Journal
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.rooms.access import Member
 from raftchat.chat.values import Natural, Positive, Value
-from raftchat.units import TIME_MAX_MS
+from raftchat.common.units import TIME_MAX_MS
 
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState

@@ -58,8 +58,8 @@ from raftchat.chat.schedule.commands import (
 from raftchat.chat.schedule.rows import Item, Rows
 from raftchat.chat.takeovers import SAFEGUARDS_LEVEL
 from raftchat.chat.values import Digest, Natural, Positive
+from raftchat.common.units import rfc3339
 from raftchat.table.table import Table
-from raftchat.units import rfc3339
 
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState

@@ -11,11 +11,11 @@ import logging
 import shlex
 from collections.abc import Mapping, Sequence
 
+from raftchat.common.units import format_cluster
 from raftchat.console.exits import CANNOT_START, NodeFailed
 from raftchat.datadir.identity import Identity, moved, store
 from raftchat.datadir.ownership import as_node_failure
 from raftchat.raft import Membership
-from raftchat.units import format_cluster
 
 log = logging.getLogger(__name__)
 

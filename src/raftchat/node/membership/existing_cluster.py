@@ -10,12 +10,12 @@ import asyncio
 import logging
 from collections.abc import Callable, Mapping
 
+from raftchat.common.units import format_cluster
 from raftchat.console.exits import NodeFailed
 from raftchat.console.logs import LogThrottle
 from raftchat.datadir.cluster_view import ClusterView, latest
 from raftchat.datadir.identity import Identity, joined_by
 from raftchat.peers.cluster_info import how_to_add, require_no_conflict
-from raftchat.units import format_cluster
 
 log = logging.getLogger(__name__)
 

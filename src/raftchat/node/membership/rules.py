@@ -6,10 +6,10 @@ A refusal is an `ChangeResult` with an error code of the HTTP API. Of the core's
 
 from __future__ import annotations
 
+from raftchat.common.units import parse_peer_url
 from raftchat.ipc.membership_requests import DONE, IN_PROGRESS, Action, Change, ChangeResult
 from raftchat.raft import FollowerStatus, Membership, Role, Status
 from raftchat.raft.quorum import majority
-from raftchat.units import parse_peer_url
 
 
 def step(status: Status, change: Change, now_ms: float, timeout_ms: float) -> Membership | ChangeResult:

@@ -19,6 +19,7 @@ from typing import NamedTuple
 from msgspec import Struct
 
 from raftchat._log import TERMS_SUFFIX, CorruptLog, LogError, suspects
+from raftchat.common.watched_threads import note_failure
 from raftchat.config import Config
 from raftchat.datadir import failing_disk, found_damage, index_file, notes, segment_gaps, snapshot, table_files
 from raftchat.datadir.bad_sectors import UNREADABLE, is_read_failure
@@ -36,7 +37,6 @@ from raftchat.node.repair.donors import Donors, Unrepaired
 from raftchat.node.repair.new_blocks import remove_index_if_unreadable
 from raftchat.node.repair.scrub import ScrubSchedule
 from raftchat.search import author_indexer
-from raftchat.watched_threads import note_failure
 
 log = logging.getLogger(__name__)
 

@@ -17,14 +17,14 @@ from urllib.parse import urlsplit
 
 import orjson
 
-from raftchat import dialling, probe_answer
 from raftchat.chat.domain import node_name
 from raftchat.datadir.histories import Addresses
 from raftchat.datadir.identity import Identity
+from raftchat.net import dialling, probe_answer
+from raftchat.net.public_ports import HTTP_PORT, HTTPS_PORT
 from raftchat.node.takeover.verdict import Place, Sign
 from raftchat.peers.cluster_info import TIMEOUT_S
 from raftchat.peers.listen import address_text, is_loopback
-from raftchat.public_ports import HTTP_PORT, HTTPS_PORT
 
 _ADDRESSES_MAX = 16
 _ANSWER_MAX_BYTES = 4096

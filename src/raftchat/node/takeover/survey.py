@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 from urllib.parse import urlsplit
 
-from raftchat.dialling import create_connection
+from raftchat.net.dialling import create_connection
 from raftchat.node.takeover.verdict import Answer, NoView, Place
 from raftchat.peers import cluster_info
 from raftchat.peers.security import PeerSecurity

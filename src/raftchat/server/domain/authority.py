@@ -22,12 +22,13 @@ from josepy.jwa import ES256
 from josepy.jwk import JWK
 from requests.adapters import HTTPAdapter
 
-from raftchat import __version__, text_files
-from raftchat.certificates import BadCertificate, load_pem, outgoing_context
+from raftchat import __version__
 from raftchat.chat.addresses import is_public
 from raftchat.chat.domain import Certificate, Order
+from raftchat.common import text_files
 from raftchat.config import Config
-from raftchat.retry_after import retry_after_s
+from raftchat.net.certificates import BadCertificate, load_pem, outgoing_context
+from raftchat.net.retry_after import retry_after_s
 from raftchat.server.domain.failures import AuthorityFailed
 from raftchat.server.domain.schedule import Window
 

@@ -13,9 +13,9 @@ from http import HTTPStatus
 
 import h11
 
-from raftchat import probe_answer
 from raftchat.chat.domain_names import former_domain_of
-from raftchat.public_ports import HTTP_PORT, listening
+from raftchat.net import probe_answer
+from raftchat.net.public_ports import HTTP_PORT, listening
 from raftchat.server.access.former_requests import host_of
 from raftchat.server.domain.probes import Probes
 from raftchat.server.domain.schedule import is_valid

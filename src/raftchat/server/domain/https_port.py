@@ -13,10 +13,10 @@ import ssl
 from functools import lru_cache
 from typing import Protocol
 
-from raftchat.certificates import load_pem
 from raftchat.chat.domain import Certificate
 from raftchat.chat.domain_names import former_domains
-from raftchat.public_ports import HTTPS_PORT, listening
+from raftchat.net.certificates import load_pem
+from raftchat.net.public_ports import HTTPS_PORT, listening
 from raftchat.server.domain.probes import Probes
 from raftchat.server.domain.schedule import is_valid
 from raftchat.server.services.services import Services

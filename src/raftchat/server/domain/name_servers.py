@@ -18,7 +18,7 @@ import dns.rcode
 import dns.resolver
 from dns.rdatatype import AAAA, CNAME, NS, A, RdataType
 
-from raftchat import dialling
+from raftchat.net import dialling
 
 _QUERY_TIMEOUT_S = 1.5
 _TIMEOUT_S = 8.0

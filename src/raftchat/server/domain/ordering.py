@@ -20,6 +20,7 @@ from raftchat.chat.domain import (
     Postponed,
     SetAccount,
 )
+from raftchat.common.units import rfc3339
 from raftchat.server.access.commits import commit_account_change, commit_change
 from raftchat.server.domain import schedule
 from raftchat.server.domain.advice import Advising
@@ -29,7 +30,6 @@ from raftchat.server.domain.names import Names
 from raftchat.server.domain.revoking import revoke_due
 from raftchat.server.http.problems import Problem
 from raftchat.server.services.services import Services
-from raftchat.units import rfc3339
 
 if TYPE_CHECKING:
     from raftchat.server.domain.authority import Authority

@@ -11,8 +11,8 @@ from contextlib import closing, suppress
 from typing import NamedTuple
 from uuid import uuid4
 
-from raftchat import probe_answer
-from raftchat.public_ports import HTTP_PORT
+from raftchat.net import probe_answer
+from raftchat.net.public_ports import HTTP_PORT
 from raftchat.server.services.feature import Feature
 from raftchat.server.services.services import Services
 

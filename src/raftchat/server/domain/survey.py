@@ -7,7 +7,7 @@ from collections.abc import Collection, Mapping, Sequence
 from importlib import import_module
 from typing import NamedTuple
 
-from raftchat import dialling
+from raftchat.net import dialling
 from raftchat.server.domain.probes import OTHER_CLUSTER, SILENT, STRANGER, Probes, View
 
 _RESOLVE_TIMEOUT_S = 10.0

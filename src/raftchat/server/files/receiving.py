@@ -14,6 +14,7 @@ from raftchat.chat.errors import Refused
 from raftchat.chat.files.attachments import Attachment, checked_name, media_type
 from raftchat.chat.files.commands import LEVEL
 from raftchat.chat.files.dimensions import HEADER_BYTES, dimensions
+from raftchat.common.units import format_size
 from raftchat.datadir.errors import DISK_FULL
 from raftchat.datadir.file_store import STEP_BYTES, NewFile
 from raftchat.server.access.identity import session_of
@@ -25,7 +26,6 @@ from raftchat.server.http.query import whole_number
 from raftchat.server.http.rate_limits import address_key
 from raftchat.server.services.services import Services
 from raftchat.server.services.setbacks import Setbacks, Work
-from raftchat.units import format_size
 
 log = logging.getLogger(__name__)
 

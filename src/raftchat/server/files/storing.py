@@ -20,12 +20,12 @@ from raftchat.chat.files.attachments import (
 from raftchat.chat.files.commands import LEVEL
 from raftchat.chat.files.references import REFERENCES_MAX
 from raftchat.chat.files.uploads import GUESTS
+from raftchat.common.units import format_size
 from raftchat.ipc.file_requests import Holding
 from raftchat.server.files.receiving import IncomingFile
 from raftchat.server.files.rights import own_upload, readable_file
 from raftchat.server.http.problems import Problem, refused_body
 from raftchat.server.services.services import Services
-from raftchat.units import format_size
 
 
 def names_files(body: dict[str, Any]) -> bool:

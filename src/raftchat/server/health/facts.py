@@ -15,11 +15,11 @@ from raftchat.chat.health import GoodBackup, ProblemID
 from raftchat.chat.hooks.registry import Hook
 from raftchat.chat.offsite import NoteOffsite
 from raftchat.chat.state import ChatState
+from raftchat.common.units import rfc3339
 from raftchat.config import Config
 from raftchat.server.health.members import ClusterStatus, Member
 from raftchat.server.reachability.routes import Route
 from raftchat.server.services.setbacks import Setback, Work
-from raftchat.units import rfc3339
 
 DAY_MS = 86_400_000
 READ_LOG = "read its log (`journalctl -u raft-chat`)"

@@ -9,6 +9,7 @@ import msgspec
 from raftchat._log import LogError
 from raftchat.chat.dismissals import DISMISSIBLE
 from raftchat.chat.health import ProblemID
+from raftchat.common.units import rfc3339
 from raftchat.server.bot_endpoints.status import failing_bots
 from raftchat.server.domain.names import DnsFaults
 from raftchat.server.health.checks import CODES, findings
@@ -23,7 +24,6 @@ from raftchat.server.reachability.summary import PublicAccess, summary
 from raftchat.server.reachability.watch import Reachability
 from raftchat.server.services.services import Services
 from raftchat.server.services.setbacks import Setbacks
-from raftchat.units import rfc3339
 
 Verdict = Literal["ok", "warning", "critical"]
 _CODES = " ".join(f"`{code}`: {meaning}" for code, meaning in CODES.items())

@@ -15,11 +15,11 @@ from urllib.parse import unquote, urljoin
 
 import h11
 
-from raftchat import dialling
 from raftchat.chat.addresses import Target, is_allowed, is_public, may_connect
 from raftchat.chat.files.dimensions import dimensions
 from raftchat.chat.links.preview import PICTURE_MAX_BYTES, PICTURE_MAX_PIXELS, TITLE_MAX_CHARACTERS
 from raftchat.config import Config
+from raftchat.net import dialling
 from raftchat.server.links.page import read_page, shown_text
 from raftchat.server.links.urls import NoPreview, link_target
 from raftchat.server.outgoing.client import Connection, Failed, InternalAddress, calling, connect

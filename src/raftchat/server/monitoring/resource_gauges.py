@@ -7,7 +7,7 @@ import shutil
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 
-from raftchat.certificates import expiries
+from raftchat.net.certificates import expiries
 
 
 class HealthGauges(NamedTuple):

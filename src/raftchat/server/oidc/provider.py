@@ -15,9 +15,9 @@ from urllib.parse import quote, urlencode
 
 import msgspec
 
-from raftchat import text_files
 from raftchat.chat.addresses import Target, target_of
 from raftchat.chat.rate_limit import RateLimit
+from raftchat.common import text_files
 from raftchat.config import Config
 from raftchat.server.oidc.attempt import Attempt, Purpose
 from raftchat.server.oidc.failures import Failed, invalid, quoted, unavailable

@@ -18,10 +18,12 @@ from http.client import responses
 
 import h11
 
-from raftchat import __version__, dialling, text_files
-from raftchat.certificates import BadCertificate, outgoing_context
+from raftchat import __version__
 from raftchat.chat.addresses import Target, is_public, target_of
+from raftchat.common import text_files
 from raftchat.config import Config
+from raftchat.net import dialling
+from raftchat.net.certificates import BadCertificate, outgoing_context
 
 _CONNECT_TIMEOUT_S = 5
 """For each address of a name, with the TLS handshake."""

@@ -18,7 +18,7 @@ import h11
 
 from raftchat.chat.addresses import Target, is_allowed, may_connect
 from raftchat.config import Config
-from raftchat.retry_after import retry_after_s
+from raftchat.net.retry_after import retry_after_s
 from raftchat.server.outgoing.client import Connection, Failed, InternalAddress, calling, connect
 from raftchat.server.outgoing.client import Headers as Headers
 

@@ -16,9 +16,9 @@ from uuid import uuid4
 
 import msgspec
 
-from raftchat import dialling
 from raftchat.chat.addresses import Target, is_public, target_of
-from raftchat.public_ports import HTTPS_PORT
+from raftchat.net import dialling
+from raftchat.net.public_ports import HTTPS_PORT
 from raftchat.server.domain.probes import Probes, probe
 from raftchat.server.reachability.routes import NOT_THE_CHAT, Attempt, Report, is_url
 from raftchat.server.services.feature import Feature

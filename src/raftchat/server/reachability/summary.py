@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Annotated, Literal
 
+from raftchat.common.units import rfc3339
 from raftchat.config import Config
 from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.reachability.routes import NOT_THE_CHAT, Route, State, is_url
-from raftchat.units import rfc3339
 
 
 class PublicAccess(Shape):

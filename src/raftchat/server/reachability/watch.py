@@ -13,7 +13,7 @@ from starlette.types import Scope
 
 from raftchat.chat.domain import node_name, node_of
 from raftchat.datadir import notes
-from raftchat.public_ports import HTTPS_PORT
+from raftchat.net.public_ports import HTTPS_PORT
 from raftchat.server.access.former_requests import host_of
 from raftchat.server.domain.survey import resolve
 from raftchat.server.files.worker_files import WorkerFiles

@@ -17,6 +17,8 @@ from raftchat.chat.accounts.alerts import Alert
 from raftchat.chat.accounts.people_search import plain
 from raftchat.chat.audit.record import AuditRecord, Values
 from raftchat.chat.audit.rows import DAILY_MAX, SURPLUS_MAX
+from raftchat.common.spreadsheet import as_cell, as_json_cell
+from raftchat.common.units import rfc3339
 from raftchat.config import NAME_SIZE_MAX_BYTES
 from raftchat.server.access.administration import administrator, settled_administrator
 from raftchat.server.access.identity import caller_of, require_current
@@ -28,8 +30,6 @@ from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.routes.request import query_of
 from raftchat.server.services.services import Services
 from raftchat.server.services.time_slices import TimeSlices
-from raftchat.spreadsheet import as_cell, as_json_cell
-from raftchat.units import rfc3339
 
 _TEXT: api.Json = {"type": "string", "maxLength": NAME_SIZE_MAX_BYTES}
 _OF_FACTORS = set(Alert) - {Alert.SIGN_ON_LINKED}

@@ -14,6 +14,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.audit.record import Values
+from raftchat.common.units import format_duration, parse_peer_url, rfc3339
 from raftchat.config import Config
 from raftchat.ipc.membership_requests import NODE_LIMIT, URL_SIZE_MAX_BYTES, Action, Change
 from raftchat.ipc.outcome import Failure
@@ -40,7 +41,6 @@ from raftchat.server.http.query import whole_number
 from raftchat.server.http.shape import Rule, Shape, parse
 from raftchat.server.routes.request import query_of
 from raftchat.server.services.services import Services
-from raftchat.units import format_duration, parse_peer_url, rfc3339
 
 
 async def raft_status(services: Services, timeout_ms: int, code: str, *, view: bool = False) -> dict[str, Any]:

@@ -11,6 +11,7 @@ from starlette.responses import Response
 from raftchat.chat.accounts import factor_commands as acts
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.accounts.factors import FREE_GUESSES_MAX, LOGIN_CODE_AGE_MS, SETUP_AGE_MS, Passkey
+from raftchat.common.units import rfc3339
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import caller_of
 from raftchat.server.access.respond import json_response, no_content
@@ -25,7 +26,6 @@ from raftchat.server.http.qr import QrRows, qr_rows
 from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.routes.request import own_session, query_of, settle_read
 from raftchat.server.services.services import Services
-from raftchat.units import rfc3339
 
 declare("totp_not_begun", Kind(409, False, "The setup of this authenticator app has expired. Begin it again."))
 declare("no_factor", Kind(409, False, "This account has no second factor."))

@@ -8,6 +8,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.files.attachments import NAME_MAX_BYTES, UNNAMED, is_digest, shortened_name
+from raftchat.common.units import format_duration, format_size
 from raftchat.config import Config
 from raftchat.server.access.identity import caller_of, session_of
 from raftchat.server.access.respond import json_response
@@ -23,7 +24,6 @@ from raftchat.server.http.api import Json
 from raftchat.server.http.problems import Problem
 from raftchat.server.routes.request import query_of
 from raftchat.server.services.services import Services
-from raftchat.units import format_duration, format_size
 
 _IN_PATH = [
     api.path("hash", HASH, "The file's `Hash`."),

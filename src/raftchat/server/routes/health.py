@@ -12,7 +12,7 @@ from starlette.requests import Request
 from starlette.responses import JSONResponse, Response
 
 from raftchat.config import Config
-from raftchat.public_ports import HTTPS_PORT
+from raftchat.net.public_ports import HTTPS_PORT
 from raftchat.server.health.checks import CODES
 from raftchat.server.health.report import assess
 from raftchat.server.http import api

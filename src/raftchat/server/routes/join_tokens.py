@@ -12,9 +12,10 @@ import msgspec
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat import dns_steps
 from raftchat.chat.join_tokens import LEVEL, REPLACE_LEVEL, VALID_MS, CreateToken
-from raftchat.join_token import SECRET_SIZE_BYTES, JoinToken
+from raftchat.common.units import rfc3339
+from raftchat.net import dns_steps
+from raftchat.net.join_token import SECRET_SIZE_BYTES, JoinToken
 from raftchat.server.access.administration import cluster_manager, require_password_login
 from raftchat.server.access.commits import commit_change
 from raftchat.server.access.identity import caller_of
@@ -26,7 +27,6 @@ from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.routes.cluster import raft_status
 from raftchat.server.routes.request import query_of
 from raftchat.server.services.services import Services
-from raftchat.units import rfc3339
 
 _ADDRESSES_MAX = 5
 

@@ -18,6 +18,7 @@ from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.files.dimensions import dimensions
 from raftchat.chat.links.preview import PICTURE_MAX_BYTES, Picture, Preview
 from raftchat.chat.rate_limit import RateLimit
+from raftchat.common.units import format_duration, format_size
 from raftchat.config import Config
 from raftchat.server.access.identity import caller_of, require_current
 from raftchat.server.access.respond import json_response, no_content
@@ -38,7 +39,6 @@ from raftchat.server.routes.message_by_id import MESSAGE_ID, message_in_path
 from raftchat.server.routes.request import own_session
 from raftchat.server.services.feature import Feature
 from raftchat.server.services.services import Services
-from raftchat.units import format_duration, format_size
 
 PER_MINUTE_MAX = 20
 """The most links that a worker fetches for one account in a minute."""

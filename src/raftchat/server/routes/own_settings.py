@@ -23,6 +23,7 @@ from raftchat.chat.attention.preferences import (
 from raftchat.chat.attention.quiet import DAYS, DAYS_LEVEL, TIME_OF_DAY, SetQuiet, day_bits
 from raftchat.chat.commands import Command
 from raftchat.chat.errors import Refused
+from raftchat.common.units import TIME_MAX_MS
 from raftchat.config import Config
 from raftchat.search.keywords import checked_keywords
 from raftchat.server.access.commits import commit_account_change
@@ -37,7 +38,6 @@ from raftchat.server.http.shape import Rule, Shape, given
 from raftchat.server.routes.request import own_session, settle_read
 from raftchat.server.services.services import Services
 from raftchat.server.views.accounts import settings_json
-from raftchat.units import TIME_MAX_MS
 
 declare("language_invalid", Kind(422, False, "A language is a BCP 47 tag such as `de` or `pt-BR`, or empty."))
 

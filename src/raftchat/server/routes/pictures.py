@@ -10,6 +10,7 @@ from starlette.responses import Response
 
 from raftchat.chat.files.attachments import THUMBNAIL_LEVEL, UNNAMED, picture_type
 from raftchat.chat.files.commands import LOGO, remove_picture, set_picture
+from raftchat.common.units import format_size
 from raftchat.config import Config
 from raftchat.server.access.administration import Manager, cluster_manager
 from raftchat.server.access.commits import commit_account_change
@@ -28,7 +29,6 @@ from raftchat.server.http.problems import Problem
 from raftchat.server.http.query import user_of_segment
 from raftchat.server.routes.request import own_session, query_of, settle_read
 from raftchat.server.services.services import Services
-from raftchat.units import format_size
 
 _STORED = api.answer(api.shape({"Hash": HASH}), "Committed")
 _PUT_ERRORS = (400, 401, 403, 408, 409, 413, 415, 422, 429, 503, 507)

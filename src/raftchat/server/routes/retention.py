@@ -21,6 +21,7 @@ from raftchat.chat.retention import retention
 from raftchat.chat.retention.policy import POLICY_MAX, Policy
 from raftchat.chat.retention.retention import Plan
 from raftchat.chat.retention.retention_clock import RetentionClock
+from raftchat.common.units import format_duration
 from raftchat.config import EMPTY_ROOM_AGE_DEFAULT_MS, Config
 from raftchat.server.access.administration import Manager, cluster_manager, room_manager
 from raftchat.server.access.commits import commit_change
@@ -35,7 +36,6 @@ from raftchat.server.routes.cluster import raft_status
 from raftchat.server.routes.request import query_of, room_of
 from raftchat.server.services.services import Services
 from raftchat.server.views.retention import LISTED_MAX, NOTABLE, dry_run_json
-from raftchat.units import format_duration
 
 log = logging.getLogger(__name__)
 

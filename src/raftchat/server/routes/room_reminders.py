@@ -13,6 +13,7 @@ from raftchat.chat.schedule.commands import Stop
 from raftchat.chat.schedule.repeat import LEVEL
 from raftchat.chat.schedule.rows import Item
 from raftchat.chat.state import ChatState
+from raftchat.common.units import rfc3339
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import caller_of
 from raftchat.server.access.respond import json_response, no_content
@@ -28,7 +29,6 @@ from raftchat.server.routes.reminder_times import NewReminder, RepeatShape, read
 from raftchat.server.routes.request import own_session, query_of, room_of
 from raftchat.server.routes.scheduled import id_in
 from raftchat.server.services.services import Services
-from raftchat.units import rfc3339
 
 
 class RoomReminder(Shape):

@@ -14,6 +14,7 @@ from starlette.responses import Response
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.messages.saved import LEVEL, save
 from raftchat.chat.schedule.commands import LEVEL as REMINDERS_LEVEL
+from raftchat.common.units import rfc3339
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import caller_of, require_current
 from raftchat.server.access.respond import json_response, no_content
@@ -31,7 +32,6 @@ from raftchat.server.routes.message_by_id import MESSAGE_ID, message_in_path
 from raftchat.server.routes.request import own_session, own_time_ms, query_of, room_of
 from raftchat.server.services.search import reading
 from raftchat.server.services.services import Services
-from raftchat.units import rfc3339
 
 _ERRORS = (400, 401, 403, 409, 422, 429, 503, 507)
 

@@ -19,6 +19,7 @@ from raftchat.chat.accounts.accounts import SESSIONS_MAX, Account, Session
 from raftchat.chat.accounts.logins import label_of, login_of
 from raftchat.chat.errors import Refused
 from raftchat.chat.text import check_label, room_key
+from raftchat.common.units import parse_duration_ms
 from raftchat.config import Config
 from raftchat.server.access.administration import require_password_login
 from raftchat.server.access.commits import commit_account_change
@@ -48,7 +49,6 @@ from raftchat.server.services.link.pending import rfc3339
 from raftchat.server.services.services import Services
 from raftchat.server.services.web_sessions import together
 from raftchat.server.views.accounts import ListedSession, SessionShape, Token, sessions_of
-from raftchat.units import parse_duration_ms
 
 _DAY_MS = 86_400_000
 _USES_PER_AGE = 30

@@ -21,6 +21,7 @@ from raftchat.chat.rooms.trash import (
     message_count,
 )
 from raftchat.chat.state import ChatState
+from raftchat.common.units import rfc3339
 from raftchat.server.access.administration import cluster_manager, room_manager, settled_administrator
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import caller_of
@@ -30,7 +31,6 @@ from raftchat.server.http.problems import Problem
 from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.routes.request import query_of, room_of
 from raftchat.server.services.services import Services
-from raftchat.units import rfc3339
 
 _ERRORS = (401, 403, 404, 409, 422, 503, 507)
 

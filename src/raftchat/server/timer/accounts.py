@@ -11,6 +11,7 @@ from raftchat.chat.accounts.alerts import Alert, AlertPosted, Pending
 from raftchat.chat.accounts.externals import EndAccess
 from raftchat.chat.conversation.escaping import as_text
 from raftchat.chat.messages.message import encode_post
+from raftchat.common.units import rfc3339
 from raftchat.languages.catalog import sentences
 from raftchat.server.access.commits import commit_change
 from raftchat.server.actions.telling import post_once, sender_account
@@ -19,7 +20,6 @@ from raftchat.server.services.faults import Postponed
 from raftchat.server.services.services import Services
 from raftchat.server.services.trusted_time import trusted_time
 from raftchat.server.services.wording import Markdown, load_catalog_for
-from raftchat.units import rfc3339
 
 log = logging.getLogger(__name__)
 

@@ -13,11 +13,11 @@ from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, LOOPBACK, MAKER
 from raftchat.chat.accounts.accounts import Account, Means
 from raftchat.chat.accounts.makers import Made, token_of
 from raftchat.chat.state import ChatState
+from raftchat.common.units import rfc3339
 from raftchat.languages.catalog import ENGLISH, Catalog
 from raftchat.server.http import api
 from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.views import grant_descriptions as described
-from raftchat.units import rfc3339
 
 
 class GrantKind(StrEnum):

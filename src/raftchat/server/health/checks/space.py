@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from math import ceil
 
+from raftchat.common.units import format_size
 from raftchat.config import MIB
 from raftchat.server.health.facts import DAY_MS, Facts, Finding, counted
 from raftchat.server.health.members import Member
-from raftchat.units import format_size
 
 _HYSTERESIS = 1.2
 """A disk that administrators know of must recover by this factor, so that it does not keep crossing the limit."""

@@ -9,6 +9,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.domain import RENEWAL_LEVEL, Name, OrderNow, Replace, ReplaceStolen
+from raftchat.common.units import rfc3339
 from raftchat.server.access.administration import administrator, cluster_manager
 from raftchat.server.access.commits import commit_change
 from raftchat.server.access.identity import caller_of
@@ -20,7 +21,6 @@ from raftchat.server.http.body import read_shape
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.services.services import Services
-from raftchat.units import rfc3339
 
 
 class NamedCertificate(Shape):

@@ -10,6 +10,7 @@ from starlette.responses import Response
 
 from raftchat.chat.domain import Forget, node_of
 from raftchat.chat.domain_names import LEVEL, ForgetUses, former_domains
+from raftchat.common.units import rfc3339
 from raftchat.server.access.administration import administrator, cluster_manager
 from raftchat.server.access.commits import commit_change
 from raftchat.server.access.identity import caller_of
@@ -20,7 +21,6 @@ from raftchat.server.http import api
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.services.services import Services
-from raftchat.units import rfc3339
 
 
 class FormerDomainUser(Shape):

@@ -22,6 +22,7 @@ from raftchat.chat.team.invite import (
     Invite,
     member_may_add_to,
 )
+from raftchat.common.units import format_duration
 from raftchat.config import Config
 from raftchat.server.access.administration import administrator_or_member, require_password_login
 from raftchat.server.access.commits import commit_account_change
@@ -43,7 +44,6 @@ from raftchat.server.routes.team.links import inviter
 from raftchat.server.services.link.pending import rfc3339
 from raftchat.server.services.services import Services
 from raftchat.server.views.accounts import EndOfAccess, end_of_access
-from raftchat.units import format_duration
 
 _LIFETIME_DAYS = 7
 _ADDRESS_MAX = 300

@@ -3,9 +3,9 @@
 from collections.abc import Callable
 from typing import final
 
+from raftchat.common.units import rfc3339 as rfc3339
 from raftchat.ipc.frames import Refusal
 from raftchat.ipc.outcome import Outcome
-from raftchat.units import rfc3339 as rfc3339
 
 Resolve = Callable[[Outcome], None]
 

@@ -13,7 +13,7 @@ from math import inf
 
 from raftchat.ipc.frames import Refusal
 from raftchat.ipc.outcome import Failure, Posted
-from raftchat.units import rfc3339
+from raftchat.common.units import rfc3339
 
 _REFUSED = {
     Refusal.NO_LEADER: Failure.NO_LEADER,

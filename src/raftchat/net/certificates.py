@@ -10,10 +10,10 @@ from collections.abc import Iterator, Mapping
 from datetime import UTC, datetime
 from typing import Any
 
-from raftchat import text_files
+from raftchat.common import text_files
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.files import memory_file
-from raftchat.dialling import client_context
+from raftchat.net.dialling import client_context
 
 _SEQUENCE, _UTC_TIME, _GENERALIZED_TIME, _VERSION = 0x30, 0x17, 0x18, 0xA0
 _BEGIN, _KEY = "-----BEGIN CERTIFICATE-----", "PRIVATE KEY-----"

@@ -16,7 +16,7 @@ from contextlib import closing, contextmanager, suppress
 from hashlib import sha256
 from urllib.parse import urlsplit
 
-from raftchat import dialling
+from raftchat.net import dialling
 
 TIMEOUT_S = 4.0
 """The time for trying one URL. It allows for two lost packets."""

@@ -1,4 +1,4 @@
-"""Makes urllib connect by the rules of `dialling.py`, or use a node's admin socket, for commands."""
+"""Makes urllib connect by the rules of `net/dialling.py`, or use a node's admin socket, for commands."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from http.client import HTTPConnection, HTTPResponse, HTTPSConnection
 from typing import Any, cast
 from urllib.request import AbstractHTTPHandler, HTTPHandler, HTTPSHandler, Request
 
-from raftchat.dialling import client_context, create_connection
+from raftchat.net.dialling import client_context, create_connection
 
 
 class UrlHandler(HTTPHandler, HTTPSHandler):

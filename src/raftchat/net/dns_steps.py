@@ -10,8 +10,8 @@ import time
 from collections.abc import Collection, Iterable, Mapping
 from contextlib import suppress
 
-from raftchat import dialling
 from raftchat.chat.domain import node_name
+from raftchat.net import dialling
 
 _PATIENCE_S = 2.0
 _SHARED = 0

@@ -11,7 +11,7 @@ import zlib
 from hashlib import sha256
 from typing import NamedTuple
 
-from raftchat.units import parse_peer_url
+from raftchat.common.units import parse_peer_url
 
 PREFIX = "rcjoin-"
 SECRET_SIZE_BYTES = FINGERPRINT_SIZE_BYTES = 16
