@@ -17,7 +17,7 @@ import uvicorn
 import uvloop
 from starlette.types import Receive, Scope, Send
 
-from raftchat.server.services.fanout.hub import text_frame
+from raftchat.server.core.services.fanout.hub import text_frame
 from tests.support.server.fake_raft import TIME_MS, record
 from tests.support.server.worker import running
 from tests.support.waiting import wait_for

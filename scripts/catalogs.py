@@ -19,7 +19,7 @@ from babel.messages.plurals import get_plural
 
 from raftchat.languages.choice import FOLDER, TEMPLATE, offered, path_of
 from raftchat.languages.po_file import PLACEHOLDER, key_of, read
-from raftchat.server.web_bundle.translated import HTML_TEXT
+from raftchat.server.drivers.web_bundle.translated import HTML_TEXT
 
 ROOT = Path(__file__).resolve().parents[1]
 _ENGLISH_SCRIPTS = ("web/vendor/", "web/raftchat")

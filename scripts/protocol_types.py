@@ -13,9 +13,9 @@ from pathlib import Path
 from typing import Any
 
 from raftchat.config import Config
-from raftchat.server.feeds.feed import declared_feeds
-from raftchat.server.openapi import document
-from raftchat.server.websocket.frames import FROM_NODE
+from raftchat.server.core.feeds.feed import declared_feeds
+from raftchat.server.drivers.openapi import document
+from raftchat.server.drivers.websocket.frames import FROM_NODE
 
 PATH = Path(__file__).resolve().parents[1] / "web" / "protocol.d.ts"
 _HEAD = (

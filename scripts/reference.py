@@ -1,7 +1,7 @@
 """Generates the pages in docs/reference/ from the code: `make reference`.
 
 Only their layout is defined here. The facts come from where they are declared: routes and parameters from their
-handlers (`@api.Route`), errors from `server/http/problems.py`, limits from `config.py` and `state_limits.py`,
+handlers (`@api.Route`), errors from `server/core/http/problems.py`, limits from `config.py` and `state_limits.py`,
 options from `cli/`.
 """
 
@@ -24,10 +24,10 @@ from raftchat.cli import main
 from raftchat.cli.serve import serve
 from raftchat.cli.settings import ENVIRONMENT
 from raftchat.common.units import format_duration
-from raftchat.server.http.problems import KINDS
-from raftchat.server.monitoring import metrics
-from raftchat.server.openapi import document
-from raftchat.server.routing import declared_routes
+from raftchat.server.core.http.problems import KINDS
+from raftchat.server.core.monitoring import metrics
+from raftchat.server.drivers.openapi import document
+from raftchat.server.drivers.routing import declared_routes
 
 FOLDER = Path(__file__).resolve().parents[1] / "docs" / "reference"
 SOCKET = "/ws"

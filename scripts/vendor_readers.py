@@ -1,4 +1,4 @@
-"""Writes `server/web_bundle/libraries/NAME-VERSION.zip` from an unpacked `pdfjs-dist` or `papaparse` of npm.
+"""Writes `server/drivers/web_bundle/libraries/NAME-VERSION.zip` from an unpacked `pdfjs-dist` or `papaparse` of npm.
 
 npm pack pdfjs-dist@latest && tar xzf pdfjs-dist-*.tgz && python scripts/vendor_readers.py package
 
@@ -14,7 +14,7 @@ from pathlib import Path
 from zipfile import ZIP_DEFLATED, ZipFile, ZipInfo
 
 ROOT = Path(__file__).resolve().parents[1]
-ARCHIVES = ROOT / "src/raftchat/server/web_bundle/libraries"
+ARCHIVES = ROOT / "src/raftchat/server/drivers/web_bundle/libraries"
 FILES = {
     "papaparse": ("LICENSE", "papaparse.min.js"),
     # Not the sandbox, which runs a PDF's scripts, and no WebAssembly, which the page's policy forbids.

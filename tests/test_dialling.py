@@ -25,8 +25,8 @@ from raftchat.net.certificates import server_context
 from raftchat.peers import blocking_connection
 from raftchat.peers.handshake import HandshakeFailed
 from raftchat.peers.security import PeerFiles
-from raftchat.server.oidc.fetch import Fetcher
-from raftchat.server.outgoing.request import post
+from raftchat.server.drivers.oidc.fetch import Fetcher
+from raftchat.server.jobs.outgoing.request import post
 from tests.support.certificates import Authority, Certificate, plainly_issued
 from tests.support.nodes.cluster import free_port
 from tests.support.server.worker import running
@@ -69,7 +69,7 @@ def strict_python_and_ipv6_first(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(socket, "getaddrinfo", look_up)
     monkeypatch.setattr(uvloop.Loop, "getaddrinfo", lambda _, *a, **named: asyncio.to_thread(look_up, *a, **named))
     # Whoever waits for the dead address fails the test.
-    monkeypatch.setattr("raftchat.server.outgoing.client._CONNECT_TIMEOUT_S", 3600)
+    monkeypatch.setattr("raftchat.server.core.http_client._CONNECT_TIMEOUT_S", 3600)
     monkeypatch.setenv("no_proxy", "*")
 
 

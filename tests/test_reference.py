@@ -10,8 +10,8 @@ import sys
 
 import pytest
 
-from raftchat.server.http.problems import KINDS
-from raftchat.server.routing import declared_routes
+from raftchat.server.core.http.problems import KINDS
+from raftchat.server.drivers.routing import declared_routes
 from tests.support.repository import ROOT
 
 FOLDER = ROOT / "docs" / "reference"

@@ -14,8 +14,8 @@ from pathlib import Path
 import pytest
 
 from raftchat import __version__
-from raftchat.server.feeds.feed import declared_feeds
-from raftchat.server.routing import declared_routes
+from raftchat.server.core.feeds.feed import declared_feeds
+from raftchat.server.drivers.routing import declared_routes
 from tests import known_faults
 from tests.released import RELEASES
 from tests.sim.mutants.planted import MUTANTS
@@ -291,7 +291,7 @@ def test_no_driver_imports_routes_and_no_action_imports_a_driver() -> None:
 
 
 def test_actions_know_no_http() -> None:
-    """Of `server/http/` they take only the errors, and name those by their codes."""
+    """Of `server/core/http/` they take only the errors, and name those by their codes."""
     http = re.compile(r"starlette|uvicorn|websockets|http\b|raftchat\.server\.http(?!\.problems)")
     wrong = []
     for module, path in modules().items():

@@ -28,7 +28,7 @@ from raftchat.chat.rooms.direct import open_direct
 from raftchat.chat.rooms.my_rooms import Mark, create_room, set_marks
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
-from raftchat.server.access.identity import digest_of, new_token
+from raftchat.server.core.access.identity import digest_of, new_token
 
 SHIFTS = 10_000
 """Of a decade."""

@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from bench.team.day import INDEXING_S, ROOMS, Rows
 from bench.team.page import Connection, Page
 from bench.team.team import POSTERS, TEXT, Team, each, name_of
-from raftchat.server.push import protocol
+from raftchat.server.jobs.push import protocol
 from tests.support.certificates import Certificate
 
 THREADS = 5_000

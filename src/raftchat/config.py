@@ -207,7 +207,7 @@ class Config:
     repair_patience_ms: int = 600_000
     """A node that cannot run with a damaged file tries for this long to repair it from the others. Then it ends."""
 
-    # Health (server/health/)
+    # Health (server/jobs/health/)
     restart_turn_ms: int = 90_000
     """A node that is not ready this long after it took the turn to restart loses the turn."""
     health_interval_ms: int = 15_000

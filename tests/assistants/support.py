@@ -13,7 +13,7 @@ import jsonschema_rs
 
 from raftchat.chat.feature_level import raise_level
 from raftchat.config import Config
-from raftchat.server.mcp.methods import TOOLS
+from raftchat.server.drivers.mcp.methods import TOOLS
 from tests.support.rest import bearer
 from tests.support.server.mcp import META, MODERN, request
 from tests.support.server.people import FAST, member

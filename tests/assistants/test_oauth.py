@@ -16,8 +16,8 @@ from raftchat.chat.feature_level import raise_level
 from raftchat.cli.assistants import assistants
 from raftchat.client import SyncClient
 from raftchat.import_export.left_out import left_out_of
-from raftchat.server.oauth.clients import Client
-from raftchat.server.oauth.endpoints import ENDPOINTS
+from raftchat.server.drivers.oauth.clients import Client
+from raftchat.server.drivers.oauth.endpoints import ENDPOINTS
 from tests.assistants.support import office_in
 from tests.support.server.clock import time_passes
 from tests.support.server.oauth import CALLBACK, Assistant, parameters_of

@@ -150,7 +150,7 @@ def test_tools_have_valid_schemas_and_say_whether_they_write(office: Office) -> 
 
 def test_a_worker_starts_without_the_driver() -> None:
     code = (
-        "import sys, raftchat.server.server as _, raftchat.server.routing as r; r.declared_routes();"
-        "sys.exit('raftchat.server.mcp' in sys.modules)"
+        "import sys, raftchat.server.server as _, raftchat.server.drivers.routing as r; r.declared_routes();"
+        "sys.exit('raftchat.server.drivers.mcp' in sys.modules)"
     )
     subprocess.run([sys.executable, "-c", code], check=True)

@@ -12,8 +12,8 @@ import pytest
 
 from raftchat.chat.attention.threads import KEEP_UNREAD_LEVEL
 from raftchat.chat.feature_level import raise_level
-from raftchat.server.mcp import reading
-from raftchat.server.mcp.bounds import ROWS_MAX_BYTES, TEXT_MAX
+from raftchat.server.drivers.mcp import reading
+from raftchat.server.drivers.mcp.bounds import ROWS_MAX_BYTES, TEXT_MAX
 from tests.assistants.support import Office, office_in
 from tests.support.bots import make_bot
 from tests.support.server.people import FAST

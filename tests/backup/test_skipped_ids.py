@@ -14,7 +14,7 @@ from raftchat.datadir import identity
 from raftchat.datadir.id_gap import SKIPPED_IDS, gap_after
 from raftchat.node.open_directory import open_directory
 from raftchat.node.takeover.holdings import Tally
-from raftchat.server.views.tails import NAME_BITS
+from raftchat.server.core.views.tails import NAME_BITS
 from tests.backup.edited_directory import Node
 from tests.support.command_line import invoke
 from tests.support.storage.data_dir import DataDir

@@ -10,8 +10,8 @@ from raftchat.chat.accounts.alerts import Alert, Pending
 from raftchat.chat.conversation.escaping import as_mention, as_room, as_sentence, as_text
 from raftchat.languages.catalog import ENGLISH, Catalog
 from raftchat.languages.po_file import ENGLISH_PLURALS, Translations
-from raftchat.server.services.wording import Markdown
-from raftchat.server.timer.accounts import alert_text
+from raftchat.server.core.services.wording import Markdown
+from raftchat.server.jobs.timer.accounts import alert_text
 from raftchat.slack_text.message import converted
 from tests.support.nodejs import NODEJS
 from tests.support.repository import ROOT

@@ -7,7 +7,7 @@ from raftchat.chat.events import Restored
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.restart_turns import Claim, EndTurn, ForgetFailures, TakeTurn
 from raftchat.chat.state import ChatState
-from raftchat.server.turns.rules import TurnTimer
+from raftchat.server.jobs.restart_turns.rules import TurnTimer
 from tests.reference_log.log import Entry
 
 

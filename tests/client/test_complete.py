@@ -20,7 +20,7 @@ import pytest
 
 from raftchat.client import Client, File, Refused, Repeat, Stream, SyncClient, SyncStream
 from raftchat.config import Config
-from raftchat.server.openapi import document
+from raftchat.server.drivers.openapi import document
 from tests.client.support import problem
 from tests.released import RELEASES, Release
 from tests.support.nodejs import NODEJS

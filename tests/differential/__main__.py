@@ -8,7 +8,7 @@ import secrets
 import time
 from collections import Counter
 
-from raftchat.server.fast_path import _post_parser
+from raftchat.server.drivers.fast_path import _post_parser
 from tests.differential.fuzzers import FUZZERS
 
 

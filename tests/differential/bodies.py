@@ -12,7 +12,7 @@ from raftchat.chat.conversation.mentions import may_mention
 from raftchat.chat.errors import Refused
 from raftchat.chat.text import check_text
 from raftchat.config import Config
-from raftchat.server.fast_path._post_parser import split_body
+from raftchat.server.drivers.fast_path._post_parser import split_body
 from tests.support.fuzz import Mutator
 
 CONFIG = Config(message_size_max_bytes=60)

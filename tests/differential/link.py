@@ -12,8 +12,8 @@ from raftchat.common.units import rfc3339
 from raftchat.config import Config
 from raftchat.ipc import frames
 from raftchat.ipc.outcome import Posted
-from raftchat.server.services.link.pending import PendingPosts
-from raftchat.server.services.link.raft_link import RaftLink
+from raftchat.server.core.services.link.pending import PendingPosts
+from raftchat.server.core.services.link.raft_link import RaftLink
 from tests.support.frame_samples import DEAF
 
 _TERM = 2**63 + 5

@@ -19,9 +19,9 @@ import pytest
 from websockets.exceptions import ConnectionClosed, InvalidStatus
 from websockets.sync.client import connect
 
-from raftchat.server.feeds.feed import declared_feeds
-from raftchat.server.slack.dispatch import METHODS
-from raftchat.server.websocket.frames import FROM_CLIENT
+from raftchat.server.core.feeds.feed import declared_feeds
+from raftchat.server.drivers.slack.dispatch import METHODS
+from raftchat.server.drivers.websocket.frames import FROM_CLIENT
 from tests.extremes.values import KINDS, TIMES, Extremes
 from tests.support.fresh import FRESH
 from tests.support.nodes.cluster import command, with_limits

@@ -25,10 +25,10 @@ from raftchat.ipc.file_requests import Holding
 from raftchat.node.files import puller
 from raftchat.node.files.local import LocalFiles
 from raftchat.node.files.service import FileService
-from raftchat.server.files import receiving
-from raftchat.server.files.storing import store_on_majority
-from raftchat.server.files.worker_files import WorkerFiles
-from raftchat.server.http.problems import Problem
+from raftchat.server.core.files import receiving
+from raftchat.server.core.files.storing import store_on_majority
+from raftchat.server.core.files.worker_files import WorkerFiles
+from raftchat.server.core.http.problems import Problem
 from tests.faults.crash_inspect import Found
 from tests.faults.crash_kit import Operation, Say
 from tests.support.storage.data_dir import DataDir

@@ -354,7 +354,7 @@ def test_an_export_leaves_the_messages_in_the_trash_out(new_cluster, tmp_path):
 
 
 BROKEN_FEED = """
-from raftchat.server.feeds.own_settings import OwnSettingsFeed
+from raftchat.server.core.feeds.own_settings import OwnSettingsFeed
 
 OwnSettingsFeed.tell = lambda *_: 1 / 0
 """

@@ -11,7 +11,7 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from raftchat.server.outgoing.sender import PAUSE_MAX_S
+from raftchat.server.jobs.outgoing.sender import PAUSE_MAX_S
 from tests.support.nodes.aged import also_aged
 from tests.support.nodes.cluster import Cluster, Node, command, free_port
 from tests.support.nodes.people import asked

@@ -132,7 +132,7 @@ def caching_resolver(net, machine):
 def test_name_servers_are_asked_through_aliases_and_delegations_but_no_cache_is_believed():
     script = """
 import asyncio, json, sys, uvloop
-from raftchat.server.domain.name_servers import lookup
+from raftchat.server.jobs.domain.name_servers import lookup
 async def main(): print(json.dumps(await asyncio.gather(*map(lookup, sys.argv[1:]))))
 uvloop.run(main())
 """

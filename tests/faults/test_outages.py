@@ -12,7 +12,7 @@ import pytest
 
 from raftchat.config import Config
 from raftchat.datadir import outage_note
-from raftchat.server.outage.ping import request_ping
+from raftchat.server.jobs.outage.ping import request_ping
 from tests import released
 from tests.support.nodes import aged, namespaces
 from tests.support.nodes.cluster import Cluster, command, raft_chat, with_limits

@@ -17,7 +17,7 @@ import httpx2
 import pytest
 
 from raftchat.client import SyncClient
-from raftchat.server.push.backlog import UNREAD_FOR_S
+from raftchat.server.jobs.push.backlog import UNREAD_FOR_S
 from tests.support.nodes.aged import also_aged
 from tests.support.nodes.cluster import Cluster, Node, command
 from tests.support.nodes.people import PASSWORD, account

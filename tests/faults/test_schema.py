@@ -21,8 +21,8 @@ from schemathesis.core.parameters import ParameterLocation
 from schemathesis.specs.openapi.checks import negative_data_rejection, positive_data_acceptance
 
 from raftchat.config import Config
-from raftchat.server.http.query import INDEX_MAX
-from raftchat.server.openapi import document
+from raftchat.server.core.http.query import INDEX_MAX
+from raftchat.server.drivers.openapi import document
 from tests.support.nodes.cluster import Cluster, Node
 from tests.support.nodes.people import PASSWORD
 

@@ -21,7 +21,7 @@ from raftchat.cli.serve import serve
 from raftchat.config import Config
 from raftchat.console.exits import NodeFailed
 from raftchat.net.certificates import BadCertificate, server_context
-from raftchat.server.outgoing.request import post
+from raftchat.server.jobs.outgoing.request import post
 from tests.support.certificates import Authority
 from tests.support.nodes.cluster import free_port
 from tests.support.stand_ins.hook_receiver import Receiver

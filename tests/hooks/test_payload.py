@@ -5,8 +5,8 @@ from __future__ import annotations
 import httpx2
 import pytest
 
-from raftchat.server.hooks.payload import payload_of
-from raftchat.server.http.problems import Problem
+from raftchat.server.core.http.problems import Problem
+from raftchat.server.drivers.hooks.payload import payload_of
 
 
 @pytest.mark.parametrize(

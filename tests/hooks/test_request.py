@@ -8,8 +8,8 @@ import uvloop
 from raftchat.chat.addresses import allow_list, may_connect, target_of
 from raftchat.chat.errors import Refused
 from raftchat.config import Config
-from raftchat.server.outgoing import request
-from raftchat.server.outgoing.sender import pause_s
+from raftchat.server.jobs.outgoing import request
+from raftchat.server.jobs.outgoing.sender import pause_s
 from tests.support.nodes.cluster import free_port
 from tests.support.stand_ins.hook_receiver import Receiver
 

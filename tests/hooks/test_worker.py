@@ -20,9 +20,9 @@ from raftchat.chat.hooks.commands import Progress, create_hook, report_progress
 from raftchat.chat.rooms.direct import open_direct
 from raftchat.chat.state import ChatState
 from raftchat.client import Client, SyncClient
-from raftchat.server.outgoing import sender
-from raftchat.server.slack.shapes import time_ms_of
-from raftchat.server.views.slack_ts import ts_of
+from raftchat.server.core.views.slack_ts import ts_of
+from raftchat.server.drivers.slack.shapes import time_ms_of
+from raftchat.server.jobs.outgoing import sender
 from tests.support.bots import bot_client, make_bot
 from tests.support.server.hooks import Office
 from tests.support.server.operator import Operator

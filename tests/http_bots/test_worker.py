@@ -16,11 +16,11 @@ from raftchat.chat.bots.bot_places import TakeOver
 from raftchat.chat.events import AccountExported
 from raftchat.chat.state import ChatState
 from raftchat.datadir import signing_secrets
-from raftchat.server.bot_endpoints.status import failing_bots
-from raftchat.server.domain.former_users import users_of
-from raftchat.server.outgoing import sender
-from raftchat.server.services import bot_calls
-from raftchat.server.slack.http_mode import sending, transport
+from raftchat.server.core.bot_endpoints.status import failing_bots
+from raftchat.server.core.services import bot_calls
+from raftchat.server.drivers.slack.http_mode import sending, transport
+from raftchat.server.jobs.domain.former_users import users_of
+from raftchat.server.jobs.outgoing import sender
 from tests.support.blocks import Json, actions, button, next_frame
 from tests.support.server.people import FAST, member
 from tests.support.server.socket_mode import Office

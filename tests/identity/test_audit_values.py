@@ -11,7 +11,7 @@ import httpx2
 import pytest
 
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, record
-from raftchat.server.routes import audit as route
+from raftchat.server.drivers.routes import audit as route
 
 END = f"{datetime.now(UTC).year + 2}-01-01T00:00:00.000Z"
 NO_LIMITS = {"MaxAge": None, "MaxMessages": None, "MaxBytes": None}

@@ -16,12 +16,12 @@ from websockets.sync.client import connect
 
 from raftchat.config import FEATURE_LEVEL
 from raftchat.datadir.file_store import FileStore
-from raftchat.server.feeds.feed import declared_feeds
-from raftchat.server.mcp.methods import TOOLS
-from raftchat.server.routing import declared_routes
-from raftchat.server.services.link.raft_link import RaftLink
-from raftchat.server.slack import ids
-from raftchat.server.slack.dispatch import METHODS
+from raftchat.server.core.feeds.feed import declared_feeds
+from raftchat.server.core.services.link.raft_link import RaftLink
+from raftchat.server.drivers.mcp.methods import TOOLS
+from raftchat.server.drivers.routing import declared_routes
+from raftchat.server.drivers.slack import ids
+from raftchat.server.drivers.slack.dispatch import METHODS
 from tests.support.nodes.files import PNG
 from tests.support.rest import bearer
 from tests.support.server.files import Archive

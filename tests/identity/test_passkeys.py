@@ -5,7 +5,7 @@ from copy import deepcopy
 import pytest
 
 from raftchat.chat.attention.push import AddDevice
-from raftchat.server.domain.former_users import users_of
+from raftchat.server.jobs.domain.former_users import users_of
 from tests.support.server.people import PASSWORD
 from tests.support.stand_ins.authenticator import PRESENT, Passkey
 

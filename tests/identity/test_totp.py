@@ -6,8 +6,8 @@ import pytest
 
 from raftchat.chat.accounts import factor_commands as acts
 from raftchat.chat.accounts.factors import FREE_GUESSES_MAX
-from raftchat.server.factors import codes
-from raftchat.server.timer import accounts as account_duties
+from raftchat.server.core.factors import codes
+from raftchat.server.jobs.timer import accounts as account_duties
 from tests.support.command_line import invoke
 from tests.support.server.faults import plant
 from tests.support.server.people import PASSWORD

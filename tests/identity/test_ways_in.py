@@ -10,7 +10,7 @@ import raftchat
 from raftchat.chat.accounts import account_commands, reset_links, sign_on
 from raftchat.chat.accounts.account_commands import SessionKind
 from raftchat.chat.team.commands import code_digest
-from raftchat.server.routing import declared_routes
+from raftchat.server.drivers.routing import declared_routes
 from tests.support.rest import bearer
 from tests.support.server.oauth import Assistant
 from tests.support.server.people import PASSWORD
@@ -56,7 +56,7 @@ def test_these_modules_begin_sessions():
     assert found == {
         *("chat/accounts/account_commands.py", "chat/accounts/reset_links.py", "chat/accounts/sign_on.py"),
         *("chat/accounts/assistants.py", "chat/bots/bots.py", "import_export/memberships.py"),
-        *("server/actions/login.py", "server/oidc/entering.py", "server/routes/sessions.py"),
+        *("server/core/actions/login.py", "server/drivers/oidc/entering.py", "server/drivers/routes/sessions.py"),
     }
 
 

@@ -3,7 +3,7 @@ import socket
 import pytest
 
 from raftchat.net import dialling
-from raftchat.server.outgoing import client
+from raftchat.server.core import http_client
 from tests.links.support import ADDRESSES
 from tests.support.stand_ins.website import Website
 
@@ -14,7 +14,7 @@ def site(monkeypatch):
 
     `site.dialled` has the addresses that were meant.
     """
-    real_open = client._open
+    real_open = http_client._open
 
     def resolve(host, port):
         if host not in ADDRESSES:
@@ -26,7 +26,7 @@ def site(monkeypatch):
         return await real_open("127.0.0.1", target._replace(port=site.server_port))
 
     monkeypatch.setattr(dialling, "resolve_blocking", resolve)
-    monkeypatch.setattr(client, "_open", open_site)
+    monkeypatch.setattr(http_client, "_open", open_site)
     with Website() as site:
         site.dialled = []
         yield site

@@ -4,7 +4,7 @@ import asyncio
 from concurrent.futures import ThreadPoolExecutor
 
 from raftchat.config import Config
-from raftchat.server.links.fetch import Fetch
+from raftchat.server.core.links.fetch import Fetch
 
 PUBLIC, INTERNAL = "93.184.216.34", "10.0.0.7"
 ADDRESSES = {

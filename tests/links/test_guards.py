@@ -8,9 +8,9 @@ from itertools import chain, repeat
 import pytest
 
 from raftchat.chat.links.preview import PICTURE_MAX_BYTES
-from raftchat.server.links import fetch as fetching
-from raftchat.server.links import page
-from raftchat.server.links.urls import NoPreview
+from raftchat.server.core.links import fetch as fetching
+from raftchat.server.core.links import page
+from raftchat.server.core.links.urls import NoPreview
 from tests.links.support import INTERNAL, NEWS, PUBLIC, WIKI, fetch
 from tests.support.stand_ins.website import PICTURE, TITLE, answer, og, png, redirect
 

@@ -11,9 +11,9 @@ from raftchat.chat.feature_level import raise_level
 from raftchat.chat.links.state import SetLinkPreviews
 from raftchat.client import SyncClient
 from raftchat.ipc.file_requests import Holding
-from raftchat.server.routes.link_previews import OWN_AT_ONCE_MAX, PER_MINUTE_MAX
-from raftchat.server.services.sealing import seal
-from raftchat.server.slack.ids import channel_id
+from raftchat.server.core.services.sealing import seal
+from raftchat.server.drivers.routes.link_previews import OWN_AT_ONCE_MAX, PER_MINUTE_MAX
+from raftchat.server.drivers.slack.ids import channel_id
 from tests.links.support import NEWS, WIKI
 from tests.support.server.files import running_archive
 from tests.support.server.team import ADMIN, NAME

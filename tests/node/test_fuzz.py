@@ -26,8 +26,8 @@ from raftchat.ipc.frames import SIZE, Accepted, BadFrame, FrameSplitter, Hello
 from raftchat.ipc.membership_requests import Change
 from raftchat.node.workers import Worker, Workers
 from raftchat.peers.codec import HEADER_SIZE_BYTES, AppendEntries, Forward, decode, encode
-from raftchat.server.services.link.pending import PendingPosts
-from raftchat.server.services.link.raft_link import RaftLink
+from raftchat.server.core.services.link.pending import PendingPosts
+from raftchat.server.core.services.link.raft_link import RaftLink
 from tests.node.fake_segment import Segment
 from tests.support.frame_samples import CASES, DEAF, MESSAGES
 from tests.support.fuzz import FRAMES, Memory, Mutator

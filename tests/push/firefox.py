@@ -23,7 +23,7 @@ from websockets.exceptions import ConnectionClosed
 from websockets.sync.server import ServerConnection, serve
 from websockets.typing import Subprotocol
 
-from raftchat.server.push.protocol import from_text, to_text
+from raftchat.server.jobs.push.protocol import from_text, to_text
 from tests.support.stand_ins.hook_receiver import Received
 from tests.support.stand_ins.push_service import PushService
 from tests.support.waiting import wait_for

@@ -17,10 +17,10 @@ from raftchat.chat.schedule.commands import Fail
 from raftchat.chat.team.calls import set_calls
 from raftchat.client import SyncClient
 from raftchat.languages.catalog import ENGLISH
-from raftchat.server.health import frames
-from raftchat.server.push.notification import of_message
-from raftchat.server.services.wording import Markdown, catalog_for
-from raftchat.server.timer.accounts import alert_text
+from raftchat.server.core.services.wording import Markdown, catalog_for
+from raftchat.server.jobs.health import frames
+from raftchat.server.jobs.push.notification import of_message
+from raftchat.server.jobs.timer.accounts import alert_text
 from tests.support.nodes.people import account, asked
 from tests.support.server.pushes import away
 from tests.support.stand_ins.push_service import Phone, PushService

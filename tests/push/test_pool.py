@@ -9,7 +9,7 @@ import uvloop
 
 from raftchat.chat.addresses import target_of
 from raftchat.config import Config
-from raftchat.server.outgoing.request import Pool, post
+from raftchat.server.jobs.outgoing.request import Pool, post
 
 
 def test_a_connection_is_used_again_until_it_is_closed_or_no_longer_allowed() -> None:

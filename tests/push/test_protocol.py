@@ -6,8 +6,8 @@ import os
 
 import jwt
 
-from raftchat.server.push import protocol
-from raftchat.server.push.protocol import from_text, to_text
+from raftchat.server.jobs.push import protocol
+from raftchat.server.jobs.push.protocol import from_text, to_text
 
 
 def test_the_example_of_rfc_8291_is_encrypted_to_its_bytes() -> None:

@@ -19,10 +19,10 @@ from raftchat.chat.events import Restored
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.chat.team.calls import set_calls
-from raftchat.server.access.identity import digest_of, new_token
-from raftchat.server.outgoing import sender
-from raftchat.server.push import backlog, devices, keyword_rooms
-from raftchat.server.services.services import Services
+from raftchat.server.core.access.identity import digest_of, new_token
+from raftchat.server.core.services.services import Services
+from raftchat.server.jobs.outgoing import sender
+from raftchat.server.jobs.push import backlog, devices, keyword_rooms
 from tests.support.rest import problem
 from tests.support.server import changes
 from tests.support.server.faults import plant

@@ -15,7 +15,7 @@ from websockets.sync.client import ClientConnection
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.ipc.frames import encode_signal
-from raftchat.server.feeds.presence import PresenceFeed
+from raftchat.server.core.feeds.presence import PresenceFeed
 from tests.support.server.people import FAST
 from tests.support.server.team import Team
 from tests.support.server.worker import running

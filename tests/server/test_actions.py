@@ -14,19 +14,19 @@ import pytest
 
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.rooms.my_rooms import CreateRoom
-from raftchat.server.access.caller import Caller, Place
-from raftchat.server.access.commits import commit_change
-from raftchat.server.actions import posting
-from raftchat.server.actions.changing import delete, edit
-from raftchat.server.actions.login import log_in
-from raftchat.server.actions.message_fields import Draft
-from raftchat.server.actions.proving import SecondFactor
-from raftchat.server.actions.reach import find_message, reach_message, reach_room
-from raftchat.server.actions.reacting import pin, react
-from raftchat.server.actions.writing import admit
-from raftchat.server.fast_path import permits
-from raftchat.server.http.problems import Problem
-from raftchat.server.services.services import Services
+from raftchat.server.core.access.caller import Caller, Place
+from raftchat.server.core.access.commits import commit_change
+from raftchat.server.core.actions import posting
+from raftchat.server.core.actions.changing import delete, edit
+from raftchat.server.core.actions.login import log_in
+from raftchat.server.core.actions.message_fields import Draft
+from raftchat.server.core.actions.proving import SecondFactor
+from raftchat.server.core.actions.reach import find_message, reach_message, reach_room
+from raftchat.server.core.actions.reacting import pin, react
+from raftchat.server.core.actions.writing import admit
+from raftchat.server.core.http.problems import Problem
+from raftchat.server.core.services.services import Services
+from raftchat.server.drivers.fast_path import permits
 from tests.server.drivers import POSTED, code_of, drivers
 from tests.support.server.people import FAST, PASSWORD
 from tests.support.server.team import NAME, Team

@@ -15,7 +15,7 @@ from raftchat.chat.feature_level import raise_level
 from raftchat.chat.team.commands import invite
 from raftchat.config import Config
 from raftchat.ipc.membership_requests import Action, Change
-from raftchat.server.openapi import document
+from raftchat.server.drivers.openapi import document
 from tests.server.raw_http import chunked, connect, post, status
 from tests.support.rest import bearer
 from tests.support.server.people import FAST, PASSWORD, login, register

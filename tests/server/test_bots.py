@@ -22,7 +22,7 @@ from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.cli import main
 from raftchat.client import SyncClient
-from raftchat.server.access.identity import digest_of
+from raftchat.server.core.access.identity import digest_of
 from tests.reference_log.log import Entry
 from tests.support.bots import MadeBot, make_bot
 from tests.support.rest import problem

@@ -26,9 +26,9 @@ from raftchat.chat.rooms.access_commands import RoomRole, set_member
 from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.team import commands as team_commands
 from raftchat.ipc.file_requests import PIECE_MAX_BYTES
-from raftchat.server.routes import people
-from raftchat.server.services.link.raft_link import RaftLink
-from raftchat.server.slack import ids as slack_ids
+from raftchat.server.core.services.link.raft_link import RaftLink
+from raftchat.server.drivers.routes import people
+from raftchat.server.drivers.slack import ids as slack_ids
 from tests.support.rest import bearer
 from tests.support.server import changes
 from tests.support.server.files import Archive

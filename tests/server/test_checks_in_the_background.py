@@ -14,7 +14,7 @@ from raftchat.chat.accounts.account_commands import LOCAL_ADMIN
 from raftchat.chat.attention.push import SetPolicy
 from raftchat.chat.commands import delete_message
 from raftchat.chat.feature_level import raise_level
-from raftchat.server.outgoing import sender
+from raftchat.server.jobs.outgoing import sender
 from tests.support.server import changes, hooks, sign_on, socket_mode
 from tests.support.server.people import member
 from tests.support.server.pushes import BACKLOGS, Away, away

@@ -8,7 +8,7 @@ import pytest
 
 from raftchat.config import Config
 from raftchat.ipc.membership_requests import Action, Change, ChangeResult
-from raftchat.server.http.problems import KINDS
+from raftchat.server.core.http.problems import KINDS
 from tests.support.rest import problem
 from tests.support.server.worker import Worker, running
 

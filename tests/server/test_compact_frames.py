@@ -13,9 +13,9 @@ from raftchat.chat.commands import Command, remove_room
 from raftchat.chat.conversation.commands import react
 from raftchat.chat.rooms import my_rooms
 from raftchat.ipc.frames import Refusal
-from raftchat.server.feeds import presence
-from raftchat.server.services.fanout import reaction_frames
-from raftchat.server.websocket import marks
+from raftchat.server.core.feeds import presence
+from raftchat.server.core.services.fanout import reaction_frames
+from raftchat.server.drivers.websocket import marks
 from tests.server.social_team import People, team
 from tests.support.server.fake_raft import record
 from tests.support.server.team import ADMIN

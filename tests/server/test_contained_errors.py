@@ -14,24 +14,24 @@ from raftchat.chat.rooms.topics import set_topic
 from raftchat.chat.schedule.commands import Add, Content
 from raftchat.config import FEATURE_LEVEL
 from raftchat.server import app, server
-from raftchat.server.fast_path import pages as fast_pages
-from raftchat.server.fast_path import posts as fast_posts
-from raftchat.server.feeds import own_settings as settings_feed
-from raftchat.server.feeds.feed import Feed, declared_feeds
-from raftchat.server.feeds.frame import Frame
-from raftchat.server.feeds.pictures import PictureFeed
-from raftchat.server.health.checks import availability
-from raftchat.server.health.watch import HealthWatch
-from raftchat.server.routes import own_settings
-from raftchat.server.services import faults
-from raftchat.server.services.applying.applied import Slice
-from raftchat.server.services.applying.replica import Replica
-from raftchat.server.services.fanout.reaction_frames import ReactionFrames
-from raftchat.server.timer import timer
-from raftchat.server.views import directory
-from raftchat.server.views.pages import Pages
-from raftchat.server.websocket import posts, socket_login
-from raftchat.server.websocket.sockets import OpenSockets
+from raftchat.server.core.feeds import own_settings as settings_feed
+from raftchat.server.core.feeds.feed import Feed, declared_feeds
+from raftchat.server.core.feeds.frame import Frame
+from raftchat.server.core.feeds.pictures import PictureFeed
+from raftchat.server.core.services import faults
+from raftchat.server.core.services.applying.applied import Slice
+from raftchat.server.core.services.applying.replica import Replica
+from raftchat.server.core.services.fanout.reaction_frames import ReactionFrames
+from raftchat.server.core.views import directory
+from raftchat.server.core.views.pages import Pages
+from raftchat.server.drivers.fast_path import pages as fast_pages
+from raftchat.server.drivers.fast_path import posts as fast_posts
+from raftchat.server.drivers.routes import own_settings
+from raftchat.server.drivers.websocket import posts, socket_login
+from raftchat.server.drivers.websocket.sockets import OpenSockets
+from raftchat.server.jobs.health.checks import availability
+from raftchat.server.jobs.health.watch import HealthWatch
+from raftchat.server.jobs.timer import timer
 from tests.server.metrics import samples
 from tests.support.server.faults import Planted, plant
 from tests.support.server.people import FAST, member

@@ -18,9 +18,9 @@ from raftchat.chat.commands import RoomTrim, trim_json, trim_rooms
 from raftchat.chat.conversation import store
 from raftchat.chat.conversation.commands import react
 from raftchat.chat.feature_level import raise_level
-from raftchat.server.services.fanout import conversation_frames
-from raftchat.server.services.services import Services
-from raftchat.server.views.pages import Pages
+from raftchat.server.core.services.fanout import conversation_frames
+from raftchat.server.core.services.services import Services
+from raftchat.server.core.views.pages import Pages
 from tests.support.server.people import FAST, member
 from tests.support.server.team import ADMIN, Team
 from tests.support.server.worker import running

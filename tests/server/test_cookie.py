@@ -16,8 +16,8 @@ import pytest
 from websockets.exceptions import InvalidStatus
 from websockets.sync.client import connect
 
-from raftchat.server.http import host_and_tls
-from raftchat.server.http.host_and_tls import is_tls_at_proxy
+from raftchat.server.core.http import host_and_tls
+from raftchat.server.core.http.host_and_tls import is_tls_at_proxy
 from tests.support.certificates import Authority
 from tests.support.rest import bearer, problem
 from tests.support.server.people import FAST, PASSWORD, login, member

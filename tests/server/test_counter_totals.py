@@ -11,9 +11,9 @@ from collections.abc import Iterator
 import pytest
 
 from raftchat.ipc.child import COUNTED_BYTES
-from raftchat.server.monitoring import processes
-from raftchat.server.monitoring.counters import COUNTERS, GAUGES, Counters, Sums
-from raftchat.server.monitoring.processes import NodeProcesses
+from raftchat.server.core.monitoring import processes
+from raftchat.server.core.monitoring.counters import COUNTERS, GAUGES, Counters, Sums
+from raftchat.server.core.monitoring.processes import NodeProcesses
 
 
 def counted(**counts: float) -> dict[str, int | float]:

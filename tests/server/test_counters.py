@@ -5,7 +5,7 @@ from __future__ import annotations
 from hypothesis import given
 from hypothesis import strategies as st
 
-from raftchat.server.monitoring.counters import COUNTERS, GAUGES, SECONDS_BOUNDS, Counters
+from raftchat.server.core.monitoring.counters import COUNTERS, GAUGES, SECONDS_BOUNDS, Counters
 
 
 @given(st.lists(st.sampled_from(SECONDS_BOUNDS) | st.floats(0, 20)))

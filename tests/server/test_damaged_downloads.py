@@ -15,8 +15,8 @@ import pytest
 
 from raftchat.chat.files.commands import LOGO, set_picture
 from raftchat.ipc.file_requests import PIECE_MAX_BYTES
-from raftchat.server.files import reading
-from raftchat.server.files.checksums import Checksums, KnownFiles
+from raftchat.server.core.files import reading
+from raftchat.server.core.files.checksums import Checksums, KnownFiles
 from tests.support.rest import bearer, problem
 from tests.support.server.files import Archive, archive
 

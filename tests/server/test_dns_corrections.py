@@ -9,10 +9,10 @@ from typing import Any
 import pytest
 
 from raftchat.chat.domain_names import DnsVerdict
-from raftchat.server.domain.corrections import Corrections, DnsRecord
-from raftchat.server.domain.probes import SILENT, STRANGER, View
-from raftchat.server.domain.records import Members, judge
-from raftchat.server.domain.survey import Survey
+from raftchat.server.jobs.domain.corrections import Corrections, DnsRecord
+from raftchat.server.jobs.domain.probes import SILENT, STRANGER, View
+from raftchat.server.jobs.domain.records import Members, judge
+from raftchat.server.jobs.domain.survey import Survey
 
 ALL = (1, 2, 3)
 A, B, C, DEAD, FLOATING, FOREIGN = (f"11.0.0.{number}" for number in range(1, 7))

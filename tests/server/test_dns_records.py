@@ -3,9 +3,9 @@
 import pytest
 
 from raftchat.chat.domain_names import DnsVerdict
-from raftchat.server.domain.probes import SILENT, STRANGER, View
-from raftchat.server.domain.records import Members, judge
-from raftchat.server.domain.survey import Survey
+from raftchat.server.jobs.domain.probes import SILENT, STRANGER, View
+from raftchat.server.jobs.domain.records import Members, judge
+from raftchat.server.jobs.domain.survey import Survey
 
 ALL = (1, 2, 3)
 RIGHT = {"chat": "a b c", "n1": "a", "n2": "b", "n3": "c"}

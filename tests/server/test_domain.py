@@ -4,8 +4,8 @@ import pytest
 
 from raftchat.chat.domain import Attempt, Certificate, Domain, Failed, Issued, Name, _after
 from raftchat.chat.journal import Journal
-from raftchat.server.domain import schedule
-from raftchat.server.health.checks.certificates import _certificate_fault
+from raftchat.server.jobs.domain import schedule
+from raftchat.server.jobs.health.checks.certificates import _certificate_fault
 
 MINUTE_MS, HOUR_MS, DAY_MS = 60_000, 3_600_000, 86_400_000
 AUTHORITY, SHARED = "https://ca.example", "chat.example"

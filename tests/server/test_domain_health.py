@@ -7,10 +7,10 @@ import pytest
 from raftchat.chat.domain import Certificate, Name
 from raftchat.chat.domain_names import DnsFault, DnsVerdict, Use
 from raftchat.chat.state import ChatState
-from raftchat.server.health.causes import is_consequence
-from raftchat.server.health.checks import certificates, dns, former_domains
-from raftchat.server.health.facts import DAY_MS, Facts
-from raftchat.server.health.members import ClusterStatus, Member
+from raftchat.server.jobs.health.causes import is_consequence
+from raftchat.server.jobs.health.checks import certificates, dns, former_domains
+from raftchat.server.jobs.health.facts import DAY_MS, Facts
+from raftchat.server.jobs.health.members import ClusterStatus, Member
 
 GOOD = Name(Certificate("chain", "key", 0, 90 * DAY_MS, "https://ca.example"))
 CONFIG = SimpleNamespace(domain="chat", oidc_issuer="", election_timeout_ms=1000)

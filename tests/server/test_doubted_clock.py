@@ -15,9 +15,9 @@ from raftchat.chat.retention.retention import plan
 from raftchat.chat.rooms.trash import KEPT_MS, ExpireRoom
 from raftchat.chat.schedule.clock import Tick
 from raftchat.chat.state import ChatState
-from raftchat.server.timer.accounts import AccountDuties
-from raftchat.server.timer.timer import Timer
-from raftchat.server.trash_expiry import TrashExpiry
+from raftchat.server.jobs.timer.accounts import AccountDuties
+from raftchat.server.jobs.timer.timer import Timer
+from raftchat.server.jobs.trash_expiry import TrashExpiry
 from tests.support.server.clock import time_passes
 from tests.support.server.fake_raft import TIME_MS
 from tests.support.server.people import FAST, member

@@ -15,7 +15,7 @@ from raftchat.chat.feature_level import KNOWN, raise_level
 from raftchat.chat.rooms import access_commands as access
 from raftchat.chat.rooms.trash import TrashRoom
 from raftchat.common.units import rfc3339
-from raftchat.server.access.identity import digest_of
+from raftchat.server.core.access.identity import digest_of
 from tests.server.drivers import POSTED, drivers
 from tests.support.bots import make_bot
 from tests.support.rest import problem

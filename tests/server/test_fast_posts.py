@@ -23,8 +23,8 @@ from raftchat.chat.rooms.my_rooms import KIND_MARKS, Mark, set_marks
 from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.team.commands import set_closed
 from raftchat.ipc.frames import Refusal
-from raftchat.server.actions import message_fields
-from raftchat.server.fast_path import permits
+from raftchat.server.core.actions import message_fields
+from raftchat.server.drivers.fast_path import permits
 from tests.support.server.socketless_worker import Connection, Worker
 
 ROOT = By(LOCAL_ADMIN, "")

@@ -16,7 +16,7 @@ import pytest
 
 from raftchat import _log
 from raftchat.ipc import frames
-from raftchat.server.views.pages import PageRequest, Pages
+from raftchat.server.core.views.pages import PageRequest, Pages
 from tests.support.server.changes import revocation
 from tests.support.server.fake_raft import FakeRaft, record
 from tests.support.server.people import FAST, member

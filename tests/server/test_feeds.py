@@ -12,12 +12,12 @@ import pytest
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.rooms.my_rooms import RecordChanged
 from raftchat.chat.rooms.topics import TopicChanged
-from raftchat.server.feeds import feed
-from raftchat.server.feeds.feed import AccountFeed, Feed, RoomFeed, declared_feeds
-from raftchat.server.feeds.frame import Frame
-from raftchat.server.http import api
-from raftchat.server.routing import declared_routes
-from raftchat.server.services.feature import FEATURES
+from raftchat.server.core.feeds import feed
+from raftchat.server.core.feeds.feed import AccountFeed, Feed, RoomFeed, declared_feeds
+from raftchat.server.core.feeds.frame import Frame
+from raftchat.server.core.http import api
+from raftchat.server.core.services.feature import FEATURES
+from raftchat.server.drivers.routing import declared_routes
 from tests.server.social_team import People
 from tests.support.repository import ROOT
 from tests.support.server.people import FAST

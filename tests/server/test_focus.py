@@ -10,7 +10,7 @@ import pytest
 from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.messages.message import encode_post
-from raftchat.server.websocket import claims
+from raftchat.server.drivers.websocket import claims
 from tests.server.social_team import team
 from tests.support.server.team import NAME
 

@@ -16,7 +16,7 @@ from raftchat.chat.state import ChatState
 from raftchat.chat.team.emoji import SetEmoji
 from raftchat.chat.team.groups import set_group
 from raftchat.cli.emoji import emoji
-from raftchat.server.slack.ids import channel_id
+from raftchat.server.drivers.slack.ids import channel_id
 from tests.support.nodes.files import PNG
 from tests.support.rest import bearer, problem
 from tests.support.server.files import running_archive

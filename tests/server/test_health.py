@@ -17,12 +17,12 @@ from raftchat.chat.schedule.rows import Rows
 from raftchat.chat.state import ChatState
 from raftchat.chat.team.commands import set_closed
 from raftchat.ipc.frames import Refusal
-from raftchat.server.health import notices
-from raftchat.server.health.checks import CODES
-from raftchat.server.health.onsets import Onsets
-from raftchat.server.http.problems import Problem
-from raftchat.server.services.setbacks import Setbacks, Work
-from raftchat.server.timer.timer import Timer
+from raftchat.server.core.http.problems import Problem
+from raftchat.server.core.services.setbacks import Setbacks, Work
+from raftchat.server.jobs.health import notices
+from raftchat.server.jobs.health.checks import CODES
+from raftchat.server.jobs.health.onsets import Onsets
+from raftchat.server.jobs.timer.timer import Timer
 from tests.support.repository import ROOT
 from tests.support.server.clock import time_passes
 from tests.support.server.health import DAY_MS, MINUTE_S, Watched, now_ms
@@ -603,7 +603,7 @@ def test_the_manual_has_every_code():
 def test_a_setback_is_forgotten_when_its_worker_stops_repeating_it(team, monkeypatch):
     team.worker.call(lambda: team.worker.server._signals.received(b'["setback","port 80",2,"it is taken"]'))
     assert team.problems() == [("port_closed", 2)]
-    monkeypatch.setattr("raftchat.server.services.setbacks._HEARD_AGE_MAX_S", 0)
+    monkeypatch.setattr("raftchat.server.core.services.setbacks._HEARD_AGE_MAX_S", 0)
     assert team.problems() == []
 
 
@@ -611,8 +611,8 @@ def test_turn_to_restart_waits_only_for_voters_that_could_not_carry_on(team, mon
     def take(token=team.ada):
         return team.ask("POST", "/raft/turn", token, {"Ticket": "a"}).json()
 
-    monkeypatch.setattr("raftchat.server.turns.keeper._CATCH_UP_CHECKS", 1)
-    monkeypatch.setattr("raftchat.server.turns.keeper._CATCH_UP_PAUSE_S", 0)
+    monkeypatch.setattr("raftchat.server.jobs.restart_turns.keeper._CATCH_UP_CHECKS", 1)
+    monkeypatch.setattr("raftchat.server.jobs.restart_turns.keeper._CATCH_UP_PAUSE_S", 0)
     assert take()["code"] == "upgrade_pending"
     team.commit(raise_level(5))
     assert take(team.zoe)["code"] == "admin_only"

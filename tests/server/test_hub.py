@@ -12,7 +12,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from raftchat import _log
-from raftchat.server.services.fanout.hub import Hub, Rooms, text_frame
+from raftchat.server.core.services.fanout.hub import Hub, Rooms, text_frame
 from tests.support.server.fake_raft import TIME_MS, record
 from tests.support.server.sockets import unframed
 

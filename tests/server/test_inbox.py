@@ -19,7 +19,7 @@ from raftchat.chat.commands import Command
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import COMMANDS, ChatState
 from raftchat.maintenance.sweep import may_erase
-from raftchat.server.views import inbox
+from raftchat.server.core.views import inbox
 from tests.support.rest import problem
 from tests.support.server.people import FAST, member
 from tests.support.server.plain_inbox import Person, Said, act_at_random, go_back_at_random, require_plain_scan

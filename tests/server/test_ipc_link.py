@@ -15,8 +15,8 @@ from raftchat.config import KIB, Config
 from raftchat.ipc import frames
 from raftchat.ipc.frames import Accepted, FrameReader, FrameType
 from raftchat.ipc.outcome import Failure, Outcome, Posted
-from raftchat.server.services.link.pending import PendingPosts
-from raftchat.server.services.link.raft_link import Listener, RaftLink
+from raftchat.server.core.services.link.pending import PendingPosts
+from raftchat.server.core.services.link.raft_link import Listener, RaftLink
 from tests.support.frame_samples import DEAF
 
 Scenario = Callable[[RaftLink, socket.socket], Awaitable[None]]

@@ -18,9 +18,15 @@ from raftchat.chat.accounts.accounts import Account, Session
 from raftchat.config import Config
 from raftchat.ipc.frames import Refusal
 from raftchat.server import http_server, server
-from raftchat.server.http import rate_limits
-from raftchat.server.http.rate_limits import Connections, PostLimit, RegistrationLimit, address_key, is_local_address
-from raftchat.server.routes import own_account
+from raftchat.server.core.http import rate_limits
+from raftchat.server.core.http.rate_limits import (
+    Connections,
+    PostLimit,
+    RegistrationLimit,
+    address_key,
+    is_local_address,
+)
+from raftchat.server.drivers.routes import own_account
 from tests.support.certificates import Authority
 from tests.support.rest import bearer, problem
 from tests.support.server.people import login, member, register

@@ -9,9 +9,9 @@ from pathlib import Path
 
 import pytest
 
-from raftchat.server.web_bundle.bundle import bundle
-from raftchat.server.web_bundle.linker import LinkError, _Module, link
-from raftchat.server.web_bundle.minify import minify_styles
+from raftchat.server.drivers.web_bundle.bundle import bundle
+from raftchat.server.drivers.web_bundle.linker import LinkError, _Module, link
+from raftchat.server.drivers.web_bundle.minify import minify_styles
 from tests.support.repository import ROOT
 
 MODULES = {

@@ -11,9 +11,9 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from raftchat.config import Config
-from raftchat.server.services.applying.replica import Replica
-from raftchat.server.services.fanout.hub import Hub
-from raftchat.server.services.link.pending import PendingPosts
+from raftchat.server.core.services.applying.replica import Replica
+from raftchat.server.core.services.fanout.hub import Hub
+from raftchat.server.core.services.link.pending import PendingPosts
 from tests.support.chat.memory_log import MemoryLog
 from tests.support.server.faults import strict_faults
 

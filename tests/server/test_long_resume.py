@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 from websockets.sync.client import ClientConnection, connect
 
-from raftchat.server.websocket.protocol import SocketProtocol
+from raftchat.server.drivers.websocket.protocol import SocketProtocol
 from tests.server.resuming import frames, posts
 from tests.support.rest import bearer
 from tests.support.server.people import FAST

@@ -20,7 +20,7 @@ from raftchat.chat.team.member_rights import ChangeOwnRoom, SetSwitches
 from raftchat.cli import main
 from raftchat.client import MemberRights, OwnRights, SyncClient
 from raftchat.ipc.file_requests import Holding
-from raftchat.server.services.link.raft_link import RaftLink
+from raftchat.server.core.services.link.raft_link import RaftLink
 from tests.support.blocks import next_frame
 from tests.support.rest import bearer
 from tests.support.server.people import FAST

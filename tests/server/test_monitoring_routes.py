@@ -13,10 +13,10 @@ import pytest
 
 from raftchat.chat.feature_level import raise_level
 from raftchat.config import Config
-from raftchat.server.http.problems import KINDS
-from raftchat.server.monitoring import counters
-from raftchat.server.openapi import document
-from raftchat.server.routes import static
+from raftchat.server.core.http.problems import KINDS
+from raftchat.server.core.monitoring import counters
+from raftchat.server.drivers.openapi import document
+from raftchat.server.drivers.routes import static
 from tests.server.metrics import samples
 from tests.support.rest import problem
 from tests.support.server.worker import Worker, running
@@ -593,7 +593,7 @@ def test_the_clients_modules_import_only_each_other_and_never_parse_markup() -> 
 
 def test_a_worker_starts_without_what_only_metrics_need() -> None:
     """It took an eighth of the start of each worker."""
-    told = "import raftchat.server.__main__, sys; raftchat.server.routing.declared_routes();"
+    told = "import raftchat.server.__main__, sys; raftchat.server.drivers.routing.declared_routes();"
     told += "print('prometheus_client' in sys.modules)"
     done = subprocess.run([sys.executable, "-c", told], capture_output=True, text=True, timeout=60, check=True)
     assert done.stdout == "False\n"

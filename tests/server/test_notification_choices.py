@@ -7,7 +7,7 @@ import pytest
 
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
-from raftchat.server.views import keyword_hits, tails, unread
+from raftchat.server.core.views import keyword_hits, tails, unread
 from tests.support.server.people import FAST
 from tests.support.server.team import NAME, Office
 from tests.support.server.worker import running

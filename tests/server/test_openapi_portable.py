@@ -14,10 +14,10 @@ from collections.abc import Iterator
 import pytest
 
 from raftchat.config import Config
-from raftchat.server.http import api
-from raftchat.server.http.api import Json
-from raftchat.server.openapi import document
-from raftchat.server.openapi_portable import RENAMED, portable
+from raftchat.server.core.http import api
+from raftchat.server.core.http.api import Json
+from raftchat.server.drivers.openapi import document
+from raftchat.server.drivers.openapi_portable import RENAMED, portable
 from tests.released import FOURTH, LATEST, Release
 from tests.support.repository import ROOT
 from tests.support.server.worker import Worker

@@ -11,8 +11,8 @@ import jsonschema_rs
 import msgspec
 
 from raftchat.config import Config
-from raftchat.server.http import api
-from raftchat.server.openapi import document
+from raftchat.server.core.http import api
+from raftchat.server.drivers.openapi import document
 from tests.support.rest import bearer
 from tests.support.server.people import member
 from tests.support.server.worker import Worker

@@ -18,10 +18,10 @@ from raftchat.chat.feature_level import raise_level
 from raftchat.config import Config
 from raftchat.datadir import outage_note
 from raftchat.languages.catalog import ENGLISH
-from raftchat.server.health.members import ClusterStatus
-from raftchat.server.health.obstacles import Obstacle, disk_obstacle
-from raftchat.server.outage.check import PostCheck
-from raftchat.server.outage.ping import request_ping
+from raftchat.server.jobs.health.members import ClusterStatus
+from raftchat.server.jobs.health.obstacles import Obstacle, disk_obstacle
+from raftchat.server.jobs.outage.check import PostCheck
+from raftchat.server.jobs.outage.ping import request_ping
 from tests.support.server.people import FAST, member
 from tests.support.server.pushes import Away
 from tests.support.server.worker import running
@@ -144,7 +144,7 @@ def test_alarm_is_in_the_administrators_language_unless_the_catalog_hangs(team, 
     expected = translated("de", "Nobody can post")
     if catalog_hangs:
         monkeypatch.setattr("raftchat.languages.catalog._loaded", lambda _: Future())
-        monkeypatch.setattr("raftchat.server.outage.alarm._CATALOG_WAIT_S", 0.01)
+        monkeypatch.setattr("raftchat.server.jobs.outage.alarm._CATALOG_WAIT_S", 0.01)
         expected = "Nobody can post"
     team.worker.raft.member |= FULL
     (push,) = wait_for("the alarm", lambda: team.phone.pushes)

@@ -15,12 +15,12 @@ from raftchat.chat.commands import remove_room
 from raftchat.chat.feature_level import raise_level
 from raftchat.config import Config
 from raftchat.search.find import Search
-from raftchat.server.http.body import ClientGone, ClientState
-from raftchat.server.http.problems import Problem
-from raftchat.server.monitoring.counters import Counters
-from raftchat.server.services.read_queue import ReadQueue, Requester
-from raftchat.server.services.time_slices import TimeSlices
-from raftchat.server.websocket.sockets import OpenSockets
+from raftchat.server.core.http.body import ClientGone, ClientState
+from raftchat.server.core.http.problems import Problem
+from raftchat.server.core.monitoring.counters import Counters
+from raftchat.server.core.services.read_queue import ReadQueue, Requester
+from raftchat.server.core.services.time_slices import TimeSlices
+from raftchat.server.drivers.websocket.sockets import OpenSockets
 from tests.support.rest import problem
 from tests.support.server.people import FAST
 from tests.support.server.team import Team

@@ -18,7 +18,7 @@ from raftchat.chat.feature_level import raise_level
 from raftchat.chat.rooms import my_rooms
 from raftchat.chat.state import ChatState
 from raftchat.client import AccountChanged, Client, MyRoom
-from raftchat.server.services.read_queue import ReadQueue
+from raftchat.server.core.services.read_queue import ReadQueue
 from tests.support.rest import problem
 from tests.support.server.people import FAST, member
 from tests.support.server.team import ADMIN, Team

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from raftchat.chat.rooms.room import Room
-from raftchat.server.views.page_cache import PageCache
+from raftchat.server.core.views.page_cache import PageCache
 from tests.support.server.fake_raft import FakeRaft
 from tests.support.server.worker import Worker, running
 

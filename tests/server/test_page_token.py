@@ -15,8 +15,8 @@ from websockets.sync.client import connect
 
 from raftchat.chat.accounts.account_commands import SessionKind
 from raftchat.chat.accounts.accounts import SESSIONS_MAX
-from raftchat.server.services.applying.applied import Slice
-from raftchat.server.websocket.sockets import OpenSockets
+from raftchat.server.core.services.applying.applied import Slice
+from raftchat.server.drivers.websocket.sockets import OpenSockets
 from tests.support.rest import bearer, problem
 from tests.support.server.people import FAST, PASSWORD, login, member, register, who
 from tests.support.server.worker import Worker, running

@@ -6,7 +6,7 @@ import httpx2
 import pytest
 
 from raftchat.config import Config
-from raftchat.server.openapi import document
+from raftchat.server.drivers.openapi import document
 from tests.support.rest import problem
 from tests.support.server.worker import Worker
 

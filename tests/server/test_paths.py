@@ -9,8 +9,8 @@ import httpx2
 import pytest
 
 from raftchat.config import Config
-from raftchat.server.http.paths import proxy_prefix
-from raftchat.server.openapi import document
+from raftchat.server.core.http.paths import proxy_prefix
+from raftchat.server.drivers.openapi import document
 from tests.server.raw_http import GOOD, connect, post, status
 from tests.server.raw_http import problem as code_in
 from tests.support.rest import bearer, links, problem

@@ -6,7 +6,7 @@ import pytest
 
 from raftchat.ipc.frames import Accepted, Refusal
 from raftchat.ipc.outcome import Failure, Outcome, Posted
-from raftchat.server.services.link.pending import PendingPosts, rfc3339
+from raftchat.server.core.services.link.pending import PendingPosts, rfc3339
 
 TIME_MS = 1_700_000_000_123
 TIME = b"2023-11-14T22:13:20.123Z"

@@ -14,8 +14,8 @@ from raftchat.chat.accounts import account_commands
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
-from raftchat.server import purging
-from raftchat.server.views.directory import Directory
+from raftchat.server.core.views.directory import Directory
+from raftchat.server.jobs import purging
 from tests.support.rest import problem
 from tests.support.server.people import FAST
 from tests.support.server.team import NAME, Team

@@ -10,8 +10,8 @@ import pytest
 
 from raftchat.chat.files.commands import remove_picture, set_picture
 from raftchat.config import Config
-from raftchat.server.feeds import pictures
-from raftchat.server.feeds.feed import Subscription
+from raftchat.server.core.feeds import pictures
+from raftchat.server.core.feeds.feed import Subscription
 from tests.support.chat.conversation import Chat
 from tests.support.server.faults import strict_faults
 

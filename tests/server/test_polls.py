@@ -9,7 +9,7 @@ from raftchat.chat.conversation.commands import react
 from raftchat.chat.conversation.polls import LEVEL, OPTION_EMOJI
 from raftchat.chat.feature_level import raise_level
 from raftchat.client import Message
-from raftchat.server.services.fanout import reaction_frames
+from raftchat.server.core.services.fanout import reaction_frames
 from tests.server.social_team import People
 from tests.support.chat.conversation import EMOJI
 from tests.support.server.people import FAST

@@ -16,7 +16,7 @@ from raftchat.chat.commands import RoomTrim, remove_room, trim_json, trim_rooms
 from raftchat.chat.feature_level import KNOWN, raise_level
 from raftchat.chat.rooms import access_commands
 from raftchat.config import Config
-from raftchat.server.openapi import document
+from raftchat.server.drivers.openapi import document
 from tests.support.rest import problem
 from tests.support.server.fake_raft import record
 from tests.support.server.people import FAST, member

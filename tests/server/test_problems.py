@@ -6,7 +6,7 @@ import json
 
 import pytest
 
-from raftchat.server.http.problems import KINDS, Problem
+from raftchat.server.core.http.problems import KINDS, Problem
 
 TITLES = {
     400: "Bad Request",

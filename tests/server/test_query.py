@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from raftchat.config import Config
-from raftchat.server.http.problems import Problem
-from raftchat.server.http.query import Query, segment_decoder
+from raftchat.server.core.http.problems import Problem
+from raftchat.server.core.http.query import Query, segment_decoder
 
 CONFIG = Config()
 room = segment_decoder(CONFIG)

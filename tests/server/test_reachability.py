@@ -13,9 +13,9 @@ from raftchat.chat.addresses import target_of
 from raftchat.chat.feature_level import raise_level
 from raftchat.config import Config
 from raftchat.datadir import notes
-from raftchat.server.files.worker_files import WorkerFiles
-from raftchat.server.reachability import probing
-from raftchat.server.reachability.routes import (
+from raftchat.server.core.files.worker_files import WorkerFiles
+from raftchat.server.jobs.reachability import probing
+from raftchat.server.jobs.reachability.routes import (
     OTHER_HISTORY_CHECKS,
     VISIT_VALID_MS,
     Attempt,
@@ -23,8 +23,8 @@ from raftchat.server.reachability.routes import (
     is_shut_out,
     judge,
 )
-from raftchat.server.reachability.summary import summary
-from raftchat.server.reachability.watch import NOTE_NAME, Knowledge, Reachability
+from raftchat.server.jobs.reachability.summary import summary
+from raftchat.server.jobs.reachability.watch import NOTE_NAME, Knowledge, Reachability
 from tests.support.server.people import FAST, member
 from tests.support.server.pushes import Away
 from tests.support.server.worker import running

@@ -19,13 +19,13 @@ from raftchat.chat.feature_level import KNOWN, raise_level
 from raftchat.chat.state import ChatState
 from raftchat.cli.token import token as token_command
 from raftchat.client import Client, Refused
-from raftchat.server.access.commits import commit_account_change
-from raftchat.server.feeds.presence import PresenceFeed
-from raftchat.server.feeds.typing import TypingFeed
-from raftchat.server.http.api import Access
-from raftchat.server.http.problems import Problem
-from raftchat.server.routes import sessions
-from raftchat.server.routing import declared_routes
+from raftchat.server.core.access.commits import commit_account_change
+from raftchat.server.core.feeds.presence import PresenceFeed
+from raftchat.server.core.feeds.typing import TypingFeed
+from raftchat.server.core.http.api import Access
+from raftchat.server.core.http.problems import Problem
+from raftchat.server.drivers.routes import sessions
+from raftchat.server.drivers.routing import declared_routes
 from tests.server.drivers import drivers
 from tests.support.rest import problem
 from tests.support.server.people import FAST, member

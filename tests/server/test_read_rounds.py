@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from raftchat.server.services.link.read_rounds import ReadRounds
+from raftchat.server.core.services.link.read_rounds import ReadRounds
 
 
 class Company:

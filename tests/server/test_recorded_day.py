@@ -36,11 +36,11 @@ from raftchat.chat.team.emoji import SetEmoji
 from raftchat.config import Config
 from raftchat.ipc.frames import encode_signal
 from raftchat.server import server
-from raftchat.server.access.identity import digest_of, new_token
-from raftchat.server.feeds.feed import declared_feeds
-from raftchat.server.feeds.interactions import InteractionsFeed, View
-from raftchat.server.openapi import document
-from raftchat.server.websocket.frames import FROM_NODE
+from raftchat.server.core.access.identity import digest_of, new_token
+from raftchat.server.core.feeds.feed import declared_feeds
+from raftchat.server.core.feeds.interactions import InteractionsFeed, View
+from raftchat.server.drivers.openapi import document
+from raftchat.server.drivers.websocket.frames import FROM_NODE
 from tests.support.server.worker import Worker, running
 
 RECORDING = Path(__file__).with_name("recorded_day.txt")
@@ -221,7 +221,7 @@ def use_a_bot(day: Day) -> None:
     day.ask("ada", "PUT /rooms/lab", Create=True)
     day.ask("robot", "POST /rooms/lab/hints", Status="is thinking", Prompts=[{"Label": "More", "Text": TEXT}])
     layout = [{"Type": "controls", "Controls": [{"Type": "button", "Name": "go", "Label": TEXT}]}]
-    with patch("raftchat.server.feeds.answers._PACE_S", 0):
+    with patch("raftchat.server.core.feeds.answers._PACE_S", 0):
         id = day.ask("robot", "POST /rooms/lab/answers", Text=TEXT)["ID"]
         day.ask("robot", f"POST /rooms/lab/answers/{id}", Text=" more")
     day.tick()

@@ -11,7 +11,7 @@ from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.schedule import repeat, schedule
 from raftchat.chat.schedule.commands import Plan
 from raftchat.chat.schedule.repeat import Repeat
-from raftchat.server.timer.timer import Timer
+from raftchat.server.jobs.timer.timer import Timer
 from tests.support.rest import problem
 from tests.support.server.fake_raft import TIME_MS
 from tests.support.server.people import FAST

@@ -9,11 +9,11 @@ import requests
 from raftchat.chat import domain
 from raftchat.chat.domain import Attempt, Certificate, Issued, Name, Order, Ordered, _after
 from raftchat.chat.journal import Journal
-from raftchat.server.domain import schedule
-from raftchat.server.domain.authority import _refusal
-from raftchat.server.domain.failures import CAUSES, AuthorityFailed
-from raftchat.server.domain.schedule import Window
-from raftchat.server.health.checks import certificates
+from raftchat.server.jobs.domain import schedule
+from raftchat.server.jobs.domain.authority import _refusal
+from raftchat.server.jobs.domain.failures import CAUSES, AuthorityFailed
+from raftchat.server.jobs.domain.schedule import Window
+from raftchat.server.jobs.health.checks import certificates
 
 FIRST_MS, HOUR_MS, DAY_MS = 900_000, 3_600_000, 86_400_000
 URL = "https://ca.example"

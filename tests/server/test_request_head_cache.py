@@ -15,11 +15,11 @@ from raftchat.config import Config
 from raftchat.ipc.frames import Leader
 from raftchat.ipc.outcome import Failure, Outcome, Posted
 from raftchat.server.__main__ import load_state
-from raftchat.server.fast_path import _fast_reads
-from raftchat.server.fast_path._fast_posts import PostHead
-from raftchat.server.fast_path._post_parser import shape_of
-from raftchat.server.fast_path.request_head_cache import RequestHeadCache
-from raftchat.server.routes.static import web_directory
+from raftchat.server.drivers.fast_path import _fast_reads
+from raftchat.server.drivers.fast_path._fast_posts import PostHead
+from raftchat.server.drivers.fast_path._post_parser import shape_of
+from raftchat.server.drivers.fast_path.request_head_cache import RequestHeadCache
+from raftchat.server.drivers.routes.static import web_directory
 from raftchat.server.server import WorkerServer
 
 PARSES_EACH = Config(known_heads_max=0)

@@ -22,11 +22,11 @@ from raftchat.chat import apply
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.ipc.outcome import Posted
-from raftchat.server.services.fanout.focus import Focuses
-from raftchat.server.services.fanout.hub import Hub
-from raftchat.server.services.visibility import Visibility
-from raftchat.server.websocket.answers import SocketAnswers
-from raftchat.server.websocket.resume import Resume
+from raftchat.server.core.services.fanout.focus import Focuses
+from raftchat.server.core.services.fanout.hub import Hub
+from raftchat.server.core.services.visibility import Visibility
+from raftchat.server.drivers.websocket.answers import SocketAnswers
+from raftchat.server.drivers.websocket.resume import Resume
 from tests.support.server.fake_raft import TIME_MS, record
 from tests.support.server.faults import strict_faults
 from tests.support.server.sockets import unframed

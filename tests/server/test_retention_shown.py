@@ -5,7 +5,7 @@ import json
 from raftchat.chat.commands import KIND_POST, Command, remove_room, set_retention
 from raftchat.chat.messages.message import encode_post
 from raftchat.chat.retention.policy import Policy
-from raftchat.server.views.retention import NOTABLE
+from raftchat.server.core.views.retention import NOTABLE
 from tests.server.forum import forum
 from tests.support.server.team import NAME
 

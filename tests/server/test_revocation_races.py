@@ -16,8 +16,8 @@ from raftchat import _log
 from raftchat.chat.accounts.account_commands import By
 from raftchat.chat.rooms.access_commands import RoomRole, set_member
 from raftchat.config import Config
-from raftchat.server.fast_path.posts import PostCycle
-from raftchat.server.websocket.sockets import OpenSockets
+from raftchat.server.drivers.fast_path.posts import PostCycle
+from raftchat.server.drivers.websocket.sockets import OpenSockets
 from tests.support.rest import bearer, problem
 from tests.support.server.changes import revocation
 from tests.support.server.people import FAST, PASSWORD, login, member, register, who

@@ -16,7 +16,7 @@ from websockets.exceptions import InvalidStatus
 from websockets.sync.client import ClientConnection, connect
 
 from raftchat.config import Config
-from raftchat.server.websocket.sockets import OpenSockets
+from raftchat.server.drivers.websocket.sockets import OpenSockets
 from tests.support.rest import bearer, problem
 from tests.support.server.clock import time_passes
 from tests.support.server.fake_raft import TIME_MS, record

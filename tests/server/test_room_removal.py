@@ -9,10 +9,10 @@ import pytest
 from raftchat import _log
 from raftchat.chat.commands import KIND_REMOVE_ROOM
 from raftchat.ipc.frames import Refusal
-from raftchat.server.access.administration import require_loopback
-from raftchat.server.access.identity import caller_of
-from raftchat.server.http.problems import Problem
-from raftchat.server.http.socket_owner import PEER
+from raftchat.server.core.access.administration import require_loopback
+from raftchat.server.core.access.identity import caller_of
+from raftchat.server.core.http.problems import Problem
+from raftchat.server.core.http.socket_owner import PEER
 from tests.support.rest import problem
 from tests.support.server.sockets import messages, watching
 from tests.support.server.worker import Worker

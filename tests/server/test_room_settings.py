@@ -21,7 +21,7 @@ from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.rooms.topics import set_topic
 from raftchat.chat.state import ChatState
 from raftchat.cli.room import room as room_command
-from raftchat.server.views import rooms as views
+from raftchat.server.core.views import rooms as views
 from tests.support.rest import bearer, problem
 from tests.support.server.people import FAST
 from tests.support.server.team import ADMIN, NAME, Team

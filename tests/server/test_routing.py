@@ -10,17 +10,17 @@ from pathlib import Path
 import pytest
 
 from raftchat.config import Config
-from raftchat.server import routes
-from raftchat.server.http import api
-from raftchat.server.openapi import document
-from raftchat.server.routing import Resource, declared_routes
+from raftchat.server.core.http import api
+from raftchat.server.drivers import routes
+from raftchat.server.drivers.openapi import document
+from raftchat.server.drivers.routing import Resource, declared_routes
 from tests.support.rest import problem
 from tests.support.server.people import FAST, member
 from tests.support.server.worker import Worker, running
 
 MODULE = """
-from raftchat.server.access.respond import json_response
-from raftchat.server.http import api
+from raftchat.server.core.access.respond import json_response
+from raftchat.server.core.http import api
 
 @api.Route("GET /zoo", "getZoo", "The zoo", answers=api.answer(api.ref("Zoo")))
 @api.Route(
@@ -42,10 +42,10 @@ def _schemas(config):
 
 CHANGES = """
 from raftchat.chat.rooms.topics import set_topic
-from raftchat.server.access.commits import commit_change
-from raftchat.server.access.respond import no_content
-from raftchat.server.files.shapes import RAW_BODY
-from raftchat.server.http import api
+from raftchat.server.core.access.commits import commit_change
+from raftchat.server.core.access.respond import no_content
+from raftchat.server.core.files.shapes import RAW_BODY
+from raftchat.server.core.http import api
 
 @api.Route("PUT /zoo/map", body=RAW_BODY)
 @api.Route("PUT /zoo/sign", body={"content": {"text/plain": {"schema": {"type": "string"}}}})
@@ -66,7 +66,7 @@ async def handler() -> None:
 
 @pytest.fixture
 def add_module(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Callable[[str], object]]:
-    """Puts a file into `server/routes/`. Other tests see nothing of what it declares."""
+    """Puts a file into `server/drivers/routes/`. Other tests see nothing of what it declares."""
     declared_routes()
     monkeypatch.setattr(api, "ROUTES", dict(api.ROUTES))
     monkeypatch.setattr(api, "SCHEMAS", list(api.SCHEMAS))
@@ -94,7 +94,7 @@ def test_a_new_module_is_served_and_documented(add_module: Callable[[str], objec
 @pytest.mark.parametrize(
     ("old", "new", "message"),
     [
-        ("GET /zoo", "GET /rooms", "GET /rooms is declared in raftchat.server.routes.rooms already"),
+        ("GET /zoo", "GET /rooms", "GET /rooms is declared in raftchat.server.drivers.routes.rooms already"),
         ("GET /zoo", "get /zoo", "is not a method and a path"),
         ("GET /zoo", "GET zoo", "is not a method and a path"),
         ("GET /zoo", "GET /zoo/{animal}", r"needs `api.path\('animal'"),

@@ -19,8 +19,8 @@ from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.rooms.trash import TrashRoom
 from raftchat.chat.schedule import schedule
 from raftchat.ipc.frames import Refusal
-from raftchat.server.http.problems import Problem
-from raftchat.server.timer.timer import Timer
+from raftchat.server.core.http.problems import Problem
+from raftchat.server.jobs.timer.timer import Timer
 from raftchat.table.keyspace import Keyspace
 from tests.support.rest import problem
 from tests.support.server.fake_raft import TIME_MS

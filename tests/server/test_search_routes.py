@@ -19,7 +19,7 @@ from raftchat.chat.commands import RoomTrim, delete_message, trim_json, trim_roo
 from raftchat.chat.feature_level import raise_level
 from raftchat.cli import main
 from raftchat.client import Client
-from raftchat.server.views import search as view
+from raftchat.server.core.views import search as view
 from tests.support.server.fake_raft import TIME_MS, record
 from tests.support.server.people import FAST, member
 from tests.support.server.team import NAME, TEXT, Team

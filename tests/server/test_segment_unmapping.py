@@ -7,9 +7,9 @@ import time
 from typing import Any, cast
 
 from raftchat.config import Config
-from raftchat.server.services.applying import replica
-from raftchat.server.services.fanout.hub import Hub
-from raftchat.server.services.link.pending import PendingPosts
+from raftchat.server.core.services.applying import replica
+from raftchat.server.core.services.fanout.hub import Hub
+from raftchat.server.core.services.link.pending import PendingPosts
 from tests.support.server.faults import strict_faults
 
 SEGMENTS = 8

@@ -11,9 +11,9 @@ import pytest
 from raftchat.chat.commands import Command
 from raftchat.chat.feature_level import raise_level
 from raftchat.server import server
-from raftchat.server.outgoing import sender
-from raftchat.server.outgoing.kind import Attempt, Kind, Report, Verdict
-from raftchat.server.outgoing.request import Answer, Headers
+from raftchat.server.jobs.outgoing import sender
+from raftchat.server.jobs.outgoing.kind import Attempt, Kind, Report, Verdict
+from raftchat.server.jobs.outgoing.request import Answer, Headers
 from tests.support.server.faults import plant
 from tests.support.server.hooks import Office
 from tests.support.server.people import FAST, member

@@ -9,8 +9,8 @@ from msgspec import UNSET, Meta, UnsetType
 
 from raftchat.chat.errors import Refused
 from raftchat.config import Config
-from raftchat.server.http.problems import Problem
-from raftchat.server.http.shape import Rule, Shape, parse, schema_of
+from raftchat.server.core.http.problems import Problem
+from raftchat.server.core.http.shape import Rule, Shape, parse, schema_of
 
 
 def stripped(name: str, config: Config) -> str:

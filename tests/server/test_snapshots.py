@@ -13,7 +13,7 @@ from raftchat import _log
 from raftchat.chat.accounts import account_commands
 from raftchat.chat.accounts.account_commands import LOOPBACK, By
 from raftchat.chat.retention.policy import Policy
-from raftchat.server.services.applying.replica import UnusableSnapshot
+from raftchat.server.core.services.applying.replica import UnusableSnapshot
 from tests.server.metrics import samples
 from tests.support.server.fake_raft import TIME_MS, FakeRaft, record
 from tests.support.server.manual_maintenance import ManualMaintenance

@@ -14,9 +14,9 @@ from raftchat.chat.commands import remove_room, set_retention
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms import access_commands, direct, topics
 from raftchat.chat.rooms.access_commands import RoomRole
-from raftchat.server.feeds.presence import EXPIRY_S, INTERVAL_S
-from raftchat.server.services import claims as notifications
-from raftchat.server.services.claims import Claims
+from raftchat.server.core.feeds.presence import EXPIRY_S, INTERVAL_S
+from raftchat.server.core.services import claims as notifications
+from raftchat.server.core.services.claims import Claims
 from tests.server.social_team import People, team
 from tests.support.server.people import FAST, member
 from tests.support.server.team import ADMIN

@@ -18,7 +18,7 @@ from websockets.sync.client import ClientConnection, connect
 
 from raftchat.config import Config
 from raftchat.ipc.frames import Refusal
-from raftchat.server.websocket.protocol import SocketProtocol
+from raftchat.server.drivers.websocket.protocol import SocketProtocol
 from tests.support.server.fake_raft import FakeRaft, record
 from tests.support.server.sockets import closed, messages, silent_reader, watching
 from tests.support.server.worker import Worker, running

@@ -14,11 +14,11 @@ from typing import Any, cast
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.ipc.outcome import Outcome, Posted
-from raftchat.server.http.problems import no_leader
-from raftchat.server.monitoring.counters import Counters
-from raftchat.server.services.services import Services
-from raftchat.server.websocket.posts import SocketPosts, WaitingBytes
-from raftchat.server.websocket.socket_login import SocketLogin
+from raftchat.server.core.http.problems import no_leader
+from raftchat.server.core.monitoring.counters import Counters
+from raftchat.server.core.services.services import Services
+from raftchat.server.drivers.websocket.posts import SocketPosts, WaitingBytes
+from raftchat.server.drivers.websocket.socket_login import SocketLogin
 from tests.support.server.faults import strict_faults
 from tests.support.server.sockets import unframed
 

@@ -14,7 +14,7 @@ import pytest
 from websockets.exceptions import InvalidStatus
 from websockets.sync.client import connect
 
-from raftchat.server.services.applying import _slices
+from raftchat.server.core.services.applying import _slices
 from tests.server.earlier_life import remember
 from tests.support.rest import problem
 from tests.support.server.fake_raft import TIME_MS, FakeRaft, record

@@ -15,7 +15,7 @@ from raftchat.chat.feature_level import raise_level
 from raftchat.chat.rooms.access import AccessChanged
 from raftchat.chat.rooms.topics import TopicChanged, set_topic
 from raftchat.chat.state import ChatState
-from raftchat.server.services.applying.applied import Slice, Stage
+from raftchat.server.core.services.applying.applied import Slice, Stage
 from tests.server.social_team import People
 from tests.support.server.people import FAST
 from tests.support.server.worker import running

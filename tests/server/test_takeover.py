@@ -13,11 +13,11 @@ from raftchat.chat.retention.policy import Policy
 from raftchat.chat.state import ChatState
 from raftchat.chat.takeovers import TakeOver
 from raftchat.languages.catalog import ENGLISH
-from raftchat.server.health import frames
-from raftchat.server.services.wording import Markdown
-from raftchat.server.timer.accounts import AccountDuties
-from raftchat.server.timer.timer import Timer
-from raftchat.server.trash_expiry import TrashExpiry
+from raftchat.server.core.services.wording import Markdown
+from raftchat.server.jobs.health import frames
+from raftchat.server.jobs.timer.accounts import AccountDuties
+from raftchat.server.jobs.timer.timer import Timer
+from raftchat.server.jobs.trash_expiry import TrashExpiry
 from tests.support.server.fake_raft import TIME_MS
 from tests.support.server.people import FAST, member
 from tests.support.server.team import Office

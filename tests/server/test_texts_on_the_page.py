@@ -5,8 +5,8 @@ import re
 from pathlib import Path
 
 from raftchat.chat.bots.layout import mistakes_in
-from raftchat.server.health import hints
-from raftchat.server.health.checks import CODES
+from raftchat.server.jobs.health import hints
+from raftchat.server.jobs.health.checks import CODES
 
 WEB = Path(__file__).parents[2] / "web"
 

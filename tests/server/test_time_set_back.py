@@ -11,8 +11,8 @@ from raftchat.chat.set_backs import SetTimeBack
 from raftchat.chat.takeovers import TakeOver
 from raftchat.ipc import frames
 from raftchat.ipc.cluster_time import boot_ms
-from raftchat.server.health import notices
-from raftchat.server.views import slack_ts
+from raftchat.server.core.views import slack_ts
+from raftchat.server.jobs.health import notices
 from tests.support.server.fake_raft import TIME_MS
 from tests.support.server.people import FAST, PASSWORD, login, member
 from tests.support.server.team import Office

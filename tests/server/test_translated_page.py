@@ -8,7 +8,7 @@ import pytest
 
 from raftchat.languages.choice import PSEUDO, path_of
 from raftchat.languages.po_file import key_of, load
-from raftchat.server.routes import static
+from raftchat.server.drivers.routes import static
 from tests.support.server.worker import running
 
 GERMAN = {"Accept-Language": "de-AT,en;q=0.5"}

@@ -20,10 +20,10 @@ from websockets.sync.client import ClientConnection, connect
 
 from raftchat.cli.serve import serve
 from raftchat.server import http_server
-from raftchat.server.fast_path import http_protocol
-from raftchat.server.http import host_and_tls
-from raftchat.server.http.rate_limits import Connections
-from raftchat.server.http.trusted_proxies import HOPS_MAX, TrustedProxies
+from raftchat.server.core.http import host_and_tls
+from raftchat.server.core.http.rate_limits import Connections
+from raftchat.server.core.http.trusted_proxies import HOPS_MAX, TrustedProxies
+from raftchat.server.drivers.fast_path import http_protocol
 from tests.support.certificates import Authority, without_tls_13
 from tests.support.plain import NO_TLS
 from tests.support.rest import bearer

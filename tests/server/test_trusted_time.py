@@ -7,7 +7,7 @@ import pytest
 
 from raftchat.config import Config
 from raftchat.maintenance.trusted_time import TrustedTime
-from raftchat.server.services.trusted_time import trusted_time
+from raftchat.server.core.services.trusted_time import trusted_time
 
 LOG_MS = 1_700_000_000_000
 DAY_MS = 86_400_000

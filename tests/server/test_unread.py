@@ -16,9 +16,9 @@ from raftchat.chat.commands import KIND_POST, Command, delete_message, edit_mess
 from raftchat.chat.messages.message import encode_post
 from raftchat.chat.retention.policy import Policy
 from raftchat.search.author_indexer import AuthorIndexer
-from raftchat.server.services.time_slices import TimeSlices
-from raftchat.server.views import tails, unread
-from raftchat.server.views.unread import Unread, UnreadCounts
+from raftchat.server.core.services.time_slices import TimeSlices
+from raftchat.server.core.views import tails, unread
+from raftchat.server.core.views.unread import Unread, UnreadCounts
 from tests.support.server.fake_raft import TIME_MS
 from tests.support.server.manual_maintenance import ManualMaintenance
 from tests.support.server.team import ADMIN

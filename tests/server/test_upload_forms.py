@@ -16,7 +16,7 @@ import pytest
 from raftchat.chat.files.attachments import attachment, shortened_name
 from raftchat.client import Client, Refused
 from raftchat.ipc.file_requests import PIECE_MAX_BYTES
-from raftchat.server.files.dispositions import disposition_of
+from raftchat.server.core.files.dispositions import disposition_of
 from tests.support.rest import bearer
 from tests.support.server.files import UPLOAD_MAX_BYTES, Archive, running_archive
 from tests.support.server.worker import read_answer

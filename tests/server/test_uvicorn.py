@@ -20,11 +20,11 @@ from uvicorn.protocols.websockets.websockets_sansio_impl import WebSocketsSansIO
 from uvicorn.server import ServerState
 
 from raftchat.server import http_server
-from raftchat.server.fast_path import http_protocol
-from raftchat.server.fast_path._fast_posts import FastPost
-from raftchat.server.fast_path._fast_reads import FastRead
-from raftchat.server.fast_path.cycle import FastCycle
-from raftchat.server.websocket import protocol
+from raftchat.server.drivers.fast_path import http_protocol
+from raftchat.server.drivers.fast_path._fast_posts import FastPost
+from raftchat.server.drivers.fast_path._fast_reads import FastRead
+from raftchat.server.drivers.fast_path.cycle import FastCycle
+from raftchat.server.drivers.websocket import protocol
 
 TAKEN: dict[type, str] = {
     uvicorn.Server: "capture_signals config main_loop serve server_state servers should_exit shutdown started startup",

@@ -14,8 +14,8 @@ import pytest
 
 from raftchat.cli.param_types import PublicUrls
 from raftchat.config import Config
-from raftchat.server.routes import static
-from raftchat.server.web_bundle.bundle import bundle
+from raftchat.server.drivers.routes import static
+from raftchat.server.drivers.web_bundle.bundle import bundle
 from tests.support.server.worker import Worker, running
 from tests.support.waiting import wait_for
 

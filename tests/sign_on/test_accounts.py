@@ -14,9 +14,9 @@ from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role
 from raftchat.chat.accounts.profiles import SetProfile, set_profile
 from raftchat.chat.accounts.reset_links import create_link
 from raftchat.config import Config
-from raftchat.server.oidc.failures import Failed
-from raftchat.server.oidc.people import Person
-from raftchat.server.oidc.provider import GOOGLE, Claims
+from raftchat.server.drivers.oidc.failures import Failed
+from raftchat.server.drivers.oidc.people import Person
+from raftchat.server.drivers.oidc.provider import GOOGLE, Claims
 from tests.support.rest import bearer
 from tests.support.server.people import PASSWORD, member, register
 from tests.support.server.sign_on import Office, code_of, who

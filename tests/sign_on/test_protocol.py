@@ -15,7 +15,7 @@ import jwt
 import pytest
 import trustme
 
-from raftchat.server.oidc import attempt
+from raftchat.server.drivers.oidc import attempt
 from tests.support.server.people import register
 from tests.support.server.sign_on import Office, code_of, opened, who
 from tests.support.stand_ins.oidc_provider import DISCOVERY, SECRET, Fault, answer, new_key
@@ -274,7 +274,7 @@ def test_provider_needs_a_trusted_certificate_and_https_throughout(
     assert "The provider's certificate is not accepted" in caplog.text
     with authority.cert_pem.tempfile() as path:
         monkeypatch.setenv("SSL_CERT_FILE", path)
-        monkeypatch.setattr("raftchat.server.outgoing.client._contexts", {})
+        monkeypatch.setattr("raftchat.server.core.http_client._contexts", {})
         office.wait(3)
         office.person("1")
         office.provider.metadata["token_endpoint"] = f"http://127.0.0.1:{office.provider.server_port}/token"

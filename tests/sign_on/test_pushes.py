@@ -9,8 +9,8 @@ import pytest
 
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role, set_role
 from raftchat.chat.attention.push import SetPolicy
-from raftchat.server.oidc import refreshing
-from raftchat.server.push import logins
+from raftchat.server.drivers.oidc import refreshing
+from raftchat.server.jobs.push import logins
 from tests.support.server.sign_on import Office, who
 from tests.support.stand_ins.push_service import Phone, PushService
 from tests.support.waiting import wait_for
@@ -25,7 +25,7 @@ def test_phone_rings_after_a_weekend_and_a_leavers_is_warned_and_removed(
     office.provider.metadata |= {"scopes_supported": ["openid", "offline_access"]}
     server = office.worker.server
     services = server._services
-    monkeypatch.setattr("raftchat.server.push.backlog.TTL_S", 10**10)  # The log's time is not the wall clock's.
+    monkeypatch.setattr("raftchat.server.jobs.push.backlog.TTL_S", 10**10)  # The log's time is not the wall clock's.
 
     async def rounds() -> None:
         await logins._remove_ended(services)

@@ -7,7 +7,7 @@ from collections import Counter
 import pytest
 
 from raftchat.chat.restart_turns import RestartTurns
-from raftchat.server.turns import rules
+from raftchat.server.jobs.restart_turns import rules
 
 from .faults.turns import Turns
 from .run import FAULTS, run_seed

@@ -12,10 +12,10 @@ import pytest
 from msgspec.structs import replace
 
 from raftchat.client import Client, Edited, Growth
-from raftchat.server.feeds import answers as feed
-from raftchat.server.feeds.answers import AnswersFeed
-from raftchat.server.services.answer_tails import AnswerTails, Tail
-from raftchat.server.timer import answers as duties
+from raftchat.server.core.feeds import answers as feed
+from raftchat.server.core.feeds.answers import AnswersFeed
+from raftchat.server.core.services.answer_tails import AnswerTails, Tail
+from raftchat.server.jobs.timer import answers as duties
 from tests.slack.workspace import Workspace, error_of, running_workspace
 from tests.support.blocks import actions, button, next_frame
 from tests.support.rest import problem

@@ -7,7 +7,7 @@ from datetime import UTC, datetime, timedelta
 import pytest
 
 from raftchat.chat.attention.quiet import Quiet, day_bits
-from raftchat.server.slack.methods.dnd import next_quiet_span
+from raftchat.server.drivers.slack.methods.dnd import next_quiet_span
 from tests.slack.workspace import Workspace, error_of
 
 NIGHTS = Quiet("19:00", "08:00")

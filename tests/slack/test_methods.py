@@ -15,8 +15,8 @@ from raftchat.chat.commands import RoomTrim, trim_json, trim_rooms
 from raftchat.chat.messages.leftovers import forget_leftovers
 from raftchat.chat.team.emoji import SetEmoji
 from raftchat.chat.team.groups import set_group
-from raftchat.server.slack import shapes
-from raftchat.server.slack.calls import METHODS
+from raftchat.server.drivers.slack import shapes
+from raftchat.server.drivers.slack.calls import METHODS
 from tests.slack.workspace import Workspace, error_of, running_workspace
 from tests.support.rest import bearer
 from tests.support.server.fake_raft import TIME_MS

@@ -16,9 +16,9 @@ from slack_sdk.errors import SlackApiError
 from raftchat.chat.accounts.account_commands import LOOPBACK, By
 from raftchat.chat.files.attachments import ALT_MAX_BYTES
 from raftchat.chat.team.commands import set_closed
-from raftchat.server.slack import dispatch
-from raftchat.server.slack.calls import METHODS
-from raftchat.server.slack.upload_urls import upload_path
+from raftchat.server.drivers.slack import dispatch
+from raftchat.server.drivers.slack.calls import METHODS
+from raftchat.server.drivers.slack.upload_urls import upload_path
 from tests.slack.workspace import Workspace, error_of, running_workspace
 from tests.support.rest import bearer
 from tests.support.server.team import NAME

@@ -11,10 +11,10 @@ import emoji
 import pytest
 
 from raftchat.chat.state import ChatState
-from raftchat.server.slack import ids
-from raftchat.server.slack.emoji_names import emoji_name
-from raftchat.server.slack.mrkdwn import Names, to_mrkdwn
-from raftchat.server.views.slack_ts import ts_of
+from raftchat.server.core.views.slack_ts import ts_of
+from raftchat.server.drivers.slack import ids
+from raftchat.server.drivers.slack.emoji_names import emoji_name
+from raftchat.server.drivers.slack.mrkdwn import Names, to_mrkdwn
 from raftchat.slack_text.emoji_names import emoji_of, usual_form
 from raftchat.slack_text.message import markdown_of
 
@@ -125,7 +125,8 @@ def test_ids_never_change_since_programs_store_them() -> None:
 
 
 def test_a_worker_loads_the_driver_only_when_it_is_asked() -> None:
-    code = "import sys, raftchat.server.server, raftchat.server.routing as r; r.declared_routes(); print(*sys.modules)"
+    imports = "import sys, raftchat.server.server, raftchat.server.drivers.routing as r"
+    code = f"{imports}; r.declared_routes(); print(*sys.modules)"
     loaded = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True).stdout.split()
-    assert "raftchat.server.routes.slack" in loaded
-    assert "raftchat.server.slack.shapes" not in loaded
+    assert "raftchat.server.drivers.routes.slack" in loaded
+    assert "raftchat.server.drivers.slack.shapes" not in loaded

@@ -13,8 +13,8 @@ from slack_sdk import WebClient
 from slack_sdk.errors import SlackApiError
 
 from raftchat.chat.feature_level import raise_level
-from raftchat.server.services.link.raft_link import RaftLink
-from raftchat.server.slack import ids
+from raftchat.server.core.services.link.raft_link import RaftLink
+from raftchat.server.drivers.slack import ids
 from tests.support.bots import make_bot
 from tests.support.server.files import Archive
 from tests.support.server.people import FAST

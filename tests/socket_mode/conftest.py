@@ -18,8 +18,8 @@ def level() -> int:
 
 @pytest.fixture
 def office(tmp_path: Path, level: int, monkeypatch: pytest.MonkeyPatch) -> Iterator[Office]:
-    monkeypatch.setattr("raftchat.server.slack.socket_mode.connection.TICK_S", 0.05)
-    monkeypatch.setattr("raftchat.server.services.bot_calls.REPEAT_S", 0.05)
+    monkeypatch.setattr("raftchat.server.drivers.slack.socket_mode.connection.TICK_S", 0.05)
+    monkeypatch.setattr("raftchat.server.core.services.bot_calls.REPEAT_S", 0.05)
     with running(tmp_path, config=FAST) as worker:
         office = Office(worker, level)
         yield office

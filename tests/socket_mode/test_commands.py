@@ -13,8 +13,8 @@ from websockets.sync.client import ClientConnection
 from raftchat.chat.bots.bot_passes import REPLY_MS, IssuePass
 from raftchat.chat.bots.bot_places import Connect
 from raftchat.client import Client, Ephemeral
-from raftchat.server.services import bot_calls
-from raftchat.server.slack import ids
+from raftchat.server.core.services import bot_calls
+from raftchat.server.drivers.slack import ids
 from tests.support.rest import problem
 from tests.support.server import changes
 from tests.support.server.socket_mode import Office, Socket

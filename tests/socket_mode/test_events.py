@@ -14,9 +14,9 @@ from raftchat.chat.events import Restored
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.state import ChatState
 from raftchat.ipc.frames import encode_dropped
-from raftchat.server.slack import ids
-from raftchat.server.slack.delivery import events
-from raftchat.server.slack.socket_mode import connection, window
+from raftchat.server.drivers.slack import ids
+from raftchat.server.drivers.slack.delivery import events
+from raftchat.server.drivers.slack.socket_mode import connection, window
 from tests.support.server.faults import plant
 from tests.support.server.manual_maintenance import ManualMaintenance, compact_all
 from tests.support.server.socket_mode import Office, Socket, event_of, gists

@@ -14,10 +14,10 @@ import httpx2
 import pytest
 
 from raftchat.client import Click, Client
-from raftchat.server.services import bot_calls
-from raftchat.server.services.shown_views import ShownViews
-from raftchat.server.slack import ids
-from raftchat.server.slack.delivery.requests import Requests
+from raftchat.server.core.services import bot_calls
+from raftchat.server.core.services.shown_views import ShownViews
+from raftchat.server.drivers.slack import ids
+from raftchat.server.drivers.slack.delivery.requests import Requests
 from tests.support.blocks import Json, actions, button, field, modal, next_frame, options, plain, section
 from tests.support.rest import problem
 from tests.support.server.people import member
@@ -277,7 +277,7 @@ def test_views_update_follows_the_ack_of_a_submission_unless_the_bot_awaits_the_
 ) -> None:
     """Bolt starts a lazy listener before it sends the acknowledgement, so the listener's result can arrive first."""
     office, form, arrived, named = desk.office, desk.open(modal()), threading.Event(), ShownViews.named
-    monkeypatch.setattr("raftchat.server.services.shown_views.HOLD_S", hold_s)
+    monkeypatch.setattr("raftchat.server.core.services.shown_views.HOLD_S", hold_s)
     monkeypatch.setattr(ShownViews, "named", lambda *given: arrived.set() or named(*given))
     with ThreadPoolExecutor(2) as pool:
         pool.submit(office.ask, "POST", "/me/offers", office.zoe, {"Offer": form["Offer"], "Operation": "submit"})

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 from websockets.sync.client import ClientConnection
 
-from raftchat.server.slack import ids
+from raftchat.server.drivers.slack import ids
 from tests.support.blocks import next_frame
 from tests.support.server.socket_mode import Json, Office, Socket
 from tests.support.stand_ins.slack_senders import SAMPLES, mrkdwn

@@ -10,8 +10,8 @@ import sys
 import pytest
 
 from raftchat.client import Client, Ephemeral, UsedCommand
-from raftchat.server.services import bot_calls
-from raftchat.server.websocket.protocol import SocketProtocol
+from raftchat.server.core.services import bot_calls
+from raftchat.server.drivers.websocket.protocol import SocketProtocol
 from tests.support.blocks import next_frame
 from tests.support.bolt_programs import team_of
 from tests.support.bots import make_bot

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from raftchat.chat.bots.bot_places import UNACKNOWLEDGED_MAX, Place, Progress
-from raftchat.server.slack.socket_mode.window import PATIENCE_S, UNRECEIVED_MAX_BYTES, Window
+from raftchat.server.drivers.slack.socket_mode.window import PATIENCE_S, UNRECEIVED_MAX_BYTES, Window
 
 
 def test_a_frozen_bot_is_sent_a_bounded_amount_and_keeps_its_place() -> None:

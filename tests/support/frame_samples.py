@@ -36,7 +36,7 @@ from raftchat.raft.messages import (
     TimeoutNow,
     VoteReply,
 )
-from raftchat.server.services.link.raft_link import Listener
+from raftchat.server.core.services.link.raft_link import Listener
 
 CHANGE = Change(Action.ADD, 4, "http://127.0.0.1:42379", learner=True)
 ENDED = ChangeResult("member_exists", "Node 4 is a member already.")

@@ -29,7 +29,7 @@ from raftchat.node.takeover.verdict import NoView, Place, Sign, Verdict
 from raftchat.peers import cluster_info
 from raftchat.peers.member_fields import decode_members, encode_members
 from raftchat.raft import Membership
-from raftchat.server.domain.probes import OTHER_CLUSTER, SILENT, who_answers
+from raftchat.server.jobs.domain.probes import OTHER_CLUSTER, SILENT, who_answers
 
 NOW_MS, AGE_MS = 1_000_000, 60_000
 URLS = [f"http://10.0.0.{node}:12379" for node in (1, 2, 3)]

@@ -6,8 +6,8 @@ import json
 import re
 import subprocess
 
-from raftchat.server.http.problems import KINDS
-from raftchat.server.routing import declared_routes
+from raftchat.server.core.http.problems import KINDS
+from raftchat.server.drivers.routing import declared_routes
 from tests.support.nodejs import NODEJS
 from tests.support.repository import ROOT
 
@@ -83,7 +83,7 @@ def test_english_details_follow_only_where_they_add_a_fact():
 
 
 def test_the_advice_for_a_taken_name_is_translated():
-    advice = re.findall(r'way_in = "(.*)"', (ROOT / "src/raftchat/server/actions/login.py").read_text())
+    advice = re.findall(r'way_in = "(.*)"', (ROOT / "src/raftchat/server/core/actions/login.py").read_text())
     texts = shown([json.dumps({"code": "name_taken", "detail": each}) for each in advice])
     assert advice
     assert [text.partition("» ")[2] for text in texts.values()] == [f"«{each}»" for each in advice]

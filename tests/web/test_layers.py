@@ -2,7 +2,7 @@
 
 import re
 
-from raftchat.server.web_bundle.linker import resolve
+from raftchat.server.drivers.web_bundle.linker import resolve
 from tests.support.web_layers import CORE, WEB, features
 
 UNLINKED = ("loading/", "vendor/", "service-worker.js", "code/worker.js")

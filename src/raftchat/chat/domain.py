@@ -1,7 +1,7 @@
 """The certificates of `--domain`, with their keys, the ACME account and the next attempt for each name.
 
 With these in the log, every node serves every name and answers a challenge, and an election uses up none of the
-authority's limits. Does not know which names are wanted, nor when (`server/domain/`).
+authority's limits. Does not know which names are wanted, nor when (`server/jobs/domain/`).
 """
 
 from __future__ import annotations
@@ -115,7 +115,7 @@ class Name(NamedTuple):
     error: str = ""
     """Of the last attempt that failed."""
     cause: str = ""
-    """The kind of that error (`server/domain/failures.py`). This field and those below need feature level 5."""
+    """The kind of that error (`server/jobs/domain/failures.py`). This field and those below need feature level 5."""
     repeats: Natural = 0
     """How many attempts in a row have failed with that cause."""
     advice: Advice | None = None

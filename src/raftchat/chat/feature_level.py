@@ -63,7 +63,7 @@ class FeatureLevel(Part):
         super().__init__(journal)
         self.value = FIRST
         self.fourth_ms: int | None = None
-        """When level 4 was reached. Later messages have another kind of `ts` (`server/views/slack_ts.py`)."""
+        """When level 4 was reached. Later messages have another kind of `ts` (`server/core/views/slack_ts.py`)."""
 
     def __bool__(self) -> bool:
         return self.value > FIRST

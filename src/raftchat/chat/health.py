@@ -1,7 +1,7 @@
 """What administrators were told of the cluster's problems, and each member's last backup (kind 57).
 
 With this in the log, a new leader repeats no notice, and finishes one that was delivered only in part. Does not know
-what counts as a problem (`server/health/`).
+what counts as a problem (`server/jobs/health/`).
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """Which node may restart now, and which versions did not get ready (kind 80).
 
-Before a node asks for the turn, it checks that the others are healthy (`server/turns/rules.py`). Its command is refused
-if any turn has begun or ended since that check, because the result may no longer be true.
+Before a node asks for the turn, it checks that the others are healthy (`server/jobs/restart_turns/rules.py`). Its
+command is refused if any turn has begun or ended since that check, because the result may no longer be true.
 """
 
 from __future__ import annotations

@@ -18,7 +18,7 @@
 | `cluster.key` | made by a first node, or received with a token: cli/join_options.py | copy it from another node |
 | `joined.json` | the options that came with a token, beside their files: joined.py | join with a new token |
 | `signing-secrets/` | for requests to bots: signing_secrets.py | fetched from another node, if there is one |
-| `reachability` | which public addresses have worked: server/reachability/ | a later failure there may go unnoticed |
+| `reachability` | public addresses that have worked: server/jobs/reachability/ | a later failure there may be missed |
 | `crashes` | the node's recent crashes: crashes.py | they are forgotten |
 | `last-backup` | how the last backup went: last_backup.py | the next backup writes it |
 | `last-offsite`, `offsite.lock` | how `--after-backup` went: last_offsite.py | its next run writes them |

@@ -16,7 +16,7 @@ stream, and the functions encode and decode bodies.
 | COUNTERS  | worker | JSON object of numbers since start, for /metrics |
 | BAD_INDEX | worker | u64 sequence: the index of this segment is corrupt and must be rebuilt |
 | SUSPECT   | worker | the path of a file in which it met damage, in the file system's encoding |
-| FAULT     | worker | UTF-8: the summary of an internal error that it has survived (server/services/faults.py) |
+| FAULT     | worker | UTF-8: the summary of an internal error that it has survived (server/core/services/faults.py) |
 | CHANGE    | worker | u64 context, JSON (membership_requests.py): a membership change |
 | BEGIN     | worker | nothing: the worker has started and asks for its initial state |
 | SERVING   | worker | nothing: it has applied what was committed and accepts connections |

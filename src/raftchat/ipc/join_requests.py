@@ -1,6 +1,6 @@
 """What a server that joins by a token asks, and what it is told. Each is one line of JSON inside TLS.
 
-    newcomer ──▶ peer port (`peers/join_port.py`) ──▶ a worker (`server/admission.py`)
+    newcomer ──▶ peer port (`peers/join_port.py`) ──▶ a worker (`server/drivers/admission.py`)
 
 The worker decides. The Raft process adds the cluster key and the shared options to an admission.
 """

@@ -1,7 +1,7 @@
 """The one clock of a node for all that is removed, sent or ended by time.
 
 `chat/retention/retention_clock.py` has the rules. Maintenance feeds it and reads it for retention. Workers read it
-through the Raft process's status (`server/services/trusted_time.py`), so it is shared between two threads.
+through the Raft process's status (`server/core/services/trusted_time.py`), so it is shared between two threads.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""What a member reports about itself for the cluster's health (`server/health/`).
+"""What a member reports about itself for the cluster's health (`server/jobs/health/`).
 
 A thread reads the files, so that a disk that hangs delays no turn of the Raft process.
 """

@@ -27,9 +27,9 @@ from raftchat.ipc.child import ChildConfig, read_child_config
 from raftchat.ipc.pulse import TRACEBACK_SIGNAL, Pulse
 from raftchat.net.certificates import BadCertificate
 from raftchat.server.admin_listener import AdminListener
-from raftchat.server.monitoring.counters import Sums
-from raftchat.server.monitoring.resource_gauges import read_vitals
-from raftchat.server.routes.static import web_directory
+from raftchat.server.core.monitoring.counters import Sums
+from raftchat.server.core.monitoring.resource_gauges import read_vitals
+from raftchat.server.drivers.routes.static import web_directory
 from raftchat.server.server import WorkerServer
 
 

@@ -15,7 +15,7 @@ from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 
 from raftchat.datadir.admin_handshake import ADMITTED, END, credentials_of_peer, receive_greeting, receive_proof
-from raftchat.server.access.caller import SocketClient
+from raftchat.server.core.access.caller import SocketClient
 
 HANDSHAKES_MAX = 64
 """The most unfinished handshakes of one worker. A further one ends the oldest, so idle peers keep nobody out."""

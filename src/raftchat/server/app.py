@@ -15,10 +15,9 @@ from starlette.requests import Request
 from starlette.responses import Response
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
-from raftchat.server import openapi  # noqa: F401  It declares a route.
-from raftchat.server.access.administration import administers_as_guest
-from raftchat.server.access.former_requests import FormerRequests
-from raftchat.server.access.identity import (
+from raftchat.server.core.access.administration import administers_as_guest
+from raftchat.server.core.access.former_requests import FormerRequests
+from raftchat.server.core.access.identity import (
     SESSION,
     Credential,
     caller_of,
@@ -29,24 +28,25 @@ from raftchat.server.access.identity import (
     session_of,
     session_or_guest,
 )
-from raftchat.server.access.origins import SAFE_METHODS, preflight_headers, require_origin, with_cors
-from raftchat.server.access.respond import api_headers, respond, text_headers
-from raftchat.server.access.rights import closed_to_guests, require_writable, settle_guest
-from raftchat.server.http.api import Access
-from raftchat.server.http.body import ClientGone
-from raftchat.server.http.paths import ROOM_PREFIX, is_room, with_adjusted_links, without_extra_slashes
-from raftchat.server.http.problems import Problem
-from raftchat.server.http.query import Query
-from raftchat.server.http.security import Headers
-from raftchat.server.oauth import endpoints as oauth
-from raftchat.server.reachability.watch import Reachability
-from raftchat.server.routes.health import Probes
-from raftchat.server.routes.page_start import PageStart
-from raftchat.server.routes.static import WebClient
-from raftchat.server.routing import Resource, Router
-from raftchat.server.services.bot_refusals import BotRefusals
-from raftchat.server.services.services import Services
-from raftchat.server.websocket.stream import Stream
+from raftchat.server.core.access.origins import SAFE_METHODS, preflight_headers, require_origin, with_cors
+from raftchat.server.core.access.respond import api_headers, respond, text_headers
+from raftchat.server.core.access.rights import closed_to_guests, require_writable, settle_guest
+from raftchat.server.core.http.api import Access
+from raftchat.server.core.http.body import ClientGone
+from raftchat.server.core.http.paths import ROOM_PREFIX, is_room, with_adjusted_links, without_extra_slashes
+from raftchat.server.core.http.problems import Problem
+from raftchat.server.core.http.query import Query
+from raftchat.server.core.http.security import Headers
+from raftchat.server.core.services.bot_refusals import BotRefusals
+from raftchat.server.core.services.services import Services
+from raftchat.server.drivers import openapi  # noqa: F401  It declares a route.
+from raftchat.server.drivers.oauth import endpoints as oauth
+from raftchat.server.drivers.routes.health import Probes
+from raftchat.server.drivers.routes.page_start import PageStart
+from raftchat.server.drivers.routes.static import WebClient
+from raftchat.server.drivers.routing import Resource, Router
+from raftchat.server.drivers.websocket.stream import Stream
+from raftchat.server.jobs.reachability.watch import Reachability
 
 _FAULT = "raftchat.fault"
 """Key in the scope: the unexpected error that the request was answered for."""
@@ -80,7 +80,9 @@ class App:
 
     @cached_property
     def _bots_sockets(self) -> ASGIApp:
-        from raftchat.server.slack.socket_mode.sockets import Sockets  # Late, so that other teams never load it.
+        from raftchat.server.drivers.slack.socket_mode.sockets import (
+            Sockets,  # Late, so that other teams never load it.
+        )
 
         return Sockets(self._services)
 

@@ -14,17 +14,17 @@ from functools import partial
 import uvicorn
 
 from raftchat.ipc.child import REMOVED_SIGNAL
-from raftchat.server.access.caller import SocketClient
 from raftchat.server.app import App
-from raftchat.server.fast_path._fast_reads import resolve_reads
-from raftchat.server.fast_path.http_protocol import HttpProtocol
-from raftchat.server.fast_path.posts import fast_posts
-from raftchat.server.fast_path.request_head_cache import RequestHeadCache
-from raftchat.server.fast_path.selection import cycle_selector
-from raftchat.server.http.rate_limits import Connections
-from raftchat.server.http.trusted_proxies import TrustedProxies
-from raftchat.server.services.services import Services
-from raftchat.server.websocket.protocol import SocketProtocol, socket_protocol
+from raftchat.server.core.access.caller import SocketClient
+from raftchat.server.core.http.rate_limits import Connections
+from raftchat.server.core.http.trusted_proxies import TrustedProxies
+from raftchat.server.core.services.services import Services
+from raftchat.server.drivers.fast_path._fast_reads import resolve_reads
+from raftchat.server.drivers.fast_path.http_protocol import HttpProtocol
+from raftchat.server.drivers.fast_path.posts import fast_posts
+from raftchat.server.drivers.fast_path.request_head_cache import RequestHeadCache
+from raftchat.server.drivers.fast_path.selection import cycle_selector
+from raftchat.server.drivers.websocket.protocol import SocketProtocol, socket_protocol
 
 _ACCEPTS_PER_TURN = 32
 """libuv accepts one connection for each descriptor in a turn of the loop, so each socket is watched through this many.

@@ -30,52 +30,52 @@ from raftchat.ipc.event_loop import serve_socket
 from raftchat.ipc.frames import Hello
 from raftchat.net.certificates import BadCertificate, Renewable, renewed_server_context, server_context
 from raftchat.server.admin_listener import AdminListener
-from raftchat.server.admission import Admissions
 from raftchat.server.app import App
-from raftchat.server.bot_endpoints.secrets import SigningSecrets
-from raftchat.server.domain.http_port import HttpPort
-from raftchat.server.domain.https_port import HttpsPort
-from raftchat.server.domain.ordering import Ordering
-from raftchat.server.fast_path.http_protocol import HttpProtocol
-from raftchat.server.files.worker_files import WorkerFiles
-from raftchat.server.health.watch import HealthWatch
-from raftchat.server.hooks.outgoing import OutgoingHooks
-from raftchat.server.http.passwords import Passwords
-from raftchat.server.http.query import segment_decoder
-from raftchat.server.http.rate_limits import PostLimit
-from raftchat.server.http.slow_clients import SlowClients
+from raftchat.server.core.bot_endpoints.secrets import SigningSecrets
+from raftchat.server.core.files.worker_files import WorkerFiles
+from raftchat.server.core.http.passwords import Passwords
+from raftchat.server.core.http.query import segment_decoder
+from raftchat.server.core.http.rate_limits import PostLimit
+from raftchat.server.core.http.slow_clients import SlowClients
+from raftchat.server.core.monitoring.counters import Counters, Sums
+from raftchat.server.core.services.applying.replica import Reader, Replica
+from raftchat.server.core.services.audit_log import log_actions
+from raftchat.server.core.services.bot_calls import BotCalls
+from raftchat.server.core.services.fanout.focus import Focuses
+from raftchat.server.core.services.fanout.hub import Hub
+from raftchat.server.core.services.faults import Faults
+from raftchat.server.core.services.feature import start_features
+from raftchat.server.core.services.link.pending import PendingPosts
+from raftchat.server.core.services.link.raft_link import Listener, RaftLink
+from raftchat.server.core.services.read_queue import ReadQueue
+from raftchat.server.core.services.services import Services
+from raftchat.server.core.services.signals import Signals
+from raftchat.server.core.services.trusted_time import wait_until_stamps_are_safe
+from raftchat.server.core.services.visibility import Visibility
+from raftchat.server.drivers.admission import Admissions
+from raftchat.server.drivers.fast_path.http_protocol import HttpProtocol
+from raftchat.server.drivers.oidc.refreshing import Refreshing
+from raftchat.server.drivers.routes.health import Probes
+from raftchat.server.drivers.routes.team.links import announce_setup
+from raftchat.server.drivers.slack.http_mode.sending import HttpBots
+from raftchat.server.drivers.websocket.frames import HeartbeatFrame
 from raftchat.server.http_server import HttpServer
-from raftchat.server.monitoring.counters import Counters, Sums
-from raftchat.server.oidc.refreshing import Refreshing
-from raftchat.server.outage.alarm import Alarm
-from raftchat.server.outage.ping import Pinging
-from raftchat.server.outgoing.sender import Sender
-from raftchat.server.purging import Purging
-from raftchat.server.push.devices import Devices
-from raftchat.server.reachability.watch import Reachability
-from raftchat.server.routes.health import Probes
-from raftchat.server.routes.team.links import announce_setup
-from raftchat.server.services.applying.replica import Reader, Replica
-from raftchat.server.services.audit_log import log_actions
-from raftchat.server.services.bot_calls import BotCalls
-from raftchat.server.services.fanout.focus import Focuses
-from raftchat.server.services.fanout.hub import Hub
-from raftchat.server.services.faults import Faults
-from raftchat.server.services.feature import start_features
-from raftchat.server.services.link.pending import PendingPosts
-from raftchat.server.services.link.raft_link import Listener, RaftLink
-from raftchat.server.services.read_queue import ReadQueue
-from raftchat.server.services.services import Services
-from raftchat.server.services.signals import Signals
-from raftchat.server.services.trusted_time import wait_until_stamps_are_safe
-from raftchat.server.services.visibility import Visibility
-from raftchat.server.slack.http_mode.sending import HttpBots
-from raftchat.server.timer.accounts import AccountDuties
-from raftchat.server.timer.answers import AnswerDuties
-from raftchat.server.timer.timer import Timer
-from raftchat.server.trash_expiry import TrashExpiry
-from raftchat.server.turns.keeper import TurnKeeper, TurnWatch
-from raftchat.server.websocket.frames import HeartbeatFrame
+from raftchat.server.jobs.domain.http_port import HttpPort
+from raftchat.server.jobs.domain.https_port import HttpsPort
+from raftchat.server.jobs.domain.ordering import Ordering
+from raftchat.server.jobs.health.watch import HealthWatch
+from raftchat.server.jobs.outage.alarm import Alarm
+from raftchat.server.jobs.outage.ping import Pinging
+from raftchat.server.jobs.outgoing.hooks import OutgoingHooks
+from raftchat.server.jobs.outgoing.sender import Sender
+from raftchat.server.jobs.purging import Purging
+from raftchat.server.jobs.push.devices import Devices
+from raftchat.server.jobs.reachability.watch import Reachability
+from raftchat.server.jobs.restart_turns.keeper import TurnKeeper, TurnWatch
+from raftchat.server.jobs.timer.accounts import AccountDuties
+from raftchat.server.jobs.timer.answers import AnswerDuties
+from raftchat.server.jobs.timer.timer import Timer
+from raftchat.server.jobs.trash_expiry import TrashExpiry
 
 log = logging.getLogger(__name__)
 

@@ -10,8 +10,8 @@ from random import Random
 
 from raftchat.chat.commands import Command
 from raftchat.chat.restart_turns import LEVEL, Claim, TakeTurn
-from raftchat.server.health.members import ClusterStatus, Files, Member
-from raftchat.server.turns import rules
+from raftchat.server.jobs.health.members import ClusterStatus, Files, Member
+from raftchat.server.jobs.restart_turns import rules
 from tests.reference_log.log import pack
 
 from ..checkers import Violation

@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
-from raftchat.server.monitoring.counters import Counters
-from raftchat.server.services.faults import Faults
+from raftchat.server.core.monitoring.counters import Counters
+from raftchat.server.core.services.faults import Faults
 
 
 class Planted(Exception):

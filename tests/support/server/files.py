@@ -15,7 +15,7 @@ import pytest
 from raftchat.chat.feature_level import raise_level
 from raftchat.datadir.file_store import FileStore
 from raftchat.ipc.file_requests import PIECE_MAX_BYTES, Holding
-from raftchat.server.services.link.raft_link import RaftLink
+from raftchat.server.core.services.link.raft_link import RaftLink
 from tests.support.rest import bearer
 from tests.support.server.people import FAST
 from tests.support.server.team import Team

@@ -5,7 +5,7 @@ import time
 
 from raftchat import __version__
 from raftchat.chat.feature_level import raise_level
-from raftchat.server.health.watch import HealthWatch
+from raftchat.server.jobs.health.watch import HealthWatch
 from tests.support.server.clock import time_passes
 from tests.support.server.people import member
 from tests.support.server.team import Office

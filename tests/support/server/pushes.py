@@ -15,8 +15,8 @@ from raftchat.chat.accounts.account_commands import LOCAL_ADMIN
 from raftchat.chat.attention.push import SetPolicy
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
-from raftchat.server.outgoing import sender
-from raftchat.server.push import backlog, devices, logins
+from raftchat.server.jobs.outgoing import sender
+from raftchat.server.jobs.push import backlog, devices, logins
 from tests.support.server.fake_raft import FakeRaft
 from tests.support.server.people import FAST
 from tests.support.server.team import Office

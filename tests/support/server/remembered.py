@@ -10,8 +10,8 @@ from types import SimpleNamespace
 
 import starlette.routing
 
-from raftchat.server import routing
-from raftchat.server.routes import static
+from raftchat.server.drivers import routing
+from raftchat.server.drivers.routes import static
 
 
 def remember_between_workers():

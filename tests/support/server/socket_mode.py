@@ -9,7 +9,7 @@ from websockets.sync.client import connect
 
 from raftchat.chat.bots.bot_places import Place
 from raftchat.chat.feature_level import raise_level
-from raftchat.server.slack import ids
+from raftchat.server.drivers.slack import ids
 from tests.support.bots import make_bot
 from tests.support.rest import bearer
 from tests.support.server.people import member

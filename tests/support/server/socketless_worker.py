@@ -11,7 +11,7 @@ from raftchat import _log
 from raftchat.chat.commands import Command
 from raftchat.config import Config
 from raftchat.server.__main__ import load_state
-from raftchat.server.routes.static import web_directory
+from raftchat.server.drivers.routes.static import web_directory
 from raftchat.server.server import WorkerServer
 from tests.support.server.fake_raft import FakeRaft
 

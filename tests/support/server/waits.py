@@ -19,12 +19,12 @@ from uvicorn.protocols.http.httptools_impl import RequestResponseCycle
 
 from raftchat import _log
 from raftchat.chat.commands import Command
-from raftchat.server.files.reading import FileReader
-from raftchat.server.http.passwords import Passwords
-from raftchat.server.services.applying.replica import Replica
-from raftchat.server.services.read_queue import ReadQueue
-from raftchat.server.services.time_slices import TimeSlices
-from raftchat.server.views.unread import UnreadCounts
+from raftchat.server.core.files.reading import FileReader
+from raftchat.server.core.http.passwords import Passwords
+from raftchat.server.core.services.applying.replica import Replica
+from raftchat.server.core.services.read_queue import ReadQueue
+from raftchat.server.core.services.time_slices import TimeSlices
+from raftchat.server.core.views.unread import UnreadCounts
 from tests.support.server.worker import Worker
 
 

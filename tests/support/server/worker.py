@@ -22,7 +22,7 @@ from raftchat import _log
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.server.__main__ import load_state
-from raftchat.server.routes.static import web_directory
+from raftchat.server.drivers.routes.static import web_directory
 from raftchat.server.server import WorkerServer
 from tests.support.plain import NO_TLS
 from tests.support.server.fake_raft import FakeRaft

@@ -13,7 +13,7 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
-from raftchat.server.push.protocol import from_text, to_text
+from raftchat.server.jobs.push.protocol import from_text, to_text
 from tests.support.stand_ins.hook_receiver import Received, Receiver
 
 

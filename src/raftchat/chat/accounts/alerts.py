@@ -1,7 +1,7 @@
 """*Security alerts*: what an account's owner has yet to be told about the ways into the account (kind 69).
 
 An alert is stored by the entry that causes it, so it outlasts the node that was asked. The leader posts it as a direct
-message (`server/timer/accounts.py`).
+message (`server/jobs/timer/accounts.py`).
 """
 
 from __future__ import annotations

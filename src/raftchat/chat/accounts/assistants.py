@@ -1,7 +1,8 @@
 """Assistants that people have connected by OAuth, and the team's switch for that (kind 83).
 
 A consent begins an API session whose own token nobody has. So the session is listed and ended like any other, and only
-`/mcp`, which looks here, can turn an access token into it. Knows only digests: `server/oauth/` makes the secrets.
+`/mcp`, which looks here, can turn an access token into it. Knows only digests: `server/drivers/oauth/` makes the
+secrets.
 """
 
 from __future__ import annotations

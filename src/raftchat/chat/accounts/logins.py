@@ -1,6 +1,6 @@
 """Checks what a session needs besides a valid token: a parent login that has not ended, and a second factor.
 
-`server/services/web_sessions.py` explains page sessions.
+`server/core/services/web_sessions.py` explains page sessions.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """Which administrator gave access to which other account: by tokens, a bot's URLs, a password, a link or a role.
 
 Invites, reset links and hooks know their makers themselves. Below feature level 4 nothing is stored here, and the audit
-log tells as much as it still knows. `server/views/grants.py` lists all of these together.
+log tells as much as it still knows. `server/core/views/grants.py` lists all of these together.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """The accounts whose messages are being deleted (kind 42): an administrator's one act against a spammer.
 
 Only the order is kept here. The leader finds the messages and deletes each with an ordinary entry, whose `By` is the
-purge's ID (`server/purging.py`). So they vanish and are erased as any other, and a new leader continues.
+purge's ID (`server/jobs/purging.py`). So they vanish and are erased as any other, and a new leader continues.
 """
 
 from __future__ import annotations

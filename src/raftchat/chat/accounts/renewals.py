@@ -1,7 +1,7 @@
 """Extends logins (kind 56): one by password while it is used, one by sign-on while the provider also confirms it.
 
 An account has one refresh token for all its logins, because Dex ends a person's token when it issues the next. The
-token is sealed (`server/oidc/vault.py`), and the leader uses it (`server/oidc/refreshing.py`).
+token is sealed (`server/drivers/oidc/vault.py`), and the leader uses it (`server/drivers/oidc/refreshing.py`).
 """
 
 from __future__ import annotations

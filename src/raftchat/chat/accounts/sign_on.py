@@ -1,7 +1,7 @@
 """Which account belongs to which person of an OpenID Connect provider (kind 38), and the logins through it.
 
 A person is an issuer and a subject, never a name or an address: those change, and are given to others. An account has
-at most one such identity. Does not know the protocol: `server/oidc/` has checked the provider's word before.
+at most one such identity. Does not know the protocol: `server/drivers/oidc/` has checked the provider's word before.
 """
 
 from __future__ import annotations

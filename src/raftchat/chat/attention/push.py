@@ -1,6 +1,6 @@
 """Web Push (kinds 47 and 54): the cluster's key and settings, people's devices, and the leader's progress with them.
 
-Does not know the protocol, or what is pushed (`server/push/`).
+Does not know the protocol, or what is pushed (`server/jobs/push/`).
 """
 
 from __future__ import annotations

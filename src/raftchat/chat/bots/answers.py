@@ -1,7 +1,7 @@
 """The streamed answers that are open, with as much of their text as the log has (kind 70).
 
 An answer begins as a post with `"Streaming":"open"`, and ends with one edit that has its whole text. In between, an
-entry adds a few hundred bytes at a time. What is newer is only in memory (`server/services/answer_tails.py`).
+entry adds a few hundred bytes at a time. What is newer is only in memory (`server/core/services/answer_tails.py`).
 """
 
 from __future__ import annotations

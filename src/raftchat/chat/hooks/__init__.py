@@ -1,1 +1,1 @@
-"""Webhooks as chat state. `server/hooks/` receives and sends their messages."""
+"""Webhooks as chat state. `server/drivers/hooks/` receives and sends their messages."""

@@ -1,1 +1,1 @@
-"""Previews of links: what a message stores of one, and the team's settings. `server/links/` fetches them."""
+"""Previews of links: what a message stores of one, and the team's settings. `server/core/links/` fetches them."""

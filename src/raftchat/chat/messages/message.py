@@ -1,8 +1,8 @@
 """The members of a message: their validation and their encoding.
 
 A post record's value holds the JSON members that clients receive, so a message is encoded only once. A *plain* post is
-`"User":…,"Message":…`, whose text `server/fast_path/_post_parser.pyx` also writes. A *rich* post has `MEMBERS` before
-these, so its first bytes tell it apart. An edit holds all members again, because compaction blanks the post.
+`"User":…,"Message":…`, whose text `server/drivers/fast_path/_post_parser.pyx` also writes. A *rich* post has `MEMBERS`
+before these, so its first bytes tell it apart. An edit holds all members again, because compaction blanks the post.
 """
 
 from __future__ import annotations

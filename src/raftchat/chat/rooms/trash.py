@@ -5,7 +5,7 @@ that its readers have changed. So stars, read marks, hooks and saved messages st
 the room back can change meanwhile: by an administrator, or by an invite.
 
 A restore gives each room its whole time again. The restored state must be the same on all nodes, so it only marks the
-rooms as undated, and the leader dates them once it trusts its clock (`server/trash_expiry.py`).
+rooms as undated, and the leader dates them once it trusts its clock (`server/jobs/trash_expiry.py`).
 
 The limit below is not a setting: nodes with different values would diverge.
 """

@@ -1,6 +1,6 @@
 """Each account's scheduled messages and reminders. Others learn only of the reminders for their rooms.
 
-The leader posts what is due (`server/timer/`). That post names its item in the field `Scheduled`, and applying the
+The leader posts what is due (`server/jobs/timer/`). That post names its item in the field `Scheduled`, and applying the
 post removes the item, so no crash can come between the two. An item that is due (`clock.py`) refuses changes,
 because its post may be on its way. A repeating reminder is not removed, but moves to the time that the leader has
 planned before the post.

@@ -2,7 +2,7 @@
 
 Former members find a survivor, because they keep dialling it. Two survivors do not dial each other, so each asks the
 members that it has left behind. Once met, both sides exchange their `History` every second by `GET /raft/cluster`.
-What a node has learnt is in its status, from which `server/health/checks/histories.py` tells the administrators.
+What a node has learnt is in its status, from which `server/jobs/health/checks/histories.py` tells the administrators.
 """
 
 from __future__ import annotations

@@ -1,1 +1,0 @@
-"""What routes, actions and health need to know of bots with request URLs. `server/slack/http_mode/` calls them."""

@@ -1,0 +1,181 @@
+"""Decides who may administer: administrators, local clients, and owners for their own private room.
+
+Does not know the administrative actions (`server/drivers/routes/`), nor their effects (`chat/`).
+"""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from raftchat.chat import principals
+from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, LOOPBACK, By, record
+from raftchat.chat.accounts.accounts import Session
+from raftchat.chat.audit.record import LEVEL, Values
+from raftchat.chat.rooms.access_commands import RoomRole, note
+from raftchat.chat.team import member_rights
+from raftchat.server.core.access.caller import Caller, Place
+from raftchat.server.core.access.commits import commit_account_change
+from raftchat.server.core.access.rights import login_required, refuse_api_token
+from raftchat.server.core.http.problems import Problem
+from raftchat.server.core.http.query import Query
+from raftchat.server.core.services.services import Services
+
+_ACCOUNTS = b"/users/"
+_ADMINISTRATIVE = frozenset(
+    (
+        b"/audit",
+        b"/raft",
+        b"/retention",
+        b"/team/dns",
+        b"/team/health",
+        b"/team/health/dismiss",
+        b"/team/trash",
+        b"/team/certificates",
+        b"/team/certificates/order",
+        b"/team/certificates/replace",
+    )
+)
+"""Paths whose handlers call `administrator` themselves. So do all under the prefixes in `administers_as_guest`."""
+
+
+def require_loopback(caller: Caller) -> None:
+    """Until there is an administrator, every local client is one. Raises Problem `loopback_only`."""
+    if caller.place is Place.ELSEWHERE:
+        raise Problem(
+            "loopback_only",
+            "Only root and the node's user may do this, on the node's own machine. Connect without a proxy to "
+            "localhost or a loopback address (127.0.0.1). The node's --host has to include that address. Or create an "
+            "administrator with the setup link in the node's log.",
+        )
+
+
+def _is_local_admin(services: Services, caller: Caller) -> bool:
+    """Whether `Config.local_admin` lets this guest administer, although there are administrators."""
+    return services.config.local_admin and caller.session is None and caller.place is Place.LOCAL_BY_NAME
+
+
+def administers_by_socket(services: Services, caller: Caller) -> bool:
+    """Whether this is root or the node's user on the admin socket, without a token, in a team with administrators."""
+    return caller.place is Place.ADMIN_SOCKET and caller.session is None and services.replica.state.accounts.admins > 0
+
+
+def administers_as_guest(services: Services, caller: Caller, path: bytes) -> bool:
+    """Whether this request is exempt from `--auth required`, because `administrator` accepts it as a local guest.
+
+    Until there is an administrator, this lets the operator set up members and accounts. Rooms still need a login.
+    """
+    if caller.place is Place.ADMIN_SOCKET:
+        return True
+    if services.replica.state.accounts.admins:
+        return path.startswith(_ACCOUNTS) and _is_local_admin(services, caller)
+    return (
+        path in _ADMINISTRATIVE or path.startswith((_ACCOUNTS, b"/raft/", b"/team/former-domains"))
+    ) and caller.place is not Place.ELSEWHERE
+
+
+def administrator(services: Services, caller: Caller) -> By:
+    """The administrator who sent the request. The right is checked again when the command is applied.
+
+    Raises Problem `login_required`, `admin_only`; `loopback_only` while there is no administrator.
+    """
+    if not services.replica.state.accounts.admins:
+        require_loopback(caller)
+        return caller.acting_as(LOOPBACK)
+    session = caller.session
+    if session is None:
+        if administers_by_socket(services, caller) or _is_local_admin(services, caller):
+            return caller.acting_as(LOCAL_ADMIN)
+        raise login_required()
+    if not session.account.is_admin or session.rooms is not None:
+        raise Problem("admin_only")
+    return caller.acting_as(session.account.id)
+
+
+async def settled_administrator(services: Services, caller: Caller, query: Query) -> By:
+    """`administrator` for a read. Catches up first, so that outdated rights never reveal newer data. Raises Problem as
+    `administrator` and `wait_current` do."""
+    await services.wait_readable(query.local(), query.min_index())
+    return administrator(services, caller)
+
+
+def administrator_or_member(services: Services, caller: Caller, right: member_rights.Right) -> tuple[By, bool]:
+    """Require an administrator, or a member to whom the team gives this right. Raises Problem as `administrator` does.
+
+    Returns who acts, and whether they act as a member. Catch up first: the switch may just have been turned on.
+    """
+    try:
+        return administrator(services, caller), False
+    except Problem:
+        state, session = services.replica.state, caller.session
+        if session and session.rooms is None and state.member_rights.allows(state, session.account.id, right):
+            return caller.acting_as(session.account.id), True
+        raise
+
+
+def require_password_login(by: By, caller: Caller) -> None:
+    """Guards actions that would extend the life or rights of an administrator's API token. Raises Problem `api_token`.
+
+    Loopback clients pass: their right comes from their connection, not from a token.
+    """
+    if by.account not in (LOOPBACK, LOCAL_ADMIN):
+        refuse_api_token(caller.session)
+
+
+def require_administrator_if_any(services: Services, caller: Caller) -> None:
+    """Guards data that is public until there is an administrator. Raises Problem `login_required`, `admin_only`."""
+    if services.replica.state.accounts.admins:
+        administrator(services, caller)
+
+
+class Manager(NamedTuple):
+    """The administrator or room owner who sent a request."""
+
+    by: By
+    owner_of: bytes | None
+    """The key of the owner's room; None for an administrator."""
+    session: Session | None
+
+    async def audit(self, services: Services, what: str, of: str, values: Values | None = None) -> None:
+        """Commit an audit record before an action. Account commands need none: they write their own.
+
+        `values`: what the action sets. They are kept for good: `chat/audit/record.py` says what they must not hold.
+        Raises Problem as `commit_account_change` does, also if the right was lost meanwhile. Then do not act.
+        """
+        if values and services.replica.state.level < LEVEL:
+            values = None  # An older node would halt at them, and an upgrade must not stop administration.
+        by, room = self.by, self.owner_of
+        command = record(what, of, by, values) if room is None else note(room, what, of, by, values)
+        await commit_account_change(services, self.session, command)
+
+    def principal(self, services: Services) -> bytes:
+        """Return the principal for the command that follows the audit record, as the right may end between the two."""
+        if self.session is None or self.by.account != self.session.account.id:
+            return b""  # A local client's right comes from its connection.
+        return principals.encode(services.replica.state, principals.Kind.MANAGER, self.session.id)
+
+
+def cluster_manager(services: Services, caller: Caller) -> Manager:
+    """Raises Problem as `administrator` does."""
+    return Manager(administrator(services, caller), None, caller.session)
+
+
+async def room_manager(services: Services, caller: Caller, key: bytes) -> Manager:
+    """Require an owner of the room or an administrator. Raises Problem `owner_only` for its other members, and as
+    `administrator` does for everybody else, whether or not the room exists."""
+    session = caller.session
+    if session is not None and session.rooms is None:
+        if services.visibility.role(session, key) is not RoomRole.OWNER and not session.account.is_admin:
+            # The account may just have got the role through another node.
+            await services.wait_current()
+        if services.visibility.role(session, key) is RoomRole.OWNER and not session.account.is_admin:
+            return Manager(caller.acting_as(session.account.id), key, session)
+    try:
+        return cluster_manager(services, caller)
+    except Problem as problem:
+        if problem.code != "login_required" and services.visibility.role(session, key) is not None:
+            raise owner_only() from None
+        raise
+
+
+def owner_only() -> Problem:
+    return Problem("owner_only")

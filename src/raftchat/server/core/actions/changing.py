@@ -1,0 +1,184 @@
+"""Editing and deleting a message.
+
+A post records only its author's name. The name proves authorship only if nobody else could have used it: `--auth` is
+optional or required, and the post is newer than the account. Does not know how an edited message is rendered
+(`chat/messages/rendering.py`).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable
+from functools import partial
+
+from raftchat.chat.accounts.account_commands import LOOPBACK
+from raftchat.chat.accounts.accounts import Session
+from raftchat.chat.commands import Command, delete_message, edit_message, parse_change
+from raftchat.chat.errors import Refused
+from raftchat.chat.links.preview import if_linked
+from raftchat.chat.messages.keys import key_after
+from raftchat.ipc.outcome import Failure, Posted
+from raftchat.server.core.access.administration import room_manager
+from raftchat.server.core.access.commits import outcome_of
+from raftchat.server.core.access.identity import require_current
+from raftchat.server.core.access.rights import auth_open, login_required, require_room, require_unarchived
+from raftchat.server.core.actions.message_fields import Draft, conversation_members
+from raftchat.server.core.actions.reach import Message, find_message, message_not_found, reach_message, stored_message
+from raftchat.server.core.actions.writing import Writer, failed, logged_in, principal_of, propose
+from raftchat.server.core.http.problems import Kind, Problem, declare, refused_body, refused_command
+from raftchat.server.core.services.services import Services
+
+_OF_CONTENT = ("Mentions", "EditedAt", "Call", "Layout", "Fallback", "Source", "Streaming")
+"""The members that an edit does not keep."""
+_NEW_BOTS_LEVEL = 4
+
+declare("answer_open", Kind(409, False, "This answer is still being streamed. End it before you edit it."))
+declare("poll_not_editable", Kind(409, False, "A poll cannot be edited. Delete it, and post a new one."))
+
+
+async def edit(
+    services: Services,
+    writer: Writer,
+    room: bytes,
+    message_id: int,
+    read_draft: Callable[[], Awaitable[Draft]],
+    key: bytes | None = None,
+) -> Posted:
+    """Give the writer's own message new content. `read_draft` is called only for an account. Raises Problem."""
+    session = _editor(services, writer, room)
+    draft = await read_draft()
+    found = await reach_message(services, writer, room, message_id)
+    _require_editable(services, session, room, found)
+    command = edit_command(services, session, room, found, session.account.id, draft)
+    if (posted := await _commit(services, session, command, key)) is None:
+        raise message_not_found(room, message_id)
+    return posted
+
+
+async def remove_link_preview(services: Services, writer: Writer, room: bytes, message_id: int) -> None:
+    """Edit the writer's own message so that it has no preview, and is otherwise the same. Raises Problem."""
+    session = _editor(services, writer, room)
+    found = await reach_message(services, writer, room, message_id)
+    _require_editable(services, session, room, found)
+    if "LinkPreview" in found.members:
+        kept = found.members | dict.fromkeys(("LinkPreview", "EditedAt", "Streaming"))
+        command = edit_command(services, session, room, found, session.account.id, Draft(found.text, "", kept))
+        await _commit(services, session, command, None)
+
+
+def _editor(services: Services, writer: Writer, room: bytes) -> Session:
+    """Return the session of a writer who can have own messages in this room. Raises Problem."""
+    require_room(writer.session, room)
+    if services.auth == "open":
+        raise auth_open()
+    return logged_in(writer)
+
+
+def _require_editable(services: Services, session: Session, room: bytes, found: Message) -> None:
+    require_unarchived(services, room)
+    if not _is_author(services, session, found):
+        raise Problem("not_author", "Only the account that posted a message may edit it.")
+    if found.id in services.replica.state.answers.open:
+        raise Problem("answer_open")
+    if "Poll" in found.members:  # Also one without votes: the first may be on its way.
+        raise Problem("poll_not_editable")
+
+
+def edit_command(
+    services: Services, session: Session | None, room: bytes, found: Message, by: int, draft: Draft
+) -> Command:
+    """Checks no rights. Raises Problem."""
+    state, text = services.replica.state, draft.text
+    members = {name: member for name, member in found.members.items() if name not in _OF_CONTENT}
+    members |= {**conversation_members(services, session, room, {"Message": text}, draft.mentioning), **draft.members}
+    members["LinkPreview"] = if_linked(members.get("LinkPreview"), text, services.config.message_size_max_bytes)
+    added = set(members.get("Mentions", ())).difference(found.members.get("Mentions", ()))
+    new_bots = [
+        id for id, bot in state.bots.by_id.items() if bot.account.name in added and state.level >= _NEW_BOTS_LEVEL
+    ]
+    try:
+        return edit_message(room, found.id, by, found.user, text, services.config, members, sorted(new_bots))
+    except Refused as refused:
+        raise refused_body(refused) from None
+
+
+async def delete(services: Services, writer: Writer, room: bytes, message_id: int, key: bytes | None = None) -> None:
+    """Delete a message as its author, an owner of its room, or an administrator. Raises Problem.
+
+    A message that does not exist is no fault: it is gone either way.
+    """
+    session = writer.session
+    found = await find_message(services, writer, room, message_id)
+    if session is not None and found is not None and _is_author(services, session, found):
+        by, principal = session.account.id, None
+    else:
+        try:
+            manager = await room_manager(services, writer, room)
+        except Problem as problem:
+            if problem.code in ("admin_only", "owner_only") and found is None:
+                return
+            if problem.code in ("admin_only", "owner_only", "login_required"):
+                raise _not_author(services, session) from None
+            raise
+        by = max(manager.by.account, LOOPBACK)  # All loopback clients count as one account.
+        # Administrators may delete messages in rooms that they cannot read.
+        if stored_message(services, room, message_id) is None:
+            return
+        await manager.audit(services, "delete message", f"{room.decode()} {message_id}")
+        principal = manager.principal(services)
+    await _commit(services, session, delete_message(room, message_id, by), key, principal)
+
+
+def _is_author(services: Services, session: Session, found: Message) -> bool:
+    account = session.account
+    if "Guest" in found.members:
+        return False
+    # Before there was the account, others may have posted under its name.
+    return services.auth != "open" and account.name == found.user and found.id > account.id
+
+
+def _not_author(services: Services, session: Session | None) -> Problem:
+    is_open = services.auth == "open"
+    if session is None:
+        return login_required("of an administrator: with --auth open nobody else may delete" if is_open else "")
+    if is_open:
+        return Problem("not_author", "With --auth open, only an administrator may delete a message.")
+    return Problem("not_author", "Only its author, an owner of its room, or an administrator may delete a message.")
+
+
+async def _commit(
+    services: Services, session: Session | None, command: Command, key: bytes | None, principal: bytes | None = None
+) -> Posted | None:
+    """Commit an edit or deletion; None if the message is gone. Raises Problem as a post does, and `token_invalid`,
+    `too_many_edits`, `too_many_own_changes`, `too_many_changes`. `principal`: by default the session's."""
+    change = parse_change(*command)
+    require_current(services, session)
+    if principal is None:
+        principal = principal_of(services, session)
+    took_effect = False
+
+    def check_effect(posted: Posted) -> None:
+        # Called as the entry is applied: a moment later the message may be gone.
+        nonlocal took_effect
+        last = services.replica.state.changes.of(change.id)
+        # Only the last change is known. An edit that another one has followed is as good as done.
+        took_effect = last is not None and (last.entry >= posted.id if change.text else last.entry == posted.id)
+
+    outcome = await outcome_of(partial(propose, services, principal, key), command, check_effect)
+    if outcome is Failure.MESSAGE_NOT_FOUND:
+        return None
+    if isinstance(outcome, Failure):
+        raise failed(services, outcome, keyed=key is not None)
+    if key is not None and not took_effect:
+        # This may repeat an earlier request, whose entry this worker has not applied yet.
+        await services.wait_applied(outcome.id)
+        check_effect(outcome)
+    state = services.replica.state
+    if took_effect and outcome.id not in state.refused_writes:
+        return outcome
+    if stored_message(services, command.key, change.id) is None:
+        return None
+    refusal = state.changes.change_refusal(state, command.key, change)
+    if refusal is None and key is not None and outcome.before:
+        # The log refused the earlier request with this key, but this one has passed the checks.
+        return await _commit(services, session, command, key_after(key, outcome.id), principal)
+    raise refused_command(refusal or "too_many_changes")

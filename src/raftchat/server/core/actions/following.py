@@ -1,0 +1,37 @@
+"""Makes the people of a thread's first message follow it, when the first reply is about to be posted."""
+
+from __future__ import annotations
+
+from raftchat.chat.attention.threads import LEVEL, BeginThread, accounts_in
+from raftchat.server.core.services.feature import Feature
+from raftchat.server.core.services.services import Services
+
+_EARLIER_REPLIES_MAX = 100
+
+
+class Following(Feature):
+    def __init__(self, services: Services) -> None:
+        super().__init__(services)
+        self._replica = services.replica
+        self._link = services.link
+        self._pack = services.pack
+        self._beginning: set[tuple[bytes, int]] = set()
+
+    def begin_to_reply(self, key: bytes, root: int) -> None:
+        """Call before a reply is proposed. This goes ahead of it in the log. If it is lost, the next reply repeats it.
+
+        Raises the log's read errors.
+        """
+        replica, state = self._replica, self._replica.state
+        thread = state.threads.get(key, root)
+        if state.level < LEVEL or (thread is not None and thread.is_begun) or (key, root) in self._beginning:
+            return
+        accounts: set[int | None] = set()
+        # Replies from before the feature level made nobody follow.
+        for number in (root, *state.conversation.replies(key, root)[-_EARLIER_REPLIES_MAX:]):
+            if (fields := replica.stored_fields(key, number)) is not None:
+                author, mentioned = accounts_in(state, number, fields)
+                accounts.update((author, *mentioned))
+        self._beginning.add((key, root))
+        command = BeginThread(root, sorted(filter(None, accounts))).command(key)
+        self._link.propose_alone(self._pack(*command), lambda _: self._beginning.discard((key, root)))

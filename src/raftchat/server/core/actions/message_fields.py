@@ -1,0 +1,170 @@
+"""How a post gets the values of its members (fields).
+
+`conversation_members` sets them from the body and the state; `prepare_members` does if that has to wait. Programs may
+post back what they were served, so members that do not apply are left out, not refused.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Container
+from types import MappingProxyType
+from typing import Any, NamedTuple
+
+from raftchat.chat.accounts.accounts import Session
+from raftchat.chat.attention.threads import KEEP_UNREAD_LEVEL
+from raftchat.chat.attention.threads import LEVEL as THREADS_LEVEL
+from raftchat.chat.bots import layout
+from raftchat.chat.conversation.mentions import EVERYBODY, fitting, may_mention, mentions_in
+from raftchat.chat.conversation.store import LATE_REPLIES_LEVEL
+from raftchat.chat.errors import Refused
+from raftchat.chat.messages.message import MEMBERS_LEVEL, Members
+from raftchat.chat.state import ChatState
+from raftchat.chat.team.groups import Group
+from raftchat.chat.text import check_text
+from raftchat.server.core.actions.following import Following
+from raftchat.server.core.actions.link_previews import named_preview, names_preview
+from raftchat.server.core.actions.reach import thread_of
+from raftchat.server.core.files.storing import named_files, names_files
+from raftchat.server.core.http.problems import Problem, refused_body, upgrade_pending
+from raftchat.server.core.services.search import reading
+from raftchat.server.core.services.services import Services
+
+_LEVEL_WAIT_MS = 300
+"""A new cluster reaches its level within this time. During an upgrade the post goes without members, as it used to."""
+
+
+class Draft(NamedTuple):
+    """The content of a message, as a driver has made it."""
+
+    text: Any
+    mentioning: str | None = None
+    """As for `conversation_members`."""
+    members: Members = MappingProxyType({})
+
+
+def require_text(services: Services, text: str) -> None:
+    """Raises Problem unless it could be the text of a message."""
+    try:
+        check_text(text, services.config)
+    except Refused as refused:
+        raise refused_body(refused) from None
+
+
+def has_layout(body: dict[str, Any]) -> bool:
+    return type(body.get("Layout")) is list and bool(body["Layout"])
+
+
+async def layout_members(services: Services, session: Session | None, body: dict[str, Any]) -> dict[str, Any]:
+    """`Layout` and `Fallback` of a bot's message. Raises Problem."""
+    if session is None or not session.account.is_bot or not has_layout(body):
+        return {}
+    try:
+        checked = layout.checked_layout(body["Layout"])
+    except Refused as refused:
+        raise refused_body(refused) from None
+    await services.require_level(layout.LEVEL)
+    return {"Layout": checked, "Fallback": body.get("Fallback") is True}
+
+
+def has_awaited_members(body: dict[str, Any]) -> bool:
+    """Whether the body has members that only `prepare_members` can resolve."""
+    return names_files(body) or has_layout(body) or names_preview(body)
+
+
+def needs_preparing(body: Any) -> bool:
+    """Whether this decoded body refers to something that may just have been made through another node.
+
+    Then the worker must catch up with the leader and call `prepare_members`.
+    """
+    if type(body) is not dict:
+        return False
+    if "ReplyTo" in body or has_awaited_members(body):
+        return True
+    return type(text := body.get("Message")) is str and may_mention(text)
+
+
+async def prepare_members(
+    services: Services, session: Session | None, room: bytes, body: dict[str, Any]
+) -> dict[str, Any]:
+    """Wait for the feature level and for the files. Returns the members that result from it. Raises Problem."""
+    if not services.replica.level_overdue:
+        try:
+            await services.require_level(MEMBERS_LEVEL, _LEVEL_WAIT_MS)
+        except Problem:
+            services.replica.level_overdue = True
+    members = await layout_members(services, session, body)
+    if names_files(body):
+        members["Files"] = await named_files(services, session, room, body["Files"])
+    if names_preview(body):
+        members["LinkPreview"] = await named_preview(services, session, room, body, members.get("Files", []))
+    return members
+
+
+def conversation_members(
+    services: Services, session: Session | None, room: bytes, body: dict[str, Any], mentioning: str | None = None
+) -> dict[str, Any]:
+    """The members of a reply, and `Mentions`. Raises Problem `unreadable`, `upgrade_pending`.
+
+    `mentioning`: of a Slack payload, its `Converted.mentions`. They count in place of the text.
+    """
+    state = services.replica.state
+    members: dict[str, Any] = {}
+    if state.level < MEMBERS_LEVEL:
+        return members
+    if type(parent := body.get("ReplyTo")) is int and (root := thread_of(services, room, parent)):
+        if root < state.rooms[room].floor and (
+            state.level < LATE_REPLIES_LEVEL or state.conversation.replies(room, parent)
+        ):
+            root = parent  # Below that level, a reply to an expired thread begins a new one. That one goes on.
+        members = {"ReplyTo": parent, "Thread": root}
+        if body.get("ThreadOnly") is True:
+            if state.level < THREADS_LEVEL:
+                raise upgrade_pending()
+            members["ThreadOnly"] = True
+        # During an upgrade the reply matters more than its author's read mark.
+        if body.get("KeepUnread") is True and state.level >= KEEP_UNREAD_LEVEL:
+            members["KeepUnread"] = True
+        with reading():
+            Following.of(services).begin_to_reply(room, root)
+    text = body.get("Message") if mentioning is None else mentioning
+    # A longer text is about to be refused.
+    if type(text) is str and "@" in text and len(text) <= services.config.message_size_max_bytes:
+        people = services.visibility.people(session)
+        members["Mentions"] = mentions_of(state, room, text, quotes_too=mentioning is not None, only=people)
+    return members
+
+
+def mentions_of(
+    state: ChatState, room: bytes, text: str, *, quotes_too: bool = False, only: Container[int] | None = None
+) -> list[str]:
+    """The `Mentions` of a text in this room. A group stands for its people.
+
+    `only`: the accounts that an external writer sees. Then other names and groups are plain text.
+    """
+    accounts, groups = state.accounts, state.groups
+    readers: set[str] = set(EVERYBODY)
+    named_groups: dict[str, Group] = {}
+
+    def name_of(typed: str) -> str | None:
+        if (account := accounts.resolve(typed)) is not None and (only is None or account.id in only):
+            if state.may_read(account.id, room):
+                readers.add(account.name)
+            return account.name
+        if groups and only is None and (group := groups.resolve(typed)) is not None:
+            named_groups[group.name] = group
+            return group.name
+        return None
+
+    def begins_name(typed: str) -> bool:
+        return accounts.begins_name(typed) or groups.begins_name(typed)
+
+    found = mentions_in(text, name_of, begins_name if groups else accounts.begins_name, quotes_too=quotes_too)
+    names = [name for name in found if name in readers]
+    if not named_groups:
+        return names
+    return _with_people(state, room, names, [named_groups[name] for name in found if name in named_groups])
+
+
+def _with_people(state: ChatState, room: bytes, names: list[str], groups: list[Group]) -> list[str]:
+    people = map(state.accounts.by_id.__getitem__, dict.fromkeys(id for group in groups for id in group.accounts))
+    return fitting([*names, *(each.name for each in people if not each.disabled and state.may_read(each.id, room))])

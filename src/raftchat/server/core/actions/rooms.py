@@ -1,0 +1,116 @@
+"""Creating rooms, changing who is in them, and setting a topic. `marking.py` joins and leaves public rooms."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from raftchat.chat.accounts.accounts import Account, Session
+from raftchat.chat.bots import options
+from raftchat.chat.errors import Refused
+from raftchat.chat.rooms import direct, my_rooms, topics
+from raftchat.chat.rooms.access_commands import remove_member
+from raftchat.chat.rooms.people import is_in_room, takes_part
+from raftchat.server.core.access.commits import commit_account_change, commit_change
+from raftchat.server.core.access.identity import require_current
+from raftchat.server.core.access.rights import auth_open, require_all_rooms, require_room, require_unarchived
+from raftchat.server.core.actions.reach import reach_room
+from raftchat.server.core.actions.writing import Writer, logged_in
+from raftchat.server.core.http.problems import Problem, refused_body
+from raftchat.server.core.services.services import Services
+
+
+def require_direct_rooms(services: Services, session: Session) -> None:
+    """Raises Problem `room_forbidden`, `auth_open`."""
+    require_all_rooms(session)
+    if services.auth == "open":
+        raise auth_open()
+
+
+async def open_direct(services: Services, writer: Writer, read_names: Callable[[], list[str]]) -> bytes:
+    """The room of the writer and exactly these people. `read_names` is called once this worker knows all accounts.
+
+    Raises Problem.
+    """
+    session = logged_in(writer)
+    require_direct_rooms(services, session)
+    await services.wait_current()
+    await services.require_level(direct.LEVEL)
+    state, people = services.replica.state, _people(services, session, read_names())
+    if len(people) == 1:
+        await services.require_level(direct.NOTES_LEVEL)
+    room = state.directs.key_of(people)
+    if room is None or state.access.is_vacant(room):
+        for account in people.values():
+            if account.disabled:
+                raise Problem("account_disabled", f"The account {account.name!r} is disabled.")
+        command = direct.open_direct(room or direct.new_key(services.random_bytes), people)
+        await commit_account_change(services, session, command)
+        room = state.directs.key_of(people)
+        assert room is not None
+    return room
+
+
+def _people(services: Services, session: Session, names: list[str]) -> dict[int, Account]:
+    """By ID. Raises Problem `users_invalid`, `account_not_found`."""
+    people = {session.account.id: session.account}
+    for name in names:
+        if (account := services.visibility.person(session, services.replica.state.accounts.resolve(name))) is None:
+            raise Problem("account_not_found", f"There is no account {name[:80]!r}.")
+        people[account.id] = account
+    if len(people) > direct.PEOPLE_MAX:
+        detail = f"Users must list at most {direct.PEOPLE_MAX - 1} other people."
+        raise Problem("users_invalid", detail, kind="invalid_body")
+    return people
+
+
+async def create_public(services: Services, session: Session | None, room: bytes) -> None:
+    """From a worker that has caught up. The session's account joins it. Raises Problem."""
+    state = services.replica.state
+    joined = session is None or state.my_rooms.record(session.account.id, room).joined
+    if room not in state.my_rooms.created or not joined:
+        await commit_account_change(services, session, my_rooms.create_room(room))
+
+
+async def add_colleague(services: Services, session: Session, room: bytes, account: Account) -> None:
+    """Make an account that is not external join a public room which the session sees. Raises Problem."""
+    state = services.replica.state
+    if account.disabled:
+        raise Problem("account_not_found")
+    # External people do not see somebody who is in the room only by default.
+    if not (takes_part if state.externals else is_in_room)(state, account.id, room):
+        await _set_joined(services, session, room, account, joined=True)
+
+
+async def remove_bot(services: Services, session: Session, room: bytes, bot: Account) -> None:
+    """From a public room, for an administrator. Raises Problem."""
+    await services.require_level(options.LEVEL)
+    if services.replica.state.my_rooms.record(bot.id, room).joined:
+        await _set_joined(services, session, room, bot, joined=False)
+
+
+async def _set_joined(services: Services, session: Session, room: bytes, account: Account, *, joined: bool) -> None:
+    mark = my_rooms.Mark(account.id, session.id, room.decode(), joined=joined, added_by=session.account.id)
+    await commit_change(services, my_rooms.set_marks([mark]))
+    require_current(services, session)
+
+
+async def leave_private(services: Services, writer: Writer, room: bytes) -> None:
+    """Leave a private room that the writer is in. Raises Problem `room_forbidden`, `room_direct`, `last_owner`."""
+    session = logged_in(writer)
+    require_all_rooms(session)
+    account = session.account.id
+    await commit_account_change(services, session, remove_member(room, account, writer.acting_as(account)))
+
+
+async def set_topic(services: Services, writer: Writer, room: bytes, text: str) -> None:
+    """An empty text removes the topic. Raises Problem."""
+    session = logged_in(writer)
+    require_room(session, room)
+    try:
+        command = topics.set_topic(room, text)
+    except Refused as refused:
+        raise refused_body(refused) from None
+    await reach_room(services, writer, room, level=topics.LEVEL)
+    require_unarchived(services, room)
+    if text != services.replica.state.topics.text(room):
+        await commit_account_change(services, session, command)

@@ -1,0 +1,55 @@
+"""What a client needs to tell by itself which messages are meant for its account."""
+
+from __future__ import annotations
+
+from typing import Annotated, Any
+
+from msgspec import UNSET, UnsetType
+
+from raftchat.chat.accounts.accounts import Session
+from raftchat.chat.attention.preferences import LEVEL, Notify, PreferencesChanged, Sound
+from raftchat.server.core.feeds.feed import AccountEventFeed, Subscription
+from raftchat.server.core.feeds.frame import Frame
+from raftchat.server.core.http.shape import Rule, Shape
+
+
+class Keyword(Shape):
+    text: str
+    after: Annotated[int, Rule("The keyword counts in messages with a higher ID.")]
+
+
+class NotificationChoices(Shape):
+    keywords: list[Keyword]
+    notify: Notify
+    name_in_muted: bool
+    sound: Sound
+    language: Annotated[str | UnsetType, Rule("Both languages are left out until all nodes can store them.")] = UNSET
+    browser_language: str | UnsetType = UNSET
+
+
+class NotificationsFrame(Frame):
+    meaning = (
+        "the account's choices of `PUT /me/settings`, at the start and after each change. A change may alter `Notify`"
+        " and `Mentions` of all rooms, for which no `MyRoom` is sent."
+    )
+    notifications: NotificationChoices
+
+
+class NotificationsFeed(AccountEventFeed):
+    flag, frames, events = "notifications", (NotificationsFrame,), (PreferencesChanged,)
+    note = "It needs a login that is not limited to rooms."
+
+    def logged_in(self, subscription: Subscription, session: Session) -> None:
+        super().logged_in(subscription, session)
+        if session.rooms is None:
+            subscription.send(self._frame_of(session.account.id))
+
+    def tell(self, account: int, events: list[Any]) -> None:
+        self.send(account, self._frame_of(account), room=None)
+
+    def _frame_of(self, account: int) -> NotificationsFrame:
+        own = self._services.replica.state.preferences.of(account)
+        choices = NotificationChoices([Keyword(*each) for each in own.keywords], *own[1:])
+        if self._services.replica.state.level < LEVEL:
+            choices.language = choices.browser_language = UNSET
+        return NotificationsFrame(choices)

@@ -1,0 +1,28 @@
+"""The settings of rooms."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Annotated, Any
+
+from raftchat.chat.rooms.settings import SettingsChanged
+from raftchat.server.core.feeds.feed import RoomValueFeed
+from raftchat.server.core.feeds.frame import Frame
+from raftchat.server.core.http import api
+from raftchat.server.core.http.shape import Rule
+
+
+class RoomSettingsFrame(Frame):
+    meaning = "`GET /rooms/{room}/settings`, after a change (also after `since`)."
+    room_name: str
+    settings: Annotated[Any, Rule(schema=api.ref("RoomSettings"))]
+
+
+class RoomSettingsFeed(RoomValueFeed):
+    flag, frames, event = "settings", (RoomSettingsFrame,), SettingsChanged
+
+    def frame_of(self, key: bytes) -> Frame:
+        return RoomSettingsFrame(key.decode(), self._services.replica.state.room_settings.get(key).to_json())
+
+    def changed_after(self, index: int) -> Iterable[bytes]:
+        return self._services.replica.state.room_settings.changed_after(index)

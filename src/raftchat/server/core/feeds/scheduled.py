@@ -1,0 +1,24 @@
+"""Changes of an account's scheduled messages and reminders."""
+
+from __future__ import annotations
+
+from raftchat.chat.schedule.schedule import ScheduleChanged
+from raftchat.server.core.feeds.feed import AccountEventFeed
+from raftchat.server.core.feeds.frame import Frame
+from raftchat.server.core.http.shape import Shape
+
+
+class ScheduleChange(Shape):
+    id: int
+
+
+class ScheduleFrame(Frame):
+    meaning = "an item of `GET /me/scheduled` was added, changed, sent or deleted. Of several at once, the last."
+    schedule: ScheduleChange
+
+
+class ScheduleFeed(AccountEventFeed):
+    flag, frames, events = "scheduled", (ScheduleFrame,), (ScheduleChanged,)
+
+    def tell(self, account: int, events: list[ScheduleChanged]) -> None:
+        self.send(account, ScheduleFrame(ScheduleChange(events[-1].id)), room=None)

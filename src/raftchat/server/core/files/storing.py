@@ -1,0 +1,107 @@
+"""Resolves the `Files` of a post, checks the quotas, and waits until a majority stores the bytes."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from typing import Any
+
+from raftchat.chat import keyspaces
+from raftchat.chat.accounts.accounts import Session
+from raftchat.chat.errors import Refused
+from raftchat.chat.files.attachments import (
+    ATTACHMENTS_MAX,
+    RENDITIONS,
+    THUMBNAIL_LEVEL,
+    Attachment,
+    chosen_by_client,
+    is_digest,
+    sizes_of,
+)
+from raftchat.chat.files.commands import LEVEL
+from raftchat.chat.files.references import REFERENCES_MAX
+from raftchat.chat.files.uploads import GUESTS
+from raftchat.common.units import format_size
+from raftchat.ipc.file_requests import Holding
+from raftchat.server.core.files.receiving import IncomingFile
+from raftchat.server.core.files.rights import own_upload, readable_file
+from raftchat.server.core.http.problems import Problem, refused_body
+from raftchat.server.core.services.services import Services
+
+
+def names_files(body: dict[str, Any]) -> bool:
+    """A `Files` without any digest is some program's own member. It is ignored like all unknown ones."""
+    files = body.get("Files")
+    return type(files) is list and any(is_digest(each.get("Hash") if type(each) is dict else each) for each in files)
+
+
+async def named_files(services: Services, session: Session | None, key: bytes, given: list[Any]) -> list[Attachment]:
+    """The `Files` of a post to the room `key`, once a majority has promised to keep them. Raises Problem."""
+    if len(given) > ATTACHMENTS_MAX:
+        raise Problem("files_too_many", f"A message has at most {ATTACHMENTS_MAX} files.", kind="invalid_body")
+    has_thumbnail = any(type(each) is dict and is_digest(each.get("Thumbnail")) for each in given)
+    await services.require_level(THUMBNAIL_LEVEL if has_thumbnail else LEVEL)
+    try:
+        files = [_resolved(services, session, chosen_by_client(each)) for each in given]
+    except Refused as refused:
+        raise refused_body(refused) from None
+    require_file_limits(services, key, files)
+    await store_on_majority(services, named=sizes_of(files))
+    return files
+
+
+def _resolved(services: Services, session: Session | None, chosen: Attachment) -> Attachment:
+    def find(digest: str) -> Attachment:
+        file = own_upload(services, session, digest, posted_too=True)
+        if (file := file or readable_file(services, session, digest, chosen.get("Name"))) is None:
+            raise Problem("file_unknown")
+        return file
+
+    sizes = {f"{name}Size": find(chosen[name])["Size"] for name in RENDITIONS if name in chosen}
+    return find(chosen["Hash"]) | chosen | sizes
+
+
+def require_file_limits(services: Services, key: bytes, files: list[Attachment]) -> None:
+    """Raises Problem `too_many_files`, or `file_too_large` if retention would remove these files at once."""
+    state, sizes = services.replica.state, sizes_of(files)
+    if sizes and state.level < keyspaces.LEVEL and len(state.files.references) + len(sizes) > REFERENCES_MAX:
+        raise Problem("too_many_files")
+    for policy in (state.policies.rooms.get(key), state.policies.cluster):
+        if policy is not None and policy.max_file_bytes is not None and sum(sizes.values()) > policy.max_file_bytes:
+            raise Problem("file_too_large", f"Retention keeps only {format_size(policy.max_file_bytes)} of files here.")
+
+
+def require_upload_quota(services: Services, uploader: Session | None, size_bytes: int) -> None:
+    """Raises Problem `too_many_uploads` if the account has too much that it has not posted."""
+    config, now_ms = services.config, services.replica.log_time_ms
+    account = GUESTS if uploader is None else uploader.account.id
+    waiting = services.replica.state.files.uploads.waiting.values()
+    sizes = [upload.size_bytes for upload in waiting if upload.account == account and upload.expires_ms > now_ms]
+    total_bytes = sum(sizes) + min(size_bytes, config.upload_max_bytes)
+    if len(sizes) >= config.unposted_max or total_bytes > max(config.unposted_max_bytes, config.upload_max_bytes):
+        raise Problem("too_many_uploads")
+
+
+async def store_on_majority(services: Services, new: Sequence[IncomingFile] = (), named: Iterable[str] = ()) -> None:
+    """Propose the entry that refers to the files right afterwards: the promises are short. Raises Problem."""
+    paths = {file.digest: file.path for file in new}
+    holding, _ = await services.link.files({"Want": "keep", "Hashes": [*paths, *named], "New": paths})
+    if holding is Holding.DISK_FULL:
+        raise Problem("disk_full", "The disks of a majority of the nodes have no space for this file.")
+    if holding is not Holding.STORED:
+        raise Problem("file_unknown" if holding is Holding.NOWHERE and not new else "file_not_stored")
+
+
+async def require_copied(services: Services, leaving: int) -> None:
+    """Raises Problem `files_not_copied` if removing or demoting this member could lose files."""
+    if services.replica.state.files:
+        holding, reason = await services.link.files({"Want": "spare", "Node": leaving})
+        if holding is not Holding.STORED:
+            raise Problem("files_not_copied", reason.decode() or "This node could not ask the others for their files.")
+
+
+async def require_complete(services: Services, learner: int) -> None:
+    """Raises Problem `not_caught_up` if this member lacks files."""
+    if services.replica.state.files:
+        holding, _ = await services.link.files({"Want": "complete", "Node": learner})
+        if holding is not Holding.STORED:
+            raise Problem("not_caught_up", f"Node {learner} cannot vote yet: it still lacks files.")

@@ -1,0 +1,154 @@
+"""Reads a page's title, description and pictures from OpenGraph, Twitter's tags and `<title>`.
+
+The page may be hostile. libxml2 gets it in small pieces, between the worker's other requests, and builds no tree. At a
+limit, reading ends with what was found until then. The libraries are imported late: they would delay every start.
+"""
+
+from __future__ import annotations
+
+import re
+import time
+from collections.abc import Mapping
+from contextlib import suppress
+from typing import Any, NamedTuple
+
+from raftchat.chat.addresses import URL_SIZE_MAX
+from raftchat.chat.links.preview import DESCRIPTION_MAX_CHARACTERS, TITLE_MAX_CHARACTERS
+from raftchat.server.core.services.time_slices import TimeSlices
+
+_PIECE_BYTES = 2048
+_CPU_MAX_S = 0.3
+_DEPTH_MAX = 256
+"""The deepest nesting that is parsed, because libxml2 searches all open elements for each end tag."""
+_TAG_MAX_BYTES = 256 * 1024
+"""The longest tag that is parsed. Its attributes are parsed in one step, which blocks the worker."""
+_TAGS_AFTER_LAST = 300
+"""How many HTML tags of `<body>` are parsed after the last preview tag. Some sites put OpenGraph tags there."""
+_VALUE_MAX_CHARACTERS = URL_SIZE_MAX + 1
+
+_TITLES = ("og:title", "twitter:title", "<title>")
+_DESCRIPTIONS = ("og:description", "twitter:description", "description")
+_PICTURES = ("og:image:secure_url", "og:image", "og:image:url", "twitter:image", "twitter:image:src")
+_NOT_THE_PAGE = ("svg", "math", "template")
+_CHARSET = re.compile(r"""charset\s*=[\s"']*([\w.:-]+)""", re.IGNORECASE | re.ASCII)
+_UNSHOWN = re.compile("[\x00-\x08\x0e-\x1b\x7f-\x9f\u200b\u202a-\u202e\u2060-\u2069\ufeff]")
+"""Control characters, and those that reorder the text around them."""
+
+
+class Page(NamedTuple):
+    title: str
+    description: str
+    pictures: list[str]
+    """The URLs of the page's pictures, the best first. They may be relative."""
+    base: str
+    """The URL in the page's `<base href>`, or empty."""
+
+
+class _Tags:
+    """Receives lxml's events, and keeps the first value of each tag that a preview needs."""
+
+    def __init__(self) -> None:
+        self.found: dict[str, str] = {}
+        self.pending_bytes = 0
+        """How many bytes the parser was fed since it last reported a tag or text."""
+        self._depth = self._foreign_depth = self._tags_since_found = 0
+        self._is_in_body = False
+        self._title: str | None = None
+
+    @property
+    def is_done(self) -> bool:
+        is_complete = "og:title" in self.found and self._tags_since_found > _TAGS_AFTER_LAST
+        return is_complete or self._depth > _DEPTH_MAX or self.pending_bytes > _TAG_MAX_BYTES
+
+    def start(self, tag: str, attributes: Mapping[str, str]) -> None:
+        self.pending_bytes = 0
+        self._depth += 1
+        self._foreign_depth += tag in _NOT_THE_PAGE
+        self._is_in_body |= tag == "body"
+        self._tags_since_found += self._is_in_body
+        if self._foreign_depth:
+            return
+        if tag == "title":
+            self._title = ""
+        elif tag == "base":
+            self._keep("<base>", attributes.get("href", ""))
+        elif tag == "meta":
+            content = attributes.get("content", "")
+            for name in f"{attributes.get('property', '')} {attributes.get('name', '')}"[:100].lower().split():
+                if name in (*_TITLES, *_DESCRIPTIONS, *_PICTURES):
+                    self._keep(name, content)
+            is_type = attributes.get("http-equiv", "").lower() == "content-type"
+            self._keep("<charset>", _charset_in(content) if is_type else attributes.get("charset", ""))
+
+    def data(self, text: str) -> None:
+        self.pending_bytes = 0
+        if self._title is not None:
+            self._title = (self._title + text).lstrip()[:_VALUE_MAX_CHARACTERS]
+
+    def end(self, tag: str) -> None:
+        self._depth -= 1
+        self._foreign_depth -= tag in _NOT_THE_PAGE
+        if self._title is not None:
+            self._keep("<title>", self._title)
+            self._title = None
+
+    def close(self) -> None:
+        """lxml requires this method."""
+
+    def _keep(self, name: str, value: str) -> None:
+        if name not in self.found and (value := value.strip()):
+            self.found[name], self._tags_since_found = value[:_VALUE_MAX_CHARACTERS], 0
+
+
+async def read_page(html: bytes, content_type: str) -> Page:
+    """Return what a preview needs from a page, which may be cut off.
+
+    As in browsers, the encoding comes from a byte order mark, else from `content_type`, else from a `<meta>`.
+    """
+    from webencodings import lookup
+
+    of_header = lookup(_charset_in(content_type))
+    found = await _parse(html, of_header or "utf-8")
+    if of_header is None:
+        declared = lookup(found.get("<charset>", ""))
+        if declared is None and "\ufffd" in "".join(found.values()):
+            declared = lookup("windows-1252")
+        # A page whose tag could be read as UTF-8 is not in UTF-16, whatever the tag says.
+        if declared is not None and not declared.name.startswith("utf-"):
+            found = await _parse(html, declared)
+
+    def first(names: tuple[str, ...], max_characters: int) -> str:
+        return next(filter(None, (shown_text(found.get(name, ""), max_characters) for name in names)), "")
+
+    title, description = first(_TITLES, TITLE_MAX_CHARACTERS), first(_DESCRIPTIONS, DESCRIPTION_MAX_CHARACTERS)
+    pictures = list(dict.fromkeys(found[name] for name in _PICTURES if name in found))
+    return Page(title, "" if description == title else description, pictures, found.get("<base>", ""))
+
+
+async def _parse(html: bytes, encoding: Any) -> dict[str, str]:
+    from lxml import etree
+    from webencodings import IncrementalDecoder
+
+    tags, decoder, slices, spent_s = _Tags(), IncrementalDecoder(encoding), TimeSlices(time.monotonic), 0.0
+    parser = etree.HTMLParser(target=tags, encoding="utf-8")
+    with suppress(etree.LxmlError, UnicodeError):
+        for start in range(0, len(html), _PIECE_BYTES):
+            began_s = time.thread_time()
+            tags.pending_bytes += _PIECE_BYTES
+            parser.feed(decoder.decode(html[start : start + _PIECE_BYTES]).encode())
+            spent_s += time.thread_time() - began_s
+            if tags.is_done or spent_s > _CPU_MAX_S:
+                break
+            await slices.pause_if_due()
+        parser.close()
+    return tags.found
+
+
+def _charset_in(content_type: str) -> str:
+    return found[1] if (found := _CHARSET.search(content_type[:200])) else ""
+
+
+def shown_text(text: str, max_characters: int) -> str:
+    """Return the text as one line without control characters. A longer one ends in an ellipsis."""
+    line = " ".join(_UNSHOWN.sub("", text).split())
+    return line if len(line) <= max_characters else f"{line[: max_characters - 1].rstrip()}…"

@@ -1,0 +1,82 @@
+"""The `Changed` frames of sockets with `conversation=true`, placed among the other frames."""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Callable, Mapping, Sequence
+from itertools import islice
+
+import orjson
+
+from raftchat.chat.conversation.store import Changed, Conversation, Reacted
+from raftchat.server.core.services.applying.applied import Slice
+from raftchat.server.core.services.fanout.hub import FloorOf, FrameSource, Guard
+
+_LOOK_AHEAD = 4096
+"""Changes that one walk over the rows finds."""
+
+
+def differences(applied: Slice) -> list[Reacted]:
+    """The reactions that compact sockets get as `Reacted`. These may overtake the slice's messages, so a reaction to
+    one of those stays a `Changed`."""
+    return [each for each in applied.events(Reacted) if each.changed.id < applied.first_index]
+
+
+class ConversationFrames:
+    """A FrameSource. A change goes before the other frame of its entry, after which a client would resume."""
+
+    def __init__(
+        self,
+        source: FrameSource,
+        changes: Sequence[Changed],
+        render: Callable[[bytes, int], bytes | None],
+        guard: Guard,
+    ) -> None:
+        """`changes`: in order. `render(key, ID)`: the message as it is served, None if it is gone."""
+        self._source = source
+        self._changes = changes
+        self._render = render
+        self._guard = guard
+
+    def frames(
+        self, first_index: int, last_index: int, names: Mapping[bytes, bytes] | None, floor_of: FloorOf | None = None
+    ) -> list[tuple[bytes, bytes]]:
+        found: list[tuple[bytes, bytes]] = []
+        for changed in self._changes:
+            key = changed.key
+            if (names is not None and key not in names) or (floor_of is not None and floor_of(key) is None):
+                continue
+            if first_index < changed.entry:
+                found += self._source.frames(first_index, changed.entry - 1, names, floor_of)
+                first_index = changed.entry
+            message = None
+            with self._guard(key):
+                message = self._render(key, changed.id)
+            if message is not None:
+                name = orjson.dumps(key.decode())
+                found.append((key, b'{"RoomName":%b,"Changed":%b,"Index":%d}' % (name, message, changed.position)))
+        if first_index <= last_index:
+            found += self._source.frames(first_index, last_index, names, floor_of)
+        return found
+
+
+class MissedChanges:
+    """The changes after an entry that a resuming socket has not been sent yet."""
+
+    def __init__(self, conversation: Conversation, since: int, wanted: Callable[[bytes], bool]) -> None:
+        self._conversation = conversation
+        self._wanted = wanted
+        self._queue: deque[Changed] = deque()
+        self._searched = Changed.end_of(since)
+
+    def ahead(self, limit: int, last_index: int, applied_index: int) -> list[Changed]:
+        """The next `limit` of them up to `last_index`. Some may be superseded by now, or of unwanted rooms."""
+        while len(self._queue) < limit and self._searched < Changed.end_of(last_index):
+            found = self._conversation.changed_after(self._searched, _LOOK_AHEAD, self._wanted)
+            self._queue += found
+            self._searched = found[-1] if found else Changed.end_of(applied_index)
+        return [changed for changed in islice(self._queue, limit) if changed.entry <= last_index]
+
+    def sent(self, count: int) -> None:
+        for _ in range(count):
+            self._queue.popleft()

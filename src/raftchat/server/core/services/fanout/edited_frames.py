@@ -1,0 +1,92 @@
+"""Renders the WebSocket frames of edited and deleted messages. The log renders those between them, in C."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from typing import Protocol
+
+import orjson
+
+from raftchat.chat.messages import rendering
+from raftchat.chat.messages.message_edits import Changes
+from raftchat.chat.messages.rendering import render_edited
+from raftchat.server.core.services.fanout.hub import FloorOf, FrameSource, Guard
+
+
+class Reader(FrameSource, rendering.Reader, Protocol):
+    """The part of `_log.LogReader` that is needed."""
+
+
+class FramesWithout:
+    """A FrameSource that skips refused posts. A refused post to a nonexistent room is not listed as deleted."""
+
+    def __init__(self, source: FrameSource, skipped: Sequence[int]) -> None:
+        """`skipped`: ascending IDs."""
+        self._source = source
+        self._skipped = skipped
+
+    def frames(
+        self, first_index: int, last_index: int, names: Mapping[bytes, bytes] | None, floor_of: FloorOf | None = None
+    ) -> list[tuple[bytes, bytes]]:
+        found: list[tuple[bytes, bytes]] = []
+        for stop in (*(id for id in self._skipped if first_index <= id <= last_index), last_index + 1):
+            if first_index < stop:
+                found += self._source.frames(first_index, stop - 1, names, floor_of)
+            first_index = stop + 1
+        return found
+
+
+class EditedFrames:
+    """A FrameSource that shows messages in their current form, and adds a frame for each message's last change."""
+
+    def __init__(
+        self, changes: Changes, reader: Reader, messages: Callable[[bytes, Sequence[int]], bytes], guard: Guard
+    ) -> None:
+        """`messages`: `Replica.messages`."""
+        self._messages = messages
+        self._guard = guard
+        self._changes = changes
+        self._reader = reader
+
+    def frames(
+        self, first_index: int, last_index: int, names: Mapping[bytes, bytes] | None, floor_of: FloorOf | None = None
+    ) -> list[tuple[bytes, bytes]]:
+        changes = self._changes
+        places = {*changes.ids_between(first_index, last_index), *changes.between(first_index, last_index)}
+        found: list[tuple[bytes, bytes]] = []
+        index = first_index
+        for place in sorted(places):
+            if place > index:
+                found += self._reader.frames(index, place - 1, names, floor_of)
+            found += self._at(place, names, floor_of)
+            index = place + 1
+        if index <= last_index:
+            found += self._reader.frames(index, last_index, names, floor_of)
+        return found
+
+    def _at(
+        self, place: int, names: Mapping[bytes, bytes] | None, floor_of: FloorOf | None
+    ) -> list[tuple[bytes, bytes]]:
+        """The frame of a message that was changed, or of a change."""
+        number = self._changes.message_changed_by(place) or place
+        change = self._changes.of(number)
+        assert change is not None, place
+        if floor_of is not None and floor_of(change.key) is None:
+            return []
+        if names is None:
+            name = orjson.dumps(change.key.decode())
+        elif change.key in names:
+            name = names[change.key]
+        else:
+            return []
+        if change.deleted:
+            if number == place:
+                return []
+            return [(change.key, b'{"RoomName":%b,"Deleted":{"ID":%d},"Index":%d}' % (name, number, place))]
+        with self._guard(change.key):
+            if number == place:
+                post = render_edited(self._reader, number, change)
+                return [(change.key, b'{"RoomName":%b,"Post":%b}' % (name, post))]
+            message = self._messages(change.key, [number])[1:-1]
+            return [(change.key, b'{"RoomName":%b,"Edited":%b,"Index":%d}' % (name, message, place))]
+        return []

@@ -1,0 +1,119 @@
+"""Accounts and sessions as clients get them."""
+
+from __future__ import annotations
+
+from typing import Annotated, Any, Self
+
+from msgspec import UNSET, UnsetType
+
+from raftchat.chat.accounts.account_commands import Role, SessionKind
+from raftchat.chat.accounts.accounts import Account, Session
+from raftchat.chat.accounts.logins import lacks_factor, login_of
+from raftchat.chat.accounts.makers import UNKNOWN
+from raftchat.chat.state import ChatState
+from raftchat.server.core.http import api
+from raftchat.server.core.http.shape import Rule, Shape
+from raftchat.server.core.services.link.pending import rfc3339
+from raftchat.server.core.services.services import Services
+from raftchat.server.core.services.web_sessions import listed
+
+UserName = Annotated[
+    str, Rule(lambda config: f"At most {config.name_size_max_bytes} bytes of UTF-8.", schema=api.name_shape)
+]
+Token = Annotated[str, Rule("For `Authorization: Bearer`. It is shown only once.")]
+
+
+EndOfAccess = Annotated[api.Time | UnsetType, Rule("Only if an external account is disabled at a set time.")]
+FactorRequired = Annotated[bool | UnsetType, Rule("Only while the login can do nothing but set up a second factor.")]
+
+
+def end_of_access(until_ms: int) -> str | UnsetType:
+    return rfc3339(until_ms).decode() if until_ms else UNSET
+
+
+class AccountShape(Shape):
+    id: int
+    user: UserName
+    role: Role
+    disabled: bool
+    created_at: api.Time
+
+    @classmethod
+    def of(cls, account: Account, **more: Any) -> Self:
+        """`more`: the members that a subclass adds."""
+        return cls(
+            account.id, account.name, account.role, account.disabled, rfc3339(account.created_ms).decode(), **more
+        )
+
+
+class SessionShape(Shape):
+    id: int
+    kind: SessionKind
+    label: str
+    rooms: Annotated[list[str] | None, Rule("Only these rooms. null: all.")]
+    created_at: api.Time
+    expires_at: api.Time
+    current: Annotated[bool, Rule("The session of this request.")]
+    read_only: Annotated[bool, Rule("The token changes nothing.")]
+
+    @classmethod
+    def of(cls, session: Session, own: Session | None = None, **more: Any) -> Self:
+        """`more`: the members that a subclass adds."""
+        rooms = None if session.rooms is None else sorted(room.decode() for room in session.rooms)
+        created_at, expires_at = rfc3339(session.created_ms).decode(), rfc3339(session.expires_ms).decode()
+        return cls(
+            session.id,
+            session.kind,
+            session.label,
+            rooms,
+            created_at,
+            expires_at,
+            session is own,
+            session.read_only,
+            **more,
+        )
+
+
+class ListedSession(SessionShape):
+    created_by: Annotated[
+        str | UnsetType, Rule("Only for a token that somebody else made. Empty: a deleted account, or a local client.")
+    ] = UNSET
+
+
+def sessions_of(state: ChatState, account: Account, own: Session | None, now_ms: float) -> list[ListedSession]:
+    makers, by_id = state.makers.known(state), state.accounts.by_id
+    sessions = [ListedSession.of(session, own) for session in listed(account) if session.expires_ms > now_ms]
+    for session in sessions:
+        if (by := makers.of_token(account.id, session.id)) not in (None, UNKNOWN):
+            session.created_by = by_id[by].name if by in by_id else ""
+    return sessions
+
+
+class Me(AccountShape):
+    session: SessionShape
+    until: EndOfAccess = UNSET
+    factor_required: FactorRequired = UNSET
+
+
+def me_of(state: ChatState, session: Session) -> Me:
+    login = login_of(session) or session
+    return Me.of(
+        session.account,
+        session=SessionShape.of(login, login),
+        until=end_of_access(session.account.until_ms),
+        factor_required=lacks_factor(state, session) or UNSET,
+    )
+
+
+def settings_json(services: Services, account: int) -> dict[str, str | list[str] | bool | None]:
+    """The answer of `GET /me/settings`."""
+    state = services.replica.state
+    quiet_from, quiet_to, until_ms, _ = quiet = state.quiet.of(account)
+    return {
+        "TimeZone": state.profiles.of(account).time_zone,
+        "QuietFrom": quiet_from,
+        "QuietTo": quiet_to,
+        "PausedUntil": rfc3339(until_ms).decode() if until_ms > services.time_ms() else None,
+        **({"QuietDays": quiet.day_names} if quiet.quiet_days else {}),
+        **state.preferences.of(account).to_json(),
+    }

@@ -1,0 +1,111 @@
+"""A page of search results. Knows rights and time limits. Does not know the query language or the index (`search/`)."""
+
+from __future__ import annotations
+
+import contextlib
+from datetime import tzinfo
+from functools import partial
+
+import orjson
+
+from raftchat.chat.accounts.accounts import Session
+from raftchat.chat.kept_json import kept_json
+from raftchat.chat.messages.change_rows import Change
+from raftchat.search import query as language
+from raftchat.search.find import Found, Search
+from raftchat.search.oldest_first import OldestFirst
+from raftchat.server.core.http.problems import Problem
+from raftchat.server.core.http.query import INDEX_MAX
+from raftchat.server.core.services.read_queue import Requester
+from raftchat.server.core.services.search import reading
+from raftchat.server.core.services.services import Services
+from raftchat.server.core.services.time_slices import TimeSlices
+
+_SHARES_MAX = 40
+
+
+def parse_search(services: Services, session: Session | None, text: str, zone: tzinfo, match: str) -> language.Query:
+    """`zone`: of its dates. Raises Problem `invalid_search`."""
+    try:
+        account, people = session.account if session else None, services.visibility.people(session)
+        return language.parse(text, services.replica.state, account, zone, people, match)
+    except language.BadQuery as error:
+        raise Problem("invalid_search", str(error)) from None
+
+
+async def search_page(
+    services: Services,
+    session: Session | None,
+    client: Requester,
+    wanted: language.Query,
+    before: int | None,
+    most: int,
+    oldest_first: bool = False,
+) -> tuple[bytes, int | None, int]:
+    """The results as JSON, the `before` of the next page if there may be one, and the index that they cover.
+
+    With `oldest_first`, the second value is the next page's `after`.
+    Raises Problem `unreadable`, and as `ReadQueue.run`.
+    """
+    replica = services.replica
+    sees, index = partial(services.visibility.sees, session), replica.applied_index
+    with reading():
+        # One more tells whether there is another page.
+        below = INDEX_MAX if before is None else before
+        kind = OldestFirst if oldest_first else Search
+        search = kind(replica.reader, replica.state, wanted, sees, before=below, limit=most + 1)
+        page = _Page(services, search, wanted, most)
+        await services.searches.run(client, page.find)
+        return page.body(), page.cursor, index
+
+
+class _Page:
+    """One page of results."""
+
+    def __init__(self, services: Services, search: Search, wanted: language.Query, most: int) -> None:
+        self._services = services
+        self._search = search
+        self._wanted = wanted
+        self._most = most
+        self._rows: list[tuple[Found, Change | None, bytes]] = []
+        self.cursor: int | None = None
+
+    async def find(self, slices: TimeSlices) -> None:
+        services, search = self._services, self._search
+        began_s, most_s = services.clock_s(), services.config.search_time_max_ms / 1000
+        with contextlib.closing(search.steps()) as steps:
+            for _ in steps:
+                # The searches that wait share the time, so a slow one holds none of them up for long.
+                share_s = most_s / min(services.searches.length**2, _SHARES_MAX)
+                if search.has_advanced and services.clock_s() - began_s >= share_s:
+                    break
+                await slices.pause_if_due()
+        found = search.found()
+        self.cursor = found[self._most - 1].id if len(found) > self._most else search.cursor
+        # Marking similar words costs as much as finding them, so it has the same limit.
+        is_costly, began_s = any(clause.variants for clause in self._wanted.clauses), services.clock_s()
+        for one in found[: self._most]:
+            if is_costly and self._rows and services.clock_s() - began_s >= most_s:
+                self.cursor = self._rows[-1][0].id
+                break
+            if search.is_current(one):
+                self._rows.append((one, services.replica.state.changes.of(one.id), self._row(one)))
+                await slices.pause_if_due()
+
+    def body(self) -> bytes:
+        """Messages and rights may have changed since they were found."""
+        changes = self._services.replica.state.changes
+        return b"[%b]" % b",".join(
+            row if changes.of(one.id) == change else self._row(one)
+            for one, change, row in self._rows
+            if self._search.is_current(one)
+        )
+
+    def _row(self, found: Found) -> bytes:
+        (post,) = orjson.loads(self._services.replica.messages(found.key, [found.id]))
+        marks = language.marks(post["Message"], self._wanted.clauses)
+        row = {"RoomName": found.key.decode(), "Post": post, "Marks": marks}
+        files = (file.get(member, "") for file in post.get("Files", ()) for member in ("Name", "Alt"))
+        if corrections := language.corrections("\n".join([post["Message"], *files]), self._wanted.clauses):
+            row["Corrections"] = corrections
+        return kept_json(row)

@@ -1,0 +1,91 @@
+"""Reads the body of a request to an incoming hook, also if a shell script has put its JSON together.
+
+Whoever sends an alert seldom looks at the answer. So what can be read in only one way is taken, unlike elsewhere.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from contextlib import suppress
+from typing import Any
+from urllib.parse import unquote_to_bytes
+
+from raftchat.chat.errors import Refused
+from raftchat.server.core.http.json_body import json_of
+from raftchat.server.core.http.problems import Problem, refused_body
+
+_FORM = re.compile(rb"(?:\w++=[^&]*+&){0,100}?payload=")
+_BOUNDARY = re.compile(rb"--[^\r\n]{1,70}(?=\r\n)")
+_PART_NAME = re.compile(rb'; *name=(?:"payload"|payload\b)')
+_PARTS_MAX = 100
+_WINDOWS_1252 = {0xDC00 + byte: bytes([byte]).decode("cp1252", "replace") for byte in range(128, 256)}
+"""For bytes that are not UTF-8, as `surrogateescape` leaves them."""
+_TOKEN = re.compile(
+    r"""(?P<quote>["'])(?P<string>(?:(?!(?P=quote))[^\\]|\\.)*+)(?P<closed>(?P=quote))?"""
+    r"|(?P<name>\w++)(?P<colon>\s*+:)?|,(?=\s*+[}\]])",
+    re.DOTALL,
+)
+_IN_STRING = re.compile(r"""(\\["\\/bfnrt]|\\u[0-9a-fA-F]{4})|\\(')|(["\\])""")
+_SETTING = r'"(?:username|channel|icon_emoji|icon_url|link_names|mrkdwn)"\s*:\s*(?:"[^"]{0,2000}"|\w{1,5})'
+_BEFORE_TEXT = re.compile(rf'\s*\{{\s*(?:{_SETTING}\s*,\s*){{0,6}}"text"\s*:\s*"')
+_AFTER_TEXT = re.compile(rf'"\s*+(?:,\s*+{_SETTING}\s*+){{0,6}}\}}\s*+\Z')
+
+
+def payload_of(body: bytes) -> dict[str, Any]:
+    """Content-Type is ignored, because curl calls every body a form. Raises Problem."""
+    boundary = _BOUNDARY.match(body)
+    if form := _FORM.match(body):
+        body = body[form.end() :]
+        # `curl -d 'payload={"text":"1+1 & more"}'` does not encode the field.
+        if not (b'"' in body and body.rstrip().endswith(b"}")):
+            body = unquote_to_bytes(body.partition(b"&")[0].replace(b"+", b" "))
+    elif boundary:  # As of `curl -F`.
+        parts = (part.partition(b"\r\n\r\n") for part in body.split(b"\r\n" + boundary[0], _PARTS_MAX))
+        body = next((content for head, _, content in parts if _PART_NAME.search(head)), body)
+    try:
+        payload = json_of(body)
+    except Problem as problem:
+        if (payload := _mended(body)) is None:
+            if boundary and not body.startswith(boundary[0]):  # The form has that part.
+                advice = "The form needs JSON in `payload`. curl -F cuts it at a semicolon: use --form-string."
+                raise Problem(problem.code, advice) from None
+            raise
+    if type(payload) is not dict:
+        raise refused_body(Refused("body_wrong_type", 'The payload must be a JSON object like {"text":"hello"}.'))
+    return payload
+
+
+def _mended(body: bytes) -> Any:
+    """None if it remains no JSON."""
+    encoding = json.detect_encoding(body)
+    text = body.decode(encoding, "surrogateescape" if "8" in encoding else "replace").translate(_WINDOWS_1252)
+    for mend in (_with_usual_tokens, _with_quotes_escaped):
+        with suppress(ValueError, RecursionError):
+            # Unlike orjson, this takes line breaks and other control characters inside strings.
+            return json.loads(mend(text), strict=False)
+    return None
+
+
+def _with_usual_tokens(text: str) -> str:
+    """Mends single quotes, names without quotes, a comma before the end, and the backslash of `C:\\Users`."""
+
+    def usual(token: re.Match[str]) -> str:
+        if token["quote"]:
+            return '"' + _escaped(token["string"]) + ('"' if token["closed"] else "")
+        return f'"{token["name"]}":' if token["colon"] else token["name"] or ""
+
+    return _TOKEN.sub(usual, text)
+
+
+def _with_quotes_escaped(text: str) -> str:
+    """Mends `{"text":"$OUTPUT"}`. Only with settings beside `text` is it certain where that ends."""
+    before = _BEFORE_TEXT.match(text)
+    after = before and _AFTER_TEXT.search(text, before.end())
+    if not (before and after):
+        return text
+    return before[0] + _escaped(text[before.end() : after.start()]) + after[0]
+
+
+def _escaped(string: str) -> str:
+    return _IN_STRING.sub(lambda found: found[1] or found[2] or f"\\{found[3]}", string)

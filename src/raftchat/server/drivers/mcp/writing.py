@@ -1,0 +1,104 @@
+"""The tools that write.
+
+REST lets a post create its room, and drops a `ReplyTo` that leads nowhere. A model guesses names and IDs, and a wrong
+guess must not publish a text in a new public room, or outside its thread. So `post` refuses both.
+"""
+
+from __future__ import annotations
+
+from hashlib import sha256
+from typing import Annotated
+
+from msgspec import UNSET, Meta, UnsetType, field
+
+from raftchat.server.core.actions.posting import post
+from raftchat.server.core.actions.reach import message_not_found, reach_room, thread_of
+from raftchat.server.core.actions.reacting import react
+from raftchat.server.core.actions.writing import Writer
+from raftchat.server.core.http import api
+from raftchat.server.core.http.api import Json
+from raftchat.server.core.http.shape import Rule, Shape
+from raftchat.server.drivers.mcp.bounds import FLAG, NUMBER, TEXT, described
+from raftchat.server.drivers.mcp.tool import Context, Id, RoomKey, Tool
+from raftchat.slack_text.emoji_names import emoji_of
+
+_MESSAGE = Rule(lambda config: f"Markdown, at most {config.message_size_max_bytes:,} bytes. @name notifies a person.")
+_KEEP_UNREAD = Rule(
+    "With ReplyTo. A reply marks its thread as read for your account. true: the thread stays unread, and in the inbox,"
+    " for a person who has not seen it."
+)
+_KEY = Rule(
+    lambda config: (
+        f"A new random text for each message. For {config.key_age_ms // 3_600_000} hours, a call that is repeated with"
+        " the same Key posts nothing more."
+    )
+)
+
+
+class _Post(Shape):
+    room: RoomKey = field(name="RoomName")
+    message: Annotated[str, _MESSAGE]
+    reply_to: Annotated[Id | UnsetType, Rule("The ID of a message in this room, to reply in its thread.")] = UNSET
+    thread_only: Annotated[bool, Rule("With ReplyTo. false: the reply is also shown in the room.")] = True
+    keep_unread: Annotated[bool, _KEEP_UNREAD] = False
+    key: Annotated[Annotated[str, Meta(min_length=1, max_length=200)] | UnsetType, _KEY] = UNSET
+
+
+class _React(Shape):
+    room: RoomKey = field(name="RoomName")
+    id: Annotated[Id, Rule("Of the message.")]
+    emoji: Annotated[str, Rule("One emoji, such as 👍, or its name, such as :tada:.")]
+    on: Annotated[bool, Rule("false: take your reaction back.")] = True
+
+
+async def _post(context: Context, wish: _Post, writer: Writer) -> Json:
+    services = context.services
+    body: Json = {"Message": wish.message}
+    await reach_room(services, writer, wish.room)
+    if wish.reply_to is not UNSET:
+        if not thread_of(services, wish.room, wish.reply_to):
+            raise message_not_found(wish.room, wish.reply_to)
+        body |= {"ReplyTo": wish.reply_to, "ThreadOnly": wish.thread_only, "KeepUnread": wish.keep_unread}
+    key = None if wish.key is UNSET else _own_key(context.session.account.id, wish.key)
+    posted = await post(services, writer, wish.room, body, key)
+    return {"ID": posted.id, "PostedAt": posted.posted_at.decode(), "Repeated": bool(posted.before)}
+
+
+def _own_key(account: int, key: str) -> bytes:
+    """All clients share the cluster's keys, and the models of two people may well think of the same one."""
+    return sha256(f"mcp {account} {key}".encode()).hexdigest()[:32].encode()
+
+
+async def _react(context: Context, wish: _React, writer: Writer) -> Json:
+    emoji = emoji_of(wish.emoji) or wish.emoji
+    await react(context.services, writer, wish.room, wish.id, emoji, on=wish.on)
+    return {"ID": wish.id, "Emoji": emoji, "On": wish.on}
+
+
+TOOLS = (
+    Tool(
+        name="post",
+        title="Post a message",
+        description=(
+            "Post a message under your account's name, in a room that list_rooms shows, or reply in a thread. All who"
+            " can read the room see it at once, and you cannot edit or delete it. @all and @here notify everybody."
+            " Always give a Key. If a call fails or its outcome is unknown, repeat it with the same arguments."
+        ),
+        arguments=_Post,
+        result=api.shape(
+            {"ID": NUMBER, "PostedAt": TEXT, "Repeated": described(FLAG, "An earlier call with this Key posted it.")}
+        ),
+        run=_post,
+        writes=True,
+        idempotent=False,
+    ),
+    Tool(
+        name="react",
+        title="React to a message",
+        description="Add your account's emoji reaction to a message, or take it back. Repeating it changes nothing.",
+        arguments=_React,
+        result=api.shape({"ID": NUMBER, "Emoji": TEXT, "On": FLAG}),
+        run=_react,
+        writes=True,
+    ),
+)

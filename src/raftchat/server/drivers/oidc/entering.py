@@ -1,0 +1,142 @@
+"""Lets a person whom the provider has vouched for into an account: finds, creates or links it, and logs in."""
+
+from __future__ import annotations
+
+import logging
+from typing import NamedTuple
+
+from raftchat.chat.accounts import names, renewals, sign_on
+from raftchat.chat.accounts.account_commands import Role
+from raftchat.chat.accounts.accounts import Session
+from raftchat.chat.state import ChatState
+from raftchat.server.core.access.caller import Caller
+from raftchat.server.core.access.commits import commit_account_change
+from raftchat.server.core.actions.login import new_login
+from raftchat.server.core.http.problems import Problem
+from raftchat.server.core.services.services import Services
+from raftchat.server.drivers.oidc.attempt import Attempt, Purpose
+from raftchat.server.drivers.oidc.externals import may_be_external, refusal_for_likeness
+from raftchat.server.drivers.oidc.failures import Failed, quoted, unavailable
+from raftchat.server.drivers.oidc.people import Person
+
+log = logging.getLogger(__name__)
+
+_UNIQUE_SUBJECT_MIN_CHARACTERS = 16
+"""The length from which a `sub` counts as unique. Two providers may give a short one to different people."""
+
+
+class Entered(NamedTuple):
+    token: str
+    """Empty if the login that began the attempt goes on."""
+    is_name_taken: bool = False
+    """The account is new, and its name has a suffix."""
+
+
+async def enter(
+    services: Services, caller: Caller, attempt: Attempt, person: Person, label: str, refresh: renewals.Token | None
+) -> Entered:
+    """Raises Problem as a commit does."""
+    config = services.config
+    person.require_admitted()
+    token, login = new_login(services, label, config.oidc_login_age_ms, proved=attempt.proved)
+    arrival = sign_on.Arrival(
+        issuer=config.oidc_issuer,
+        subject=person.subject,
+        name=person.name,
+        email=person.email,
+        attempt=attempt.nonce,
+        login=login,
+        address=caller.acting_as(0).address,
+        role=person.role,
+        former_issuer=config.oidc_former_issuer,
+    )
+    # The account, the login or the link may just have been created through another node.
+    await services.wait_current()
+    is_name_taken = False
+    try:
+        if attempt.reset_link:
+            await commit_account_change(services, None, sign_on.LinkByCode(arrival, attempt.reset_link).command())
+        elif attempt.login:
+            await _continue(services, attempt, arrival)
+        elif attempt.purpose is Purpose.RENEW or services.replica.state.sign_on.account_of(arrival):
+            await commit_account_change(services, None, sign_on.LogIn(arrival).command())
+        else:
+            is_name_taken = await _register(services, arrival, person, attempt.invite)
+    except Problem as problem:
+        if problem.code == "sign_on_expired":
+            raise Failed(problem.code, "the attempt has logged somebody in already") from None
+        raise
+    _log_arrival(services, arrival, person, attempt.purpose)
+    sessions = services.replica.state.accounts.sessions
+    is_new = bytes.fromhex(login.digest) in sessions
+    if refresh is not None and (session := sessions.get(bytes.fromhex(login.digest if is_new else attempt.login))):
+        await commit_account_change(services, session, renewals.Use(cookie_age_ms(services), refresh).command())
+    return Entered(token if is_new else "", is_name_taken)
+
+
+def cookie_age_ms(services: Services) -> int:
+    """The cookie outlasts its login, because a renewal extends the login in place."""
+    return max(services.config.session_age_ms, services.config.oidc_login_age_ms)
+
+
+async def _continue(services: Services, attempt: Attempt, arrival: sign_on.Arrival) -> None:
+    session: Session | None = services.replica.state.accounts.sessions.get(bytes.fromhex(attempt.login))
+    if session is None:
+        raise Failed("sign_on_expired", "the login that began the attempt has ended")
+    # Extending keeps other tabs and the login's devices. But below that feature level, no page renews the cookie.
+    ends_ms = services.replica.log_time_ms + arrival.login.lifetime_ms
+    fits_cookie = ends_ms <= session.created_ms + services.config.session_age_ms
+    extend = fits_cookie or services.replica.state.level >= renewals.LEVEL
+    command = sign_on.Continue(arrival, may_link=attempt.purpose is Purpose.LINK, extend=extend).command()
+    await commit_account_change(services, session, command)
+
+
+async def _register(services: Services, arrival: sign_on.Arrival, person: Person, invite: str) -> bool:
+    """Returns whether the name got a suffix."""
+    state = services.replica.state
+    _require_newcomer(state, arrival)
+    refusal = refusal_for_likeness(state, person)
+    if refusal is not None and not invite:
+        raise refusal
+    if overrules := bool(invite) and (refusal is not None or state.sign_on.is_barred(arrival)):
+        await services.require_level(sign_on.EXTERNALS_LEVEL)
+    tells_admins = overrules or may_be_external(state, person)
+    for tried, name in enumerate(person.account_names()):
+        if state.accounts.is_taken(name):
+            continue
+        try:
+            new = sign_on.NewAccount(name, names.guards(name))
+            command = sign_on.LogIn(arrival, new, tells_admins, invite if overrules else None).command()
+            await commit_account_change(services, None, command)
+        except Problem as problem:
+            if problem.code != "name_taken":  # Somebody else was quicker.
+                raise
+        else:
+            return tried > 0
+    raise AssertionError("there is no last name")
+
+
+def _require_newcomer(state: ChatState, arrival: sign_on.Arrival) -> None:
+    """Raise Failed if the person has an account under another issuer: the provider's URL has changed."""
+    for id, identity in state.sign_on.identities.items():
+        if identity.subject != arrival.subject or identity.issuer in (arrival.issuer, arrival.former_issuer):
+            continue
+        has_address = arrival.email and arrival.email.casefold() == state.profiles.of(id).email.casefold()
+        if has_address or len(arrival.subject) >= _UNIQUE_SUBJECT_MIN_CHARACTERS:
+            raise unavailable(
+                f"sub {quoted(arrival.subject)} gets no second account: {quoted(state.accounts.by_id[id].name)} has it "
+                f"at the issuer {quoted(identity.issuer)}. Give that URL as --oidc-former-issuer"
+            )
+
+
+def _log_arrival(services: Services, arrival: sign_on.Arrival, person: Person, purpose: Purpose) -> None:
+    state = services.replica.state
+    account = state.accounts.by_id.get(state.sign_on.account_of(arrival) or 0)
+    if account is None:
+        return
+    fields = {"user": account.name, "sub": arrival.subject, "purpose": str(purpose), "from": arrival.address}
+    if arrival.role is not None:
+        fields["groups"] = person.about_groups
+    log.log(logging.DEBUG if purpose is Purpose.RENEW else logging.INFO, "Signed on", extra=fields)
+    if arrival.role is Role.MEMBER and account.is_admin:
+        log.warning("The last administrator is not in --oidc-admin-group, and keeps the role", extra=fields)

@@ -1,0 +1,213 @@
+"""`GET /audit`: what administrators and owners did, filtered, as JSON or as a file for a spreadsheet."""
+
+from __future__ import annotations
+
+import csv
+import io
+from collections.abc import AsyncIterator, Callable, Iterable, Iterator
+from datetime import UTC, datetime
+from typing import Annotated, NamedTuple
+
+import orjson
+from msgspec import UNSET, UnsetType
+from starlette.requests import Request
+from starlette.responses import Response, StreamingResponse
+
+from raftchat.chat.accounts.alerts import Alert
+from raftchat.chat.accounts.people_search import plain
+from raftchat.chat.audit.record import AuditRecord, Values
+from raftchat.chat.audit.rows import DAILY_MAX, SURPLUS_MAX
+from raftchat.common.spreadsheet import as_cell, as_json_cell
+from raftchat.common.units import rfc3339
+from raftchat.config import NAME_SIZE_MAX_BYTES
+from raftchat.server.core.access.administration import administrator, settled_administrator
+from raftchat.server.core.access.identity import caller_of, require_current
+from raftchat.server.core.access.respond import api_headers, json_response
+from raftchat.server.core.http import api
+from raftchat.server.core.http.problems import Problem
+from raftchat.server.core.http.query import Query
+from raftchat.server.core.http.shape import Rule, Shape
+from raftchat.server.core.services.services import Services
+from raftchat.server.core.services.time_slices import TimeSlices
+from raftchat.server.drivers.routes.request import query_of
+
+_TEXT: api.Json = {"type": "string", "maxLength": NAME_SIZE_MAX_BYTES}
+_OF_FACTORS = set(Alert) - {Alert.SIGN_ON_LINKED}
+_CSV_HEADERS = (
+    (b"content-disposition", b'attachment; filename="audit.csv"'),
+    (b"cache-control", b"no-store"),
+    (b"content-type", b"text/csv; charset=utf-8"),
+)
+_COLUMNS = ("ID", "At", "By", "From", "What", "Of", "Detail", "Values")
+_BATCH_SIZE = 20
+"""Records that are read without a pause. One may list a thousand names."""
+
+
+class Act(Shape):
+    id: int
+    at: api.Time
+    by: Annotated[str, Rule("Empty: a client on a node's own machine, or the cluster itself.")]
+    from_: Annotated[str, Rule("The client's address, or `root on server 2` for a command there without a token.")]
+    what: str
+    of: Annotated[str, Rule("The account, room or member that it is about.")]
+    detail: Annotated[str | UnsetType, Rule("A human-readable explanation, if `What` needs one.")] = UNSET
+    values: Annotated[
+        Values | UnsetType,
+        Rule("What was set, such as a policy's limits. Never a secret. Records from before feature level 5 have none."),
+    ] = UNSET
+
+
+_ANSWER = api.answer(api.array(Act))
+_ANSWER["200"]["content"]["text/csv"] = {"schema": {"type": "string"}}
+
+
+@api.Route(
+    "GET /audit",
+    "getAudit",
+    "The audit log, the newest record last",
+    answers=_ANSWER,
+    errors=(400, 401, 403, 503),
+    description=(
+        f"{api.ADMINISTRATORS} The operations of administrators, of owners of private rooms, and of people on their own"
+        " second factors. Each record says who did what, and from which address. An operation is recorded before it"
+        " runs, so the log can list one that was then refused. Each node also logs it. Records are kept for good, but"
+        f" if an account that is no administrator makes more than {DAILY_MAX:,} in a day, only its newest"
+        f" {SURPLUS_MAX:,} further ones stay."
+    ),
+    parameters=lambda config: [
+        api.query(
+            "limit",
+            api.LIMIT | {"default": config.users_limit_default},
+            f"The newest records that match. More than {config.users_limit_max} means {config.users_limit_max}.",
+        ),
+        api.query("before", api.INDEX, "Only records with a lower ID."),
+        api.query("by", _TEXT, "Only records of the account with this name."),
+        api.query("contains", _TEXT, "Only records with this in one of their texts or `Values`, in any case."),
+        api.query("since", api.TIME, "Only records from this time on. Without an offset, it is UTC."),
+        api.query("until", api.TIME, "Only records before this time."),
+        api.query("format", {"enum": ["json", "csv"]}, "`csv`: a file of all records that match, whatever `limit` is."),
+    ],
+)
+async def _get_audit(services: Services, request: Request) -> Response:
+    query = query_of(services, request)
+    limit = query.limit(services.config.users_limit_default, services.config.users_limit_max)
+    by, part, before = _text(query, "by"), _text(query, "contains"), query.position("before")
+    since_ms, until_ms = _time_ms(query, "since"), _time_ms(query, "until")
+    if (form := query.text("format") or "json") not in ("json", "csv"):
+        raise Problem("invalid_query", "format must be json or csv.")
+    await settled_administrator(services, caller_of(request.scope), query)
+    state = services.replica.state
+    audit, last_index = state.audit, state.applied_index
+    now_ms, set_backs = state.applied_time_ms, state.set_backs
+
+    def has_wanted_date(record: AuditRecord) -> bool:
+        dated_ms = set_backs.dated_ms(record.id, record.time_ms, now_ms)
+        return (since_ms is None or since_ms <= dated_ms) and (until_ms is None or dated_ms < until_ms)
+
+    after = 0 if since_ms is None else audit.first_id_at(state, set_backs.ordered_from_ms(since_ms, now_ms)) - 1
+    end = last_index + 1 if until_ms is None else audit.first_id_at(state, until_ms)
+    wanted = _Filter(after, end if before is None else min(before, end), by, part, has_wanted_date)
+    if form == "csv":
+        response = StreamingResponse(_csv(_batches(services, request, wanted, newest_first=False)))
+        response.raw_headers = [*api_headers(services), *_CSV_HEADERS]
+        return response
+    acts: list[Act] = []
+    async for batch in _batches(services, request, wanted, newest_first=True):
+        acts += batch
+        # The search for a rare word reads the whole log, so it ends when nobody waits for it.
+        if len(acts) >= limit or await request.is_disconnected():
+            break
+    return json_response(services, acts[:limit][::-1])
+
+
+class _Filter(NamedTuple):
+    after: int
+    before: int
+    """Only records between these two IDs."""
+    by: str
+    part: str
+    has_wanted_date: Callable[[AuditRecord], bool]
+
+    def matching(self, records: Iterable[AuditRecord]) -> list[Act]:
+        records = filter(self.has_wanted_date, records)
+        acts = [_act(record) for record in records if not self.by or self.by == plain(record.by)]
+        return [act for act in acts if not self.part or any(self.part in plain(text) for text in _searched(act))]
+
+
+async def _batches(
+    services: Services, request: Request, wanted: _Filter, *, newest_first: bool
+) -> AsyncIterator[list[Act]]:
+    """The records that match, in batches that may be empty. Raises Problem if the right to read them ends meanwhile."""
+    slices, caller = TimeSlices(services.clock_s), caller_of(request.scope)
+    after, before = wanted.after, wanted.before
+    while records := services.replica.state.audit.records(after, before, limit=_BATCH_SIZE, newest_first=newest_first):
+        require_current(services, caller.session)
+        administrator(services, caller)
+        after, before = (after, records[-1].id) if newest_first else (records[-1].id, before)
+        yield wanted.matching(records)
+        await slices.pause_if_due()
+
+
+def _text(query: Query, name: str) -> str:
+    if len(text := query.text(name) or "") > NAME_SIZE_MAX_BYTES:
+        raise Problem("invalid_query", f"{name} has at most {NAME_SIZE_MAX_BYTES} characters.")
+    return plain(text)
+
+
+def _time_ms(query: Query, name: str) -> float | None:
+    if not (text := query.text(name)):
+        return None
+    try:
+        time = datetime.fromisoformat(text.upper())
+        return time.replace(tzinfo=time.tzinfo or UTC).timestamp() * 1000
+    except ValueError:
+        raise Problem("invalid_query", f"{name} must be a time such as 2030-12-01T09:00:00Z, or a date.") from None
+
+
+def _act(record: AuditRecord) -> Act:
+    # Programs compare `What`, so it stays "disable" when that also ends tokens.
+    what, _, ended = record.what.partition(" and end token ")
+    act = Act(record.id, rfc3339(record.time_ms).decode(), record.by, record.address, what, record.of)
+    if ended:
+        act.detail = f"Also ended the API token {ended}."
+    if record.what == "session":
+        act.detail = f"Created the API token {record.id}, which acts as {record.of}."
+    if record.what in _OF_FACTORS or record.what.startswith("require second factor"):
+        act.detail = "Two-step login (second factor)."
+    if record.what.startswith("register by invite"):
+        act.detail = f"{record.of} created the account, with an invite of {record.by or 'an administrator'}."
+    if record.dropped:
+        dropped = f"{record.by} took {record.dropped:,} more actions on this day. Only the nodes' logs have those."
+        act.detail = f"{act.detail} {dropped}" if act.detail else dropped
+    if record.values:
+        act.values = dict(record.values)
+    return act
+
+
+def _texts(act: Act) -> tuple[str, ...]:
+    return act.by, act.from_, act.what, act.of, act.detail or ""
+
+
+def _searched(act: Act) -> Iterator[str]:
+    yield from _texts(act)
+    for name, value in (act.values or {}).items():
+        yield name
+        for each in value if isinstance(value, list) else [value]:
+            yield each if isinstance(each, str) else orjson.dumps(each).decode()
+
+
+async def _csv(batches: AsyncIterator[list[Act]]) -> AsyncIterator[bytes]:
+    """Stream the records as CSV. An error breaks the connection, so that no client takes a part for the whole file."""
+    yield _lines([_COLUMNS]).encode("utf-8-sig")  # Excel needs the BOM to read UTF-8.
+    async for acts in batches:
+        if acts:
+            yield _lines(map(_row, acts)).encode()
+
+
+def _row(act: Act) -> tuple[object, ...]:
+    return act.id, act.at, *map(as_cell, _texts(act)), as_json_cell(act.values) if act.values else ""
+
+
+def _lines(rows: Iterable[Iterable[object]]) -> str:
+    csv.writer(text := io.StringIO()).writerows(rows)
+    return text.getvalue()

@@ -1,0 +1,139 @@
+"""Lists what an account made that gives access (`views/grants.py`), and revokes one of these by the usual command."""
+
+from __future__ import annotations
+
+from starlette.requests import Request
+from starlette.responses import Response
+
+from raftchat.chat.accounts import account_commands as commands
+from raftchat.chat.accounts.account_commands import MAKERS_LEVEL, By, SessionKind
+from raftchat.chat.accounts.factor_commands import RemovePasskey
+from raftchat.chat.accounts.reset_links import RevokeLink
+from raftchat.chat.accounts.sign_on import unlink
+from raftchat.chat.bots.bots import ChangeBot
+from raftchat.chat.bots.request_urls import Http, RequestUrls
+from raftchat.chat.commands import Command
+from raftchat.chat.hooks.commands import remove_hook
+from raftchat.chat.team import commands as team
+from raftchat.languages.catalog import load_catalog
+from raftchat.server.core.access.administration import administrator, cluster_manager
+from raftchat.server.core.access.caller import Caller
+from raftchat.server.core.access.commits import commit_account_change
+from raftchat.server.core.access.identity import caller_of
+from raftchat.server.core.access.respond import json_response, no_content
+from raftchat.server.core.access.rights import refuse_api_token, require_all_rooms
+from raftchat.server.core.actions.login import may_use_password
+from raftchat.server.core.http import api
+from raftchat.server.core.http.problems import Kind, Problem, declare
+from raftchat.server.core.http.query import whole_number
+from raftchat.server.core.services.services import Services
+from raftchat.server.core.views.grants import Grant, GrantKind, grants_of
+from raftchat.server.drivers.routes.request import own_session, settle_read
+from raftchat.server.drivers.routes.user_admin import admin_and_account
+
+declare("grant_not_found", Kind(404, False, "There is no grant with this ID. It may have ended already."))
+
+_GRANTS = api.answer(api.array(Grant), "Newest first, and accounts last")
+_LANGUAGE = api.query("language", {"type": "string"}, "The language of `Description`, such as `de`. Else English.")
+
+
+@api.Route(
+    "GET /me/grants",
+    "getMyGrants",
+    "The grants that your account has created",
+    answers=_GRANTS,
+    parameters=[_LANGUAGE],
+    errors=(400, 401, 403, 503),
+    description="Only what you may revoke. Not for a token that is limited to rooms.",
+)
+async def _get_own(services: Services, request: Request) -> Response:
+    session, replica = own_session(request), services.replica
+    require_all_rooms(session)
+    catalog = await load_catalog(request.query_params.get("language", ""))
+    await settle_read(services, request)
+    only_own = not session.account.is_admin
+    grants = grants_of(replica.state, session.account, replica.log_time_ms, only_own=only_own, catalog=catalog)
+    # Removing one's own passkey takes the password.
+    return json_response(services, [grant for grant in grants if grant.kind is not GrantKind.PASSKEY])
+
+
+@api.Route(
+    "GET /users/{user}/grants",
+    "getUserGrants",
+    "The grants that an account has created",
+    answers=_GRANTS,
+    parameters=[_LANGUAGE],
+    errors=(400, 401, 403, 404, 503),
+    description=(
+        f"{api.ADMINISTRATORS} Tokens, invites, reset links, hooks, bots' tokens, its sign-on and passkeys, and"
+        " the accounts that it let in. An administrator's list also has the tokens whose maker is unknown or deleted."
+    ),
+)
+async def _get_grants(services: Services, request: Request) -> Response:
+    catalog = await load_catalog(request.query_params.get("language", ""))
+    _, account = await admin_and_account(services, request)
+    replica = services.replica
+    return json_response(services, grants_of(replica.state, account, replica.log_time_ms, catalog=catalog))
+
+
+@api.Route(
+    "DELETE /team/grants/{id}",
+    "revokeGrant",
+    "Revoke a grant",
+    answers=api.COMMITTED,
+    errors=(400, 401, 403, 404, 409, 503, 507),
+    description=(
+        "An API token may not do this. Members revoke their own tokens, hooks, invites and sign-on. Administrators"
+        " revoke any grant, also after its maker was deleted. A bot loses its tokens or its request URLs, and an"
+        " account is disabled."
+    ),
+    parameters=[api.path("id", {"type": "string"}, "The grant's ID.")],
+)
+async def _revoke(services: Services, request: Request) -> Response:
+    caller, id, replica = caller_of(request.scope), request.path_params["id"], services.replica
+    refuse_api_token(session := caller.session)
+    await services.wait_current()
+    own = [] if session is None else grants_of(replica.state, session.account, replica.log_time_ms, only_own=True)
+    by = None if any(grant.id == id for grant in own) else administrator(services, caller)
+    kind, _, number = id.rpartition("-")
+    command = await _revocation(services, caller, by, kind, whole_number(number) or 0)
+    await commit_account_change(services, session, command)
+    return no_content(services)
+
+
+async def _revocation(services: Services, caller: Caller, by: By | None, kind: str, id: int) -> Command:
+    """`by`: None if the grant is the caller's own. Raises Problem."""
+    state = services.replica.state
+    match kind:
+        case GrantKind.TOKEN:
+            for session in state.accounts.sessions.values():
+                if session.id == id and session.kind is SessionKind.API:
+                    return commands.revoke(session.account.id, [id], by)
+        case GrantKind.HOOK if hook := state.hooks.by_id.get(id):
+            if by is not None:
+                await cluster_manager(services, caller).audit(services, "remove hook", f"{hook.room} {id}")
+            return remove_hook(hook.key, id)
+        case GrantKind.SIGN_ON if id in state.sign_on.identities:
+            if by is None and not (account := state.accounts.by_id[id]).is_admin:
+                if not may_use_password(services, account):
+                    raise Problem("passwords_off", "Sign-on is your only way in. Ask an administrator for a link.")
+                await services.require_level(MAKERS_LEVEL)
+            return unlink(id, by or caller.acting_as(id))
+        case GrantKind.INVITE if invite := next((each for each in state.team.invites.values() if each.id == id), None):
+            return team.revoke(id, by or caller.acting_as(invite.by))
+        case GrantKind.RESET_LINK if by and any(link.account == id for link in state.reset_links.links.values()):
+            await services.require_level(MAKERS_LEVEL)
+            return RevokeLink(id, *by).command()
+        case GrantKind.PASSKEY if by:
+            for owner, own in state.factors.by_account.items():
+                if any(passkey.id == id for passkey in own.passkeys):
+                    if owner == by.account:
+                        raise Problem("own_factors")
+                    return RemovePasskey(owner, by.address, id, by.account).command()
+        case GrantKind.BOT if by and id in state.bots.by_id:
+            return commands.revoke(id, None, by)
+        case GrantKind.REQUEST_URLS if by and id in state.bot_endpoints.by_bot:
+            return ChangeBot(id, http=Http(RequestUrls()), **commands.requester(by)).command()
+        case GrantKind.ACCOUNT if by and id in state.accounts.by_id:
+            return commands.disable(id, by)
+    raise Problem("grant_not_found")

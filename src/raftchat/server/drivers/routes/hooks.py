@@ -1,0 +1,274 @@
+"""`/rooms/{room}/hooks`: creates, lists and removes a room's hooks."""
+
+from __future__ import annotations
+
+import base64
+from typing import Annotated, Any
+
+from msgspec import UNSET, Meta, UnsetType
+from starlette.requests import Request
+from starlette.responses import Response
+
+from raftchat.chat.accounts.accounts import Session
+from raftchat.chat.addresses import URL_SIZE_MAX, target_of
+from raftchat.chat.errors import Refused
+from raftchat.chat.hooks.commands import LEVEL, create_hook, remove_hook, retry_hook
+from raftchat.chat.hooks.registry import DELIVERIES_MAX, HOOKS_MAX, OUTGOING_MAX, OWN_HOOKS_MAX, ROOM_HOOKS_MAX, Hook
+from raftchat.chat.text import check_label
+from raftchat.config import Config
+from raftchat.server.core.access.administration import administers_by_socket, administrator, room_manager
+from raftchat.server.core.access.commits import commit_account_change
+from raftchat.server.core.access.identity import TOKEN_SIZE_BYTES, caller_of, digest_of, session_of
+from raftchat.server.core.access.respond import json_response, no_content
+from raftchat.server.core.access.rights import (
+    is_api_token,
+    login_required,
+    refuse_external,
+    require_room,
+    require_visible,
+)
+from raftchat.server.core.http import api
+from raftchat.server.core.http.body import read_object
+from raftchat.server.core.http.host_and_tls import request_origin
+from raftchat.server.core.http.paths import proxy_prefix
+from raftchat.server.core.http.problems import Problem, refused_body
+from raftchat.server.core.http.query import whole_number
+from raftchat.server.core.http.shape import Rule, Shape, parse
+from raftchat.server.core.services.link.pending import rfc3339
+from raftchat.server.core.services.services import Services
+from raftchat.server.drivers.hooks.incoming import HOOK_ID
+from raftchat.server.drivers.routes.request import room_of, settle_read
+from raftchat.server.jobs.outgoing.hook_status import STATUSES, hook_status
+from raftchat.server.jobs.outgoing.hooks import SECRET_PREFIX, OutgoingHooks, awaited_answer
+from raftchat.server.jobs.outgoing.request import TIMEOUT_S
+from raftchat.server.jobs.outgoing.sender import ATTEMPTS_MAX, PAUSE_MAX_S
+
+_WORD_MAX = 64
+
+
+_CHANGE_ERRORS = (400, 401, 403, 404, 422, 429, 503, 507)
+_MANAGERS = "For its creator, the room's owners and administrators."
+
+
+_Word = Annotated[
+    str, Rule("Outgoing: send only messages that begin with it, in any case.", schema={"maxLength": _WORD_MAX})
+]
+_STATUS = Rule(
+    "; ".join(f"`{status}`: {meaning}" for status, meaning in STATUSES.items()) + ".", schema={"enum": list(STATUSES)}
+)
+
+
+class NewHook(Shape):
+    label: api.Label = ""
+    target: Annotated[
+        str | UnsetType,
+        Rule("The receiver's URL. Missing: an incoming hook.", schema={"maxLength": URL_SIZE_MAX}, restricts=True),
+    ] = UNSET
+    word: Annotated[_Word, Rule(restricts=True)] = ""
+
+
+class DeliveryShape(Shape):
+    message_id: api.Id
+    tried_at: api.Time
+    attempts: Annotated[int, Meta(ge=1)]
+    status: Annotated[int | None, Rule("The HTTP status of the last answer, if there was one.")]
+    error: Annotated[str | None, Rule("Why the last attempt failed. null: the message was taken.")]
+
+
+class HookShape(Shape):
+    id: api.Id
+    label: api.Label
+    created_by: Annotated[str | None, Rule("null: a client on a node's machine.")]
+    created_at: api.Time
+    status: Annotated[str, _STATUS]
+    url: Annotated[str | UnsetType, Rule("Incoming: where to post. Its path works on every node.")] = UNSET
+    secret: Annotated[str | UnsetType, Rule("Outgoing: the key of the signatures.")] = UNSET
+    target: Annotated[
+        str | UnsetType, Rule("Outgoing: the receiver's URL. Others than the creator get only its origin.")
+    ] = UNSET
+    word: _Word | UnsetType = UNSET
+    deliveries: Annotated[list[DeliveryShape], Meta(max_length=DELIVERIES_MAX), Rule("Newest first.")] | UnsetType = (
+        UNSET
+    )
+    waits_for: Annotated[api.Id | UnsetType, Rule("Outgoing: a streamed answer that must end first.")] = UNSET
+
+
+@api.Route(
+    "GET /rooms/{room}/hooks",
+    "getHooks",
+    "A room's hooks, with their last deliveries",
+    answers=api.answer(api.array(HookShape), "Oldest first"),
+    errors=(400, 401, 403, 422, 503),
+    description="For accounts that see the room, and for administrators who would if it were not in the trash.",
+    parameters=api.CONSISTENCY,
+)
+async def _get_hooks(services: Services, request: Request) -> Response:
+    key = _key(services, request)
+    await settle_read(services, request)
+    by = _requester(services, request)
+    if _hides_hooks(services, session_of(request.scope), key):
+        return json_response(services, [])
+    return json_response(services, [_shown(services, hook, by) for hook in services.replica.state.hooks.of_room(key)])
+
+
+@api.Route(
+    "POST /rooms/{room}/hooks",
+    "createHook",
+    "Create an incoming or outgoing hook",
+    answers=api.answer(HookShape, "Committed. Only this answer has `URL` or `Secret`.", status=201),
+    errors=(400, 401, 403, 408, 409, 413, 415, 422, 429, 503, 507),
+    description=(
+        "For accounts that may write in the room, but not with an API token. A hook ends with its room, its"
+        f" creator's account, or that account's membership. Limits: {ROOM_HOOKS_MAX} a room, {OWN_HOOKS_MAX} an"
+        f" account, {HOOKS_MAX:,} in all, {OUTGOING_MAX} of them outgoing. For an outgoing hook, the leader posts"
+        ' `{"RoomName","Post"}` of each new message to `Target`, in order, signed as Standard Webhooks. Without a'
+        f" 2xx in {TIMEOUT_S} s it repeats the message with the same `webhook-id`, after 1 s to {PAUSE_MAX_S} s;"
+        f" later messages wait. 410, or {ATTEMPTS_MAX:,} failures, stop the hook. Deleted messages are not sent."
+        f" All hooks together send at most {OutgoingHooks.steps_per_s} requests a second."
+    ),
+    body=api.json_body(NewHook),
+)
+async def _create_hook(services: Services, request: Request) -> Response:
+    key, session = _key(services, request), session_of(request.scope)
+    by = _requester(services, request)
+    if is_api_token(session):
+        raise Problem("api_token", "A hook would outlast this token. Create it after a login with a password.")
+    services.post_limit.check(request.scope.get("client"), session)
+    label, target, word = _new_hook_members(await read_object(request, services.config), services.config)
+    await services.wait_current()
+    await services.require_level(LEVEL)
+    require_visible(services, session, key)
+    if target and (origin := target_of(target).origin) not in services.replica.state.hooks.allowed:
+        raise Problem("address_not_allowed", f"An administrator has to allow {origin} first.")
+    random = services.random_bytes(TOKEN_SIZE_BYTES)
+    secret = SECRET_PREFIX + base64.b64encode(random).decode() if target else random.hex()
+    command = create_hook(key, by, label, secret if target else digest_of(secret.encode()).hex(), target, word)
+    if session is None:  # Only an administrator's right lets a client without an account do this.
+        manager = await room_manager(services, caller_of(request.scope), key)
+        await manager.audit(services, "create hook", key.decode(), {"Outgoing": bool(target)})
+    hook_id = await commit_account_change(services, session, command)
+    if (hook := services.replica.state.hooks.by_id.get(hook_id)) is None:
+        raise Problem("room_private", "You lost access to the room while the hook was created.")
+    shown = _shown(services, hook, by)
+    if target:
+        shown.secret = secret
+    else:
+        shown.url = f"{_base_url(services, request)}/hooks/{hook_id}/{secret}"
+    return json_response(services, shown, 201)
+
+
+@api.Route(
+    "DELETE /rooms/{room}/hooks/{id}",
+    "removeHook",
+    "Remove a hook",
+    answers=api.COMMITTED,
+    errors=_CHANGE_ERRORS,
+    description=_MANAGERS,
+    parameters=[HOOK_ID],
+)
+async def _remove_hook(services: Services, request: Request) -> Response:
+    hook = await _managed(services, request, "remove hook")
+    await commit_account_change(services, session_of(request.scope), remove_hook(hook.key, hook.id))
+    return no_content(services)
+
+
+@api.Route(
+    "POST /rooms/{room}/hooks/{id}/retry",
+    "retryHook",
+    "Retry a failing or stopped hook now",
+    answers=api.COMMITTED,
+    errors=_CHANGE_ERRORS,
+    description=_MANAGERS,
+    parameters=[HOOK_ID],
+)
+async def _retry_hook(services: Services, request: Request) -> Response:
+    hook = await _managed(services, request, "retry hook")
+    await commit_account_change(services, session_of(request.scope), retry_hook(hook.key, hook.id))
+    return no_content(services)
+
+
+def _base_url(services: Services, request: Request) -> str:
+    """This node as the client reached it, unless `--public-urls` knows better."""
+    config = services.config
+    own = request_origin(config, request.scope)
+    if config.public_urls and own not in config.public_urls:
+        return config.public_urls[0]
+    return own + proxy_prefix(request.scope["headers"]).decode("latin-1")
+
+
+def _key(services: Services, request: Request) -> bytes:
+    key = room_of(services, request)
+    require_room(session_of(request.scope), key)
+    if services.visibility.is_hidden(None, key) and administers_by_socket(services, caller_of(request.scope)):
+        raise login_required()  # A private room's hooks are its members'. An empty list would mislead root.
+    return key
+
+
+def _hides_hooks(services: Services, session: Session | None, key: bytes) -> bool:
+    state = services.replica.state
+    if session is not None and session.account.is_admin and state.trash.gives_back(state, session.account.id, key):
+        return False
+    return services.visibility.is_hidden(session, key)
+
+
+def _requester(services: Services, request: Request) -> int:
+    """An account's ID, or `By.account` of a guest who administers. Raises Problem."""
+    if (session := session_of(request.scope)) is not None:
+        refuse_external(session)
+        return session.account.id
+    try:
+        return administrator(services, caller_of(request.scope)).account
+    except Problem:
+        raise login_required() from None
+
+
+async def _managed(services: Services, request: Request, what: str) -> Hook:
+    """The hook of the path, if the client may change it. Audits all but acts on one's own. Raises Problem."""
+    key, session = _key(services, request), session_of(request.scope)
+    by = _requester(services, request)
+    if (hook_id := whole_number(request.path_params["id"])) is None:
+        raise Problem("invalid_path", "The ID of a hook is a number.")
+    services.post_limit.check(request.scope.get("client"), session)
+    await services.wait_current()
+    hook = services.replica.state.hooks.by_id.get(hook_id)
+    if hook is None or hook.key != key or _hides_hooks(services, session, key):
+        raise Problem("hook_not_found")
+    if hook.by != by or session is None:
+        await (await room_manager(services, caller_of(request.scope), key)).audit(
+            services, what, f"{hook.room} {hook.id}"
+        )
+    return hook
+
+
+def _shown(services: Services, hook: Hook, reader: int) -> HookShape:
+    creator = services.replica.state.accounts.by_id.get(hook.by)
+    name, created_at = None if creator is None else creator.name, rfc3339(hook.created_ms).decode()
+    shown = HookShape(hook.id, hook.label, name, created_at, hook_status(services, hook))
+    if hook.url:
+        # The path of a receiver is often its password.
+        shown.target = hook.url if reader == hook.by else target_of(hook.url).origin
+        shown.word, shown.waits_for = hook.word, awaited_answer(services, hook) or UNSET
+        shown.deliveries = [
+            DeliveryShape(
+                one.message, rfc3339(one.time_ms).decode(), one.attempts, one.status or None, one.error or None
+            )
+            for one in reversed(hook.deliveries)
+        ]
+    return shown
+
+
+def _new_hook_members(body: dict[str, Any], config: Config) -> tuple[str, str, str]:
+    """Label, target and word of a new hook. Raises Problem."""
+    new = parse(NewHook, body, config)
+    label, target, word = new.label, new.target or "", new.word
+    try:
+        check_label(label, config)
+        if new.target is not UNSET:
+            target_of(target)
+        elif word or "URL" in body:
+            raise Refused("target_missing", "An outgoing hook needs its receiver's URL as Target.")
+        if len(word) > _WORD_MAX or " " in word or not word.isprintable():
+            raise Refused("word_invalid", f"Give one word of at most {_WORD_MAX} characters.")
+    except Refused as refused:
+        raise refused_body(refused) from None
+    return label, target, word

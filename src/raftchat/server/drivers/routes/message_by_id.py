@@ -1,0 +1,119 @@
+"""One existing message: GET, PATCH and DELETE of `/rooms/{room}/messages/{id}`."""
+
+from __future__ import annotations
+
+from starlette.requests import Request
+from starlette.responses import Response
+
+from raftchat.config import Config
+from raftchat.server.core.access.identity import caller_of
+from raftchat.server.core.access.respond import json_response, no_content
+from raftchat.server.core.actions.changing import delete, edit
+from raftchat.server.core.actions.message_fields import Draft, layout_members
+from raftchat.server.core.actions.reach import reach_message
+from raftchat.server.core.actions.writing import admit
+from raftchat.server.core.http import api
+from raftchat.server.core.http.api import Json
+from raftchat.server.core.http.body import read_object
+from raftchat.server.core.http.idempotency import idempotency_key, key_parameter
+from raftchat.server.core.http.problems import Problem
+from raftchat.server.core.http.query import INDEX_MAX, whole_number
+from raftchat.server.core.http.shape import Shape
+from raftchat.server.core.services.services import Services
+from raftchat.server.drivers.routes.message_fields import layout_schemas
+from raftchat.server.drivers.routes.new_message import text_shape
+from raftchat.server.drivers.routes.request import query_of, room_of
+
+MESSAGE_ID = api.path("id", api.INDEX | {"minimum": 1}, "The message's ID.")
+
+
+_QUOTA_RULE = (
+    "Their number has no limit. Only while a member still runs version 0.2, its quotas hold: 409 `too_many_edits`,"
+    " `too_many_own_changes` or `too_many_changes`."
+)
+
+
+class Edited(Shape):
+    id: api.Id
+    edited_at: api.Time
+
+
+@api.Route(
+    "GET /rooms/{room}/messages/{id}",
+    "getMessage",
+    "One message",
+    answers=api.answer(api.ref("Message"), "The message"),
+    errors=(400, 401, 403, 404, 422, 503),
+    parameters=[MESSAGE_ID, *api.CONSISTENCY],
+    extra_slashes=True,
+)
+async def _get_message(services: Services, request: Request) -> Response:
+    query = query_of(services, request)
+    room, message_id = message_in_path(services, request)
+    await reach_message(services, caller_of(request.scope), room, message_id, query)
+    return json_response(services, services.replica.messages(room, [message_id])[1:-1])
+
+
+@api.Route(
+    "PATCH /rooms/{room}/messages/{id}",
+    "editMessage",
+    "Change the text of a message",
+    answers=api.answer(Edited, "The message"),
+    errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
+    description=(
+        "The message keeps its ID and time, and gets `EditedAt`. Only the account that posted the message may edit"
+        " it: the message must have the account's name, and be newer than the account. Other accounts get 403"
+        " `not_author`, and guests 401 `login_required`. With `--auth open`, everybody gets 403 `auth_open`.\n\n"
+        f"Edits count towards `--post-rate`. {_QUOTA_RULE}"
+    ),
+    parameters=lambda config: [MESSAGE_ID, key_parameter(config)],
+    body=api.json_body("MessageEdit"),
+    extra_slashes=True,
+)
+async def _edit_message(services: Services, request: Request) -> Response:
+    async def read_draft() -> Draft:
+        body = await read_object(request, services.config)
+        return Draft(body.get("Message"), members=await layout_members(services, writer.session, body))
+
+    writer = admit(services, caller_of(request.scope))
+    key = idempotency_key(request.scope["headers"], services.config.key_size_max_bytes)
+    room, message_id = message_in_path(services, request)
+    posted = await edit(services, writer, room, message_id, read_draft, key)
+    return json_response(services, Edited(message_id, posted.posted_at.decode()))
+
+
+@api.Route(
+    "DELETE /rooms/{room}/messages/{id}",
+    "deleteMessage",
+    "Delete a message",
+    answers=api.COMMITTED,
+    errors=(400, 401, 403, 409, 422, 429, 503, 507),
+    description=(
+        "For its author, for owners of a private room, and for administrators. 204 also if there is no such message."
+        " The message still counts for `MaxMessages` and `MaxBytes` until retention would have removed it. The old"
+        " text usually leaves each disk after three times `--delete-grace`. Like all removed text, it leaves after 24"
+        f" times that period at the latest. Backups keep it.\n\nDeletions count towards `--post-rate`. {_QUOTA_RULE}"
+    ),
+    parameters=lambda config: [MESSAGE_ID, key_parameter(config)],
+    extra_slashes=True,
+)
+async def _delete_message(services: Services, request: Request) -> Response:
+    writer = admit(services, caller_of(request.scope))
+    key = idempotency_key(request.scope["headers"], services.config.key_size_max_bytes)
+    room, message_id = message_in_path(services, request)
+    await delete(services, writer, room, message_id, key)
+    return no_content(services)
+
+
+def message_in_path(services: Services, request: Request) -> tuple[bytes, int]:
+    """The room key and the message ID in the path. Raises Problem."""
+    room = room_of(services, request)
+    message_id = whole_number(request.path_params["id"])
+    if message_id is None or not 1 <= message_id <= INDEX_MAX:
+        raise Problem("invalid_path", f"The ID of a message is a number from 1 to {INDEX_MAX}.")
+    return room, message_id
+
+
+@api.schemas
+def _schemas(config: Config) -> Json:
+    return {"MessageEdit": api.shape({"Message": text_shape(config)}, **layout_schemas())}

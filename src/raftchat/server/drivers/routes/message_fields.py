@@ -1,0 +1,99 @@
+"""The OpenAPI schemas of a message's members (fields).
+
+A new member of `chat.message.MEMBERS` needs an entry in `served_schemas`, and in `posted_schemas` if clients send it.
+`server/core/actions/message_fields.py` gives it its value.
+"""
+
+from __future__ import annotations
+
+from raftchat.chat.bots.answers import ENDED, INTERRUPTED, OPEN
+from raftchat.chat.conversation.mentions import MENTIONS_MAX, MENTIONS_MAX_BYTES
+from raftchat.server.core.files.shapes import GIVEN_FILES
+from raftchat.server.core.http import api
+from raftchat.server.core.http.api import Json
+
+
+def posted_schemas() -> dict[str, Json]:
+    """The schemas of the members that a client may post."""
+    return {
+        "ReplyTo": {
+            "description": "The ID of the message that this answers, or of a thread whose first message is gone. Left"
+            " out unless it is in this room."
+        },
+        "ThreadOnly": {"description": "`true`, with `ReplyTo`: the reply stays in its thread. Otherwise left out."},
+        "KeepUnread": {
+            "description": "`true`, with `ReplyTo`: the reply does not mark its thread as read for its author. For"
+            " replies that nobody sends at this moment. Left out until all nodes run 0.5.0."
+        },
+        "Files": GIVEN_FILES,
+        "LinkPreview": {
+            "description": "A `Token` from `POST /me/link-previews`. Left out if it is stale or another account's, or"
+            " if the text does not have its link outside code."
+        },
+        **layout_schemas(),
+    }
+
+
+def layout_schemas() -> dict[str, Json]:
+    """Of a post or an edit. Their types are open, since other values are ignored."""
+    return {
+        "Layout": {"description": "Of a bot: a `Layout` with controls, shown below the text. Otherwise ignored."},
+        "Fallback": {"description": "`true`, with `Layout`: the text is only for clients that cannot show that."},
+    }
+
+
+def served_schemas() -> dict[str, Json]:
+    """The schemas of all `MEMBERS`, as they are served."""
+    mentions = (
+        "`here`, `all`, and the accounts that could read the room, if the text has them after `@`, in any case, outside"
+        f" code, links, quotes and paths. `@channel` and `@everyone` are `all`. The first {MENTIONS_MAX} `@` count."
+        f" A group adds its people, up to {MENTIONS_MAX_BYTES // 1024} KiB of names."
+    )
+    return {
+        "EditedAt": api.TIME | {"description": "Only of a message that was edited: the time of the last edit."},
+        "ReplyTo": api.ID | {"description": "The message that this answers. It may be gone by now."},
+        "Thread": api.ID | {"description": "Of a reply: the first message of its thread. It may be gone by now."},
+        "ThreadOnly": {
+            "type": "boolean",
+            "description": "The web client shows this reply only in its thread, and it does not make its room unread.",
+        },
+        "KeepUnread": {"type": "boolean", "description": "This reply did not mark its thread as read for its author."},
+        "Mentions": {"type": "array", "items": {"type": "string"}, "description": mentions},
+        "Hook": api.shape({"ID": api.ID | {"minimum": 0}}, Icon={"type": "string"}, IconURL={"type": "string"})
+        | {"description": "An incoming hook posted the message. `Icon` is an emoji. `ID` is 0 after an import."},
+        "Scheduled": api.ID | {"description": "The cluster posted it for this item of `/me/scheduled`."},
+        "Reminder": api.shape({"RoomName": {"type": "string"}, "ID": api.ID})
+        | {"description": "The saved message that this reminds of."},
+        "Call": {"type": "string", "description": "The URL of the meeting that it invites to. An edit removes it."},
+        "Poll": api.shape(
+            {
+                "Question": {"type": "string"},
+                "Options": {
+                    "type": "array",
+                    "items": api.shape({"Emoji": {"type": "string"}, "Text": {"type": "string"}}),
+                },
+                "Multiple": {"type": "boolean"},
+            }
+        )
+        | {"description": "A poll, which `Message` repeats as text. Its votes are the `Reactions` with these emoji."},
+        "LinkPreview": {"type": "object", **api.ref("LinkPreview")},
+        "Layout": {"type": "array", **api.ref("Layout")},
+        "Fallback": {"type": "boolean", "description": "`Layout` is shown in place of the text, not below it."},
+        "Source": {"type": "string", "description": "JSON: the blocks, attachments and metadata given to Slack's API."},
+        "Streaming": {
+            "type": "string",
+            "enum": [OPEN, ENDED, INTERRUPTED],
+            "description": "A bot's streamed answer. While it is open, `Message` is only its beginning.",
+        },
+        "Assistant": api.shape({"Context": {"type": "string"}})
+        | {"description": "It begins a conversation with an assistant. `Context` is the room that was open, or empty."},
+        "Guest": {
+            "type": "boolean",
+            "description": "It was posted without a login, in a team that had an administrator. `User` proves nothing.",
+        },
+        "Files": {
+            "type": "array",
+            "items": api.ref("File"),
+            "description": "A file stays in this list after `MaxFileBytes` has removed its content.",
+        },
+    }

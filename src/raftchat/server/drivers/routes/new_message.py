@@ -1,0 +1,142 @@
+"""Posting a new message: `POST /rooms/{room}`, as JSON or as a form. `server/core/actions/posting.py` has the rules.
+
+This is the busiest route, so it bypasses Starlette: one `loads`, one `dumps`, one record, one future.
+"""
+
+from __future__ import annotations
+
+from collections.abc import AsyncIterator, Sequence
+from contextlib import asynccontextmanager
+from typing import Any
+
+from starlette.types import Receive, Scope, Send
+
+from raftchat.chat.files.attachments import ATTACHMENTS_MAX
+from raftchat.config import Config
+from raftchat.server.core.access.caller import Caller
+from raftchat.server.core.access.identity import session_of
+from raftchat.server.core.actions import posting
+from raftchat.server.core.actions.link_previews import DROPPED, has_lost_preview
+from raftchat.server.core.actions.writing import admit
+from raftchat.server.core.files.forms import form_boundary, read_form
+from raftchat.server.core.files.receiving import IncomingFile, receiving
+from raftchat.server.core.files.shapes import FORM
+from raftchat.server.core.http import api
+from raftchat.server.core.http.api import Json
+from raftchat.server.core.http.body import read_body
+from raftchat.server.core.http.idempotency import idempotency_key, key_parameter
+from raftchat.server.core.http.json_body import json_of
+from raftchat.server.core.http.query import whole_number
+from raftchat.server.core.services.services import Services
+from raftchat.server.core.views.posted import CREATED, REPLAYED, created
+from raftchat.server.drivers.routes.message_fields import (
+    posted_schemas,
+)
+
+_NAMELESS = "guest"
+"""The author of a guest's form without `User`."""
+_BODY: Json = {
+    "required": True,
+    "content": {"application/json": {"schema": api.ref("NewMessage")}, "multipart/form-data": {"schema": FORM}},
+}
+
+
+def text_shape(config: Config) -> Json:
+    """The schema of a message's text."""
+    return {
+        "type": "string",
+        "maxLength": config.message_size_max_bytes,
+        "pattern": r"^[^\u0000]*[^\s\u0000][^\u0000]*$",
+        "description": f"1 byte to {config.message_size_max_bytes // 1024} KiB of UTF-8, not only white space, no NUL.",
+    }
+
+
+@asynccontextmanager
+async def _form(
+    services: Services, scope: Scope, receive: Receive, boundary: bytes
+) -> AsyncIterator[tuple[dict[str, Any], Sequence[IncomingFile]]]:
+    """A form as a `posting.Upload`. Raises Problem, ClientGone."""
+    async with receiving(services, scope, receive, services.config.upload_max_bytes) as upload:
+        fields = await read_form(upload, boundary, ATTACHMENTS_MAX, services.config.body_size_max_bytes)
+        body = {**fields, "ReplyTo": whole_number(fields.get("ReplyTo", ""))}
+        if session_of(scope) is None:
+            body.setdefault("User", _NAMELESS)
+        yield body, upload.files
+
+
+@api.Route(
+    "POST /rooms/{room}",
+    "postMessage",
+    "Post a message",
+    answers=api.answer(
+        api.ref("Posted"),
+        "Committed",
+        status=201,
+        headers={
+            **api.INDEX_HEADER,
+            "Location": {"schema": {"type": "string"}, "description": "Leads to the message."},
+            "X-Link-Preview": {
+                "schema": {"const": "dropped"},
+                "description": "Only if this request posted the message without its `LinkPreview`.",
+            },
+            "Idempotent-Replayed": {
+                "schema": {"const": "true"},
+                "description": "Only if it was posted before, under its Idempotency-Key.",
+            },
+        },
+    ),
+    errors=(400, 401, 403, 408, 409, 413, 415, 422, 429, 503, 507),
+    description=(
+        "201: the message is on disk on a majority of the members. Any node takes it. A room begins with its first"
+        " message. After 503 `outcome_unknown`, the message may be posted, now or later; this answer is `retryable`"
+        " only with an `Idempotency-Key`. After every other answer of 4xx, 503 and 507, the message is not posted."
+        " The same holds for retention changes and removals."
+    ),
+    parameters=lambda config: [key_parameter(config)],
+    body=_BODY,
+    extra_slashes=True,
+)
+async def _post_message(services: Services, scope: Scope, receive: Receive, send: Send, segment: bytes) -> None:
+    """`segment`: the raw path segment that names the room. Raises Problem, ClientGone."""
+    began_s = services.clock_s()
+    # Not `caller_of`: a post has no use for the caller's place, which takes time to find.
+    writer = admit(services, Caller(session_of(scope), scope.get("client")))
+    key = idempotency_key(scope["headers"], services.config.key_size_max_bytes)
+    lost_preview = False
+    if (boundary := form_boundary(scope)) is not None:
+        room = services.room_of_segment(segment)
+        value = await posting.prepare_upload(services, writer, room, _form(services, scope, receive, boundary))
+        began_s = services.clock_s()  # The time of an upload says nothing about the node.
+    else:
+        body = await read_body(scope, receive, services.config.body_size_max_bytes)
+        room, given = services.room_of_segment(segment), json_of(body)
+        value = await posting.prepare(services, writer, room, given)
+        lost_preview = has_lost_preview(given, value)
+    outcome = await posting.commit(services, writer.session, room, value, key)
+    services.counters.observe_post(services.clock_s() - began_s)
+    answer, location = created(segment, outcome)
+    headers = [
+        *CREATED,
+        (b"content-length", b"%d" % len(answer)),
+        (b"location", location),
+        (b"x-raft-index", b"%d" % services.replica.applied_index),
+        *(REPLAYED if outcome.before else DROPPED if lost_preview else ()),
+    ]
+    await send({"type": "http.response.start", "status": 201, "headers": headers})
+    await send({"type": "http.response.body", "body": answer})
+
+
+@api.schemas
+def _schemas(config: Config) -> Json:
+    user = {"description": "Missing: the account's name. A guest has to give one."}
+    return {
+        "NewMessage": api.shape(
+            {"Message": text_shape(config)}, User=api.name_shape(config) | user, **posted_schemas()
+        ),
+        "Posted": api.shape(
+            {
+                "ID": api.ID,
+                "PostedAt": api.TIME | {"description": "It goes back only after a clock was ahead."},
+            }
+        ),
+    }

@@ -1,0 +1,332 @@
+"""Private rooms: `PUT /rooms/{room}` creates a room or sets its privacy; `/rooms/{room}/members` has its members.
+
+Does not know the effects on reads, posts and streams (`server/core/services/visibility.py`,
+`server/drivers/websocket/audience.py`), nor the checks made when a change is applied (`chat/rooms/access.py`).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Annotated, ClassVar
+from urllib.parse import quote
+
+from msgspec import UNSET, UnsetType
+from starlette.requests import Request
+from starlette.responses import Response
+from starlette.types import Receive, Scope, Send
+
+from raftchat.chat.accounts.account_commands import By
+from raftchat.chat.accounts.accounts import Account, Session
+from raftchat.chat.rooms import access_commands as commands
+from raftchat.chat.rooms import my_rooms
+from raftchat.chat.rooms.access import MADE_MAX, Member
+from raftchat.chat.rooms.access_commands import RoomRole
+from raftchat.chat.rooms.trash import CHANGES_LEVEL
+from raftchat.server.core.access.administration import administers_by_socket, administrator, owner_only
+from raftchat.server.core.access.commits import commit_account_change
+from raftchat.server.core.access.identity import caller_of, session_of
+from raftchat.server.core.access.respond import json_response, no_content
+from raftchat.server.core.access.rights import (
+    auth_open,
+    login_required,
+    refuse_external,
+    require_all_rooms,
+    require_room,
+    require_visible,
+)
+from raftchat.server.core.actions.rooms import create_public, leave_private
+from raftchat.server.core.actions.writing import admit
+from raftchat.server.core.http import api
+from raftchat.server.core.http.api import Json
+from raftchat.server.core.http.body import read_object, read_shape
+from raftchat.server.core.http.problems import Problem
+from raftchat.server.core.http.query import user_of_segment
+from raftchat.server.core.http.security import Headers
+from raftchat.server.core.http.shape import Rule, Shape, given, missing, parse
+from raftchat.server.core.services.link.pending import rfc3339
+from raftchat.server.core.services.services import Services
+from raftchat.server.drivers.routes.request import query_of, room_of
+
+_MANAGERS = "For owners of the room and for administrators; else 403 `owner_only`."
+_IN_TRASH = "Administrators can also do this while the room is in the trash."
+
+
+class Privacy(Shape):
+    private: bool | UnsetType = UNSET
+    create: Annotated[bool | UnsetType, Rule("`true`: create a public room.", yields_to="Private")] = UNSET
+
+    extra_schema: ClassVar[Json] = {
+        "if": {"required": ["Private"]},
+        "else": {"required": ["Create"], "properties": {"Create": {"const": True}}},
+    }
+
+
+class RoomPrivacy(Shape):
+    name: str
+    private: bool
+    role: Annotated[RoomRole | UnsetType, Rule("The client's role, if the room is private.")] = UNSET
+
+
+class NewRoomMember(Shape):
+    role: RoomRole = RoomRole.MEMBER
+
+
+class RoomMember(Shape):
+    user: str
+    role: RoomRole
+    since: api.Time
+
+
+@api.Route(
+    "PUT /rooms/{room}",
+    "putRoom",
+    "Create a room, make it private, or make it public again",
+    answers={
+        **api.answer(RoomPrivacy, "The room is public, or you are a member already"),
+        **api.answer(RoomPrivacy, "Created; or private from now on, and you are its owner", status=201),
+    },
+    errors=(400, 401, 403, 408, 409, 413, 415, 422, 429, 503, 507),
+    description=(
+        "With `Create`, everybody who may post under this name creates a public room. The room is listed until it is"
+        " removed, even without messages. A private room stays as it is. A cluster has at most"
+        f" {my_rooms.CREATED_MAX:,} created rooms and creates none beyond its `MaxRooms` (409 `too_many_rooms`).\n\n"
+        'If the body also has `Private`, `Create` is ignored. `"Private":true` needs a name that is not in use (409'
+        " `room_in_use`); only administrators can make an existing public room private. Non-members are answered as if"
+        " the room did not exist: reads get `[]` or 404, and lists and streams leave it out. But their posts get 403"
+        " `room_private`.\n\n"
+        '`"Private":false` is for owners and administrators, and works only while the room has no message (409'
+        " `room_not_empty`).\n\n"
+        "With `--auth open`, no room can be made private (403 `auth_open`). Rooms that are private already stay"
+        f" closed, and administrators can remove them. One account can make {MADE_MAX:,} private rooms (409"
+        " `too_many_private_rooms`). Retention changes neither members nor privacy."
+    ),
+    body=api.json_body(Privacy),
+    extra_slashes=True,
+)
+async def _put_room(services: Services, scope: Scope, receive: Receive, send: Send, segment: bytes) -> None:
+    """`segment`: the raw path segment that names the room. Raises Problem."""
+    services.post_limit.check(scope.get("client"), session_of(scope))
+    key = services.room_of_segment(segment)
+    body = await read_object(Request(scope, receive), services.config)
+    privacy = parse(Privacy, body, services.config)
+    private, create = given(privacy.private), given(privacy.create)
+    if private is None and not create:
+        raise missing("Private", body)
+    session = session_of(scope)
+    require_room(session, key)
+    if services.auth == "open" and (private or not create):
+        raise auth_open()
+    await services.wait_current()
+    refuse_external(session)
+    if private:
+        response = await _make_private(services, scope, key, session)
+    elif create and (private is None or key not in services.replica.state.access.rooms):
+        response = await _create(services, key, session)
+    elif services.auth == "open":
+        raise auth_open()
+    else:
+        response = await _make_public(services, scope, key, session)
+    await response(scope, receive, send)
+
+
+async def _create(services: Services, key: bytes, session: Session | None) -> Response:
+    await services.require_level(my_rooms.LEVEL)
+    require_visible(services, session, key)
+    if (role := services.visibility.role(session, key)) is not None:
+        return _room_response(services, key, role, private=True)
+    made = not services.replica.state.is_listed(key)
+    await create_public(services, session, key)
+    return _room_response(services, key, private=False, is_new=made)
+
+
+async def _make_private(services: Services, scope: Scope, key: bytes, session: Session | None) -> Response:
+    if session is None:
+        raise login_required()
+    require_all_rooms(session)
+    made = services.visibility.role(session, key) is None
+    if made:
+        access = services.replica.state.access
+        if key in access.rooms and not access.is_vacant(key):
+            raise Problem("room_private")
+        by = caller_of(scope).acting_as(session.account.id)
+        await commit_account_change(services, session, commands.make_private(key, by))
+    return _room_response(services, key, services.visibility.role(session, key), private=True, is_new=made)
+
+
+def _room_response(
+    services: Services, key: bytes, role: RoomRole | None = None, *, private: bool, is_new: bool = False
+) -> Response:
+    headers: Headers = [(b"location", b"/rooms/" + quote(key, safe="").encode())] if is_new else []
+    return json_response(services, RoomPrivacy(key.decode(), private, role or UNSET), 201 if is_new else 200, headers)
+
+
+async def _make_public(services: Services, scope: Scope, key: bytes, session: Session | None) -> Response:
+    if key in services.replica.state.access.rooms:
+        by = _owner_or_admin(services, scope, key, session, refusal=Problem("room_private"))
+        await commit_account_change(services, session, commands.open_to_all(key, by))
+    elif session is None and not administers_by_socket(services, caller_of(scope)):
+        raise login_required()
+    return _room_response(services, key, private=False)
+
+
+@api.Route(
+    "GET /rooms/{room}/members",
+    "getRoomMembers",
+    "The members of a private room",
+    answers=api.answer(api.array(RoomMember), "In order of name"),
+    errors=(400, 401, 403, 404, 422, 503),
+    description=f"For its members and for administrators. For others there is no such room. {_IN_TRASH}",
+    parameters=api.CONSISTENCY,
+)
+async def _get_room_members(services: Services, request: Request) -> Response:
+    key = await _visible_room(services, request)
+    state = services.replica.state
+    shown = [_shown(state.accounts.by_id[id], member) for id, member in _members(services, key).items()]
+    return json_response(services, sorted(shown, key=lambda member: member.user))
+
+
+@api.Route(
+    "GET /rooms/{room}/members/{user}",
+    "getRoomMember",
+    "One member of a private room",
+    answers=api.answer(RoomMember, "The member"),
+    errors=(400, 401, 403, 404, 422, 503),
+    description="An account that is not in the room: 404 `not_a_member`.",
+    parameters=api.CONSISTENCY,
+)
+async def _get_room_member(services: Services, request: Request) -> Response:
+    key = await _visible_room(services, request)
+    account = _account(services, request)
+    member = _members(services, key).get(account.id)
+    if member is None:
+        raise Problem("not_a_member", "This account is not in the room.")
+    return json_response(services, _shown(account, member))
+
+
+@api.Route(
+    "PUT /rooms/{room}/members/{user}",
+    "putRoomMember",
+    "Add an account to a private room, or change its role",
+    answers=api.answer(RoomMember, "Committed"),
+    errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
+    description=(
+        f"{_MANAGERS} The last owner stays one (409 `last_owner`). A disabled owner does not count as another owner."
+        f" If all owners are disabled, an administrator can name a new one. {_IN_TRASH}"
+    ),
+    body=api.json_body(NewRoomMember),
+)
+async def _put_room_member(services: Services, request: Request) -> Response:
+    services.post_limit.check(request.scope.get("client"), session_of(request.scope))
+    role = (await read_shape(request, services.config, NewRoomMember)).role
+    key, session = await _prepare_change(services, request)
+    by = _owner_or_admin(services, request.scope, key, session, refusal=Problem("room_not_found"))
+    account = services.replica.state.accounts.resolve(user_of_segment(request.path_params["user"]))
+    if account is None or not services.visibility.sees_person(session, account):
+        raise Problem("account_not_found")
+    await _require_changeable(services, key)
+    await commit_account_change(services, session, commands.set_member(key, account.id, role, by))
+    if (member := _members(services, key).get(account.id)) is None:
+        raise Problem("not_a_member", "This account was added, but somebody else removed it at once.")
+    return json_response(services, _shown(account, member))
+
+
+@api.Route(
+    "DELETE /rooms/{room}/members/{user}",
+    "removeRoomMember",
+    "Remove an account from a private room, or leave it",
+    answers=api.COMMITTED,
+    errors=(400, 401, 403, 404, 409, 422, 429, 503, 507),
+    description=(
+        f"{_MANAGERS} Everybody may leave, except the last owner. Within a second, all nodes stop showing the room to"
+        f" the former member. {_IN_TRASH}"
+    ),
+)
+async def _remove_room_member(services: Services, request: Request) -> Response:
+    """Answers 204 even if the account is not a member: it is out of the room either way."""
+    writer = admit(services, caller_of(request.scope))
+    key, session = await _prepare_change(services, request)
+    if services.visibility.role(session, key) is None:
+        _owner_or_admin(services, request.scope, key, session, refusal=Problem("room_not_found"))
+    account = _account(services, request)
+    if session is not None and session.account is account and services.visibility.role(session, key) is not None:
+        await leave_private(services, writer, key)
+        return no_content(services)
+    by = _owner_or_admin(services, request.scope, key, session, refusal=Problem("room_not_found"))
+    await _require_changeable(services, key)
+    if account.id in _members(services, key):
+        await commit_account_change(services, session, commands.remove_member(key, account.id, by))
+    return no_content(services)
+
+
+def _members(services: Services, key: bytes) -> Mapping[int, Member]:
+    """Return a private room's members. For a room in the trash, those who get it back when it is restored."""
+    state = services.replica.state
+    room = state.trash.rooms.get(key) or state.access.rooms.get(key)
+    return (room and room.members) or {}
+
+
+async def _require_changeable(services: Services, key: bytes) -> None:
+    """Raises Problem if the room is in the trash, and has no members that can be changed there."""
+    trash = services.replica.state.trash
+    if trash.holds_public(key):
+        raise Problem("room_not_found", "This room in the trash is public, so it has no members.")
+    if key in trash.rooms:
+        await services.require_level(CHANGES_LEVEL)
+
+
+def _account(services: Services, request: Request) -> Account:
+    account = services.replica.state.accounts.named(user_of_segment(request.path_params["user"]))
+    if account is None or not services.visibility.sees_person(session_of(request.scope), account):
+        raise Problem("account_not_found")
+    return account
+
+
+async def _prepare_change(services: Services, request: Request) -> tuple[bytes, Session | None]:
+    """Catch up with the leader, and return the room key and the client's session. Raises Problem."""
+    key = room_of(services, request)
+    session = session_of(request.scope)
+    require_room(session, key)
+    if services.auth == "open":
+        raise auth_open()
+    await services.wait_current()
+    return key, session
+
+
+async def _visible_room(services: Services, request: Request) -> bytes:
+    """The key of the private room in the path. Raises Problem unless the client may see its members."""
+    query = query_of(services, request)
+    key = room_of(services, request)
+    session = session_of(request.scope)
+    require_room(session, key)
+    await services.wait_readable(query.local(), query.min_index())
+    if key not in services.replica.state.access.rooms:
+        raise Problem("room_not_found")
+    if services.visibility.role(session, key) is None:
+        try:
+            administrator(services, caller_of(request.scope))
+        except Problem:
+            raise Problem("room_not_found") from None
+    return key
+
+
+def _owner_or_admin(services: Services, scope: Scope, key: bytes, session: Session | None, refusal: Problem) -> By:
+    """Require an owner of the private room or an administrator. Raises `owner_only` for members, else `refusal`."""
+    role = services.visibility.role(session, key)
+    if session is not None and role is not None:
+        require_all_rooms(session)
+        if key in services.replica.state.directs.people:
+            raise Problem("room_direct")
+        if role is RoomRole.OWNER or session.account.is_admin:
+            return caller_of(scope).acting_as(session.account.id)
+        raise owner_only()
+    try:
+        by = administrator(services, caller_of(scope))
+    except Problem:
+        raise refusal from None
+    if key not in services.replica.state.access.rooms:
+        raise refusal
+    return by
+
+
+def _shown(account: Account, member: Member) -> RoomMember:
+    return RoomMember(account.name, member.role, rfc3339(member.since_ms).decode())

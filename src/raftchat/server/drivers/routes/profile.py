@@ -1,0 +1,139 @@
+"""An account's profile, which others see: `/me/profile`, and `/users/{user}/profile` for administrators."""
+
+from __future__ import annotations
+
+from typing import Annotated, Any
+
+from msgspec import UNSET, UnsetType, structs, to_builtins
+from starlette.requests import Request
+from starlette.responses import Response
+
+from raftchat.chat.accounts import status_ends
+from raftchat.chat.accounts.accounts import Account, Session
+from raftchat.chat.accounts.profile_texts import DISPLAY_NAME_MAX, EMAIL_MAX, EMAIL_PATTERN, STATUS_MAX, TITLE_MAX
+from raftchat.chat.accounts.profiles import LEVEL, set_profile
+from raftchat.chat.audit.record import Values
+from raftchat.chat.commands import Command
+from raftchat.chat.errors import Refused
+from raftchat.server.core.access.administration import administrator, cluster_manager
+from raftchat.server.core.access.commits import commit_account_change
+from raftchat.server.core.access.identity import caller_of, require_current
+from raftchat.server.core.access.respond import json_response
+from raftchat.server.core.access.rights import require_all_rooms
+from raftchat.server.core.actions.writing import admit
+from raftchat.server.core.http import api
+from raftchat.server.core.http.body import read_object, read_shape
+from raftchat.server.core.http.problems import Problem, refused_body
+from raftchat.server.core.http.shape import Rule, Shape, given, parse
+from raftchat.server.core.http.times import FUTURE
+from raftchat.server.core.services.services import Services
+from raftchat.server.core.views.people import people_json
+from raftchat.server.drivers.routes.request import own_session, own_time_ms, settle_read
+from raftchat.server.drivers.routes.user_admin import admin_and_account
+
+_ERRORS = (400, 401, 403, 408, 409, 413, 415, 422, 503, 507)
+_PARTIAL = "Fields that are left out keep their values. An empty string removes a value."
+
+
+class NewProfile(Shape):
+    display_name: Annotated[str | UnsetType, Rule("Need not be unique.", schema={"maxLength": DISPLAY_NAME_MAX})] = (
+        UNSET
+    )
+    title: Annotated[str | UnsetType, Rule("What the person does.", schema={"maxLength": TITLE_MAX})] = UNSET
+    status: Annotated[str | UnsetType, Rule("Such as `🌴 Back on Monday`.", schema={"maxLength": STATUS_MAX})] = UNSET
+
+
+class NewProfileWithEmail(NewProfile):
+    email: Annotated[
+        str | UnsetType,
+        Rule("No mail is sent to it.", schema={"maxLength": EMAIL_MAX, "pattern": f"^({EMAIL_PATTERN})?$"}),
+    ] = UNSET
+
+
+class StatusEnd(Shape):
+    status_until: Annotated[
+        str | UnsetType | None,
+        Rule(f"Then the status is removed. {FUTURE} null, or a `Status` without this: it has no end."),
+    ] = UNSET
+
+
+def profile_command(account: Account, new: Shape, status_until_ms: int | None = None) -> Command:
+    """`new` has some of a profile's fields. Raises Problem."""
+    try:
+        texts = {name: given(text) for name, text in structs.asdict(new).items()}
+        return set_profile(account.id, **texts, status_until_ms=status_until_ms)
+    except Refused as refused:
+        raise refused_body(refused) from None
+
+
+def _shown(services: Services, account: Account) -> dict[str, Any]:
+    return people_json(services, [account], lambda _: True)[0]
+
+
+@api.Route(
+    "GET /me/profile",
+    "getMyProfile",
+    "The account's profile",
+    answers=api.answer(api.ref("Profile")),
+    errors=(400, 401, 403, 503),
+    parameters=api.CONSISTENCY,
+)
+async def _get_own(services: Services, request: Request) -> Response:
+    require_all_rooms(session := own_session(request))
+    await settle_read(services, request)
+    require_current(services, session)
+    return json_response(services, _shown(services, session.account))
+
+
+@api.Route(
+    "PUT /me/profile",
+    "putMyProfile",
+    "Change the account's display name, title or status",
+    answers=api.answer(api.ref("Profile"), "Committed"),
+    errors=(*_ERRORS, 429),
+    description=f"{_PARTIAL} `User` stays the name that logs in, is mentioned and signs a message.",
+    body=api.json_body(NewProfile, StatusEnd),
+)
+async def _put_own(services: Services, request: Request) -> Response:
+    require_all_rooms(session := own_session(request))
+    admit(services, caller_of(request.scope))
+    body = await read_object(request, services.config)
+    new, end = parse(NewProfile, body, services.config), parse(StatusEnd, body, services.config)
+    command = profile_command(session.account, new, await _until_ms(services, session, end))
+    await commit_account_change(services, session, command)
+    return json_response(services, _shown(services, session.account))
+
+
+async def _until_ms(services: Services, session: Session, end: StatusEnd) -> int | None:
+    if end.status_until is UNSET:
+        return None
+    if end.status_until is None:
+        return 0 if services.replica.state.level >= status_ends.LEVEL else None
+    until_ms = await own_time_ms(services, session, "StatusUntil", end.status_until)
+    if until_ms <= services.replica.due_time_ms:
+        raise Problem("time_in_past")
+    await services.require_level(status_ends.LEVEL)
+    return until_ms
+
+
+@api.Route(
+    "PUT /users/{user}/profile",
+    "putProfile",
+    "Change the profile or e-mail address of an account",
+    answers=api.answer(api.ref("Profile"), "Committed"),
+    errors=(*_ERRORS, 404),
+    description=f"{api.ADMINISTRATORS} {_PARTIAL}",
+    body=api.json_body(NewProfileWithEmail),
+)
+async def _put_other(services: Services, request: Request) -> Response:
+    administrator(services, caller_of(request.scope))
+    new = await read_shape(request, services.config, NewProfileWithEmail)
+    _, account = await admin_and_account(services, request)
+    command = profile_command(account, new)
+    await services.require_level(LEVEL)
+    # Not the texts themselves, which are erased when they are replaced.
+    values: Values = {"Fields": list(to_builtins(new))}
+    manager = cluster_manager(services, caller_of(request.scope))
+    await manager.audit(services, "change profile", account.name, values)
+    await commit_account_change(services, manager.session, command, principal=manager.principal(services))
+    return json_response(services, _shown(services, account))

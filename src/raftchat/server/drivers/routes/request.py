@@ -1,0 +1,52 @@
+"""What most handlers read from a request: its query, its room and its session."""
+
+from __future__ import annotations
+
+from starlette.requests import Request
+
+from raftchat.chat.accounts.accounts import Session
+from raftchat.server.core.access.identity import requester_of, session_of
+from raftchat.server.core.access.rights import login_required, refuse_api_token
+from raftchat.server.core.http.query import Query
+from raftchat.server.core.http.times import time_ms_of
+from raftchat.server.core.services.read_queue import Requester
+from raftchat.server.core.services.services import Services
+
+
+def query_of(services: Services, request: Request) -> Query:
+    """Raises Problem `invalid_query`."""
+    return Query(request.scope["query_string"], services.config)
+
+
+def room_of(services: Services, request: Request) -> bytes:
+    """The key of the path's `{room}`. Raises Problem `invalid_path`, `room_…`."""
+    return services.room_of_segment(request.path_params["room"].encode("latin-1"))
+
+
+def own_session(request: Request, *, login: bool = False) -> Session:
+    """The client's session. `login`: refuse API tokens. Raises Problem `login_required`, `api_token`."""
+    session = session_of(request.scope)
+    if session is None:
+        raise login_required()
+    if login:
+        refuse_api_token(session)
+    return session
+
+
+async def settle_read(services: Services, request: Request) -> None:
+    """Wait until this worker may answer with the query's `consistency` and `min_index`. Raises Problem."""
+    query = query_of(services, request)
+    await services.wait_readable(query.local(), query.min_index())
+
+
+async def own_time_ms(services: Services, session: Session, member: str, text: str) -> int:
+    """A time in a body, which may be in the account's time zone. Raises Problem."""
+    await services.wait_current()
+    return time_ms_of(
+        member, text, services.replica.state.profiles.of(session.account.id).time_zone, services.time_ms()
+    )
+
+
+def client_of(request: Request) -> Requester:
+    """For a `ReadQueue`."""
+    return requester_of(request.scope)

@@ -1,0 +1,228 @@
+"""`/rooms/{room}/settings`: a room's title, archive and announcements. `/rooms/{room}/people`: who is in it."""
+
+from __future__ import annotations
+
+from heapq import nsmallest
+from typing import Annotated
+
+from msgspec import UNSET, UnsetType
+from starlette.requests import Request
+from starlette.responses import Response
+
+from raftchat.chat.accounts.accounts import Account, Session
+from raftchat.chat.accounts.externals import AddToRoom, RemoveFromRoom
+from raftchat.chat.rooms.my_rooms import ADDING_LEVEL
+from raftchat.chat.rooms.settings import LEVEL, TITLE_MAX_CHARACTERS, ChangeSettings, audited_change, checked_title
+from raftchat.chat.rooms.trash import CHANGES_LEVEL
+from raftchat.chat.team.member_rights import ChangeOwnRoom
+from raftchat.server.core.access.administration import administers_by_socket, administrator, room_manager
+from raftchat.server.core.access.commits import commit_account_change
+from raftchat.server.core.access.identity import caller_of, require_current
+from raftchat.server.core.access.respond import json_response, no_content
+from raftchat.server.core.access.rights import refuse_external, require_room, require_unarchived
+from raftchat.server.core.actions.reach import find_room, reach_room
+from raftchat.server.core.actions.rooms import add_colleague, remove_bot
+from raftchat.server.core.actions.writing import Writer, admit
+from raftchat.server.core.http import api
+from raftchat.server.core.http.body import read_shape
+from raftchat.server.core.http.problems import Problem
+from raftchat.server.core.http.query import user_of_segment
+from raftchat.server.core.http.shape import Rule, Shape, given
+from raftchat.server.core.services.services import Services
+from raftchat.server.core.views.rooms import people_in
+from raftchat.server.drivers.routes.request import own_session, query_of, room_of
+
+_PEOPLE_DEFAULT, _PEOPLE_MAX = 1_000, 10_000
+_TITLE = Rule(
+    "Shown instead of the name, which stays the room's address. Empty: none.",
+    check=lambda text, _: checked_title(text),
+    schema={"maxLength": TITLE_MAX_CHARACTERS, "pattern": api.LABEL_PATTERN},
+)
+_ARCHIVED = Rule(
+    "The room is read and searched, and its messages can be deleted. Posts, edits, reactions, pins and topics get 403"
+    " `room_archived`."
+)
+_ANNOUNCEMENTS = Rule(
+    "Only owners, administrators and their hooks can post (403 `announcements_only`). All may reply and react."
+)
+
+
+class RoomSettings(Shape):
+    title: Annotated[str, _TITLE]
+    archived: Annotated[bool, _ARCHIVED]
+    announcements: Annotated[bool, _ANNOUNCEMENTS]
+
+
+class RoomSettingsChange(Shape):
+    title: Annotated[str | UnsetType, _TITLE] = UNSET
+    archived: Annotated[bool | UnsetType, _ARCHIVED, Rule(restricts=True)] = UNSET
+    announcements: Annotated[bool | UnsetType, _ANNOUNCEMENTS, Rule(restricts=True)] = UNSET
+
+
+class RoomPeople(Shape):
+    count: Annotated[int, Rule("Of all pages.")]
+    users: Annotated[list[str], Rule("In order of code points.")]
+
+
+@api.Route(
+    "GET /rooms/{room}/settings",
+    "getRoomSettings",
+    "The title of a room, and whether it is archived or for announcements",
+    answers=api.answer(RoomSettings, "The settings"),
+    errors=(400, 401, 403, 404, 422, 503),
+    parameters=api.CONSISTENCY,
+)
+async def _get_settings(services: Services, request: Request) -> Response:
+    query, key = query_of(services, request), room_of(services, request)
+    await reach_room(services, caller_of(request.scope), key, query)
+    return json_response(services, RoomSettings(*services.replica.state.room_settings.get(key)))
+
+
+@api.Route(
+    "PUT /rooms/{room}/settings",
+    "putRoomSettings",
+    "Give a room a title, archive it, or keep it for announcements",
+    answers=api.answer(RoomSettings, "Committed"),
+    errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
+    description=(
+        "For administrators, and for the owners of a private room. Fields that are left out keep their values. From"
+        " the answer on, no node takes a post that the settings forbid. A direct room has no settings (403"
+        " `room_direct`). They end with their room, or when a private room becomes public."
+        " A member may set `Title` and `Archived` of the `OwnRooms` in `GET /me/rights`."
+    ),
+    body=api.json_body(RoomSettingsChange),
+)
+async def _put_settings(services: Services, request: Request) -> Response:
+    key, writer = room_of(services, request), admit(services, caller_of(request.scope))
+    require_room(writer.session, key)
+    body = await read_shape(request, services.config, RoomSettingsChange)
+    change = ChangeSettings(given(body.title), given(body.archived), given(body.announcements))
+    await services.wait_current()
+    await services.require_level(LEVEL)
+    state = services.replica.state
+    if key in state.directs.people and services.visibility.sees(writer.session, key):
+        raise Problem("room_direct")
+    if await _change_as_creator(services, writer, key, change):
+        return json_response(services, RoomSettings(*state.room_settings.get(key)))
+    manager = await room_manager(services, writer, key)
+    require_current(services, writer.session)  # If nothing changes, no entry checks the token again.
+    if not state.is_listed(key) or state.access.is_vacant(key):
+        raise Problem("room_not_found")
+    if key in state.directs.people:
+        raise Problem("room_direct")
+    old = state.room_settings.get(key)
+    if change.archived and (creator := state.member_rights.creators.get(key)) and creator.has_archived:
+        old = old._replace(archived=False)  # Archiving it again is a change: its creator can no longer undo it.
+    what, values = audited_change(old, old.changed_by(change), is_private=key in state.access.rooms)
+    if what:
+        await manager.audit(services, what, key.decode(), values)
+        await commit_account_change(
+            services, writer.session, change.command(key), principal=manager.principal(services)
+        )
+    title, *flags = state.room_settings.get(key)
+    # Administrators also manage rooms that they may not read.
+    if services.visibility.is_hidden(writer.session, key):
+        title = change.title or ""
+    return json_response(services, RoomSettings(title, *flags))
+
+
+async def _change_as_creator(services: Services, writer: Writer, key: bytes, change: ChangeSettings) -> bool:
+    """Commit the change if a member may make it as the room's creator, and return whether they may."""
+    state, session = services.replica.state, writer.session
+    if session is None or session.account.is_admin or session.rooms is not None or change.announcements:
+        return False
+    if not state.member_rights.may_change_room(state, session.account.id, key):
+        return False
+    own_change = ChangeOwnRoom(*writer.acting_as(session.account.id), change.title, change.archived)
+    await commit_account_change(services, session, own_change.command(key))
+    return True
+
+
+@api.Route(
+    "GET /rooms/{room}/people",
+    "getRoomPeople",
+    "Who is in a room",
+    answers=api.answer(RoomPeople, "One page of names"),
+    errors=(400, 401, 403, 404, 422, 503),
+    description=(
+        "For accounts. Those who joined a public room, or the members of a private one, without disabled accounts."
+        " Somebody whom a mention brought to the room counts after reading it."
+    ),
+    parameters=[
+        api.limit(_PEOPLE_DEFAULT, _PEOPLE_MAX),
+        api.query("after", {"type": "string"}, "Only names greater than this."),
+        *api.CONSISTENCY,
+    ],
+)
+async def _get_people(services: Services, request: Request) -> Response:
+    session, query, key = own_session(request), query_of(services, request), room_of(services, request)
+    limit, after = query.limit(_PEOPLE_DEFAULT, _PEOPLE_MAX), query.text("after", strict=True) or ""
+    await reach_room(services, caller_of(request.scope), key, query)
+    names = [account.name for account in people_in(services, session, key)]
+    return json_response(services, RoomPeople(len(names), nsmallest(limit, (name for name in names if name > after))))
+
+
+@api.Route(
+    "PUT /rooms/{room}/people/{user}",
+    "addRoomPerson",
+    "Add a colleague to a public room",
+    answers=api.COMMITTED,
+    errors=(400, 401, 403, 404, 409, 422, 429, 503, 507),
+    description=(
+        "For accounts. The colleague joins the room as if by choice, and can leave it. Private rooms have"
+        " `/rooms/{room}/members` instead (403 `room_private`). It counts for `--post-rate`. Only administrators add an"
+        " external person, who can then read the room's whole history."
+    ),
+)
+async def _add_person(services: Services, request: Request) -> Response:
+    session, key, account = await _person_and_public_room(services, request)
+    require_unarchived(services, key)
+    if account.is_external:
+        if session is not None and not session.account.is_admin:
+            raise Problem("admin_only", "Only administrators add an external person to a public room.")
+        by = administrator(services, caller_of(request.scope))
+        await commit_account_change(services, session, AddToRoom(account.id, *by).command(key))
+    else:
+        await add_colleague(services, own_session(request), key, account)
+    return no_content(services)
+
+
+@api.Route(
+    "DELETE /rooms/{room}/people/{user}",
+    "removeRoomPerson",
+    "Take a public room away from an external person or a bot",
+    answers=api.COMMITTED,
+    errors=(400, 401, 403, 404, 409, 422, 429, 503, 507),
+    description=(
+        f"{api.ADMINISTRATORS} Also for a room in the trash. Other people leave by themselves (409 `not_external`)."
+    ),
+)
+async def _remove_person(services: Services, request: Request) -> Response:
+    by = administrator(services, caller_of(request.scope))
+    session, key, account = await _person_and_public_room(services, request, in_trash_too=True)
+    if account.id in services.replica.state.bots.by_id:
+        await remove_bot(services, own_session(request), key, account)
+    else:
+        await commit_account_change(services, session, RemoveFromRoom(account.id, *by).command(key))
+    return no_content(services)
+
+
+async def _person_and_public_room(
+    services: Services, request: Request, *, in_trash_too: bool = False
+) -> tuple[Session | None, bytes, Account]:
+    """Return the session, and the path's room and account. `in_trash_too` is for administrators. Raises Problem."""
+    caller = caller_of(request.scope)
+    session = None if administers_by_socket(services, caller) else own_session(request)
+    key = room_of(services, request)
+    admit(services, caller)
+    state = services.replica.state
+    if await find_room(services, caller, key, level=ADDING_LEVEL) is None:
+        if not (in_trash_too and key in state.trash.rooms):
+            raise Problem("room_not_found")
+        await services.require_level(CHANGES_LEVEL)
+    refuse_external(session)
+    if key in state.access.rooms and not state.trash.holds_public(key):
+        raise Problem("room_private", "This room is private. Its owners add members.")
+    if (account := services.replica.state.accounts.resolve(user_of_segment(request.path_params["user"]))) is None:
+        raise Problem("account_not_found")
+    return session, key, account

@@ -1,0 +1,92 @@
+"""The request URLs in the bodies of `/team/bots`, and the signing secret that comes with them."""
+
+from __future__ import annotations
+
+from typing import Annotated, ClassVar, NamedTuple
+
+from msgspec import field
+from starlette.requests import Request
+
+from raftchat.chat.addresses import target_of
+from raftchat.chat.bots.bot_endpoints import Endpoint
+from raftchat.chat.bots.request_urls import LEVEL, Http, RequestUrls, checked_urls
+from raftchat.chat.errors import Refused
+from raftchat.config import Config
+from raftchat.server.core.access.administration import administrator, require_password_login
+from raftchat.server.core.access.identity import caller_of
+from raftchat.server.core.bot_endpoints.secrets import SigningSecrets
+from raftchat.server.core.http.host_and_tls import request_origin
+from raftchat.server.core.http.paths import proxy_prefix
+from raftchat.server.core.http.problems import Problem, refused_body
+from raftchat.server.core.http.shape import Json, Rule, Shape
+from raftchat.server.core.services.services import Services
+from raftchat.slack_text.manifest import ListedUrls
+
+
+class BotUrls(Shape, forbid_unknown_fields=True):
+    extra_schema: ClassVar[Json] = {"additionalProperties": False}  # A misspelt name would remove its URL.
+
+    events: Annotated[str, Rule("It must answer Slack's `url_verification`. Empty: the bot gets no events.")] = ""
+    interactivity: Annotated[str, Rule("For clicks, forms and shortcuts.")] = ""
+    commands: Annotated[
+        dict[str, str], Rule("By slash command. Any other goes to `Interactivity`, or else to `Events`.")
+    ] = field(default_factory=dict)
+
+
+class HttpChange(NamedTuple):
+    http: Http | None = None
+    secret: str = ""
+    """A new signing secret, to be shown once."""
+    warning: str = ""
+
+
+def check_address(address: str, config: Config) -> str:
+    if "?" in (target := target_of(address)).path:
+        raise Refused("target_invalid", "The chat's address cannot have a query.")
+    return target.origin + target.path.rstrip("/")
+
+
+async def http_change(
+    services: Services,
+    request: Request,
+    old: Endpoint | None,
+    urls: BotUrls | None,
+    listed: ListedUrls | None,
+    address: str,
+) -> HttpChange:
+    """What a body changes. `listed`: the URLs of its manifest, which give way to `urls`. Raises Problem."""
+    if urls is not None:
+        return await _change(services, request, old, (urls.events, urls.interactivity, urls.commands), address)
+    warning = ""
+    if listed is not None:
+        try:
+            return await _change(services, request, old, listed, address)
+        except Problem as problem:
+            # Releases take a manifest whatever its URLs are, and many have placeholders there.
+            warning = f"The manifest's request URLs were not set. {problem.detail}"
+    change = await _change(services, request, old, None, address) if old and address else HttpChange()
+    return change._replace(warning=warning)
+
+
+async def _change(
+    services: Services, request: Request, old: Endpoint | None, given: ListedUrls | None, address: str
+) -> HttpChange:
+    try:
+        urls = None if given is None else checked_urls(*given)
+    except Refused as refused:
+        raise refused_body(refused) from None
+    if urls is not None and not urls.all():
+        return HttpChange(Http(urls) if old else None)
+    # Whoever sets a URL reads the bot's rooms from then on, also after their own token has ended.
+    require_password_login(administrator(services, caller_of(request.scope)), caller_of(request.scope))
+    await services.require_level(LEVEL)
+    if old is not None:
+        return HttpChange(Http(urls, address))
+    return await with_new_secret(services, request, urls, address)
+
+
+async def with_new_secret(services: Services, request: Request, urls: RequestUrls | None, address: str) -> HttpChange:
+    """Add a new signing secret to a change. Without an `address`, that of the request counts. Raises Problem."""
+    secret, digest = await SigningSecrets.of(services).create()
+    own = request_origin(services.config, request.scope) + proxy_prefix(request.scope["headers"]).decode()
+    return HttpChange(Http(urls, address or own, digest), secret)

@@ -1,0 +1,243 @@
+"""`/invites`: create, list and revoke invite links. A link is shown once. `links.py` accepts it."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from typing import Annotated, Any, Literal, Self
+
+from msgspec import UNSET, Meta, UnsetType, field
+from starlette.requests import Request
+from starlette.responses import Response
+
+from raftchat.chat.accounts.account_commands import By, Role
+from raftchat.chat.accounts.accounts import ACCOUNTS_MAX
+from raftchat.chat.errors import Refused
+from raftchat.chat.team import commands
+from raftchat.chat.team.invite import (
+    INVITES_MAX,
+    MEMBER_INVITES_MAX,
+    MEMBER_LIFETIME_MS,
+    MEMBER_USES_MAX,
+    Invite,
+    member_may_add_to,
+)
+from raftchat.common.units import format_duration
+from raftchat.config import Config
+from raftchat.server.core.access.administration import administrator_or_member, require_password_login
+from raftchat.server.core.access.commits import commit_account_change
+from raftchat.server.core.access.identity import caller_of, session_of
+from raftchat.server.core.access.respond import json_response, no_content
+from raftchat.server.core.actions.writing import admit
+from raftchat.server.core.http import api
+from raftchat.server.core.http.body import read_object
+from raftchat.server.core.http.host_and_tls import request_origin
+from raftchat.server.core.http.problems import Kind, Problem, declare
+from raftchat.server.core.http.qr import QrRows, qr_rows
+from raftchat.server.core.http.query import whole_number
+from raftchat.server.core.http.shape import Rule, Shape, parse
+from raftchat.server.core.services.link.pending import rfc3339
+from raftchat.server.core.services.services import Services
+from raftchat.server.core.views.accounts import EndOfAccess, end_of_access
+from raftchat.server.drivers.routes.end_of_access import Until, checked_end_ms
+from raftchat.server.drivers.routes.request import query_of
+from raftchat.server.drivers.routes.rooms import redirect_to_room
+from raftchat.server.drivers.routes.sessions import ROOMS, LifetimeMs
+from raftchat.server.drivers.routes.team.links import inviter
+
+_LIFETIME_DAYS = 7
+_ADDRESS_MAX = 300
+_ADDRESS = rf"^https?://[!$-.0-;=@-~][!$-;=@-~]{{0,{_ADDRESS_MAX}}}$"
+"""Visible ASCII, without a query or a fragment."""
+_STATES = {None: "valid", "invite_expired": "expired", "invite_used_up": "used up", "invite_invalid": "void"}
+_WHO = f"{api.ADMINISTRATORS} With `Invites` of `/team/member-rights`, also for members and their own invites."
+_MEMBER_BOUNDS = (
+    f"A member's invite is for at most {MEMBER_USES_MAX} people, lasts at most"
+    f" {format_duration(MEMBER_LIFETIME_MS)}, and is not for external people."
+)
+
+declare("too_many_own_invites", Kind(409, False, f"You have {MEMBER_INVITES_MAX} valid invites: revoke one first."))
+
+
+def _checked_address(address: str, config: Config) -> str:
+    if not re.fullmatch(_ADDRESS, address):
+        detail = f"Address must be like https://chat.example.org, in at most {_ADDRESS_MAX} characters of ASCII."
+        raise Refused("address_invalid", detail)
+    return address.rstrip("/")
+
+
+_Uses = Annotated[Annotated[int, Meta(ge=1, le=ACCOUNTS_MAX)] | None, Rule("null: no limit.")]
+_Role = Literal["member", "external"]
+_JOINED = Rule("New accounts join these, even private ones.", schema=lambda config: {"items": api.room_shape(config)})
+
+
+WebAddress = Annotated[
+    str | UnsetType,
+    Rule(
+        "The URL of the web client, with which the link begins.", check=_checked_address, schema={"pattern": _ADDRESS}
+    ),
+]
+
+
+class InviteWish(Shape):
+    address: WebAddress = UNSET
+    lifetime_ms: Annotated[LifetimeMs, Rule(f"Missing: {_LIFETIME_DAYS}d.")] = field(default=None, name="ExpiresIn")
+    uses: Annotated[_Uses, Rule(code="uses_invalid", restricts=True)] = None
+    rooms: Annotated[list[str] | None, ROOMS, _JOINED] = None
+    role: Annotated[
+        _Role,
+        Rule(
+            "`external` needs a closed team. A node of version 0.3.0 ignores this field, so look for it in the answer.",
+            restricts=True,
+        ),
+    ] = "member"
+    until: Until = None
+
+
+class InviteShape(Shape, kw_only=True):
+    id: api.Id
+    by: str
+    created_at: api.Time
+    expires_at: api.Time
+    uses: _Uses
+    used: int
+    rooms: Sequence[str]
+    state: Annotated[str, Rule("`void`: its creator no longer administers.", schema={"enum": list(_STATES.values())})]
+    role: Annotated[_Role | UnsetType, Rule("Only for an invite for external people.")] = UNSET
+    until: EndOfAccess = UNSET
+
+    @classmethod
+    def of(cls, services: Services, invite: Invite, **more: Any) -> Self:
+        return cls(
+            id=invite.id,
+            by=inviter(services, invite),
+            created_at=rfc3339(invite.created_ms).decode(),
+            expires_at=rfc3339(invite.expires_ms).decode(),
+            uses=invite.uses or None,
+            used=invite.used,
+            rooms=invite.open_rooms(services.replica.state),
+            state=_STATES[invite.refusal(services.replica.state.accounts, services.replica.log_time_ms)],
+            role="external" if invite.external else UNSET,
+            until=end_of_access(invite.until_ms),
+            **more,
+        )
+
+
+class NewInvite(InviteShape, kw_only=True):
+    url: Annotated[str, Rule("It ends with the code.")]
+    qr: QrRows = UNSET
+
+
+@api.Route(
+    "GET /invites",
+    "getInvites",
+    "The invites, newest first, without their links",
+    answers=api.answer(api.array(InviteShape)) | {"307": {"description": "To the room `invites`"}},
+    errors=(400, 401, 403, 503),
+    description=_WHO,
+    parameters=[api.flag("list", "`true`: the list, even if a room is called `invites`."), *api.CONSISTENCY],
+)
+async def _get_invites(services: Services, request: Request) -> Response:
+    query = query_of(services, request)
+    wants_list = query.flag("list", strict=True)
+    await services.wait_readable(query.local(), query.min_index())
+    if not wants_list and services.visibility.sees(session_of(request.scope), b"invites"):
+        return redirect_to_room(services, request, b"invites")
+    invites = _invites_for(services, *administrator_or_member(services, caller_of(request.scope), "invites"))
+    return json_response(services, [InviteShape.of(services, invite) for invite in reversed(invites)])
+
+
+@api.Route(
+    "POST /invites",
+    "createInvite",
+    "Create an invite link",
+    answers=api.answer(NewInvite, status=201),
+    errors=(400, 401, 403, 404, 409, 413, 415, 422, 429, 503, 507),
+    description=(
+        f"{_WHO} An API token may not do this. The link is shown only once. It begins with `Address`."
+        " Without that field, it begins with the request's `Host`, or with the first of `--public-urls` if that"
+        f" option lists only other hosts. A restore revokes it. At most {INVITES_MAX:,} are valid at a time (409"
+        f" `too_many_invites`). {_MEMBER_BOUNDS} Without `Uses`, it gets that many. Its private rooms must be ones that"
+        " the member owns."
+    ),
+    parameters=[api.flag("qr", "`true`: also the link's QR code.")],
+    body=api.json_body(InviteWish),
+)
+async def _create_invite(services: Services, request: Request) -> Response:
+    config = services.config
+    by, is_member = await _inviter(services, request)
+    require_password_login(by, caller_of(request.scope))
+    wants_qr = query_of(services, request).flag("qr", strict=True)
+    wish = parse(InviteWish, {"Address": own_address(request, config)} | await read_object(request, config), config)
+    if is_member:
+        admit(services, caller_of(request.scope))
+        _require_member_bounds(services, by, wish)
+    await _require_joinable(services, wish.rooms or [], must_exist=wish.role == "external")
+    until_ms = await checked_end_ms(services, session_of(request.scope), Role(wish.role), wish.until)
+    code = commands.new_code(services.random_bytes)
+    url = f"{wish.address}/#//invite/{code}"
+    lifetime_ms, is_external = wish.lifetime_ms or _LIFETIME_DAYS * 86_400_000, wish.role == "external"
+    uses = wish.uses or (MEMBER_USES_MAX if is_member else 0)
+    command = commands.invite(code, lifetime_ms, uses, wish.rooms or [], by, external=is_external, until_ms=until_ms)
+    await commit_account_change(services, session_of(request.scope), command)
+    invite = services.replica.state.team.invites.get(commands.code_digest(code))
+    if invite is None:
+        raise Problem("invite_not_found", "The invite was created, but somebody else revoked it at once.")
+    qr = await qr_rows(url, is_wanted=wants_qr)
+    return json_response(services, NewInvite.of(services, invite, url=url, qr=qr), 201)
+
+
+@api.Route(
+    "DELETE /invites/{id}",
+    "revokeInvite",
+    "Revoke an invite",
+    answers=api.COMMITTED,
+    errors=(400, 401, 403, 404, 503, 507),
+    description=_WHO,
+    parameters=[api.path("id", api.INDEX | api.ID, "The invite's ID.")],
+)
+async def _revoke_invite(services: Services, request: Request) -> Response:
+    by, is_member = await _inviter(services, request)
+    wanted = whole_number(request.path_params["id"])
+    await services.wait_current()
+    if wanted is None or all(invite.id != wanted for invite in _invites_for(services, by, is_member)):
+        raise Problem("invite_not_found")
+    await commit_account_change(services, session_of(request.scope), commands.revoke(wanted, by))
+    return no_content(services)
+
+
+async def _inviter(services: Services, request: Request) -> tuple[By, bool]:
+    """Return who sent the request, and whether they act as a member. Raises Problem unless they may invite."""
+    caller = caller_of(request.scope)
+    if caller.session is not None and not caller.session.account.is_admin:
+        await services.wait_current()
+    return administrator_or_member(services, caller, "invites")
+
+
+def _invites_for(services: Services, by: By, is_member: bool) -> list[Invite]:
+    """Return the invites that somebody may see and revoke, oldest first."""
+    return [each for each in services.replica.state.team.invites.values() if not is_member or each.by == by.account]
+
+
+def _require_member_bounds(services: Services, by: By, wish: InviteWish) -> None:
+    """Refuse what only an administrator's invite may do. A hidden room gets the same answer as a missing one."""
+    if wish.role != "member" or (wish.uses or 0) > MEMBER_USES_MAX or (wish.lifetime_ms or 0) > MEMBER_LIFETIME_MS:
+        raise Problem("admin_only", _MEMBER_BOUNDS)
+    state = services.replica.state
+    for room in wish.rooms or ():
+        if not (state.is_listed(room.encode()) and member_may_add_to(state, by.account, room)):
+            raise Problem("room_not_found", f"There is no room {room!r} that you can add people to.")
+
+
+async def _require_joinable(services: Services, rooms: list[str], *, must_exist: bool) -> None:
+    await services.wait_current()
+    state = services.replica.state
+    for room in rooms:
+        key = room.encode()
+        if state.access.is_vacant(key) or key in state.directs.people or (must_exist and not state.is_listed(key)):
+            raise Problem("room_not_found", f"There is no room {room!r} that people can join.")
+
+
+def own_address(request: Request, config: Config) -> str:
+    own = request_origin(config, request.scope)
+    return config.public_urls[0] if config.public_urls and own not in config.public_urls else own

@@ -1,0 +1,241 @@
+"""Account administration: `/users` lists, disables, enables, resets and deletes accounts and sets roles.
+
+Does not know registration (`own_account.py`) or sessions (`sessions.py`).
+"""
+
+from __future__ import annotations
+
+from typing import Annotated
+from urllib.parse import urlencode
+
+from msgspec import UNSET, UnsetType
+from starlette.requests import Request
+from starlette.responses import Response
+
+from raftchat.chat.accounts import account_commands as commands
+from raftchat.chat.accounts.account_commands import By, Role
+from raftchat.chat.accounts.accounts import Account
+from raftchat.chat.commands import Command
+from raftchat.chat.state import ChatState
+from raftchat.server.core.access.administration import administrator, require_password_login, settled_administrator
+from raftchat.server.core.access.commits import commit_account_change
+from raftchat.server.core.access.identity import caller_of, session_of
+from raftchat.server.core.access.respond import json_response, no_content
+from raftchat.server.core.http import api
+from raftchat.server.core.http.body import read_shape
+from raftchat.server.core.http.passwords import ChosenPassword
+from raftchat.server.core.http.problems import Problem
+from raftchat.server.core.http.query import user_of_segment
+from raftchat.server.core.http.security import Headers
+from raftchat.server.core.http.shape import Rule, Shape
+from raftchat.server.core.services.services import Services
+from raftchat.server.core.services.web_sessions import listed
+from raftchat.server.core.views.accounts import AccountShape, EndOfAccess, end_of_access
+from raftchat.server.drivers.routes.end_of_access import Until, checked_end_ms
+from raftchat.server.drivers.routes.people import CONTAINS, find_accounts
+from raftchat.server.drivers.routes.request import query_of
+
+_ACT_ERRORS = (400, 401, 403, 404, 409, 503, 507)
+_GRANTS = "`GET /users/{user}/grants` tells what else stops, and what goes on working."
+_NEEDS_LOGIN = "An API token cannot do this to an administrator."
+
+
+class AccountWithSessions(AccountShape):
+    sessions: int
+    display_name: str | UnsetType = UNSET
+    title: str | UnsetType = UNSET
+    status: str | UnsetType = UNSET
+    email: str | UnsetType = UNSET
+    bot: Annotated[bool | UnsetType, Rule("Only for a bot.")] = UNSET
+    deleting_messages: Annotated[bool | UnsetType, Rule("Only while its messages are being deleted.")] = UNSET
+    until: EndOfAccess = UNSET
+    rooms: Annotated[list[str] | UnsetType, Rule("Only for an external account: its rooms, but for direct ones.")] = (
+        UNSET
+    )
+    rooms_in_trash: Annotated[
+        list[str] | UnsetType, Rule("Only for an external account that would get deleted rooms back: those.")
+    ] = UNSET
+    second_factor: Annotated[bool | UnsetType, Rule("Only if it has one.")] = UNSET
+
+
+class NewRole(Shape):
+    role: Role
+    until: Until = None
+
+
+class Password(Shape):
+    password: ChosenPassword
+
+
+async def admin_and_account(services: Services, request: Request) -> tuple[By, Account]:
+    """The acting administrator, and the account that the path names. Raises Problem `account_not_found`, and as
+    `settled_administrator` does."""
+    by = await settled_administrator(services, caller_of(request.scope), query_of(services, request))
+    account = services.replica.state.accounts.named(user_of_segment(request.path_params["user"]))
+    if account is None:
+        raise Problem("account_not_found")
+    return by, account
+
+
+@api.Route(
+    "GET /users",
+    "getUsers",
+    "The accounts in order of name",
+    answers=api.answer(api.array(AccountWithSessions)),
+    errors=(400, 401, 403, 503),
+    description=api.ADMINISTRATORS,
+    parameters=lambda config: [
+        api.limit(config.users_limit_default, config.users_limit_max),
+        api.query("after", {"type": "string"}, "Only names greater than this."),
+        CONTAINS,
+    ],
+    access=api.Access.GUESTS,
+)
+async def _get_users(services: Services, request: Request) -> Response:
+    query = query_of(services, request)
+    limit = query.limit(services.config.users_limit_default, services.config.users_limit_max)
+    after, part = query.text("after", strict=True), query.text("contains") or ""
+    await settled_administrator(services, caller_of(request.scope), query)
+    found, more = await find_accounts(services, part, after, limit, disabled=True)
+    administrator(services, caller_of(request.scope))  # The right may have ended between two time slices.
+    headers: Headers = []
+    if more:
+        following = urlencode({"after": found[-1].name, "limit": limit} | ({"contains": part} if part else {}))
+        headers.append((b"link", f'</users?{following}>; rel="next"'.encode()))
+    return json_response(services, [_shown(services, account) for account in found], headers=headers)
+
+
+@api.Route(
+    "GET /users/{user}",
+    "getUser",
+    "One account",
+    answers=api.answer(AccountWithSessions),
+    errors=(400, 401, 403, 404, 503),
+    description=api.ADMINISTRATORS,
+)
+async def _get_user(services: Services, request: Request) -> Response:
+    _, account = await admin_and_account(services, request)
+    return json_response(services, _shown(services, account))
+
+
+@api.Route(
+    "DELETE /users/{user}",
+    "deleteUser",
+    "Delete an account",
+    answers=api.COMMITTED,
+    errors=_ACT_ERRORS,
+    description=(
+        f"{api.ADMINISTRATORS} {_NEEDS_LOGIN} The name is free again. Messages stay under the name but belong to"
+        " nobody: later owners of the name cannot edit them. The account leaves its private rooms. Rooms"
+        f" without another member are removed (`GET /users/{{user}}/sole-rooms`). {_GRANTS}"
+    ),
+)
+async def _delete_user(services: Services, request: Request) -> Response:
+    by, account = await admin_and_account(services, request)
+    if account.role is Role.ADMIN:
+        require_password_login(by, caller_of(request.scope))
+    return await _commit(services, request, commands.delete(account.id, by))
+
+
+def _shown(services: Services, account: Account) -> AccountWithSessions:
+    state = services.replica.state
+    texts = {
+        name: text for name, text in state.profiles.of(account.id)._asdict().items() if text and name != "time_zone"
+    }
+    deleting = state.purges.is_purging(account.id) or UNSET
+    return AccountWithSessions.of(
+        account,
+        sessions=len(listed(account)),
+        bot=account.is_bot or UNSET,
+        deleting_messages=deleting,
+        until=end_of_access(account.until_ms),
+        second_factor=state.factors.is_on(account.id) or UNSET,
+        rooms=_rooms_of(state, account) if account.is_external else UNSET,
+        rooms_in_trash=(account.is_external and _rooms_in_trash(state, account)) or UNSET,
+        **texts,
+    )
+
+
+def _rooms_in_trash(state: ChatState, account: Account) -> list[str]:
+    return sorted(key.decode() for key in state.trash.rooms if state.trash.gives_back(state, account.id, key))
+
+
+def _rooms_of(state: ChatState, account: Account) -> list[str]:
+    return sorted(
+        key.decode() for key in state.externals.rooms_of(state, account.id) if key not in state.directs.people
+    )
+
+
+@api.Route(
+    "POST /users/{user}/disable",
+    "disableUser",
+    "Disable an account",
+    answers=api.COMMITTED,
+    errors=_ACT_ERRORS,
+    description=f"{api.ADMINISTRATORS} All its sessions end, it cannot log in, and its hooks are suspended. {_GRANTS}",
+)
+async def _disable(services: Services, request: Request) -> Response:
+    by, account = await admin_and_account(services, request)
+    return await _commit(services, request, commands.disable(account.id, by))
+
+
+@api.Route(
+    "POST /users/{user}/enable",
+    "enableUser",
+    "Enable an account",
+    answers=api.COMMITTED,
+    errors=_ACT_ERRORS,
+    description=f"{api.ADMINISTRATORS} It can log in again. {_NEEDS_LOGIN}",
+)
+async def _enable(services: Services, request: Request) -> Response:
+    by, account = await admin_and_account(services, request)
+    if account.role is Role.ADMIN:
+        require_password_login(by, caller_of(request.scope))
+    return await _commit(services, request, commands.enable(account.id, by))
+
+
+@api.Route(
+    "PUT /users/{user}/role",
+    "setRole",
+    "Change the role of an account",
+    answers=api.COMMITTED,
+    errors=(*_ACT_ERRORS, 413, 415, 422),
+    description=(
+        f"{api.ADMINISTRATORS} An API token cannot give `admin`. The last administrator stays one (409 `last_admin`)."
+        " `external` needs a closed team (409 `team_not_closed`). The account keeps its private rooms and loses the"
+        " public ones, and its hooks are suspended."
+    ),
+    body=api.json_body(NewRole),
+)
+async def _set_role(services: Services, request: Request) -> Response:
+    administrator(services, caller_of(request.scope))
+    new = await read_shape(request, services.config, NewRole)
+    by, account = await admin_and_account(services, request)
+    if new.role is Role.ADMIN:
+        require_password_login(by, caller_of(request.scope))
+    until_ms = await checked_end_ms(services, session_of(request.scope), new.role, new.until)
+    return await _commit(services, request, commands.set_role(account.id, new.role, by, until_ms))
+
+
+@api.Route(
+    "PUT /users/{user}/password",
+    "resetPassword",
+    "Set the password of an account",
+    answers=api.COMMITTED,
+    errors=(*_ACT_ERRORS, 413, 415, 422),
+    description=f"{api.ADMINISTRATORS} All its sessions end. {_GRANTS} {_NEEDS_LOGIN}",
+    body=api.json_body(Password),
+)
+async def _reset_password(services: Services, request: Request) -> Response:
+    administrator(services, caller_of(request.scope))
+    password = (await read_shape(request, services.config, Password)).password
+    by, account = await admin_and_account(services, request)
+    if account.role is Role.ADMIN:
+        require_password_login(by, caller_of(request.scope))
+    password_hash = await services.passwords.hash(password)
+    return await _commit(services, request, commands.set_password(account.id, password_hash, if_password=None, by=by))
+
+
+async def _commit(services: Services, request: Request, command: Command) -> Response:
+    await commit_account_change(services, session_of(request.scope), command)
+    return no_content(services)

@@ -1,0 +1,138 @@
+"""Finds the routes that modules declare with `@api.Route`, and tells which of them takes a path.
+
+Where paths overlap, a fixed segment has priority over a parameter. So `/{room}` gets only what no other route takes.
+"""
+
+from __future__ import annotations
+
+import pkgutil
+import re
+import sys
+from collections.abc import Iterator
+from functools import partial
+from importlib import import_module
+
+from starlette import routing
+from starlette.exceptions import HTTPException
+from starlette.requests import Request
+from starlette.responses import Response
+
+from raftchat.server.core.http import api
+from raftchat.server.core.http.api import Access, Handler
+from raftchat.server.core.http.paths import is_room
+from raftchat.server.core.services.services import Services
+
+PACKAGES = (
+    "raftchat.server.drivers.routes",
+    "raftchat.server.drivers.hooks",
+    "raftchat.server.drivers.websocket",
+    "raftchat.server.core.feeds",
+)
+"""Every module in these is imported at a worker's start."""
+ROOM_PATH = "/rooms/{room}"
+"""The busiest path. Its handlers bypass Starlette: they take `scope, receive, send, segment` instead of a request."""
+_FORM = b"multipart/form-data"
+
+
+def declared_routes() -> list[tuple[api.Route, Handler]]:
+    """All routes with their handlers, in order of priority."""
+    for package in PACKAGES:
+        for module in _modules_in(package):
+            import_module(module)
+    return sorted(api.ROUTES.values(), key=lambda declared: _priority(declared[0]))
+
+
+def _modules_in(package: str) -> Iterator[str]:
+    for module in pkgutil.iter_modules(import_module(package).__path__, f"{package}."):
+        yield from _modules_in(module.name) if module.ispkg else [module.name]
+
+
+def _priority(route: api.Route) -> tuple[list[tuple[bool, str]], str]:
+    return [(segment.startswith("{"), segment) for segment in route.path.split("/")], route.method
+
+
+class Resource:
+    """The routes of one path."""
+
+    def __init__(self, routes: list[api.Route], handlers: dict[str, Handler]) -> None:
+        self.path, self.access = routes[0].path, routes[0].access
+        if any(route.access is not self.access for route in routes):
+            raise ValueError(f"The methods of {self.path} differ in `access`")
+        self.routes = {route.method: route for route in routes}
+        self.handlers = handlers | ({"HEAD": handlers["GET"]} if "GET" in handlers else {})
+        self.body_types = {name.encode() for route in routes if route.body for name in route.body["content"]}
+        self.extra_slashes = any(route.extra_slashes for route in routes)
+        methods = api.METHODS if any(route.exclusive for route in routes) else handlers
+        self.starlette_route = routing.Route(self.path, self._handle, methods=methods)
+
+    async def _handle(self, request: Request) -> Response:
+        if request.method not in self.handlers:
+            raise HTTPException(405)
+        response: Response = await self.handlers[request.method](request)
+        return response
+
+
+class Router:
+    """One worker's routes."""
+
+    def __init__(self, services: Services, *instances: object) -> None:
+        """`instances`: of the handlers' classes that need more than `services`."""
+        self._services = services
+        self._instances = {type(instance): instance for instance in instances}
+        routes: dict[str, list[api.Route]] = {}
+        handlers: dict[str, dict[str, Handler]] = {}
+        for route, handler in declared_routes():
+            routes.setdefault(route.path, []).append(route)
+            handlers.setdefault(route.path, {})[route.method] = self._bind(handler)
+        resources = {path: Resource(routes[path], handlers[path]) for path in routes}
+        self.room = resources.pop(ROOM_PATH)
+        self.others = list(resources.values())
+        """In order of priority."""
+        special = [resource for resource in self.others if resource.access is not Access.USUAL]
+        self._access_by_path = {each.path.encode(): each.access for each in special if "{" not in each.path}
+        self.before_factor = {
+            (method, each.path.encode())
+            for each in self.others
+            for method, route in each.routes.items()
+            if route.before_factor
+        }
+        """Method and raw path of the routes with `Route.before_factor`."""
+        self._access_by_pattern = [(_pattern(each.path), each.access) for each in special if "{" in each.path]
+
+    def _bind(self, handler: Handler) -> Handler:
+        class_name = handler.__qualname__.rpartition(".")[0]
+        if not class_name:
+            return partial(handler, self._services)
+        owner = getattr(sys.modules[handler.__module__], class_name)
+        if owner not in self._instances:
+            self._instances[owner] = owner(self._services)
+        return partial(handler, self._instances[owner])
+
+    def find(self, path: bytes) -> Resource | None:
+        """The first resource that matches a raw path, whatever the method."""
+        if is_room(path):
+            return self.room
+        text = path.decode("latin-1")
+        return next((each for each in self.others if each.starlette_route.path_regex.match(text)), None)
+
+    def is_upload(self, path: bytes, media_type: bytes) -> bool:
+        """Whether the path accepts a file in a body of this media type: raw bytes of any type, or a form."""
+        declared = resource.body_types if (resource := self.find(path)) is not None else set()
+        return b"application/octet-stream" in declared or (media_type == _FORM and _FORM in declared)
+
+    def also_reads(self, method: str, path: bytes) -> bool:
+        """`Route.also_reads` of the route that takes this request."""
+        resource = self.find(path)
+        return resource is not None and method in resource.routes and resource.routes[method].also_reads
+
+    def access(self, path: bytes) -> Access:
+        """The access rule of a raw path. Every request asks, so this does not try all routes as `find` does."""
+        for pattern, access in self._access_by_pattern:
+            if pattern.fullmatch(path):
+                return access
+        return self._access_by_path.get(path, Access.USUAL)
+
+
+def _pattern(path: str) -> re.Pattern[bytes]:
+    """Also matches if a parameter is empty: such a request gets its 404 without a login."""
+    return re.compile(re.sub(r"{\w+}", "[^/]*", re.sub(r"{\w+:path}", ".*", path)).encode())

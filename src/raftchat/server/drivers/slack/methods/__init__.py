@@ -1,0 +1,33 @@
+"""The methods of Slack's Web API. Importing a module declares its methods (`calls.py`)."""
+
+from raftchat.server.drivers.slack.methods import (
+    agents,
+    apps,
+    chat,
+    conversations,
+    dnd,
+    ephemeral,
+    files,
+    history,
+    reactions,
+    scheduled,
+    team,
+    users,
+    views,
+)
+
+__all__ = [
+    "agents",
+    "apps",
+    "chat",
+    "conversations",
+    "dnd",
+    "ephemeral",
+    "files",
+    "history",
+    "reactions",
+    "scheduled",
+    "team",
+    "users",
+    "views",
+]

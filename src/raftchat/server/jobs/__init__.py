@@ -1,0 +1,1 @@
+"""The jobs run by themselves, without a request. They may import `core/`, but no driver."""

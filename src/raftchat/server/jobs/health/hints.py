@@ -1,0 +1,174 @@
+"""Finds the hints of health: advice that does not change the verdict, and of which nobody gets a notice."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from itertools import combinations, pairwise
+from math import ceil
+from typing import Annotated
+
+from raftchat.datadir.last_backup import UPGRADE_BACKUP_OLD_DAYS
+from raftchat.server.core.http.shape import Rule, Shape
+from raftchat.server.core.services.setbacks import Work
+from raftchat.server.jobs.health.facts import COPY_AGE_MAX_INTERVALS, Facts
+
+DISMISSIBLE_RULE = Rule("Whether `POST /team/health/dismiss` takes its code.")
+_ROUND_TRIPS_MIN, _ROUND_TRIPS_ADVISED = 10, 12
+"""The election timeout, in round trips. The advice has a margin, so that the hint does not come back."""
+
+
+class HealthHint(Shape):
+    code: Annotated[
+        str,
+        Rule(
+            "`no_backup`; `backups_on_same_disk`: a single server has no copy elsewhere; `no_notices`: nobody can be"
+            " told of problems; `no_alarm`: nobody would be told of an outage; `options_differ`: members differ in"
+            " options that should be equal; `proxy_misconfigured`: a proxy does not fit `--trusted-proxies`;"
+            " `restart_needed`: a member runs a Python or OpenSSL that was updated since;"
+            " `clock_not_synchronized`: no time service keeps any member's clock; `metrics_public`: a public URL serves"
+            " `/metrics`; `election_timeout_short`: the voters are too far apart for `--election-timeout`;"
+            " `old_upgrade_backup`: a member keeps an old backup from before an upgrade. Later versions may add more."
+        ),
+    ]
+    detail: str
+    remedy: str
+    dismissible: Annotated[bool, DISMISSIBLE_RULE]
+
+
+def hints(facts: Facts, auth: str) -> Iterator[HealthHint]:
+    """Yield the hints that hold and were not dismissed. `auth`: the mode that is in force."""
+    if not facts.kept_backups and facts.config.backup_overdue_ms:
+        detail = "This cluster has no backup yet."
+        if facts.backups:
+            detail = "The last backup may be lost: it was deleted, or its node was removed or has a new directory."
+        remedy = "The installed service makes one each night. Otherwise start a node with `--backup-dir FOLDER`."
+        yield HealthHint("no_backup", detail, remedy, False)
+    if _is_all_on_one_disk(facts) and "backups_on_same_disk" not in facts.state.dismissals.hints:
+        yield HealthHint(
+            "backups_on_same_disk",
+            "The backups are on the same disk as the chat, so both are lost if that disk fails.",
+            "Copy them to another machine with `--after-backup COMMAND`. If you do that by other means, run "
+            "`raft-chat dismiss backups_on_same_disk`.",
+            True,
+        )
+    if _would_miss_outage(facts) and "no_alarm" not in facts.state.dismissals.hints:
+        yield HealthHint(
+            "no_alarm",
+            "If the chat stops, no administrator's device and no monitor is told.",
+            "Turn on notifications on your phone, and set `--ping-url`. If a monitor asks `/team/check`, run "
+            "`raft-chat dismiss no_alarm`.",
+            True,
+        )
+    yield from _options(facts)
+    yield from _proxy(facts)
+    yield from _clock(facts)
+    yield from _metrics(facts)
+    yield from _election_timeout(facts)
+    yield from _upgrade_backups(facts)
+    if outdated := [each for each in facts.status.members if each.replaced_code]:
+        detail = " ".join(f"Node {each.id} still runs the old {each.replaced_code}." for each in outdated)
+        yield HealthHint("restart_needed", detail, "Run `raft-chat restart` there, to load the system's update.", False)
+    if not facts.state.accounts.admins:
+        detail = "There is no administrator who could be told of problems."
+        yield HealthHint("no_notices", detail, "Open the setup link in the node's log.", False)
+    elif auth == "open":
+        detail = "With --auth open there are no direct messages, so administrators are not told of problems."
+        yield HealthHint("no_notices", detail, "Restart the nodes with `--auth optional` or `--auth required`.", False)
+
+
+def _options(facts: Facts) -> Iterator[HealthHint]:
+    """Yield a hint if the members that report their shared options differ in one."""
+    members = facts.status.members
+    shared = {each.id: each.options.shared_digests for each in members if each.options and each.options.shared}
+    for (node, own), (other, theirs) in pairwise(shared.items()):
+        if flags := [flag for flag, digest in own.items() if theirs.get(flag, digest) != digest]:
+            detail = f"Nodes {node} and {other} differ in {', '.join(flags)}, so the chat depends on which one answers."
+            remedy = "Give all nodes the same values, and run `raft-chat restart`."
+            yield HealthHint("options_differ", detail, remedy, False)
+            return
+
+
+def _proxy(facts: Facts) -> Iterator[HealthHint]:
+    if setback := next((each for each in facts.setbacks if each.work == Work.PROXY), None):
+        yield HealthHint(
+            "proxy_misconfigured",
+            f"On node {setback.node}, {setback.reason}.",
+            "If that is your proxy, let it set `X-Forwarded-For`, list it in `--trusted-proxies`, and run "
+            "`raft-chat restart`.",
+            False,
+        )
+
+
+def _clock(facts: Facts) -> Iterator[HealthHint]:
+    """Yield a hint if no member's clock is synchronized. If one is, `clocks_apart` reports those that drift."""
+    members = facts.status.members
+    is_adrift = members and all(each.clock_unsynchronized for each in members)
+    if is_adrift and "clock_not_synchronized" not in facts.state.dismissals.hints:
+        clocks = "this server's clock" if len(members) == 1 else "the servers' clocks"
+        yield HealthHint(
+            "clock_not_synchronized",
+            f"No time service keeps {clocks}, so messages may be misdated, and expire at the wrong time.",
+            "Run `timedatectl set-ntp true`. If that is not supported, first install the package `systemd-timesyncd`. "
+            "If the time is kept by other means, run `raft-chat dismiss clock_not_synchronized`.",
+            True,
+        )
+
+
+def _metrics(facts: Facts) -> Iterator[HealthHint]:
+    urls = [f"{route.target}/metrics" for route in facts.routes if route.serves_metrics]
+    if urls and "metrics_public" not in facts.state.dismissals.hints:
+        yield HealthHint(
+            "metrics_public",
+            f"The chat's metrics can be read without a login at {' and '.join(urls)}.",
+            "Let a proxy refuse `/metrics`; the nodes look again within ten minutes. If strangers cannot get there, "
+            "run `raft-chat dismiss metrics_public`.",
+            True,
+        )
+
+
+def _election_timeout(facts: Facts) -> Iterator[HealthHint]:
+    """Yield a hint if two voters are too far apart. Of their two measurements, the shorter counts."""
+    measured = []
+    for one, other in combinations(facts.status.voters, 2):
+        both = one.round_trips_ms.get(str(other.id)), other.round_trips_ms.get(str(one.id))
+        measured.append((min((each for each in both if each is not None), default=0), one.id, other.id))
+    trip_ms, first, second = max(measured, default=(0, 0, 0))
+    if _ROUND_TRIPS_MIN * trip_ms > facts.config.election_timeout_ms:
+        yield HealthHint(
+            "election_timeout_short",
+            f"A round trip between nodes {first} and {second} takes at least {trip_ms} ms, so a short delay can start "
+            "a needless election.",
+            f"Give all nodes `--election-timeout {ceil(_ROUND_TRIPS_ADVISED * trip_ms / 1000)}s`, and run "
+            "`raft-chat restart`.",
+            False,
+        )
+
+
+def _upgrade_backups(facts: Facts) -> Iterator[HealthHint]:
+    if keeping := [each for each in facts.status.members if each.old_upgrade_backups]:
+        where = " ".join(f"Node {each.id} still has {each.old_upgrade_backups}." for each in keeping)
+        yield HealthHint(
+            "old_upgrade_backup",
+            f"A backup from before an upgrade is over {UPGRADE_BACKUP_OLD_DAYS} days old, and holds the messages that "
+            f"were deleted since. {where}",
+            "Delete it, or move it elsewhere to keep it. This hint then ends by the next backup.",
+            False,
+        )
+
+
+def _would_miss_outage(facts: Facts) -> bool:
+    """Whether a chat with a public name has neither pings, nor a device of an administrator for the alarm."""
+    is_public = facts.config.domain or any(url.startswith("https://") for url in facts.config.public_urls)
+    if not (is_public and facts.state.accounts.admins) or any(each.ping.configured for each in facts.status.members):
+        return False
+    return not facts.state.push.of_administrators(facts.state, facts.now_ms)
+
+
+def _is_all_on_one_disk(facts: Facts) -> bool:
+    if len(facts.status.members) != 1:
+        return False
+    (member,) = facts.status.members
+    if not member.backup.same_disk or member.offsite.failed_ms or facts.offsite.lost:  # These are problems already.
+        return False
+    elsewhere_ms = max(member.backup.other_disk_ms, member.offsite.time_ms)
+    return member.backup.time_ms - elsewhere_ms > COPY_AGE_MAX_INTERVALS * facts.config.backup_interval_ms

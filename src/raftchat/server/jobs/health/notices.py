@@ -1,0 +1,58 @@
+"""Writes a notice about the cluster's problems, and posts it to each administrator in a direct room."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from raftchat.chat.accounts.accounts import Account
+from raftchat.chat.conversation.escaping import as_sentence
+from raftchat.chat.health import OpenProblem
+from raftchat.chat.messages.message import encode_post
+from raftchat.server.core.actions.telling import SENDER, post_once, sender_account
+from raftchat.server.core.services.services import Services
+from raftchat.server.core.services.wording import Markdown, load_catalog_for
+from raftchat.server.jobs.health import frames
+from raftchat.server.jobs.health.facts import Finding, format_time
+from raftchat.server.jobs.health.report import Assessment
+
+_TEXT_MAX_BYTES = 16_000
+
+
+def notice_text(
+    assessment: Assessment, new: Sequence[Finding], lasting: Sequence[Finding], ended: Sequence[OpenProblem]
+) -> str:
+    """Write a notice, whose beginning is what a phone shows. Details are escaped: they may quote names and errors."""
+    words, parts = frames.STORED, []
+    for each in new:
+        frame = frames.critical if each.is_critical else frames.warning
+        parts.append(f"{frame(words, as_sentence(each.detail))}\n{each.remedy}")
+    for each in lasting:
+        since = format_time(assessment.onsets[each.id])
+        parts.append(f"{frames.unresolved(words, since, as_sentence(each.detail))}\n{each.remedy}")
+    parts += [frames.resolved(words, as_sentence(each.detail)) for each in ended]
+    if not assessment.findings and len(ended) == len(assessment.facts.state.health.open):
+        parts.append(frames.healthy(words))
+    elif any(each.code.startswith("member_") for each in (*new, *lasting)) and not assessment.facts.survives:
+        parts.append(frames.no_spare_node(words))
+    kept = list(parts)
+    while len("\n\n".join(kept).encode()) > _TEXT_MAX_BYTES:
+        kept.pop()
+    return "\n\n".join(kept if kept == parts else [*kept, frames.shortened(words)])
+
+
+async def deliver(services: Services, text: str, label: str) -> None:
+    """Post as the cluster's sender. A second call with the same `label` within a day posts nothing. Raises Problem."""
+    sender = await sender_account(services)
+    for admin in _administrators(services):
+        translated = frames.translate(Markdown(await load_catalog_for(services.replica.state, admin.id)), text)
+        await post_once(services, {sender.id, admin.id}, encode_post(sender.name, translated), label)
+
+
+async def deliver_without_sender(services: Services, text: str, label: str) -> None:
+    """`deliver` below the feature level that has a sender. It posts like a hook into each administrator's own notes."""
+    for admin in _administrators(services):
+        await post_once(services, {admin.id}, encode_post(f"{SENDER} (health)", text, {"Hook": {"ID": 0}}), label)
+
+
+def _administrators(services: Services) -> list[Account]:
+    return [account for account in services.replica.state.accounts.by_id.values() if account.is_admin]
