@@ -39,7 +39,7 @@ from raftchat.chat.files import commands as files
 from raftchat.chat.files.attachments import THUMBNAIL_LEVEL, attachment
 from raftchat.chat.hooks import commands as hooks
 from raftchat.chat.links.state import SetLinkPreviews
-from raftchat.chat.messages import leftovers, saved
+from raftchat.chat.messages import orphans, saved
 from raftchat.chat.messages.message import GUEST_LEVEL, MEMBERS_LEVEL, encode_post
 from raftchat.chat.offsite import NoteOffsite
 from raftchat.chat.retention.policy import Policy
@@ -242,7 +242,7 @@ class FullStory(Story):
             commands.set_retention(key, policy),
             commands.set_retention(b"", Policy(max_rooms=3, max_file_bytes=25), if_unset=pick((True, False))),
             files.note_upload(attachment(pick("123") * 64, TEXT, 10), DAY_MS),
-            leftovers.forget_leftovers(self.state.applied_time_ms + DAY_MS),
+            orphans.forget_leftovers(self.state.applied_time_ms + DAY_MS),
             ChangeSettings(pick((None, "", "ü")), pick((None, False)), pick(MAYBE)).command(key),
         ]
         if len(people) > 1 or level >= direct.NOTES_LEVEL:

@@ -13,7 +13,7 @@ import pytest
 
 from raftchat import __version__, _log
 from raftchat.chat.feature_level import KIND_LEVEL
-from raftchat.cli import node_process, systemd, turns
+from raftchat.cli import node_process, restart_turns, systemd
 from raftchat.cli.package import __main__ as steps
 from raftchat.cli.package import data, units, upgrade, versions
 from raftchat.cli.package.versions import CURRENT, NEXT
@@ -77,7 +77,7 @@ def server(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Server:
     monkeypatch.setattr(systemd, "show", lambda unit, name: server.state.get(name, ""))
     monkeypatch.setattr(node_process, "find", lambda data_dir: None)
     monkeypatch.setattr(units, "written_by", server.written_by)
-    monkeypatch.setattr(turns, "restart_in_turn", server.restart_in_turn)
+    monkeypatch.setattr(restart_turns, "restart_in_turn", server.restart_in_turn)
     monkeypatch.setattr(data, "back_up", lambda _, python, __: server.events.append(f"backup {Path(python).parts[-3]}"))
     return server
 
@@ -98,9 +98,9 @@ def test_node_that_was_stopped_just_as_it_got_its_turn_is_not_started(server: Se
 def test_switch_is_taken_back_if_no_restart_follows(server: Server, monkeypatch: pytest.MonkeyPatch) -> None:
     def lose_the_turn(data_dir: str, **given: Any) -> None:
         server.restart_in_turn(data_dir, **given)
-        raise turns.RestartFailed("the version has failed elsewhere")
+        raise restart_turns.RestartFailed("the version has failed elsewhere")
 
-    monkeypatch.setattr(turns, "restart_in_turn", lose_the_turn)
+    monkeypatch.setattr(restart_turns, "restart_in_turn", lose_the_turn)
     assert steps.main("upgrade") == steps.FAILED
     assert (versions.linked(CURRENT), server.unit.read_text()) == (server.old, unit_of(server.old.name))
 
@@ -180,9 +180,9 @@ def test_failed_upgrade_names_a_way_back_that_fits_the_data(
 ) -> None:
     def end_after_the_restart(data_dir: str, **given: Any) -> None:
         server.raise_level(level)
-        raise turns.NotReady("The node has ended.")
+        raise restart_turns.NotReady("The node has ended.")
 
-    monkeypatch.setattr(turns, "restart_in_turn", end_after_the_restart)
+    monkeypatch.setattr(restart_turns, "restart_in_turn", end_after_the_restart)
     assert steps.main("upgrade") == steps.FAILED
     assert way_back in " ".join(capsys.readouterr().err.split())
 
@@ -220,6 +220,6 @@ def test_backups_of_two_versions_stay_and_a_failed_one_removes_none(server: Serv
 def test_turn_names_the_version_without_its_build(server: Server, monkeypatch: pytest.MonkeyPatch) -> None:
     """Otherwise a server of another architecture would follow a version that has failed."""
     asked: dict[str, Any] = {}
-    monkeypatch.setattr(turns, "restart_in_turn", lambda data_dir, **given: asked.update(given))
+    monkeypatch.setattr(restart_turns, "restart_in_turn", lambda data_dir, **given: asked.update(given))
     steps.main("upgrade")
     assert (asked["version"], asked["folder"]) == ("2.0.0", str(server.new))

@@ -9,7 +9,7 @@ import click
 import pytest
 
 from raftchat.cli import node_process
-from raftchat.cli.turns import NotReady, RestartFailed, ask_node, restart_in_turn
+from raftchat.cli.restart_turns import NotReady, RestartFailed, ask_node, restart_in_turn
 from raftchat.config import FEATURE_LEVEL
 from tests import released
 from tests.support.nodes.administrator import Admin

@@ -19,10 +19,10 @@ from raftchat.chat.hooks.commands import create_hook
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms.access_commands import RoomRole, remove_member
 from raftchat.chat.rooms.direct import open_direct
-from raftchat.chat.rooms.people import people_seen_by
 from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.rooms.topics import set_topic
 from raftchat.chat.rooms.trash import TrashRoom
+from raftchat.chat.rooms.visibility import people_seen_by
 from raftchat.chat.schedule.commands import Add, Content, Fail, Stop
 from raftchat.chat.schedule.repeat import Repeat
 from raftchat.chat.team.commands import invite, set_closed

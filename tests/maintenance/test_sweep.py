@@ -14,7 +14,7 @@ from raftchat.chat.commands import KIND_POST, Command, remove_room
 from raftchat.chat.conversation.commands import react
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.files.commands import note_upload
-from raftchat.chat.messages import leftovers
+from raftchat.chat.messages import orphans
 from raftchat.chat.messages.message import encode_post
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms.my_rooms import KIND_CREATE_ROOM
@@ -50,7 +50,7 @@ def wait(store: Store, duration_ms: float) -> None:
 def store(tmp_path: Path) -> Store:
     """Has two snapshots, and an active segment that is mostly live whatever a test removes."""
     store = open_store(tmp_path, CONFIG)
-    do(store, raise_level(leftovers.LEVEL))
+    do(store, raise_level(orphans.LEVEL))
     for _ in range(2):
         store.fill("stays")
         store.rounds(2)
@@ -261,13 +261,13 @@ def test_nothing_is_forgotten_below_feature_level_3(tmp_path: Path) -> None:
     file_name(store)()
     wait(store, 5 * GRACE_MS)
     assert store.state.files.unshown_uploads()
-    assert leftovers.KIND_FORGET not in [command.kind for command in store.owner.proposed]
+    assert orphans.KIND_FORGET not in [command.kind for command in store.owner.proposed]
 
 
 def test_the_upload_of_a_message_that_is_shown_or_was_just_deleted_is_not_forgotten(store: Store) -> None:
     remove = file_name(store)
     wait(store, 3 * GRACE_MS)
-    do(store, leftovers.forget_leftovers(2**62))
+    do(store, orphans.forget_leftovers(2**62))
     remove()
     wait(store, 0.99 * GRACE_MS)
     assert [upload.name for upload in store.state.files.uploads.all_posted()] == [MARKER]

@@ -27,7 +27,7 @@ from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.team import commands as team_commands
 from raftchat.ipc.file_requests import PIECE_MAX_BYTES
 from raftchat.server.core.services.link.raft_link import RaftLink
-from raftchat.server.drivers.routes import people
+from raftchat.server.drivers.routes import directory
 from raftchat.server.drivers.slack import ids as slack_ids
 from tests.support.rest import bearer
 from tests.support.server import changes
@@ -351,7 +351,7 @@ def test_a_search_shows_no_message_that_was_deleted_after_it_was_found(scene: Sc
 
 
 def test_the_list_of_accounts_is_not_shown_after_a_demotion(scene: Scene, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(people, "_STEP", 2)
+    monkeypatch.setattr(directory, "_STEP", 2)
     with during(scene.worker, Wait.TIME_SLICE, scene.change("demotion", "ada")):
         assert code_of(scene.send("ada", "GET /users")) == "admin_only"
 

@@ -18,10 +18,10 @@ from raftchat.chat.state import ChatState
 from raftchat.chat.team.commands import set_closed
 from raftchat.ipc.frames import Refusal
 from raftchat.server.core.http.problems import Problem
-from raftchat.server.core.services.setbacks import Setbacks, Work
+from raftchat.server.core.services.job_failures import Setbacks, Work
 from raftchat.server.jobs.health import notices
 from raftchat.server.jobs.health.checks import CODES
-from raftchat.server.jobs.health.onsets import Onsets
+from raftchat.server.jobs.health.first_seen import Onsets
 from raftchat.server.jobs.timer.timer import Timer
 from tests.support.repository import ROOT
 from tests.support.server.clock import time_passes
@@ -603,7 +603,7 @@ def test_the_manual_has_every_code():
 def test_a_setback_is_forgotten_when_its_worker_stops_repeating_it(team, monkeypatch):
     team.worker.call(lambda: team.worker.server._signals.received(b'["setback","port 80",2,"it is taken"]'))
     assert team.problems() == [("port_closed", 2)]
-    monkeypatch.setattr("raftchat.server.core.services.setbacks._HEARD_AGE_MAX_S", 0)
+    monkeypatch.setattr("raftchat.server.core.services.job_failures._HEARD_AGE_MAX_S", 0)
     assert team.problems() == []
 
 

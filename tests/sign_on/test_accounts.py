@@ -14,8 +14,8 @@ from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role
 from raftchat.chat.accounts.profiles import SetProfile, set_profile
 from raftchat.chat.accounts.reset_links import create_link
 from raftchat.config import Config
+from raftchat.server.drivers.oidc.claims import Person
 from raftchat.server.drivers.oidc.failures import Failed
-from raftchat.server.drivers.oidc.people import Person
 from raftchat.server.drivers.oidc.provider import GOOGLE, Claims
 from tests.support.rest import bearer
 from tests.support.server.people import PASSWORD, member, register

@@ -13,7 +13,7 @@ import pytest
 from raftchat.chat.accounts import account_commands, renewals
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role
 from raftchat.chat.events import Restored
-from raftchat.server.core.services.setbacks import Setbacks
+from raftchat.server.core.services.job_failures import Setbacks
 from raftchat.server.drivers.oidc import refreshing
 from tests.support.server.sign_on import Office, code_of, who
 from tests.support.stand_ins.oidc_provider import DISCOVERY, SECRET, answer

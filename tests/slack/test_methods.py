@@ -12,7 +12,7 @@ import pytest
 
 from raftchat.chat.accounts.account_commands import register
 from raftchat.chat.commands import RoomTrim, trim_json, trim_rooms
-from raftchat.chat.messages.leftovers import forget_leftovers
+from raftchat.chat.messages.orphans import forget_leftovers
 from raftchat.chat.team.emoji import SetEmoji
 from raftchat.chat.team.groups import set_group
 from raftchat.server.drivers.slack import shapes

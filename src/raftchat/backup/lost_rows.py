@@ -46,7 +46,7 @@ def salvage_rows(
 
 @dataclass
 class _Remains:
-    """Implements `chat/remains.py`."""
+    """Implements `chat/salvage.py`."""
 
     table: Table
     has_gaps: bool

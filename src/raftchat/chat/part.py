@@ -27,7 +27,7 @@ from raftchat.chat.dead_rows import DeadRows
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import IN_STEPS, OF_EVERY_PART, Exported, MessageDeleted
 from raftchat.chat.journal import Journal
-from raftchat.chat.remains import Remains
+from raftchat.chat.salvage import Remains
 from raftchat.config import FEATURE_LEVEL_FIRST
 from raftchat.table.table import Table
 

@@ -19,7 +19,7 @@ from raftchat.chat.accounts.alerts import Alerts
 from raftchat.chat.accounts.assistants import Assistants
 from raftchat.chat.accounts.externals import Externals
 from raftchat.chat.accounts.factors import Factors
-from raftchat.chat.accounts.makers import Makers
+from raftchat.chat.accounts.grantors import Makers
 from raftchat.chat.accounts.profiles import Profiles
 from raftchat.chat.accounts.purges import Purges
 from raftchat.chat.accounts.renewals import Renewals
@@ -54,8 +54,8 @@ from raftchat.chat.join_tokens import JoinTokens
 from raftchat.chat.journal import Journal
 from raftchat.chat.links.state import LinkPreviews
 from raftchat.chat.long_json import LongObject, dumps
-from raftchat.chat.messages.leftovers import Leftovers
 from raftchat.chat.messages.message_edits import Changes
+from raftchat.chat.messages.orphans import Leftovers
 from raftchat.chat.messages.saved import Saved
 from raftchat.chat.offsite import OffsiteCopies
 from raftchat.chat.part import Handle, Part, TablePart

@@ -1,4 +1,4 @@
-"""`raft-chat restart`: restarts this machine's node when the cluster can spare it. See `cli/turns.py`."""
+"""`raft-chat restart`: restarts this machine's node when the cluster can spare it. See `cli/restart_turns.py`."""
 
 from __future__ import annotations
 
@@ -9,8 +9,8 @@ import click
 from raftchat.cli import api, installed, node_process, output, systemd
 from raftchat.cli.node_options import existing_data_dir
 from raftchat.cli.param_types import Age, GivenPath, Number
+from raftchat.cli.restart_turns import ask_node, restart_in_turn
 from raftchat.cli.settings import option
-from raftchat.cli.turns import ask_node, restart_in_turn
 from raftchat.datadir.files import free_bytes
 
 _NEEDING_A_BLOCK = "0.5."

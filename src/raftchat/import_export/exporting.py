@@ -24,7 +24,7 @@ from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.errors import EntryFailed, NewerState
 from raftchat.chat.events import AccountExported, Exported, MessageExported, RoomExported, TeamExported
 from raftchat.chat.messages.rendering import render_messages
-from raftchat.chat.rooms.people import people_seen_by
+from raftchat.chat.rooms.visibility import people_seen_by
 from raftchat.chat.state import ChatState
 from raftchat.common.units import TIME_MAX_MS, rfc3339
 from raftchat.datadir.errors import CorruptFile, StorageError

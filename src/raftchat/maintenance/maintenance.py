@@ -31,7 +31,7 @@ from raftchat.maintenance.interfaces import (
     Segment,
     StoredSnapshot,
 )
-from raftchat.maintenance.leftovers import Leftovers
+from raftchat.maintenance.orphans import Leftovers
 from raftchat.maintenance.reclaim import Reclaim
 from raftchat.maintenance.repairs import Repairs
 from raftchat.maintenance.retention import Retention

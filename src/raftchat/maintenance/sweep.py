@@ -27,7 +27,7 @@ from raftchat.chat.feature_level import KIND_LEVEL
 from raftchat.chat.health import KIND_HEALTH
 from raftchat.chat.hooks.commands import KIND_DELIVERIES
 from raftchat.chat.join_tokens import KIND_JOIN_TOKEN
-from raftchat.chat.messages.leftovers import KIND_FORGET
+from raftchat.chat.messages.orphans import KIND_FORGET
 from raftchat.chat.rooms.access_commands import KIND_ACCESS
 from raftchat.chat.rooms.direct import KIND_DIRECT
 from raftchat.chat.rooms.my_rooms import KIND_CREATE_ROOM, KIND_MARKS

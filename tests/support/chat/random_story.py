@@ -23,7 +23,7 @@ from raftchat.chat.files import commands as files
 from raftchat.chat.files.attachments import attachment
 from raftchat.chat.files.tickets import NoteTicket
 from raftchat.chat.hooks import commands as hooks
-from raftchat.chat.messages import leftovers, saved
+from raftchat.chat.messages import orphans, saved
 from raftchat.chat.messages.message import encode_post
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms import access_commands as access
@@ -169,7 +169,7 @@ class Story:
             sign_on.LogIn(person).command(),
             sign_on.Continue(person, True, pick((True, False)), session=(account, self.session)).command(),
             sign_on.unlink(account, by),
-            leftovers.forget_leftovers(self.state.applied_time_ms),
+            orphans.forget_leftovers(self.state.applied_time_ms),
         ]
 
     def _attention(self) -> list[Command]:

@@ -32,9 +32,9 @@ from raftchat.chat.keyspaces import Space
 from raftchat.chat.long_json import in_order
 from raftchat.chat.messages.message import members_of
 from raftchat.chat.part import TablePart, command, on
-from raftchat.chat.remains import Remains
 from raftchat.chat.rooms.my_rooms import Left, RecordChanged
 from raftchat.chat.rooms.rooms import Replied
+from raftchat.chat.salvage import Remains
 from raftchat.chat.values import Natural, Omittable, Positive, Requested
 from raftchat.table.table import Table
 

@@ -24,7 +24,7 @@ from raftchat.chat.dead_rows import DeadRows
 from raftchat.chat.events import OF_EVERY_PART, AccountDeleted, Restored
 from raftchat.chat.journal import Journal
 from raftchat.chat.part import TablePart, on
-from raftchat.chat.remains import Remains
+from raftchat.chat.salvage import Remains
 from raftchat.chat.values import Positive
 from raftchat.table.table import Table
 

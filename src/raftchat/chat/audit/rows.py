@@ -18,7 +18,7 @@ import orjson
 
 from raftchat.chat.audit.record import AuditRecord
 from raftchat.chat.keyspaces import Space
-from raftchat.chat.remains import Remains
+from raftchat.chat.salvage import Remains
 from raftchat.table.keyspace import Keyspace
 from raftchat.table.table import Table
 

@@ -39,7 +39,7 @@ from raftchat.chat.events import (
 from raftchat.chat.journal import Journal
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.rooms.my_rooms import RoomCreated
-from raftchat.chat.rooms.people import is_in_room
+from raftchat.chat.rooms.visibility import is_in_room
 from raftchat.chat.values import Digest, Natural, Positive, Value
 
 if TYPE_CHECKING:

@@ -34,10 +34,10 @@ from raftchat.chat.journal import Journal
 from raftchat.chat.kept_json import kept_json
 from raftchat.chat.keyspaces import Space
 from raftchat.chat.long_json import in_order
-from raftchat.chat.messages.leftovers import Forgetting
+from raftchat.chat.messages.orphans import Forgetting
 from raftchat.chat.part import TablePart, command, on
-from raftchat.chat.remains import Remains
 from raftchat.chat.rooms.rooms import Replied
+from raftchat.chat.salvage import Remains
 from raftchat.table.table import Table
 
 if TYPE_CHECKING:

@@ -33,11 +33,11 @@ from raftchat.chat.files.references import LINK_POSITION, References
 from raftchat.chat.files.uploads import GUESTS, WAITING_MAX, Upload, Uploads
 from raftchat.chat.journal import Journal
 from raftchat.chat.keyspaces import Space
-from raftchat.chat.messages.leftovers import Forgetting
+from raftchat.chat.messages.orphans import Forgetting
 from raftchat.chat.part import TablePart, command, on
-from raftchat.chat.remains import Remains
 from raftchat.chat.retention.policies import PolicyChanged
 from raftchat.chat.rooms.rooms import RichPost
+from raftchat.chat.salvage import Remains
 from raftchat.table.table import Table
 
 if TYPE_CHECKING:

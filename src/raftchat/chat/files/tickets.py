@@ -23,7 +23,7 @@ from raftchat.chat.events import (
 )
 from raftchat.chat.files.uploads import GUESTS
 from raftchat.chat.journal import Journal
-from raftchat.chat.messages.leftovers import Forgetting
+from raftchat.chat.messages.orphans import Forgetting
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.values import Digest, Filled, Requested
 

@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterator
 from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_POST, parse_change
 from raftchat.chat.keyspaces import Space
 from raftchat.chat.messages.change_rows import Change, ChangeRows
-from raftchat.chat.remains import Remains
+from raftchat.chat.salvage import Remains
 
 Totals = dict[bytes, tuple[int, int]]
 """By room key: how many messages are changed, and how many of these are deleted."""

@@ -34,9 +34,9 @@ from raftchat.chat.messages.change_rows import Change, ChangeRows
 from raftchat.chat.messages.change_salvage import Totals, lost_changes, remaining_changes
 from raftchat.chat.messages.edit_quotas import Quotas, Right, charged_to
 from raftchat.chat.part import TablePart, command, on
-from raftchat.chat.remains import Remains
 from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.rooms.room import Room
+from raftchat.chat.salvage import Remains
 from raftchat.table.table import Table
 
 if TYPE_CHECKING:

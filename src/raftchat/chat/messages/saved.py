@@ -23,7 +23,7 @@ from raftchat.chat.events import (
 from raftchat.chat.journal import Journal
 from raftchat.chat.keyspaces import Space
 from raftchat.chat.part import TablePart, command, on
-from raftchat.chat.remains import Remains
+from raftchat.chat.salvage import Remains
 from raftchat.chat.values import Positive, Requested
 from raftchat.table.keyspace import Keyspace
 from raftchat.table.table import Table

@@ -35,9 +35,9 @@ from raftchat.chat.journal import Journal
 from raftchat.chat.keyspaces import Space
 from raftchat.chat.long_json import element, in_order
 from raftchat.chat.part import TablePart, command, on
-from raftchat.chat.remains import Remains
 from raftchat.chat.rooms.record_rows import STORED_NOTIFY, Record, RecordRows
 from raftchat.chat.rooms.rooms import RoomAppeared
+from raftchat.chat.salvage import Remains
 from raftchat.chat.values import Filled, Natural, Omittable, Requested, Value, decode, encode
 from raftchat.table.table import Table
 

@@ -27,7 +27,7 @@ from raftchat.chat.journal import Journal
 from raftchat.chat.keyspaces import Space
 from raftchat.chat.long_json import in_order
 from raftchat.chat.part import TablePart, command, on
-from raftchat.chat.remains import Remains
+from raftchat.chat.salvage import Remains
 from raftchat.chat.values import Filled, Natural, Omittable, Positive, Requested
 from raftchat.table.keyspace import Keyspace
 from raftchat.table.table import Table

@@ -38,8 +38,8 @@ from raftchat.chat.keyspaces import Space
 from raftchat.chat.links.preview import if_linked, pictures_of
 from raftchat.chat.messages.saved import SavedChanged
 from raftchat.chat.part import TablePart, command, on
-from raftchat.chat.remains import Remains
 from raftchat.chat.rooms.rooms import RichPost
+from raftchat.chat.salvage import Remains
 from raftchat.chat.schedule.clock import TimePassed
 from raftchat.chat.schedule.commands import (
     KIND_SCHEDULE,

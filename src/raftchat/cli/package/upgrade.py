@@ -9,7 +9,7 @@ from pathlib import Path
 
 import click
 
-from raftchat.cli import node_process, output, systemd, turns
+from raftchat.cli import node_process, output, restart_turns, systemd
 from raftchat.cli.package import data, units, versions
 from raftchat.cli.package.versions import CURRENT, NEXT, PREVIOUS
 from raftchat.config import FEATURE_LEVEL
@@ -133,21 +133,21 @@ class Upgrade:
 
         level_before = data.feature_level(self._data_dir)
         try:
-            turns.restart_in_turn(
+            restart_turns.restart_in_turn(
                 self._data_dir,
                 version=self._number,
                 folder=str(self._target),
                 prepare=self._prepare,
                 before_restart=in_turn,
             )
-        except turns.NotReady as error:
+        except restart_turns.NotReady as error:
             way_back = "apt install --reinstall --allow-downgrades ./PREVIOUS-PACKAGE.deb"
             if self._old_python != systemd.package_python():
                 way_back = f"apt remove raft-chat && {Path(self._old_python).with_name('raft-chat')} service install"
             if data.feature_level(self._data_dir) > level_before:
                 way_back = f"The data has the new version's format by now. {data.ONLY_BY_BACKUP}"
             raise click.ClickException(f"{error.message}\nTo bring this node back:\n  {way_back}") from None
-        except turns.RestartFailed:
+        except restart_turns.RestartFailed:
             self._undo.close()  # A turn can expire between the switch and the restart.
             raise
 
@@ -165,7 +165,7 @@ class Upgrade:
         _reload_units()
 
     def _finish(self, outcome: str) -> None:
-        turns.forget_upgrade(self._data_dir)
+        restart_turns.forget_upgrade(self._data_dir)
         take_over_command()
         versions.unlink(PREVIOUS)
         versions.unlink(NEXT)

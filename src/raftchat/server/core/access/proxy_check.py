@@ -12,8 +12,8 @@ from starlette.types import Scope
 from raftchat.server.core.access.local_clients import is_loopback_origin
 from raftchat.server.core.http.host_and_tls import is_tls
 from raftchat.server.core.http.trusted_proxies import ForwardedClient, TrustedProxies
+from raftchat.server.core.services.job_failures import Setbacks, Work
 from raftchat.server.core.services.services import Services
-from raftchat.server.core.services.setbacks import Setbacks, Work
 
 
 def check_proxy(services: Services, scope: Scope) -> None:

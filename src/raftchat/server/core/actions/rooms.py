@@ -9,7 +9,7 @@ from raftchat.chat.bots import options
 from raftchat.chat.errors import Refused
 from raftchat.chat.rooms import direct, my_rooms, topics
 from raftchat.chat.rooms.access_commands import remove_member
-from raftchat.chat.rooms.people import is_in_room, takes_part
+from raftchat.chat.rooms.visibility import is_in_room, takes_part
 from raftchat.server.core.access.commits import commit_account_change, commit_change
 from raftchat.server.core.access.identity import require_current
 from raftchat.server.core.access.rights import auth_open, require_all_rooms, require_room, require_unarchived

@@ -53,7 +53,7 @@ from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.visibility import Login, is_external
 
 _RELEASED_ORDER = (
-    *("topics", "room_settings", "presence", "pictures", "team", "people"),
+    *("topics", "room_settings", "presence", "pictures", "team", "directory"),
     *("typing", "ephemeral", "inbox", "threads", "own_settings", "saved"),
 )
 """Modules, in the order in which releases send the frames of one moment. Other feeds follow by name."""

@@ -24,8 +24,8 @@ from raftchat.server.core.http.body import IS_UPLOAD, ClientGone, closing_header
 from raftchat.server.core.http.problems import Problem, refused_body
 from raftchat.server.core.http.query import whole_number
 from raftchat.server.core.http.rate_limits import address_key
+from raftchat.server.core.services.job_failures import Setbacks, Work
 from raftchat.server.core.services.services import Services
-from raftchat.server.core.services.setbacks import Setbacks, Work
 
 log = logging.getLogger(__name__)
 

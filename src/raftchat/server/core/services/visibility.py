@@ -13,7 +13,7 @@ from raftchat.chat.accounts.externals import ExternalChanged
 from raftchat.chat.rooms.access import AccessChanged
 from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.rooms.my_rooms import RecordChanged
-from raftchat.chat.rooms.people import participants, people_seen_by, takes_part
+from raftchat.chat.rooms.visibility import participants, people_seen_by, takes_part
 from raftchat.chat.state import ChatState
 from raftchat.server.core.services.applying.applied import Slice, Stage
 from raftchat.server.core.services.applying.replica import Replica

@@ -8,8 +8,8 @@ from msgspec import UNSET, UnsetType
 
 from raftchat.chat.accounts.account_commands import Role, SessionKind
 from raftchat.chat.accounts.accounts import Account, Session
+from raftchat.chat.accounts.grantors import UNKNOWN
 from raftchat.chat.accounts.logins import lacks_factor, login_of
-from raftchat.chat.accounts.makers import UNKNOWN
 from raftchat.chat.state import ChatState
 from raftchat.server.core.http import api
 from raftchat.server.core.http.shape import Rule, Shape

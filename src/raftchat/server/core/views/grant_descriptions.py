@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from raftchat.chat.accounts.accounts import Account, Means, Session
-from raftchat.chat.accounts.makers import UNKNOWN, Made
+from raftchat.chat.accounts.grantors import UNKNOWN, Made
 from raftchat.chat.addresses import target_of
 from raftchat.languages.catalog import Catalog
 

@@ -11,7 +11,7 @@ from typing import Annotated
 
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, LOOPBACK, MAKERS_LEVEL, Role, SessionKind
 from raftchat.chat.accounts.accounts import Account, Means
-from raftchat.chat.accounts.makers import Made, token_of
+from raftchat.chat.accounts.grantors import Made, token_of
 from raftchat.chat.state import ChatState
 from raftchat.common.units import rfc3339
 from raftchat.languages.catalog import ENGLISH, Catalog

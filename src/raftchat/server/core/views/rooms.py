@@ -10,8 +10,8 @@ from raftchat.chat.accounts.accounts import Account, Session
 from raftchat.chat.attention.rule import notify_in
 from raftchat.chat.kept_json import kept_json
 from raftchat.chat.rooms.my_rooms import LEVEL
-from raftchat.chat.rooms.people import is_in_room
 from raftchat.chat.rooms.room import Room
+from raftchat.chat.rooms.visibility import is_in_room
 from raftchat.server.core.services.link.pending import rfc3339
 from raftchat.server.core.services.read_queue import Requester
 from raftchat.server.core.services.services import Services

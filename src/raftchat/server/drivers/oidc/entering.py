@@ -15,9 +15,9 @@ from raftchat.server.core.actions.login import new_login
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.oidc.attempt import Attempt, Purpose
+from raftchat.server.drivers.oidc.claims import Person
 from raftchat.server.drivers.oidc.externals import may_be_external, refusal_for_likeness
 from raftchat.server.drivers.oidc.failures import Failed, quoted, unavailable
-from raftchat.server.drivers.oidc.people import Person
 
 log = logging.getLogger(__name__)
 

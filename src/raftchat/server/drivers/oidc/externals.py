@@ -12,8 +12,8 @@ from collections.abc import Iterator
 from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.accounts.sign_on import EXTERNALS_LEVEL
 from raftchat.chat.state import ChatState
+from raftchat.server.drivers.oidc.claims import Person
 from raftchat.server.drivers.oidc.failures import Failed, quoted
-from raftchat.server.drivers.oidc.people import Person
 
 
 def refusal_for_likeness(state: ChatState, person: Person) -> Failed | None:

@@ -15,11 +15,11 @@ from raftchat.chat.rate_limit import RateLimit
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.faults import Postponed
+from raftchat.server.core.services.job_failures import Setbacks, Work
 from raftchat.server.core.services.services import Services
-from raftchat.server.core.services.setbacks import Setbacks, Work
+from raftchat.server.drivers.oidc.claims import Person
 from raftchat.server.drivers.oidc.failures import Failed, invalid, unavailable
 from raftchat.server.drivers.oidc.leavers import tell_of_leaver
-from raftchat.server.drivers.oidc.people import Person
 from raftchat.server.drivers.oidc.provider import Claims, Provider, refresh_token_in
 from raftchat.server.drivers.oidc.vault import Secret, Vault
 

@@ -27,7 +27,7 @@ from raftchat.server.core.http.problems import Problem, refused_body
 from raftchat.server.core.http.shape import Rule, Shape, given, parse
 from raftchat.server.core.http.times import FUTURE
 from raftchat.server.core.services.services import Services
-from raftchat.server.core.views.people import people_json
+from raftchat.server.core.views.profiles import people_json
 from raftchat.server.drivers.routes.request import own_session, own_time_ms, settle_read
 from raftchat.server.drivers.routes.user_admin import admin_and_account
 

@@ -37,12 +37,12 @@ from raftchat.server.core.http.paths import proxy_prefix
 from raftchat.server.core.http.problems import Kind, Problem, declare
 from raftchat.server.core.http.security import Headers
 from raftchat.server.core.http.shape import Rule, Shape
+from raftchat.server.core.services.job_failures import Setbacks, Work
 from raftchat.server.core.services.services import Services
-from raftchat.server.core.services.setbacks import Setbacks, Work
 from raftchat.server.drivers.oidc.attempt import AGE_S, Attempt, Jar, Purpose, new_secret
+from raftchat.server.drivers.oidc.claims import Person
 from raftchat.server.drivers.oidc.entering import Entered, cookie_age_ms, enter
 from raftchat.server.drivers.oidc.failures import Failed, quoted
-from raftchat.server.drivers.oidc.people import Person
 from raftchat.server.drivers.oidc.provider import Claims, Provider, refresh_token_in
 from raftchat.server.drivers.oidc.vault import Secret, Vault
 from raftchat.server.drivers.routes.request import own_session, query_of, settle_read

@@ -31,8 +31,8 @@ from raftchat.server.core.http.shape import Rule, Shape
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.web_sessions import listed
 from raftchat.server.core.views.accounts import AccountShape, EndOfAccess, end_of_access
+from raftchat.server.drivers.routes.directory import CONTAINS, find_accounts
 from raftchat.server.drivers.routes.end_of_access import Until, checked_end_ms
-from raftchat.server.drivers.routes.people import CONTAINS, find_accounts
 from raftchat.server.drivers.routes.request import query_of
 
 _ACT_ERRORS = (400, 401, 403, 404, 409, 503, 507)

@@ -21,7 +21,7 @@ import orjson
 from starlette.types import Scope
 
 from raftchat.chat.accounts.accounts import Account, Session
-from raftchat.chat.rooms.people import is_in_room
+from raftchat.chat.rooms.visibility import is_in_room
 from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.actions.reach import reach_room, stored_message
 from raftchat.server.core.actions.writing import Writer, admit

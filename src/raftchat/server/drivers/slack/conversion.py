@@ -14,7 +14,7 @@ from typing import Any
 import orjson
 
 from raftchat.chat.accounts.accounts import Session
-from raftchat.chat.rooms.people import is_in_room
+from raftchat.chat.rooms.visibility import is_in_room
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.visibility import is_external
 from raftchat.server.drivers.slack import ids

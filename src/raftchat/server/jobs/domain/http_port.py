@@ -17,8 +17,8 @@ from raftchat.chat.domain_names import former_domain_of
 from raftchat.net import probe_answer
 from raftchat.net.public_ports import HTTP_PORT, listening
 from raftchat.server.core.access.former_requests import host_of
+from raftchat.server.core.services.job_failures import Setbacks, Work
 from raftchat.server.core.services.services import Services
-from raftchat.server.core.services.setbacks import Setbacks, Work
 from raftchat.server.jobs.domain.probes import Probes
 from raftchat.server.jobs.domain.schedule import is_valid
 

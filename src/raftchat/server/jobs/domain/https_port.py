@@ -17,8 +17,8 @@ from raftchat.chat.domain import Certificate
 from raftchat.chat.domain_names import former_domains
 from raftchat.net.certificates import load_pem
 from raftchat.net.public_ports import HTTPS_PORT, listening
+from raftchat.server.core.services.job_failures import Setbacks, Work
 from raftchat.server.core.services.services import Services
-from raftchat.server.core.services.setbacks import Setbacks, Work
 from raftchat.server.jobs.domain.probes import Probes
 from raftchat.server.jobs.domain.schedule import is_valid
 

@@ -17,7 +17,7 @@ from raftchat.chat.offsite import NoteOffsite
 from raftchat.chat.state import ChatState
 from raftchat.common.units import rfc3339
 from raftchat.config import Config
-from raftchat.server.core.services.setbacks import Setback, Work
+from raftchat.server.core.services.job_failures import Setback, Work
 from raftchat.server.jobs.health.members import ClusterStatus, Member
 from raftchat.server.jobs.reachability.routes import Route
 

@@ -9,7 +9,7 @@ from typing import Annotated
 
 from raftchat.datadir.last_backup import UPGRADE_BACKUP_OLD_DAYS
 from raftchat.server.core.http.shape import Rule, Shape
-from raftchat.server.core.services.setbacks import Work
+from raftchat.server.core.services.job_failures import Work
 from raftchat.server.jobs.health.facts import COPY_AGE_MAX_INTERVALS, Facts
 
 DISMISSIBLE_RULE = Rule("Whether `POST /team/health/dismiss` takes its code.")

@@ -12,15 +12,15 @@ from raftchat.chat.health import ProblemID
 from raftchat.common.units import rfc3339
 from raftchat.server.core.bot_endpoints.status import failing_bots
 from raftchat.server.core.http.shape import Rule, Shape
+from raftchat.server.core.services.job_failures import Setbacks
 from raftchat.server.core.services.services import Services
-from raftchat.server.core.services.setbacks import Setbacks
 from raftchat.server.jobs.domain.names import DnsFaults
 from raftchat.server.jobs.health.checks import CODES, findings
 from raftchat.server.jobs.health.checks.histories import HISTORY_ENDED
 from raftchat.server.jobs.health.facts import Facts, Finding
+from raftchat.server.jobs.health.first_seen import Onsets
 from raftchat.server.jobs.health.hints import DISMISSIBLE_RULE, HealthHint, hints
 from raftchat.server.jobs.health.members import ClusterStatus, Member
-from raftchat.server.jobs.health.onsets import Onsets
 from raftchat.server.jobs.outgoing.hook_status import hook_status
 from raftchat.server.jobs.reachability.summary import PublicAccess, summary
 from raftchat.server.jobs.reachability.watch import Reachability

@@ -19,16 +19,16 @@ from raftchat.chat.rooms.direct import NOTES_LEVEL
 from raftchat.config import CRASH_LOOP_MIN
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.http.problems import Problem
+from raftchat.server.core.services.job_failures import Setbacks, Work
 from raftchat.server.core.services.services import Services
-from raftchat.server.core.services.setbacks import Setbacks, Work
 from raftchat.server.jobs.health import notices
 from raftchat.server.jobs.health.causes import AFTER_RESTORE, is_consequence
 from raftchat.server.jobs.health.checks.background import cause_of_crashes
 from raftchat.server.jobs.health.checks.histories import HISTORY_ENDED
 from raftchat.server.jobs.health.facts import Facts, Finding
+from raftchat.server.jobs.health.first_seen import MISSED_CHECKS_MAX, Onsets
 from raftchat.server.jobs.health.members import Crashes
 from raftchat.server.jobs.health.obstacles import lacks_working_disks
-from raftchat.server.jobs.health.onsets import MISSED_CHECKS_MAX, Onsets
 from raftchat.server.jobs.health.report import Assessment, assess
 
 log = logging.getLogger(__name__)

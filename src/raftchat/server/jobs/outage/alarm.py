@@ -26,8 +26,8 @@ from raftchat.server.core.services.trusted_time import wait_until_stamps_are_saf
 from raftchat.server.core.services.wording import load_catalog_for
 from raftchat.server.jobs.health import frames, notices
 from raftchat.server.jobs.health.facts import format_time
+from raftchat.server.jobs.health.first_seen import MISSED_CHECKS_MAX
 from raftchat.server.jobs.health.obstacles import Obstacle
-from raftchat.server.jobs.health.onsets import MISSED_CHECKS_MAX
 from raftchat.server.jobs.outage.check import PostCheck
 from raftchat.server.jobs.outgoing.request import TIMEOUT_S, post
 from raftchat.server.jobs.push import notification

@@ -1,1 +1,2 @@
-"""Lets nodes restart one at a time. `chat/restart_turns.py` has the state, and `cli/turns.py` does the restart."""
+"""Lets nodes restart one at a time. `chat/restart_turns.py` has the state, and `cli/restart_turns.py` does the
+restart."""

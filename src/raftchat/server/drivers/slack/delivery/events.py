@@ -15,12 +15,12 @@ from raftchat.chat.bots.bot_places import KEPT_MS, SLOTS, Note, end_of
 from raftchat.chat.commands import KIND_EDIT, KIND_POST
 from raftchat.chat.entries import Entry
 from raftchat.chat.messages.message import fields_of
-from raftchat.chat.rooms.people import is_in_room
+from raftchat.chat.rooms.visibility import is_in_room
 from raftchat.config import KIB
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.time_slices import TimeSlices
 from raftchat.server.core.views.slack_ts import message_ts, ts_of
-from raftchat.server.drivers.slack import ids, people
+from raftchat.server.drivers.slack import ids, users
 from raftchat.server.drivers.slack.emoji_names import emoji_name
 from raftchat.server.drivers.slack.shapes import Json, Shapes
 
@@ -229,7 +229,7 @@ class Events:
                 return None
             return {
                 "type": "team_join",
-                "user": people.users(self._shapes, [account])[0],
+                "user": users.users(self._shapes, [account])[0],
                 "cache_ts": note.time_ms // 1000,
             }
         if note.what == "room created":

@@ -8,7 +8,7 @@ from raftchat.chat.errors import Refused
 from raftchat.chat.rooms.access_commands import RoomRole, make_private, set_member
 from raftchat.chat.rooms.direct import PEOPLE_MAX
 from raftchat.chat.rooms.my_rooms import ADDING_LEVEL, Mark
-from raftchat.chat.rooms.people import is_in_room
+from raftchat.chat.rooms.visibility import is_in_room
 from raftchat.chat.text import room_key
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.rights import auth_open, refuse_external, require_all_rooms, require_unarchived

@@ -6,7 +6,7 @@ from heapq import nsmallest
 
 from raftchat.chat.team.groups import Group
 from raftchat.server.core.access.rights import require_all_rooms
-from raftchat.server.drivers.slack import ids, people
+from raftchat.server.drivers.slack import ids, users
 from raftchat.server.drivers.slack.calls import Call, method
 from raftchat.server.drivers.slack.cursors import cursor_of, limit_of, next_cursor
 from raftchat.server.drivers.slack.errors import SlackError
@@ -31,7 +31,7 @@ async def _list(call: Call) -> Json:
         accounts, more = nsmallest(limit, seen, key=lambda account: account.name), len(seen) > limit
     now_s = call.services.time_ms() // 1000
     return {
-        "members": people.users(call.shapes, accounts),
+        "members": users.users(call.shapes, accounts),
         "cache_ts": now_s,
         **next_cursor(accounts[-1].name if more else None),
     }
@@ -42,10 +42,10 @@ async def _info(call: Call) -> Json:
     require_all_rooms(call.session)
     user = call.text("user")
     if (account := call.person(user)) is not None:
-        return {"user": people.users(call.shapes, [account])[0]}
+        return {"user": users.users(call.shapes, [account])[0]}
     if (name := ids.stranger_of(user)) is None:
         raise SlackError("user_not_found")
-    return {"user": people.user(call.shapes, user, {"User": name}, None) | {"is_restricted": True, "is_stranger": True}}
+    return {"user": users.user(call.shapes, user, {"User": name}, None) | {"is_restricted": True, "is_stranger": True}}
 
 
 @method("users.profile.get")
@@ -58,13 +58,13 @@ async def _profile(call: Call) -> Json:
 async def _look_up(call: Call) -> Json:
     require_all_rooms(call.session)
     state, email = call.services.replica.state, call.text("email", required=True).casefold()
-    if not people.reads_emails(call.shapes):
+    if not users.reads_emails(call.shapes):
         raise SlackError("missing_scope", "An administrator must allow this bot to read e-mail addresses.")
     accounts = (each for each in state.accounts.by_id.values() if not each.disabled)
     found = [each for each in accounts if state.profiles.of(each.id).email.casefold() == email]
     if len(found) != 1:  # Anybody can type another's address into their profile.
         raise SlackError("users_not_found", "Several accounts have this address." if found else "")
-    return {"user": people.users(call.shapes, found)[0]}
+    return {"user": users.users(call.shapes, found)[0]}
 
 
 @method("usergroups.list")

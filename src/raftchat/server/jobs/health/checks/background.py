@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from raftchat._log import CorruptLog
 from raftchat.config import CRASH_LOOP_MIN
-from raftchat.server.core.services.setbacks import Work
+from raftchat.server.core.services.job_failures import Work
 from raftchat.server.jobs.health.facts import READ_LOG, Facts, Finding, format_time
 from raftchat.server.jobs.health.members import Crashes, Member
 

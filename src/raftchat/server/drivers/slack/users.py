@@ -6,7 +6,7 @@ from datetime import datetime
 
 from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.time_zones import zone_named
-from raftchat.server.core.views.people import people_json, sees_email
+from raftchat.server.core.views.profiles import people_json, sees_email
 from raftchat.server.drivers.slack import ids
 from raftchat.server.drivers.slack.shapes import Json, Shapes, time_ms_of
 

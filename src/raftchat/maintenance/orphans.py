@@ -1,11 +1,11 @@
-"""On the leader, has the cluster forget names of removed files and unused emoji (`chat/messages/leftovers.py`)."""
+"""On the leader, has the cluster forget names of removed files and unused emoji (`chat/messages/orphans.py`)."""
 
 from __future__ import annotations
 
 from math import inf
 
 from raftchat.chat.files.uploads import Upload
-from raftchat.chat.messages import leftovers
+from raftchat.chat.messages import orphans
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.maintenance.interfaces import Clock, LogOwner, LogView
@@ -24,7 +24,7 @@ class Leftovers:
 
     def round(self, view: LogView, state: ChatState) -> None:
         now_ms = self._clock.monotonic_ms()
-        if not view.leads or state.level < leftovers.LEVEL or not (state.files.uploads or state.conversation):
+        if not view.leads or state.level < orphans.LEVEL or not (state.files.uploads or state.conversation):
             self.due_ms = inf
             return
         if now_ms < self.due_ms < inf:
@@ -39,4 +39,4 @@ class Leftovers:
         stale, self._seen = unshown & self._seen, unshown
         has_expired = state.files.uploads.has_expired(trust.now_ms)
         if stale or has_expired or state.conversation.has_unused_emoji():
-            self._owner.propose([leftovers.forget_leftovers(max((upload.expires_ms for upload in stale), default=0))])
+            self._owner.propose([orphans.forget_leftovers(max((upload.expires_ms for upload in stale), default=0))])

@@ -18,7 +18,7 @@ from raftchat.server.core.http.api import Json
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.time_slices import TimeSlices
 from raftchat.server.core.views.directory import LISTED_MAX, Directory, version_of
-from raftchat.server.core.views.people import people_json, sees_email
+from raftchat.server.core.views.profiles import people_json, sees_email
 from raftchat.server.drivers.routes.request import client_of, own_session, query_of, settle_read
 from raftchat.server.drivers.routes.static import accepts_gzip
 

@@ -1,7 +1,7 @@
 """The command that makes the state forget what outlives its message (kind 34): names of files, and emoji.
 
 An upload is remembered for posts that are repeated, and an emoji keeps its number. Both would stay in every snapshot.
-`maintenance/leftovers.py` decides when they go.
+`maintenance/orphans.py` decides when they go.
 """
 
 from __future__ import annotations
