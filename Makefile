@@ -29,9 +29,9 @@ PIP_INSTALL := sh -c 'said=$$("$$@" 2>&1) || { echo "$$said" >&2; exit 1; }' - \
 LANES := MAKE="$(MAKE)" sh scripts/lanes
 PYTEST := $(BIN)/python -m pytest -q -ra
 # Only these: each process of each lane would take seconds to load all that are installed.
-PLUGINS := --disable-plugin-autoload -p xdist -p timeout -p hypothesispytest -p tests.lanes.plugin
+PLUGINS := --disable-plugin-autoload -p xdist -p timeout -p hypothesispytest -p tests.support.lanes.plugin
 # It has a lane of its own, because each process that collects it makes all its requests.
-SCHEMA := tests/faults/test_schema.py
+SCHEMA := tests/sweeps/test_schema.py
 # One line of progress. Times and figures go to files that are named after the target.
 LANE = $(PYTEST) --no-header -o console_output_style=classic $(PLUGINS) --lane=test-output/$@ --ignore=$(SCHEMA)
 
@@ -211,10 +211,10 @@ browser: $(TOOLS)
 
 # The releases that tests run. A test would build them too, but on a busy machine that uses up its timeout.
 released: $(VENV)/.installed-test
-	@$(BIN)/python -c 'from tests.released import LATEST, THIRD; LATEST.build(); THIRD.build()'
+	@$(BIN)/python -c 'from tests.support.released import LATEST, THIRD; LATEST.build(); THIRD.build()'
 
 all-released: $(VENV)/.installed-test
-	@$(BIN)/python -c 'from tests.released import RELEASES; [release.build() for release in RELEASES]'
+	@$(BIN)/python -c 'from tests.support.released import RELEASES; [release.build() for release in RELEASES]'
 
 wheel-test: $(VENV)/.installed-test
 	@$(LANE) -m "packaging and not deep and not wheels"
@@ -263,21 +263,21 @@ sim: $(VENV)/.installed-test $(if $(SEEDS),$(if $(PLAIN),,$(SIM)/.compiled))
 		$(if $(SEEDS),--seeds $(SEEDS)) --counters test-output/sim-$(or $(SEEDS),fresh).counters.txt $(SIM_ARGS)
 
 times: $(VENV)/.installed-test
-	@$(BIN)/python -m tests.lanes $(TIMES_ARGS)
+	@$(BIN)/python -m tests.support.lanes $(TIMES_ARGS)
 
 mutants: $(VENV)/.installed-test
 	$(BIN)/python -m tests.sim --mutants $(SIM_ARGS)
 
 soak: $(VENV)/.installed-test $(VENV)/.installed-soak
 	@sh scripts/prerequisites test
-	$(BIN)/python -m tests.soak --minutes $(or $(MINUTES),10) $(SOAK_ARGS)
+	$(BIN)/python -m tests.sweeps.soak --minutes $(or $(MINUTES),10) $(SOAK_ARGS)
 
 # Python itself is not instrumented, so the sanitizer's library must be loaded first, and see each allocation.
 fuzz: $(VENV)/.installed-test
 	CFLAGS="-O1 -g -fwrapv -fsanitize=address" LDFLAGS=-fsanitize=address \
 		$(BIN)/python setup.py -q build --build-base $(ASAN) --build-lib $(ASAN)/lib
 	LD_PRELOAD="$$($(CC) -print-file-name=libasan.so)" ASAN_OPTIONS=detect_leaks=0 PYTHONMALLOC=malloc \
-		PYTHONPATH=$(ASAN)/lib $(BIN)/python -m tests.differential --minutes $(or $(MINUTES),20) $(FUZZ_ARGS)
+		PYTHONPATH=$(ASAN)/lib $(BIN)/python -m tests.sweeps.differential --minutes $(or $(MINUTES),20) $(FUZZ_ARGS)
 
 bench: $(TOOLS) $(VENV)/.installed-bench
 	@sh scripts/prerequisites bench

@@ -23,7 +23,7 @@ import pytest
 from bench import history
 from raftchat.datadir import incarnation
 from raftchat.datadir.ownership import bootstrap
-from tests.faults.steady_load import Steady, median_s, share_s
+from tests.nodes.steady_load import Steady, median_s, share_s
 from tests.support.nodes.cluster import Cluster, Node
 from tests.support.waiting import wait_for
 

@@ -26,7 +26,7 @@ from bench.decade.build import History, add_direct_rooms, history_in, linked_cop
 from bench.decade.probe import PATIENCE_S, Running, node_on, running, start
 from bench.decade.team import ADMIN, BOT, room_name
 from raftchat.config import MIB, Config
-from tests.faults.steady_load import Sent, Steady, median_s, share_s
+from tests.nodes.steady_load import Sent, Steady, median_s, share_s
 from tests.support.nodes.cluster import Cluster
 from tests.support.waiting import wait_for
 

@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from tests.browser.failing_hosts import BROWSERS, first_visit, survive
-from tests.faults import outside_programs as programs
+from tests.nodes.support import outside_programs as programs
 from tests.support.browser.fixtures import playwright
 from tests.support.nodes.internet import FAULTS, Internet, needs_internet
 

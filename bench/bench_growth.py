@@ -15,10 +15,10 @@ from pytest_benchmark.fixture import BenchmarkFixture
 from bench.scenario import add_figure, run_once
 from raftchat import _log
 from raftchat.chat.state import ChatState
-from tests.chat.states import state_with_many_rooms
-from tests.log.long_history import MESSAGES, history, tell
-from tests.reference_log.header import SegmentHeader, segment_path
+from tests.support.reference_log.header import SegmentHeader, segment_path
 from tests.support.storage.log_kit import Kit, fast_directory
+from tests.unit.chat.states import state_with_many_rooms
+from tests.unit.log.long_history import MESSAGES, history, tell
 
 __all__ = ["fast_directory", "history"]
 

@@ -18,8 +18,8 @@ import pytest
 
 from bench import history, report
 from bench.bench_restart import start_s
-from tests.faults.retention_kit import is_indexed, put
-from tests.faults.steady_load import Steady, median_s
+from tests.nodes.retention_kit import is_indexed, put
+from tests.nodes.steady_load import Steady, median_s
 from tests.support.nodes.cluster import Cluster, Node
 from tests.support.waiting import wait_for
 

@@ -13,7 +13,7 @@ import orjson
 from pytest_benchmark.fixture import BenchmarkFixture
 
 from bench.scenario import add_figure, run_once
-from tests import released
+from tests.support import released
 from tests.support.nodes.cluster import Cluster, command
 from tests.support.waiting import wait_for
 

@@ -17,11 +17,11 @@ from pytest_benchmark.fixture import BenchmarkFixture
 
 from bench.machine import Machine
 from bench.scenario import add_figure, run_once
-from tests.faults.dribbling import dribbling
-from tests.faults.history_removal import HISTORY_MIB, disk, drop_history_under_posts
-from tests.faults.partitions import CUTS, break_once, network, promised_pause_s
-from tests.faults.steady_load import Sent, median_s
-from tests.faults.timed import (
+from tests.nodes.faults.dribbling import dribbling
+from tests.nodes.faults.partitions import CUTS, break_once, network, promised_pause_s
+from tests.nodes.features.history_removal import HISTORY_MIB, disk, drop_history_under_posts
+from tests.nodes.steady_load import Sent, median_s
+from tests.nodes.timed import (
     ELECTION_TIMEOUT_S,
     REVOKED_WITHIN_S,
     grow_to_five_and_shrink,

@@ -25,7 +25,7 @@ from websockets.sync.client import connect
 from bench import wrk
 from bench.alternating import Load, compare_loads
 from bench.bench_rest import POST, cpu_s
-from tests import released
+from tests.support import released
 from tests.support.nodes.cluster import Cluster, new_key
 from tests.support.nodes.people import PASSWORD
 from tests.support.waiting import wait_for

@@ -12,7 +12,7 @@ from typing import Any
 from bench import history
 from bench.bench_catch_up import MB, MESSAGES, POSTS_PER_S, SEGMENT_MIB, grown
 from raftchat.node.repair import scrub
-from tests.faults.steady_load import Steady, median_s
+from tests.nodes.steady_load import Steady, median_s
 from tests.support.nodes.cluster import Cluster, Node
 from tests.support.nodes.rot import flip, live_segments
 from tests.support.waiting import wait_for

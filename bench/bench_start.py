@@ -10,7 +10,7 @@ import pytest
 from pytest_benchmark.fixture import BenchmarkFixture
 
 from bench.scenario import add_figure, run_once
-from tests import released
+from tests.support import released
 from tests.support.nodes.cluster import Cluster, raft_chat
 
 pytestmark = pytest.mark.timeout(1200)

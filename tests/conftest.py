@@ -13,9 +13,9 @@ from hypothesis import HealthCheck, settings
 from raftchat import _log
 from raftchat.config import Config
 from tests.support.fresh import FRESH
-from tests.support.nodes.fixtures import CLUSTERS, new_cluster, node, node_of_this_process, three_nodes
+from tests.support.nodes.fixtures import CLUSTERS, inside, new_cluster, node, node_of_this_process, three_nodes
 
-__all__ = ["new_cluster", "node", "node_of_this_process", "three_nodes"]
+__all__ = ["inside", "new_cluster", "node", "node_of_this_process", "three_nodes"]
 
 # How long an example takes says nothing but how busy the machine is.
 settings.register_profile(

@@ -31,58 +31,58 @@ class Full(NamedTuple):
 FULL = {
     "walk": Full(
         "100,000 messages and 5,000 rooms walked both ways while retention and compaction go on",
-        ("tests/server/test_pagination.py", "tests/faults/test_pagination.py"),
+        ("tests/unit/server/core/views/test_pagination.py", "tests/nodes/features/test_pagination.py"),
         {"WALK_MESSAGES": 100_000},
     ),
     "import": Full(
         "a Slack export of a million messages, 1,000 files and 500 people: imported, exported, imported again",
-        ("tests/import_export/test_round_trip.py::test_a_generated_workspace_comes_in_and_out_unchanged",),
+        ("tests/unit/import_export/test_round_trip.py::test_a_generated_workspace_comes_in_and_out_unchanged",),
         {"IMPORT_MESSAGES": 1_000_000},
     ),
     "keys": Full(
         "10,000 posts under keys through kills and lost answers, each asked again after a restart and a snapshot",
-        ("tests/faults/test_exactly_once.py",),
+        ("tests/nodes/faults/test_exactly_once.py",),
         {"EXACTLY_ONCE_POSTS": 10_000, "EXACTLY_ONCE_KEYS": 10_000},
     ),
     "reconnecting": Full(
         "500 WebSockets that connect again every second for two minutes, while nodes are killed",
-        ("tests/faults/test_reconnecting.py",),
+        ("tests/nodes/faults/test_reconnecting.py",),
         {"RECONNECT_SOCKETS": 500, "RECONNECT_SECONDS": 120},
     ),
     "talk": Full(
         "ten people reply, react, pin and read for ten minutes, with a kill every ten seconds; then all agree",
-        ("tests/faults/test_random_conversations.py", "tests/sim/test_conversation.py"),
+        ("tests/sweeps/test_random_conversations.py", "tests/sim/test_conversation.py"),
         {"TALK_SECONDS": 600, "TALK_SEEDS": 100},
     ),
     "pushes": Full(
         "ten people with phones talk for five minutes, with a kill of the leader every ten seconds",
-        ("tests/faults/test_pushes.py",),
+        ("tests/nodes/features/test_pushes.py",),
         {"PUSH_SECONDS": 300},
     ),
     "files": Full(
         "200 uploads of up to 100 MB through kills, a wiped and a full disk; 300 simulated runs",
-        ("tests/faults/test_files.py", "tests/sim/test_files.py"),
+        ("tests/nodes/features/test_files.py", "tests/sim/test_files.py"),
         {"FILES_UPLOADS": 200, "FILES_LARGEST_BYTES": 100_000_000, "FILES_SECONDS": 100, "FILES_SEEDS": 300},
     ),
     "proxies": Full(
         "the largest upload through nginx, Caddy and HAProxy",
-        ("tests/deploy/test_proxies.py",),
+        ("tests/nodes/proxies/test_proxies.py",),
         {"PROXY_UPLOAD_MIB": 100},
     ),
     "kills": Full(
         "200 kills of any process under posts, and 100 copies of a running node",
-        ("tests/faults/test_kills.py", "tests/faults/test_hot_copies.py"),
+        ("tests/nodes/faults/test_kills.py", "tests/nodes/operations/test_hot_copies.py"),
         {"RANDOM_KILLS": 200, "HOT_COPIES": 100},
     ),
     "rounds": Full(
         "100 things that happen to members, under posts",
-        ("tests/faults/test_random_faults.py",),
+        ("tests/sweeps/test_random_faults.py",),
         {"ROUNDS": 100},
     ),
     "drop": Full(
         "a policy removes 1 GiB under posts, and du tells so",
         (
-            "tests/faults/test_retention.py::test_space_of_what_a_policy_drops_comes_back_while_posts_go_on",
+            "tests/nodes/features/test_retention.py::test_space_of_what_a_policy_drops_comes_back_while_posts_go_on",
             "bench/bench_pauses.py::test_posts_while_a_policy_drops_history",
         ),
         {"RETENTION_MIB": 1_400, "RETENTION_SEGMENT_MIB": 64},
@@ -100,7 +100,7 @@ FULL = {
     "failover": Full(
         "100 leaders killed: how long until the next post goes through",
         (
-            "tests/faults/test_failover.py::test_each_of_many_killed_leaders_is_replaced",
+            "tests/nodes/faults/test_failover.py::test_each_of_many_killed_leaders_is_replaced",
             "bench/bench_pauses.py::test_the_leader_is_killed",
         ),
         {"FAILOVER_KILLS": 100},
@@ -108,8 +108,8 @@ FULL = {
     "tokens": Full(
         "10,000 tokens that are worth nothing, on three nodes, and as many forged ones on one worker",
         (
-            "tests/faults/test_tokens.py::test_no_worthless_token_is_accepted",
-            "tests/server/test_rights.py::test_forged_tokens_are_refused",
+            "tests/nodes/features/test_tokens.py::test_no_worthless_token_is_accepted",
+            "tests/unit/server/core/access/test_rights.py::test_forged_tokens_are_refused",
         ),
         {"WORTHLESS_TOKENS": 10_000, "FORGED_TOKENS": 10_000},
     ),
@@ -120,12 +120,12 @@ FULL = {
     ),
     "schema": Full(
         "100,000 requests made from the OpenAPI document",
-        ("tests/faults/test_schema.py",),
+        ("tests/sweeps/test_schema.py",),
         {"SCHEMA_CASES": 100_000},
     ),
     "frames": Full(
         "100,000 frames that are nearly right on each socket: WebSocket, between the processes, between the nodes",
-        ("tests/node/test_fuzz.py", "tests/server/test_hostile_frames.py"),
+        ("tests/unit/node/test_fuzz.py", "tests/unit/server/drivers/websocket/test_hostile_frames.py"),
         {"FUZZ_FRAMES": 100_000},
     ),
     "versions": Full(
@@ -140,7 +140,7 @@ FULL = {
     ),
     "hooks": Full(
         "an outgoing hook's receiver is dead for an hour, and then gets every message",
-        ("tests/faults/test_hooks.py",),
+        ("tests/nodes/features/test_hooks.py",),
         {"HOOK_OUTAGE_S": 3600},
     ),
     "scroll": Full(

@@ -13,7 +13,7 @@ import uvloop
 
 from bench.team import attention, day
 from bench.team.team import POSTERS, Cost, Team, nodes_with_accounts
-from tests import released
+from tests.support import released
 from tests.support.certificates import Authority
 
 EXAMPLES = """examples:

@@ -17,7 +17,7 @@ import argon2
 import orjson
 
 from bench.team.page import Connection, Page, Traffic
-from tests import released
+from tests.support import released
 from tests.support.nodes.cluster import Cluster, Node, raft_chat
 
 TEXT = 'The build is "green" again, and the release can go out after lunch.\nTell me if anything is missing.'

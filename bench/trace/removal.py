@@ -21,7 +21,7 @@ from bench import history, wrk
 from bench.report import table
 from bench.trace.recording import Events, recorded
 from raftchat.config import MIB, Config
-from tests.faults.retention_kit import is_indexed, put
+from tests.nodes.retention_kit import is_indexed, put
 from tests.support.nodes.cluster import Cluster, Node
 from tests.support.waiting import wait_for
 

@@ -1,4 +1,4 @@
-"""The segmented log, in Cython. Specified in `docs/log-format.md`; `tests/reference_log` is its model in Python.
+"""The segmented log, in Cython. Specified in `docs/log-format.md`; `tests/support/reference_log` is its model.
 
 One process owns a directory (`Log`); any number may read committed entries (`LogReader`). Neither class is thread-safe,
 except for `SyncPoint.wait` and where a method says so. Does not know Raft's rules, rooms, processes or clocks.

@@ -15,8 +15,6 @@ from tests.support.nodes.people import PASSWORD, register, token_of
 from tests.support.plain import NO_TLS
 from tests.support.waiting import wait_for
 
-pytestmark = [pytest.mark.browser, pytest.mark.process]
-
 
 def cookies(context: BrowserContext) -> list[dict[str, object]]:
     return [dict(cookie) for cookie in context.cookies()]

@@ -14,8 +14,6 @@ from tests.support.browser.page import create_room, enter, log_in, open_page, op
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import register
 
-pytestmark = [pytest.mark.browser, pytest.mark.process]
-
 TOO_WIDE = """[...document.querySelectorAll("html, .sheet, .panel")]
   .filter((each) => each.scrollWidth > each.clientWidth).map((each) => each.id)"""
 NAME_GAP = """(row) => row.querySelector("bdi").getBoundingClientRect().left

@@ -23,7 +23,7 @@ from tests.support.nodes.own_machine import own_machine
 from tests.support.nodes.people import ask
 from tests.support.server.socket_mode import Socket
 
-pytestmark = [pytest.mark.browser, pytest.mark.process, pytest.mark.deep]
+pytestmark = pytest.mark.deep
 
 
 @pytest.fixture

@@ -11,8 +11,6 @@ from tests.support.nodes.cluster import Node
 from tests.support.nodes.posting import post_all
 from tests.support.waiting import wait_for
 
-pytestmark = [pytest.mark.browser, pytest.mark.process]
-
 NODES_MAX = 500
 POSTS = 700
 

@@ -20,8 +20,6 @@ from tests.support.browser.page import visit
 from tests.support.nodes.cluster import Cluster, Node
 from tests.support.stand_ins.oidc_provider import SECRET, serving
 
-pytestmark = [pytest.mark.browser, pytest.mark.process]
-
 SCREENS = {"wide": {"viewport": {"width": 1280, "height": 720}}, "phone": PHONE}
 MICROPHONE = ("--use-fake-device-for-media-stream", "--use-fake-ui-for-media-stream")
 DIALOG = r'new (?:FormDialog|Dialog|Host)\(\{[^{}]*?\b(?:name|id): "([\w-]+)"(?!,\s+id:)|addDialog\([\w.]+, "([\w-]+)"'

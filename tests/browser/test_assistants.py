@@ -20,8 +20,6 @@ from tests.support.server.oauth import CALLBACK, Assistant, parameters_of
 from tests.support.stand_ins.authenticator import app_code
 from tests.support.stand_ins.oidc_provider import SECRET, serving
 
-pytestmark = [pytest.mark.browser, pytest.mark.process]
-
 HERE = Path(__file__).parent
 PROGRAMS = {
     "Python": [sys.executable, HERE / "oauth_assistant.py"],

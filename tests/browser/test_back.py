@@ -11,8 +11,6 @@ from tests.support.browser.page import open_room, open_settings, room_link, visi
 from tests.support.nodes.cluster import Node
 from tests.support.waiting import wait_for
 
-pytestmark = [pytest.mark.browser, pytest.mark.process]
-
 
 @pytest.fixture
 def phone(new_context: NewContext, node: Node) -> Page:

@@ -22,8 +22,6 @@ from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import ask, register, token_of
 from tests.support.repository import ROOT
 
-pytestmark = [pytest.mark.browser, pytest.mark.process]
-
 MANIFEST = {
     "display_information": {"name": "Shop"},
     "features": {

@@ -22,7 +22,7 @@ from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import ask, register, token_of
 from tests.support.stand_ins.http_bot import HttpBot
 
-pytestmark = [pytest.mark.browser, pytest.mark.process, pytest.mark.deep]
+pytestmark = pytest.mark.deep
 
 
 @pytest.fixture

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import httpx2
-import pytest
 from playwright.sync_api import Page, Route, expect
 
 from tests.browser.messages import choose
@@ -13,8 +12,6 @@ from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import register
 from tests.support.plain import NO_TLS
 from tests.support.waiting import wait_for
-
-pytestmark = [pytest.mark.browser, pytest.mark.process]
 
 
 def test_one_skips_to_writing_and_writes_into_the_room_that_is_open(page: Page, node: Node) -> None:

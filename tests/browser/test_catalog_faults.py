@@ -2,13 +2,10 @@
 
 import json
 
-import pytest
 from playwright.sync_api import expect
 
 from raftchat.languages.choice import PSEUDO
 from raftchat.languages.po_file import load
-
-pytestmark = [pytest.mark.browser, pytest.mark.process]
 
 
 def test_a_failed_catalog_gives_english_and_markup_in_one_stays_text(new_context, node):

@@ -10,8 +10,6 @@ from tests.support.browser.page import open_page, open_room
 from tests.support.nodes.people import device, register
 from tests.support.waiting import wait_for
 
-pytestmark = [pytest.mark.browser, pytest.mark.process]
-
 
 class Morning:
     """Ada is in another room."""

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import pytest
 from playwright.sync_api import Page, expect
 
 from tests.browser.looks import PHONE, looks_right
@@ -11,8 +10,6 @@ from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import enter, open_page, visit
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import setup_link
-
-pytestmark = [pytest.mark.browser, pytest.mark.process]
 
 QUESTION = "Only invited people?"
 

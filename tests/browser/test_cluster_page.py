@@ -5,7 +5,6 @@ from __future__ import annotations
 import re
 
 import httpx2
-import pytest
 from playwright.sync_api import Page, expect
 
 from raftchat.client import SyncClient
@@ -15,8 +14,6 @@ from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import open_page, open_settings, visit
 from tests.support.nodes.cluster import Cluster, Node, command, free_port, with_limits
 from tests.support.waiting import wait_for
-
-pytestmark = [pytest.mark.browser, pytest.mark.process]
 
 
 def test_members_are_shown_live_and_changed_after_a_question(new_context: NewContext, three_nodes: Cluster) -> None:

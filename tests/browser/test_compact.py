@@ -9,14 +9,14 @@ import pytest
 from playwright.sync_api import WebSocket, expect
 
 from raftchat.client import SyncClient
-from tests import released
+from tests.support import released
 from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import log_in
 from tests.support.nodes.cluster import Cluster
 from tests.support.nodes.people import register, token_of
 from tests.support.waiting import wait_for
 
-pytestmark = [pytest.mark.browser, pytest.mark.process, pytest.mark.deep]
+pytestmark = pytest.mark.deep
 
 
 def test_the_page_marks_over_the_socket_and_by_request_at_an_older_node(

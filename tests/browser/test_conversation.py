@@ -19,8 +19,6 @@ from tests.support.nodes.posting import post_all
 from tests.support.plain import NO_TLS
 from tests.support.waiting import wait_for
 
-pytestmark = [pytest.mark.browser, pytest.mark.process]
-
 
 def test_a_reply_with_mentions_keeps_its_parent_as_a_draft_and_in_the_outbox(
     new_context: NewContext, node: Node

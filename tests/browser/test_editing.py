@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import httpx2
-import pytest
 from playwright.sync_api import Page, WebSocketRoute, expect
 
 from tests.support.browser.fixtures import NewContext
@@ -11,8 +10,6 @@ from tests.support.browser.page import enter, log_in, open_room, visit, visit_as
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import register, token_of
 from tests.support.plain import NO_TLS
-
-pytestmark = [pytest.mark.browser, pytest.mark.process]
 
 
 def texts(page: Page, expected: list[str]) -> None:

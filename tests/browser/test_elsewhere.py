@@ -13,8 +13,6 @@ import pytest
 from tests.support.browser.fixtures import NewContext
 from tests.support.nodes.cluster import Node
 
-pytestmark = [pytest.mark.browser, pytest.mark.process]
-
 SAY = """async (node) => {
     const { RaftChat } = await import("/raftchat.js");
     const chat = new RaftChat({ nodes: [node] });

@@ -3,7 +3,6 @@
 import re
 
 import httpx2
-import pytest
 from playwright.sync_api import expect
 
 from tests.browser.looks import assert_accessible
@@ -23,8 +22,6 @@ from tests.support.browser.page import (
 )
 from tests.support.nodes.people import device, register
 from tests.support.plain import NO_TLS
-
-pytestmark = [pytest.mark.browser, pytest.mark.process]
 
 PHONE = {"viewport": {"width": 390, "height": 844}, "has_touch": True, "is_mobile": True}
 

@@ -11,7 +11,7 @@ from tests.support.nodes.internet import DOMAIN, FAULTS, Internet, needs_interne
 from tests.support.nodes.people import PASSWORD
 from tests.support.waiting import wait_for
 
-pytestmark = [pytest.mark.browser, pytest.mark.process, pytest.mark.timeout(300), needs_internet]
+pytestmark = [pytest.mark.timeout(300), needs_internet]
 
 ELSEWHERE = "return document.querySelector('#state').textContent.includes('another server')"
 KEPT = """return caches.open(`page ${location.origin}/`).then((cache) => cache.keys())

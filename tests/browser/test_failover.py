@@ -19,8 +19,6 @@ from tests.support.nodes.cluster import Cluster, Node
 from tests.support.stand_ins.proxy import network
 from tests.support.waiting import wait_for
 
-pytestmark = [pytest.mark.browser, pytest.mark.process]
-
 EACH = 50
 OFFLINE_S = float(os.environ.get("RAFTCHAT_TEST_OFFLINE_S", "1"))
 

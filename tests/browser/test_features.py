@@ -17,8 +17,6 @@ from tests.support.nodes.people import device, register
 from tests.support.waiting import wait_for
 from tests.support.web_layers import features
 
-pytestmark = [pytest.mark.browser, pytest.mark.process]
-
 SIGNS = {
     "assistants": "#assistants-page",
     "bots": "#bots-page",

@@ -8,7 +8,6 @@ import re
 import wave
 from collections.abc import Callable
 
-import pytest
 from playwright.sync_api import FilePayload, Locator, Page, Route, expect
 
 from tests.browser.looks import PHONE, looks_right
@@ -18,8 +17,6 @@ from tests.support.browser.page import enter, log_in, open_page, open_room
 from tests.support.nodes.cluster import Cluster, Node
 from tests.support.nodes.people import register
 from tests.support.waiting import wait_for
-
-pytestmark = [pytest.mark.browser, pytest.mark.process]
 
 UPLOADS = re.compile(r"/files\?")
 DOWNLOADS = re.compile(r"/files/[0-9a-f]{64}/")

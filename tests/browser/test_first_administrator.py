@@ -12,8 +12,6 @@ from tests.support.browser.page import enter, open_account, open_page
 from tests.support.nodes.cluster import Cluster, Node, command
 from tests.support.nodes.people import PASSWORD, register
 
-pytestmark = [pytest.mark.browser, pytest.mark.process]
-
 
 @pytest.fixture
 def new_node(new_cluster: Callable[..., Cluster]) -> Node:

@@ -19,8 +19,6 @@ from tests.support.browser.page import (
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import PASSWORD, register
 
-pytestmark = [pytest.mark.browser, pytest.mark.process]
-
 PHONE = {"viewport": {"width": 390, "height": 844}, "has_touch": True, "is_mobile": True}
 
 

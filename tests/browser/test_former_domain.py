@@ -8,7 +8,7 @@ from tests.support.nodes.internet import DOMAIN, Internet, needs_internet
 from tests.support.nodes.people import PASSWORD
 from tests.support.waiting import wait_for
 
-pytestmark = [pytest.mark.browser, pytest.mark.process, pytest.mark.deep, pytest.mark.timeout(300), needs_internet]
+pytestmark = [pytest.mark.deep, pytest.mark.timeout(300), needs_internet]
 
 NEW = "talk.example.org"
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-import pytest
 from playwright.sync_api import expect
 
 from tests.browser.looks import PHONE, looks_right
@@ -13,8 +12,6 @@ from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import enter, open_page, open_settings
 from tests.support.nodes.cluster import Cluster
 from tests.support.nodes.people import asked, setup_link, token_of
-
-pytestmark = [pytest.mark.browser, pytest.mark.process]
 
 
 def test_an_administrator_and_a_colleague_get_in(new_context: NewContext, new_cluster: Callable[..., Cluster]) -> None:

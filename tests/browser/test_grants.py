@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import pytest
 from playwright.sync_api import expect
 
 from raftchat.client import SyncClient
@@ -10,8 +9,6 @@ from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import open_page, visit_as
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import register, token_of
-
-pytestmark = [pytest.mark.browser, pytest.mark.process]
 
 
 def test_deleting_an_administrator_names_her_rooms_and_offers_her_bots(new_context: NewContext, node: Node) -> None:

@@ -1,6 +1,5 @@
 """Groups, the team's emoji and calls in the web client."""
 
-import pytest
 from playwright.sync_api import expect
 
 from tests.browser.looks import assert_accessible
@@ -8,8 +7,6 @@ from tests.browser.messages import as_ada, choose
 from tests.support.browser.page import create_room, log_in, open_page, open_room, visit_as
 from tests.support.nodes.people import device, register
 from tests.support.waiting import wait_for
-
-pytestmark = [pytest.mark.browser, pytest.mark.process]
 
 DOT = bytes.fromhex(
     "47494638396101000100800000ff000000000021f90400000000002c00000000010001000002024401003b"

@@ -18,8 +18,6 @@ from tests.support.nodes.people import register, token_of
 from tests.support.stand_ins.hook_receiver import Receiver
 from tests.support.stand_ins.slack_senders import SAMPLES
 
-pytestmark = [pytest.mark.browser, pytest.mark.process]
-
 
 def choose(page: Page, name: str) -> None:
     press(page.get_by_role("button", name=name, exact=True))

@@ -2,13 +2,10 @@
 
 from __future__ import annotations
 
-import pytest
 from playwright.sync_api import Page
 
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.files import Person, path_of
-
-pytestmark = [pytest.mark.browser, pytest.mark.process]
 
 SCRIPT = b"localStorage.ran = 1"
 HTML = b"<html><script>%b</script>" % SCRIPT

@@ -21,8 +21,6 @@ from tests.support.nodes.people import PASSWORD, register
 from tests.support.stand_ins.proxy import https_proxy
 from tests.support.waiting import wait_for
 
-pytestmark = [pytest.mark.browser, pytest.mark.process]
-
 
 @pytest.fixture
 def certificate(tmp_path: Path) -> Certificate:

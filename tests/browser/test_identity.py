@@ -14,8 +14,6 @@ from tests.support.nodes.internet import DOMAIN, Internet, needs_internet
 from tests.support.nodes.people import PASSWORD, ask, asked, register, token_of
 from tests.support.stand_ins.authenticator import app_code, wrong_code
 
-pytestmark = [pytest.mark.browser, pytest.mark.process]
-
 AUTHENTICATOR = {"protocol": "ctap2", "transport": "internal"} | dict.fromkeys(
     ("hasResidentKey", "hasUserVerification", "isUserVerified", "automaticPresenceSimulation"), True
 )

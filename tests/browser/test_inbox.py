@@ -11,9 +11,9 @@ import httpx2
 import pytest
 from playwright.sync_api import Page, expect
 
-from tests import released
 from tests.browser.looks import assert_accessible
 from tests.browser.messages import Colleague, as_ada, choose, row
+from tests.support import released
 from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import choose_for_room, open_room, received_frames, room_link, show_sidebar, visit
 from tests.support.nodes.cluster import Cluster, Node
@@ -21,8 +21,6 @@ from tests.support.nodes.people import device, register
 from tests.support.nodes.posting import post_all
 from tests.support.plain import NO_TLS
 from tests.support.waiting import wait_for
-
-pytestmark = [pytest.mark.browser, pytest.mark.process]
 
 # A headless page always has the focus, and no notifications.
 WINDOW = """

@@ -8,8 +8,6 @@ from tests.support.browser.page import visit, visit_as
 from tests.support.nodes.people import PASSWORD, device, register
 from tests.support.waiting import wait_for
 
-pytestmark = [pytest.mark.browser, pytest.mark.process]
-
 ON_DEMAND = "/assets/language."
 
 

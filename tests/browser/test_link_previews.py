@@ -9,8 +9,6 @@ from tests.support.nodes.people import register, setup_link
 from tests.support.stand_ins.website import TITLE, Website, answer
 from tests.support.waiting import wait_for
 
-pytestmark = [pytest.mark.browser, pytest.mark.process]
-
 MARKUP = "<img src=/spy onerror=alert(1)> **bold**"
 DROPPED = "its link preview could not be added"
 

@@ -13,8 +13,6 @@ from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import register
 from tests.support.waiting import wait_for
 
-pytestmark = [pytest.mark.browser, pytest.mark.process]
-
 
 def load(page: Page, node: Node) -> tuple[list[str], int]:
     """Open the page. Returns the paths of the HTTP requests that its cache did not answer, and the bytes received."""

@@ -1,6 +1,5 @@
 """The sidebar of somebody with many rooms: what is out of view, sections, and the view of unread rooms."""
 
-import pytest
 from playwright.sync_api import expect
 
 from tests.browser import axe
@@ -8,8 +7,6 @@ from tests.browser.notifications import press
 from tests.support.browser.page import room_link, show_sidebar, visit_as
 from tests.support.nodes.people import device, register
 from tests.support.nodes.posting import post_all
-
-pytestmark = [pytest.mark.browser, pytest.mark.process]
 
 PHONE = {"viewport": {"width": 390, "height": 844}, "has_touch": True, "is_mobile": True}
 

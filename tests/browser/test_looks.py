@@ -29,8 +29,6 @@ from tests.support.browser.page import (
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import register, token_of
 
-pytestmark = [pytest.mark.browser, pytest.mark.process]
-
 SIZES = {"desktop": (1280, 800), "phone": (320, 700)}
 
 TEXTS = [

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import pytest
 from playwright.sync_api import expect
 
 from tests.browser import axe
@@ -10,8 +9,6 @@ from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import visit_as
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import register
-
-pytestmark = [pytest.mark.browser, pytest.mark.process]
 
 TEXT = """\
 ### Notes

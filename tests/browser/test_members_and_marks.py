@@ -1,6 +1,5 @@
 """What members may do, Slack's marks, /me and /shrug in the page."""
 
-import pytest
 from playwright.sync_api import expect
 
 from tests.browser.looks import looks_right
@@ -8,8 +7,6 @@ from tests.support.browser.page import create_room, enter, open_main_menu, open_
 from tests.support.nodes.people import device, register
 from tests.support.stand_ins.website import png
 from tests.support.waiting import wait_for
-
-pytestmark = [pytest.mark.browser, pytest.mark.process]
 
 
 def test_members_open_page_offers_only_what_the_switches_allow(new_context, node):

@@ -17,7 +17,7 @@ from tests.support.nodes.cluster import free_port
 from tests.support.nodes.terminal import Terminal
 from tests.support.storage.exports import said, write_zip
 
-pytestmark = [pytest.mark.browser, pytest.mark.process, pytest.mark.deep]
+pytestmark = pytest.mark.deep
 
 EXPORT = {
     "users.json": [

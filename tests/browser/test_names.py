@@ -5,7 +5,6 @@ from __future__ import annotations
 from urllib.parse import quote
 
 import httpx2
-import pytest
 from playwright.sync_api import Page, expect
 
 from tests.browser.dialogs import act
@@ -14,8 +13,6 @@ from tests.support.browser.page import create_room, enter, open_account, open_pa
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import register, token_of
 from tests.support.plain import NO_TLS
-
-pytestmark = [pytest.mark.browser, pytest.mark.process]
 
 THERE = "cafe\u0301 du coin"  # as macOS writes it
 TYPED = ["caf\u00e9 du coin", "Caf\u00e9 du coin\u00a0", "CAF\u00c9\u00a0DU COIN"]

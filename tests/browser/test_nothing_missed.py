@@ -14,8 +14,6 @@ from tests.support.browser.page import create_room, enter, log_in, open_page, op
 from tests.support.nodes.people import device, register, setup_link
 from tests.support.waiting import wait_for
 
-pytestmark = [pytest.mark.browser, pytest.mark.process]
-
 
 @pytest.mark.parametrize("between", [40, pytest.param(300, marks=pytest.mark.deep)])
 def test_a_jump_leaves_the_mention_that_it_passes_unread(new_context, node, between):

@@ -1,6 +1,5 @@
 """Choosing what notifies, and the inbox after a holiday."""
 
-import pytest
 from playwright.sync_api import expect
 
 from tests.browser.looks import looks_right
@@ -8,8 +7,6 @@ from tests.browser.messages import as_ada
 from tests.support.browser.page import open_page, room_link
 from tests.support.nodes.people import device, register
 from tests.support.nodes.posting import post_all
-
-pytestmark = [pytest.mark.browser, pytest.mark.process]
 
 # A headless page has no notifications, and nobody hears it.
 RECORDERS = """

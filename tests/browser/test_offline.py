@@ -13,8 +13,6 @@ from tests.support.nodes.people import PASSWORD, register
 from tests.support.stand_ins.proxy import network
 from tests.support.waiting import wait_for
 
-pytestmark = [pytest.mark.browser, pytest.mark.process]
-
 
 def wait_until_kept(page: Page) -> None:
     """Wait until the service worker has cached the page."""

@@ -20,7 +20,7 @@ from tests.support.nodes.files import Person
 from tests.support.nodes.people import PASSWORD, register, setup_link
 from tests.support.repository import ROOT
 
-pytestmark = [pytest.mark.browser, pytest.mark.process, pytest.mark.deep]
+pytestmark = pytest.mark.deep
 
 LIVE = "return document.querySelector('#state[data-state=live]')"
 NO_DIALOG = "return !document.querySelector('dialog[open]')"

@@ -1,14 +1,11 @@
 """The warning on an administrator's open page while the chat takes no posts."""
 
-import pytest
 from playwright.sync_api import expect
 
 from tests.support.browser.page import visit_as
 from tests.support.nodes.people import register
 from tests.support.nodes.small_disk import fill_all, mounted
 from tests.support.waiting import wait_for
-
-pytestmark = [pytest.mark.browser, pytest.mark.process]
 
 
 def test_only_administrators_see_why_posts_fail(new_context, new_cluster):

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 
-import pytest
 from playwright.sync_api import Page, Route, expect
 
 from tests.browser import axe
@@ -15,8 +14,6 @@ from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import asked, register, token_of
 from tests.support.nodes.posting import post_all
 from tests.support.waiting import wait_for
-
-pytestmark = [pytest.mark.browser, pytest.mark.process]
 
 PHONE = {"viewport": {"width": 390, "height": 844}, "has_touch": True, "is_mobile": True, "color_scheme": "dark"}
 

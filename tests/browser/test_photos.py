@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 
-import pytest
 from playwright.sync_api import Page, Request, expect
 
 from tests.browser.looks import looks_right
@@ -14,8 +13,6 @@ from tests.support.nodes.cluster import Node
 from tests.support.nodes.files import PNG, Person
 from tests.support.stand_ins.website import png
 from tests.support.waiting import wait_for
-
-pytestmark = [pytest.mark.browser, pytest.mark.process]
 
 
 def test_photos_are_a_grid_of_thumbnails_and_the_viewer_gets_the_preview(page: Page, node: Node) -> None:

@@ -1,14 +1,11 @@
 """A thread stays in its room when its first message goes, and readers see what the room keeps."""
 
 import httpx2
-import pytest
 from playwright.sync_api import expect
 
 from tests.browser.looks import looks_right
 from tests.browser.messages import Colleague, as_ada, row
 from tests.support.plain import NO_TLS
-
-pytestmark = [pytest.mark.browser, pytest.mark.process]
 
 
 def test_thread_outlives_its_deleted_or_expired_first_message(new_context, node):

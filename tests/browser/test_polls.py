@@ -8,8 +8,6 @@ from tests.browser.messages import Colleague, as_ada, choose, row
 from tests.support.browser.page import enter, visit
 from tests.support.nodes.people import device, register
 
-pytestmark = [pytest.mark.browser, pytest.mark.process]
-
 
 def test_poll_needs_options_and_shows_each_vote_as_it_changes(page, node):
     bob = Colleague(node, "Bob")

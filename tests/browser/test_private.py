@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import httpx2
-import pytest
 from playwright.sync_api import Page, expect
 
 from tests.browser import axe
@@ -12,8 +11,6 @@ from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import create_room, enter, log_in, open_room, room_link, visit
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import PASSWORD, register, token_of
-
-pytestmark = [pytest.mark.browser, pytest.mark.process]
 
 
 def test_a_private_room_is_made_shared_and_left(new_context: NewContext, page: Page, node: Node) -> None:

@@ -17,8 +17,6 @@ from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import register, token_of
 from tests.support.waiting import wait_for
 
-pytestmark = [pytest.mark.browser, pytest.mark.process]
-
 
 def colleague(node: Node, user: str) -> SyncClient:
     register(node, user)

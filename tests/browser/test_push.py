@@ -1,6 +1,6 @@
 """The page's side of pushes. Chromium has no push service here, so its `PushManager` is a stand-in.
 
-`tests/push/test_firefox.py` has a real one.
+`tests/nodes/features/test_pushes_in_firefox.py` has a real one.
 """
 
 from __future__ import annotations
@@ -19,8 +19,6 @@ from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import PASSWORD, ask, register, token_of
 from tests.support.stand_ins.push_service import Phone, PushService
 from tests.support.waiting import wait_for
-
-pytestmark = [pytest.mark.browser, pytest.mark.process]
 
 BROWSER = """
   window.Notification = class {

@@ -10,8 +10,6 @@ from tests.support.nodes.cluster import Node
 from tests.support.nodes.files import Person
 from tests.support.waiting import wait_for
 
-pytestmark = [pytest.mark.browser, pytest.mark.process]
-
 CELLS = "rows => rows.map(row => [...row.cells].map(cell => cell.textContent))"
 IS_RED = "canvas => canvas.getContext('2d').getImageData(5, canvas.height - 5, 1, 1).data.join() === '255,0,0,255'"
 SCAN = "BI/W 8/H 8/IM true/F[/AHx/CCF]/DP[null<</K -1/Columns 8/BlackIs1 true>>] ID FF001001> EI\n"

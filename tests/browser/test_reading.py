@@ -17,8 +17,6 @@ from tests.support.nodes.cluster import Node
 from tests.support.nodes.posting import post_all
 from tests.support.waiting import wait_for
 
-pytestmark = [pytest.mark.browser, pytest.mark.process]
-
 MESSAGES = int(os.environ.get("RAFTCHAT_TEST_SCROLL", "3000"))
 BACK = int(os.environ.get("RAFTCHAT_TEST_SCROLL_BACK", "500"))  # so many of them again on the way back
 SCROLL_MS = 180_000 * max(1, MESSAGES // 10_000)

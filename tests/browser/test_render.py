@@ -1,9 +1,5 @@
 """The renderer, in a real document under the page's content security policy."""
 
-import pytest
-
-pytestmark = [pytest.mark.browser, pytest.mark.process]
-
 
 def run(page, script):
     return page.evaluate(f"""async () => {{

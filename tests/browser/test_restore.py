@@ -4,12 +4,9 @@ from __future__ import annotations
 
 from pathlib import Path
 
-import pytest
 from playwright.sync_api import Page, expect
 
 from tests.support.nodes.cluster import Node, command
-
-pytestmark = [pytest.mark.browser, pytest.mark.process]
 
 
 def test_after_a_restore_the_page_says_so_and_shows_what_there_is(page: Page, node: Node, tmp_path: Path) -> None:

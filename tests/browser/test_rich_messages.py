@@ -19,8 +19,6 @@ from tests.support.browser.page import open_room, visit_as
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import register, token_of
 
-pytestmark = [pytest.mark.browser, pytest.mark.process]
-
 CODE = "def retry(fn, attempts=5):\n    return '<img src=x onerror=alert(1)>'  # " + "long " * 60
 FIELDS = [{"title": "severity", "value": "critical"}, {"title": "region", "value": "eu-1"}]
 ALERT = {"color": "danger", "title": "Firing: DiskFull", "title_link": "https://g.example/a", "fields": FIELDS}

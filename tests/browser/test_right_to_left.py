@@ -12,8 +12,6 @@ from tests.support.browser.page import room_link, visit, visit_as
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import device, register
 
-pytestmark = [pytest.mark.browser, pytest.mark.process]
-
 ARABIC, ENGLISH = "API لا يعمل مع `--force it all now` اليوم", "مرحبا means hello"
 LEFT_EDGE = """(root, word) => {
   const [walker, range] = [document.createTreeWalker(root, NodeFilter.SHOW_TEXT), new Range()];

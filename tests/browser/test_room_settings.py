@@ -6,7 +6,6 @@ from collections.abc import Callable
 from urllib.parse import quote
 
 import httpx2
-import pytest
 from playwright.sync_api import Locator, Page, expect
 
 from tests.browser.dialogs import agree, press, settings
@@ -15,9 +14,6 @@ from tests.support.browser.page import enter, log_in, open_room, room_link, visi
 from tests.support.nodes.cluster import Cluster, Node
 from tests.support.nodes.people import register, token_of
 from tests.support.waiting import wait_for
-
-pytestmark = [pytest.mark.browser, pytest.mark.process]
-
 
 # What the dialog asks again by itself, every 3 s, is not what is to show a change at once.
 NEVER_AGAIN = """

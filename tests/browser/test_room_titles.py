@@ -12,8 +12,6 @@ from tests.support.browser.page import enter, open_settings, room_link, visit_as
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import device, register
 
-pytestmark = [pytest.mark.browser, pytest.mark.process]
-
 
 def test_a_member_sees_the_title_and_may_write_only_what_the_room_takes(new_context: NewContext, node: Node) -> None:
     register(node, "root", Role="admin")

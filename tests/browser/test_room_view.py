@@ -3,15 +3,12 @@
 from __future__ import annotations
 
 import httpx2
-import pytest
 from playwright.sync_api import Page, expect
 
 from tests.support.browser.page import enter, log_in, open_room, room_link
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import register, token_of
 from tests.support.plain import NO_TLS
-
-pytestmark = [pytest.mark.browser, pytest.mark.process]
 
 SECOND_VIEW = """async () => {
   const { RoomView } = await import("./web/room/view.js");

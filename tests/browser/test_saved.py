@@ -9,16 +9,14 @@ import httpx2
 import pytest
 from playwright.sync_api import Locator, Page, expect
 
-from tests import released
 from tests.browser.looks import assert_accessible
 from tests.browser.messages import Colleague, as_ada, choose, row
+from tests.support import released
 from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import enter, open_room, show_sidebar, visit
 from tests.support.nodes.cluster import Cluster, Node
 from tests.support.nodes.people import device, register
 from tests.support.waiting import wait_for
-
-pytestmark = [pytest.mark.browser, pytest.mark.process]
 
 UPGRADE = "This will work once all servers are upgraded."
 

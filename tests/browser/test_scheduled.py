@@ -3,15 +3,12 @@
 import re
 from datetime import UTC, datetime, timedelta
 
-import pytest
 from playwright.sync_api import expect
 
 from tests.browser.looks import assert_accessible
 from tests.browser.messages import Colleague, as_ada, choose, row
 from tests.support.browser.page import create_room, open_main_menu, open_page
 from tests.support.nodes.people import device
-
-pytestmark = [pytest.mark.browser, pytest.mark.process]
 
 
 def scheduled(ada):

@@ -8,8 +8,6 @@ from tests.browser.notifications import press
 from tests.support.browser.page import open_main_menu, open_page, visit_as
 from tests.support.nodes.people import device, register
 
-pytestmark = [pytest.mark.browser, pytest.mark.process]
-
 TEXTS = "#search-results .result p"
 
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import pytest
 from playwright.sync_api import Locator, Page, expect
 
 from tests.browser.notifications import NOTIFICATIONS, press
@@ -19,8 +18,6 @@ from tests.support.browser.page import (
 )
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import register
-
-pytestmark = [pytest.mark.browser, pytest.mark.process]
 
 
 def section(page: Page, title: str) -> Locator:

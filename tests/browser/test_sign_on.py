@@ -28,9 +28,9 @@ from tests.support.stand_ins.oidc_provider import serving
 from tests.support.storage.exports import said, slack
 from tests.support.waiting import wait_for
 
-pytestmark = [pytest.mark.browser, pytest.mark.process, pytest.mark.deep]
+pytestmark = pytest.mark.deep
 
-PROVIDER = Path(__file__).parents[1] / "sign_on" / "provider.mjs"
+PROVIDER = Path(__file__).parents[1] / "support/stand_ins/oidc_provider.mjs"
 NGINX = """
 map $uri $node {{ /login/oidc {begins}; default {serves}; }}
 server {{

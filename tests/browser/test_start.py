@@ -11,8 +11,6 @@ from tests.support.nodes.people import device, register
 from tests.support.nodes.posting import post_all
 from tests.support.waiting import wait_for
 
-pytestmark = [pytest.mark.browser, pytest.mark.process]
-
 
 @contextmanager
 def before_the_main_script(page, url):

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import pytest
 from playwright.sync_api import expect
 
 from raftchat.client import SyncClient
@@ -10,8 +9,6 @@ from tests.browser.messages import as_ada
 from tests.support.browser.page import open_room, received_frames, room_link
 from tests.support.nodes.people import device, register, token_of
 from tests.support.waiting import wait_for
-
-pytestmark = [pytest.mark.browser, pytest.mark.process]
 
 
 def test_a_tab_gets_only_what_it_shows(new_context, node):

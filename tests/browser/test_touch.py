@@ -12,8 +12,6 @@ from tests.support.browser.page import log_in, visit
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import register
 
-pytestmark = [pytest.mark.browser, pytest.mark.process]
-
 
 @pytest.fixture
 def phone(new_context: NewContext, node: Node) -> Page:

@@ -9,8 +9,6 @@ from raftchat.languages.pseudo import pseudo_translation
 from tests.support.browser.fixtures import NewContext
 from tests.support.nodes.cluster import Node
 
-pytestmark = [pytest.mark.browser, pytest.mark.process]
-
 TEXTS = "**/error-translations.*"
 REVOKED = pseudo_translation("This invite link is incomplete, or was revoked. Ask for a new one.")
 

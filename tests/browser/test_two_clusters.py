@@ -4,15 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-import pytest
 from playwright.sync_api import Page, expect
 
 from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import enter, log_in, open_account, visit
 from tests.support.nodes.cluster import Cluster
 from tests.support.nodes.people import register
-
-pytestmark = [pytest.mark.browser, pytest.mark.process]
 
 
 def test_one_is_logged_in_at_both_and_logs_out_of_each(

@@ -7,7 +7,6 @@ from collections.abc import Callable
 from urllib.parse import urlsplit
 
 import httpx2
-import pytest
 from playwright.sync_api import expect
 
 from tests.browser.timed import AGREED_AFTER_FAILURE_S, AGREED_S, OPS, logged_in, read_in_two_browsers, wait_unread
@@ -18,8 +17,6 @@ from tests.support.nodes.people import register, token_of
 from tests.support.nodes.posting import post_all
 from tests.support.stand_ins.proxy import network
 from tests.support.timing import on_a_slow_machine
-
-pytestmark = [pytest.mark.browser, pytest.mark.process]
 
 
 def test_counts_survive_a_reload_and_a_room_opens_at_its_first_unread(new_context: NewContext, node: Node) -> None:

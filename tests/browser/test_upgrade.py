@@ -3,12 +3,12 @@
 import pytest
 from playwright.sync_api import expect
 
-from tests import released
+from tests.support import released
 from tests.support.browser.page import create_room, enter, log_in, open_room, room_link
 from tests.support.nodes.people import register
 from tests.support.waiting import wait_for
 
-pytestmark = [pytest.mark.browser, pytest.mark.process, pytest.mark.deep, pytest.mark.timeout(600)]
+pytestmark = [pytest.mark.deep, pytest.mark.timeout(600)]
 
 
 def test_marks_wait_in_the_browser_until_the_last_node_is_upgraded(new_context, new_cluster):

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import httpx2
-import pytest
 from playwright.sync_api import Page, expect
 
 from raftchat.client import SyncClient
@@ -14,8 +13,6 @@ from tests.support.browser.page import choose_settings, enter, log_in, open_acco
 from tests.support.nodes.cluster import Node, free_port
 from tests.support.nodes.people import PASSWORD, register, token_of
 from tests.support.plain import NO_TLS
-
-pytestmark = [pytest.mark.browser, pytest.mark.process]
 
 
 def me(node: Node, token: str) -> int:

@@ -12,8 +12,6 @@ from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import register
 from tests.support.waiting import wait_for
 
-pytestmark = [pytest.mark.browser, pytest.mark.process]
-
 MICROPHONE = ("--use-fake-device-for-media-stream", "--use-fake-ui-for-media-stream")
 WATCH = """() => {
   const open = navigator.mediaDevices.getUserMedia.bind(navigator.mediaDevices);

@@ -20,8 +20,6 @@ from tests.support.nodes.posting import post_all
 from tests.support.plain import NO_TLS
 from tests.support.waiting import wait_for
 
-pytestmark = [pytest.mark.browser, pytest.mark.process]
-
 ROOMS = ATTACKS[::7]
 
 

@@ -15,8 +15,6 @@ from tests.support.browser.page import enter, open_room, room_link
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import register
 
-pytestmark = [pytest.mark.browser, pytest.mark.process]
-
 COPY = """(kinds) => {
   const fill = (event) => {
     event.preventDefault();

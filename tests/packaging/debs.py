@@ -14,7 +14,7 @@ import pytest
 
 from raftchat import __version__
 from tests.packaging.installing import run
-from tests.released import FOURTH
+from tests.support.released import FOURTH
 from tests.support.repository import ROOT
 
 CANNOT_START = {"supervisor/supervisor.py": "Supervisor.__init__ = lambda *arguments, **named: 1 / 0"}

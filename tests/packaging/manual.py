@@ -16,10 +16,10 @@ from tests.packaging import debs
 from tests.packaging.installing import run
 from tests.packaging.roots import KEPT, Visitor, connect, debian, inside, network, require_root
 from tests.packaging.servers import Server
-from tests.released import FOURTH
 from tests.support.certificates import Authority
 from tests.support.nodes.internet import HUB, Internet
 from tests.support.nodes.third_party import require
+from tests.support.released import FOURTH
 from tests.support.repository import ROOT
 from tests.support.waiting import wait_for
 

@@ -19,7 +19,7 @@ from tests.support.nodejs import NODEJS
 from tests.support.repository import ROOT
 from tests.support.waiting import wait_for
 
-pytestmark = [pytest.mark.packaging, pytest.mark.deep]
+pytestmark = pytest.mark.deep
 
 WHERE = "from raftchat.client.types import Message; import raftchat.client as c; assert c.Message is Message; print(c)"
 MISTAKES = """import { Problem, RaftChat } from "raft-chat-client";

@@ -16,7 +16,7 @@ from tests.packaging.roots import Visitor, network
 from tests.support.nodes.third_party import DEPLOY
 from tests.support.waiting import wait_for
 
-pytestmark = [pytest.mark.packaging, pytest.mark.deep, pytest.mark.timeout(1800)]
+pytestmark = [pytest.mark.deep, pytest.mark.timeout(1800)]
 
 
 def test_one_node_and_three_by_the_compose_files(tmp_path: Path) -> None:

@@ -17,7 +17,7 @@ from tests.packaging.roots import debian, inside
 from tests.support.nodes.third_party import require
 from tests.support.repository import ROOT
 
-pytestmark = [pytest.mark.packaging, pytest.mark.wheels, pytest.mark.timeout(1800)]
+pytestmark = [pytest.mark.wheels, pytest.mark.timeout(1800)]
 
 
 def test_lintian_finds_no_error_that_is_not_explained() -> None:

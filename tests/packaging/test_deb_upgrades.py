@@ -24,7 +24,7 @@ from tests.packaging.servers import Server
 from tests.support.nodes.internet import Internet
 from tests.support.waiting import wait_for
 
-pytestmark = [pytest.mark.packaging, pytest.mark.wheels, pytest.mark.timeout(3600)]
+pytestmark = [pytest.mark.wheels, pytest.mark.timeout(3600)]
 
 NEXT, BROKEN = "9.0.0", "9.0.1"
 DONE, FAILED = "The upgrade is done", "NOT in service"

@@ -16,7 +16,7 @@ from tests.packaging.installing import install, run
 from tests.support.nodes.cluster import Cluster
 from tests.support.repository import ROOT
 
-pytestmark = [pytest.mark.packaging, pytest.mark.deep]
+pytestmark = pytest.mark.deep
 
 TOOLS = Path(__file__).with_name("generated_clients")
 PROGRAMS = TOOLS / "openapi_generator"

@@ -19,7 +19,7 @@ from tests.packaging.installing import Packages, install, run, unpack
 from tests.support.nodes.cluster import Cluster
 from tests.support.repository import ROOT, listed
 
-pytestmark = [pytest.mark.packaging, pytest.mark.timeout(900)]
+pytestmark = pytest.mark.timeout(900)
 
 
 def check_node(command: Path) -> None:

@@ -27,7 +27,7 @@ from tests.packaging.manual import (
 from tests.packaging.servers import Server
 from tests.support.waiting import wait_for
 
-pytestmark = [pytest.mark.packaging, pytest.mark.wheels, pytest.mark.timeout(3600)]
+pytestmark = [pytest.mark.wheels, pytest.mark.timeout(3600)]
 
 
 @pytest.fixture

@@ -13,7 +13,7 @@ from tests.packaging.page_and_bot import page_and_bot
 from tests.packaging.servers import Server
 from tests.support.waiting import wait_for
 
-pytestmark = [pytest.mark.packaging, pytest.mark.wheels, pytest.mark.timeout(1800)]
+pytestmark = [pytest.mark.wheels, pytest.mark.timeout(1800)]
 
 
 def kill_recover_at(server: Server, words: str) -> None:

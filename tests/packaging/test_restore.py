@@ -12,7 +12,7 @@ from tests.packaging.roots import Visitor
 from tests.support.nodes.internet import Machine
 from tests.support.waiting import wait_for
 
-pytestmark = [pytest.mark.packaging, pytest.mark.wheels, pytest.mark.timeout(1800)]
+pytestmark = [pytest.mark.wheels, pytest.mark.timeout(1800)]
 
 
 def test_restored_servers_start_with_their_messages_and_certificates(tmp_path: Path) -> None:

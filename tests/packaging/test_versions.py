@@ -14,16 +14,21 @@ import pytest
 from tests.packaging.installing import Packages, run
 from tests.support.repository import ROOT
 
-pytestmark = [pytest.mark.packaging, pytest.mark.deep, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.deep, pytest.mark.timeout(900)]
 
 # The tests in which those libraries matter most. The others run with `make full FULL=versions`.
 NEAR_THE_LIBRARIES = [
-    *(f"tests/server/test_{name}.py" for name in ("uvicorn", "http_protocol", "upgrade_header", "socket")),
-    *(f"tests/server/test_{name}.py" for name in ("posts", "paths", "cookie", "monitoring_routes", "web_client")),
-    *(f"tests/client/test_{name}.py" for name in ("requests", "stream", "https")),
-    "tests/cli/test_service.py",
+    "tests/unit/server/test_uvicorn.py",
+    "tests/unit/server/core/access/test_cookie.py",
+    "tests/unit/server/core/http/test_paths.py",
+    *(f"tests/unit/server/drivers/fast_path/test_{name}.py" for name in ("http_protocol", "upgrade_header")),
+    *(f"tests/unit/server/drivers/routes/test_{name}.py" for name in ("posts", "monitoring_routes")),
+    "tests/unit/server/drivers/web_bundle/test_web_client.py",
+    "tests/unit/server/drivers/websocket/test_socket.py",
+    *(f"tests/unit/client/test_{name}.py" for name in ("requests", "stream", "https")),
+    "tests/unit/cli/test_service.py",
 ]
-TESTS = ["tests/server", "tests/client"] if os.environ.get("VERSIONS_ALL_TESTS") else NEAR_THE_LIBRARIES
+TESTS = ["tests/unit/server", "tests/unit/client"] if os.environ.get("VERSIONS_ALL_TESTS") else NEAR_THE_LIBRARIES
 
 
 def oldest() -> dict[str, str]:
@@ -58,5 +63,5 @@ def test_a_workers_tests_pass(packages: Packages, tmp_path: Path, versions: dict
     assert where.count(str(installed)) == 2, where
     if versions_in([str(installed)]) <= versions_in(sys.path):
         return  # All other tests run on just these.
-    options = ["-q", "-p", "no:cacheprovider", "-m", "not process"]
+    options = ["-q", "-p", "no:cacheprovider"]
     run(sys.executable, "-m", "pytest", *options, *TESTS, cwd=ROOT, **environment)

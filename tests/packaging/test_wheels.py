@@ -19,7 +19,7 @@ from tests.support.nodes.third_party import require
 from tests.support.repository import ROOT
 from tests.support.waiting import wait_for
 
-pytestmark = [pytest.mark.packaging, pytest.mark.wheels, pytest.mark.timeout(3600)]
+pytestmark = [pytest.mark.wheels, pytest.mark.timeout(3600)]
 
 NATIVE = platform.machine()
 FOREIGN = "aarch64" if NATIVE == "x86_64" else "x86_64"
@@ -96,8 +96,16 @@ def emulated_python(tmp_path: Path) -> Path:
 
 def test_the_other_machines_wheel_under_qemu(emulated_python: Path, figure: Callable[[str], None]) -> None:
     """It reads the released formats, and is a member of one cluster with this machine's nodes."""
-    options = ("-q", "-p", "no:cacheprovider", "-m", "not process and not deep")
-    said = run(emulated_python, "-m", "pytest", *options, "tests/formats", "tests/chat/test_keys.py", cwd=ROOT)
+    options = ("-q", "-p", "no:cacheprovider", "-m", "not deep")
+    said = run(
+        emulated_python,
+        "-m",
+        "pytest",
+        *options,
+        "tests/nodes/releases/formats",
+        "tests/unit/chat/test_keys.py",
+        cwd=ROOT,
+    )
     figure(f"{FOREIGN}: {said.splitlines()[-1]}")
     with Cluster(3, "--election-timeout", "3s", "--segment-size", "1MiB") as cluster:
         foreign = cluster[1]

@@ -15,8 +15,8 @@ from raftchat.chat.accounts.reset_links import RevokeLink, create_link
 from raftchat.chat.commands import Command, remove_room
 from raftchat.chat.rooms import access_commands as access
 from raftchat.chat.rooms.access_commands import RoomRole
-from tests.reference_log.log import pack
 from tests.support.chat.identity_commands import about_externals, about_factors
+from tests.support.reference_log.log import pack
 
 from .client import Client
 from .worker import Post

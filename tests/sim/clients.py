@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 from raftchat.chat.commands import remove_room, set_retention
 from raftchat.chat.messages.keys import meta_of
 from raftchat.chat.retention.policy import Policy
-from tests.reference_log.log import KIND_POST, pack
+from tests.support.reference_log.log import KIND_POST, pack
 
 from .client import Client
 from .scheduler import MS

@@ -20,8 +20,8 @@ from raftchat.chat.conversation.store import Changed
 from raftchat.chat.messages.message import encode_post
 from raftchat.chat.messages.rendering import name_json
 from raftchat.chat.state import COMMANDS, ChatState
-from tests.reference_log.log import pack
 from tests.support.chat.conversation_model import Model, members_by_id
+from tests.support.reference_log.log import pack
 
 from .checkers import Violation
 from .checkers.chat_state import apply_in_run

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 
 from raftchat.chat.commands import delete_message, edit_message
 from raftchat.chat.messages.keys import meta_of
-from tests.reference_log.log import pack
+from tests.support.reference_log.log import pack
 
 from .client import Client
 from .clients import FILLER

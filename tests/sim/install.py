@@ -12,8 +12,8 @@ from typing import TYPE_CHECKING
 from raftchat.datadir import snapshot as snapshots
 from raftchat.peers.snapshot_protocol import Manifest, SegmentFile
 from raftchat.raft.messages import InstallSnapshot
-from tests.reference_log.header import read_header
-from tests.reference_log.log import Log, Segment, has_index, write_index
+from tests.support.reference_log.header import read_header
+from tests.support.reference_log.log import Log, Segment, has_index, write_index
 
 from . import table_files
 from .disk import PowerLoss, SimDisk

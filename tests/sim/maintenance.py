@@ -22,8 +22,8 @@ from raftchat.maintenance.interfaces import LogView, StoredSnapshot
 from raftchat.maintenance.maintenance import Maintenance
 from raftchat.node.maintenance_thread import better_below
 from raftchat.raft import NotLeader, Overloaded
-from tests.reference_log.header import read_header
-from tests.reference_log.log import (
+from tests.support.reference_log.header import read_header
+from tests.support.reference_log.log import (
     Compacted,
     LogError,
     LogReader,

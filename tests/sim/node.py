@@ -19,7 +19,7 @@ from raftchat.peers.codec import ChangeAnswer, ChangeRequest, Forward, ForwardAc
 from raftchat.peers.snapshot_protocol import Manifest
 from raftchat.raft import Membership, NotLeader, Persisted, Raft, Role
 from raftchat.raft.messages import AppendEntries, AppendReply, InstallSnapshot
-from tests.reference_log.log import KIND_MEMBERSHIP, KIND_NOOP, pack
+from tests.support.reference_log.log import KIND_MEMBERSHIP, KIND_NOOP, pack
 
 from . import trace as t
 from .disk import PowerLoss

@@ -12,11 +12,11 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from functools import lru_cache
 
-from tests.reference_log import index as log_index
-from tests.reference_log import lookup, part, records
-from tests.reference_log import segment as log_segment
-from tests.reference_log.records import Header
-from tests.reference_log.segment import SegmentFile
+from tests.support.reference_log import index as log_index
+from tests.support.reference_log import lookup, part, records
+from tests.support.reference_log import segment as log_segment
+from tests.support.reference_log.records import Header
+from tests.support.reference_log.segment import SegmentFile
 
 from .disk import SimFile
 

@@ -18,7 +18,7 @@ from raftchat.node.repair import at_start, closed_log, running
 from raftchat.node.repair.donor import CommittedLog, Donor
 from raftchat.node.repair.donors import Donors, Unrepaired
 from raftchat.node.step_down import StepDownReason
-from tests.reference_log.log import Segment
+from tests.support.reference_log.log import Segment
 
 from . import table_files
 from .checkers import Violation

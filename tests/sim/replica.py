@@ -15,7 +15,7 @@ from raftchat.chat.commands import KIND_POST
 from raftchat.chat.principals import in_meta
 from raftchat.chat.state import ChatState
 from raftchat.datadir.snapshot import index_of
-from tests.reference_log.log import Entry, KeyRun, pack
+from tests.support.reference_log.log import Entry, KeyRun, pack
 
 from . import table_files
 from .plan import stream

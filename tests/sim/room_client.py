@@ -30,8 +30,8 @@ from raftchat.chat.rooms.topics import set_topic
 from raftchat.chat.rooms.trash import ExpireRoom, RestoreRoom, TrashRoom
 from raftchat.chat.team import commands as team
 from raftchat.chat.team import member_rights
-from tests.reference_log.log import pack
 from tests.support.chat.assistant_commands import about_assistants
+from tests.support.reference_log.log import pack
 
 from .client import Client
 from .logins import about_logins

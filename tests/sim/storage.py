@@ -14,7 +14,7 @@ from raftchat.datadir import snapshot as snapshots
 from raftchat.datadir.hard_state import HardStateFile, initial
 from raftchat.maintenance.interfaces import InitialState, StoredSnapshot
 from raftchat.raft import HardState, Membership, Persisted
-from tests.reference_log.log import KIND_MEMBERSHIP, SyncPoint
+from tests.support.reference_log.log import KIND_MEMBERSHIP, SyncPoint
 
 from . import table_files
 from .disk import PowerLoss, SimDisk, SimSlotFile

@@ -74,7 +74,7 @@ class LostMajority(Simulation):
         storage, old = survivor.storage, list(self.committed.digests)
         announced = complete_index(storage.history[0][0], storage._hard.commit, storage.log.last_index)
         held = max(self._shared(node, old) for node in self.up())
-        # The checkers keep a list of all entries, so the gap in the IDs is left to `tests/takeover/`.
+        # The checkers keep a list of all entries, so the gap in the IDs is left to `tests/nodes/takeover/`.
         plan = entries.plan(storage.log, storage._hard, 0, storage.log.last_time_ms)._replace(gap=0)
         for node in self.nodes.values():
             node.crash(power_lost=False)

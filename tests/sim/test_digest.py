@@ -63,7 +63,7 @@ from raftchat.chat.team.groups import set_group
 from raftchat.chat.team.member_rights import SetSwitches
 from raftchat.config import Config
 from raftchat.table.keyspace import Keyspace
-from tests.reference_log.log import Entry
+from tests.support.reference_log.log import Entry
 
 from .checkers.chat_state import run_of
 from .checkers.digest import REST, differences, digest, plain

@@ -6,8 +6,8 @@ from dataclasses import replace
 from random import Random
 
 from raftchat.peers.snapshot_protocol import SegmentFile
-from tests.reference_log.log import Log, write_index
-from tests.reference_log.records import pack
+from tests.support.reference_log.log import Log, write_index
+from tests.support.reference_log.records import pack
 
 from .disk import SimDisk
 from .install import is_whole

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from tests.reference_log import log as log_reference
-from tests.reference_log.records import pack
+from tests.support.reference_log import log as log_reference
+from tests.support.reference_log.records import pack
 
 from .checkers.messages import counting
 

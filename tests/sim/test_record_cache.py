@@ -7,8 +7,8 @@ from random import Random
 
 import pytest
 
-from tests.reference_log.log import KIND_POST, CorruptLog, Log, LogReader, pack
-from tests.reference_log.segment import SegmentFile
+from tests.support.reference_log.log import KIND_POST, CorruptLog, Log, LogReader, pack
+from tests.support.reference_log.segment import SegmentFile
 
 from .disk import SimDisk, SimFile
 from .record_cache import remembered_checks

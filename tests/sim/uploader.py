@@ -26,7 +26,7 @@ from raftchat.ipc.file_requests import Holding
 from raftchat.node.files.completeness import Completeness
 from raftchat.node.files.inventory import Inventory
 from raftchat.node.files.majority import Majority
-from tests.reference_log.log import pack
+from tests.support.reference_log.log import pack
 
 from .checkers import Violation
 from .faults import Fault

@@ -12,7 +12,7 @@ from typing import Any
 
 from xxhash import xxh3_64_intdigest
 
-from tests.reference_log.log import RECORD_HEADER_BYTES, Batch, Entry, Log
+from tests.support.reference_log.log import RECORD_HEADER_BYTES, Batch, Entry, Log
 
 from .disk import SimDisk
 

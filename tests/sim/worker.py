@@ -14,7 +14,7 @@ from raftchat.chat.messages.keys import key_after, meta_of
 from raftchat.chat.state import ChatState
 from raftchat.ipc.frames import Accepted, Leader, Refusal
 from raftchat.ipc.membership_requests import ChangeResult
-from tests.reference_log.log import KIND_POST, pack
+from tests.support.reference_log.log import KIND_POST, pack
 
 if TYPE_CHECKING:
     from .node import SimNode

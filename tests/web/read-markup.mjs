@@ -1,4 +1,4 @@
-// Tells tests/chat/test_escaping.py what the web client makes of Markdown, and how it escapes names itself.
+// Tells tests/unit/chat/test_escaping.py what the web client makes of Markdown, and how it escapes names itself.
 // Takes { texts, names, people, rooms, emoji } on standard input. Prints, for each text, what it shows and its markup
 // other than code, and for each name [asText, asMention].
 

@@ -1,4 +1,4 @@
-// Tells tests/chat/test_mentions.py how the web client reads messages.
+// Tells tests/unit/chat/test_mentions.py how the web client reads messages.
 // Takes { names, messages: [[text, byHook]] } on standard input, and prints [mentions, texts with an @, excerpt] for each.
 
 import { json } from "node:stream/consumers";

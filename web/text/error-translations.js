@@ -1,5 +1,5 @@
 // Translates the errors that an English page shows as the server, the client or the browser words them. Only pages in
-// other languages load this. tests/web/test_error_texts.py checks that no code is missing.
+// other languages load this. tests/unit/web/test_error_texts.py checks that no code is missing.
 
 import { isolated, sentences, t } from "./i18n.js";
 

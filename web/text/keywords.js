@@ -1,5 +1,5 @@
 // Finds keywords in a text, by the rules of the server's search/keywords.py and search/folding.py.
-// tests/search/test_keywords.py compares the two.
+// tests/unit/search/test_keywords.py compares the two.
 
 import { substringFinder } from "./substrings.js";
 

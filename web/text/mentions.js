@@ -1,5 +1,5 @@
 // Finds the mentions in a tree of markdown.js, by the rules of the server's chat/conversation/mentions.py.
-// tests/chat/mention_examples.json has examples for both.
+// tests/unit/chat/mention_examples.json has examples for both.
 
 import { lookalikeKey, NAME_MAX_BYTES } from "./names.js";
 

@@ -1,6 +1,6 @@
 """Encodes and decodes the two messages that each batch needs: an ordinary AppendEntries and a successful AppendReply.
 
-All other messages and all invalid frames are left to `codec.py`. `tests/differential/frames.py` compares both codecs.
+All other messages and all invalid frames are left to `codec.py`. `tests/sweeps/differential/frames.py` compares both codecs.
 """
 
 from cpython.buffer cimport PyBUF_READ

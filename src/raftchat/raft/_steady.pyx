@@ -1,7 +1,7 @@
 """Replication in the steady state: a settled leader, one membership, and logs that match.
 
 This repeats the usual case of `append.py`, `replication.py` and `durability.py`, on the same `State`. An input is either
-handled exactly as they would, or declined without any change. `tests/differential/replication.py` compares the two.
+handled exactly as they would, or declined without any change. `tests/sweeps/differential/replication.py` compares the two.
 """
 
 cimport cython

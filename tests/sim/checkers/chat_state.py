@@ -18,7 +18,7 @@ from raftchat.chat.rooms.access_commands import KIND_ACCESS, RoomAct
 from raftchat.chat.rooms.my_rooms import KIND_CREATE_ROOM
 from raftchat.chat.state import ChatState
 from raftchat.table.keyspace import Keyspace
-from tests.reference_log.log import Entry, KeyRun, pack
+from tests.support.reference_log.log import Entry, KeyRun, pack
 
 from ..node import SimNode
 from ..simulation import Simulation

@@ -15,7 +15,7 @@ from functools import cached_property
 from raftchat.chat.apply import apply_command, apply_runs
 from raftchat.chat.commands import KIND_REMOVE_ROOM
 from raftchat.chat.state import COMMANDS, ChatState
-from tests.reference_log.log import KIND_POST, Entry
+from tests.support.reference_log.log import KIND_POST, Entry
 
 from ..node import SimNode
 from . import Checker

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from raftchat.chat.commands import KIND_DELETE, KIND_REMOVE_ROOM, KIND_TRIM, parse_change, parse_trims
 from raftchat.chat.messages.keys import KEY_SIZE_BYTES, META_SIZE_BYTES, digest_of, key_after
-from tests.reference_log.log import Entry
+from tests.support.reference_log.log import Entry
 
 from ..node import SimNode
 from ..simulation import Simulation

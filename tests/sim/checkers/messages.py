@@ -25,9 +25,9 @@ from raftchat.chat.rooms.room import Room
 from raftchat.chat.state import COMMANDS, ChatState
 from raftchat.maintenance.sweep import period_ms
 from raftchat.server.core.services.fanout import edited_frames
-from tests.reference_log.header import COMPACTED_HEADER_BYTES, SEGMENT_HEADER_BYTES, VERSION
-from tests.reference_log.log import Entry
-from tests.reference_log.records import HEADER_LAYOUT, RECORD_HEADER_BYTES, Header
+from tests.support.reference_log.header import COMPACTED_HEADER_BYTES, SEGMENT_HEADER_BYTES, VERSION
+from tests.support.reference_log.log import Entry
+from tests.support.reference_log.records import HEADER_LAYOUT, RECORD_HEADER_BYTES, Header
 
 from ..node import SimNode
 from ..simulation import Simulation

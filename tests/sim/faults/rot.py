@@ -10,7 +10,7 @@ import tempfile
 from typing import NamedTuple
 
 from raftchat._log import RECORD_HEADER_BYTES
-from tests.reference_log.header import COMPACTED_HEADER_BYTES, SEGMENT_HEADER_BYTES
+from tests.support.reference_log.header import COMPACTED_HEADER_BYTES, SEGMENT_HEADER_BYTES
 
 from .. import table_files
 from ..repair import SimRepair

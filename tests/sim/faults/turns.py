@@ -12,7 +12,7 @@ from raftchat.chat.commands import Command
 from raftchat.chat.restart_turns import LEVEL, Claim, TakeTurn
 from raftchat.server.jobs.health.members import ClusterStatus, Files, Member
 from raftchat.server.jobs.restart_turns import rules
-from tests.reference_log.log import pack
+from tests.support.reference_log.log import pack
 
 from ..checkers import Violation
 from ..node import SimNode

@@ -191,19 +191,21 @@ _ALL = (
     ),
     Mutant(
         "sealed-segment-not-synced",  # docs/log-format.md, "The directory"
-        (Edit("tests.reference_log.directory:Directory.continue_after", "self.active.file.sync()", "pass"),),
+        (Edit("tests.support.reference_log.directory:Directory.continue_after", "self.active.file.sync()", "pass"),),
     ),
     Mutant(
         "roll-without-directory-sync",  # docs/log-format.md, "The directory"
         (
             Edit(
-                "tests.reference_log.directory:Directory.continue_after", "self._disk.sync_directory(self.path)", "pass"
+                "tests.support.reference_log.directory:Directory.continue_after",
+                "self._disk.sync_directory(self.path)",
+                "pass",
             ),
         ),
     ),
     Mutant(
         "recovered-tail-not-synced",  # docs/log-format.md, "Opening"
-        (Edit("tests.reference_log.log:Log._open", "active.file.sync()", "pass"),),
+        (Edit("tests.support.reference_log.log:Log._open", "active.file.sync()", "pass"),),
     ),
     Mutant(
         "learners-counted",  # 4.2.1
@@ -367,7 +369,7 @@ _TABLE = (
         ),
     ),
 )
-"""Of the table's upkeep. `tests/faults/test_crash_points.py` plants those in the writing of its files."""
+"""Of the table's upkeep. `tests/sweeps/crash_points/test_crash_points.py` plants those in the writing of its files."""
 
 _AT_START = "raftchat.node.repair.at_start:_Repair."
 _REPAIR = (

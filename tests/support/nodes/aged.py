@@ -11,7 +11,7 @@ import subprocess
 import pytest
 
 from raftchat.client import SyncClient
-from tests import released
+from tests.support import released
 from tests.support.nodes.cluster import Cluster, Node, command, with_limits
 from tests.support.waiting import wait_for
 

@@ -8,8 +8,10 @@ from pathlib import Path
 
 import pytest
 
+from tests.support.nodes import starts
 from tests.support.nodes.aged import age
 from tests.support.nodes.cluster import Cluster, Node
+from tests.support.nodes.own_machine import own_machine
 from tests.support.nodes.shared import SharedNode
 
 CLUSTERS = pytest.StashKey[list[Cluster]]()
@@ -42,6 +44,14 @@ def new_cluster(request: pytest.FixtureRequest) -> Iterator[Callable[..., Cluste
     yield make
     for cluster in clusters:
         cluster.close()
+
+
+@pytest.fixture
+def inside(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
+    """Move the test, and all that it starts, into a network namespace in which no other test takes a freed port."""
+    monkeypatch.setattr(starts, "may_fork", False)  # The fork server is outside.
+    with own_machine():
+        yield
 
 
 @pytest.fixture

@@ -1,4 +1,4 @@
-"""An OpenID Connect provider on loopback that says whatever a test wants. `provider.mjs` is a real one."""
+"""An OpenID Connect provider on loopback that says whatever a test wants. `oidc_provider.mjs` is a real one."""
 
 from __future__ import annotations
 

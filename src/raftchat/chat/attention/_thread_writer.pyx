@@ -1,6 +1,6 @@
 """Writes the rows that `thread_rows.py` reads: threads, each account's `Place` in them, and its lists of threads.
 
-`_thread_writer.pyi` describes the methods. `tests/differential/replies.py` compares the rows with a model in Python.
+`_thread_writer.pyi` describes the methods. `tests/sweeps/differential/replies.py` compares the rows with a model in Python.
 """
 
 cimport cython

@@ -1,7 +1,7 @@
 """Finds what the web client shows as ordinary text in a message: not code, not a link, and without Markdown's marks.
 
 The web client's Markdown is not CommonMark, so no library reads it the same way. This follows web/text/markdown.js rule
-by rule, and the reasons for the rules are given there. tests/chat/test_mentions.py compares the two.
+by rule, and the reasons for the rules are given there. tests/unit/chat/test_mentions.py compares the two.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """Finds the pieces of a paragraph that the web client shows as ordinary text.
 
 This follows web/text/markdown-inline.js rule by rule, and the reasons for the rules are given there.
-tests/chat/test_mentions.py compares the two.
+tests/unit/chat/test_mentions.py compares the two.
 """
 
 from __future__ import annotations

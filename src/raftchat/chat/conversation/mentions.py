@@ -1,6 +1,6 @@
 """Finds the mentions in a message. Does not know accounts or who may read a room.
 
-web/text/mentions.js has the same rules. tests/chat/mention_examples.json has examples for both.
+web/text/mentions.js has the same rules. tests/unit/chat/mention_examples.json has examples for both.
 """
 
 from __future__ import annotations

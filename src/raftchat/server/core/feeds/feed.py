@@ -14,7 +14,7 @@
                 self.send(event.key, StarredFrame(event.key.decode(), event.on))
 
 `make reference` then writes its row of the reference and its type in `web/protocol.d.ts`. The page listens with
-`chat.onFrame("stars", "Starred", listener)`. Add its flag and one use to `tests/server/test_recorded_day.py`.
+`chat.onFrame("stars", "Starred", listener)`. Add its flag and one use to `tests/unit/server/test_recorded_day.py`.
 
 | base class | who gets a frame |
 |---|---|

@@ -2,7 +2,7 @@
 
 Only the new parts are checked here: room segment, body size, idempotency key, text and `ReplyTo`. The rest is returned as
 bytes, which Python judges once: the *shape* of the head, and the *skeleton* of the body. Whatever is unusual is declined,
-never refused. `tests/differential/` compares these functions with the parsers that Python uses.
+never refused. `tests/sweeps/differential/` compares these functions with the parsers that Python uses.
 """
 
 from cpython.bytes cimport PyBytes_AS_STRING, PyBytes_FromStringAndSize, PyBytes_GET_SIZE

@@ -1,6 +1,6 @@
 """The shapes of the frames that need no flag. `server/core/feeds/` has the others.
 
-Most of these are written as bytes, for speed. `tests/server/test_recorded_day.py` holds them to their shapes.
+Most of these are written as bytes, for speed. `tests/unit/server/test_recorded_day.py` holds them to their shapes.
 """
 
 from __future__ import annotations

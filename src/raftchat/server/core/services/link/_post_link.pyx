@@ -1,6 +1,6 @@
 """The C base class of `RaftLink`: a lone post is proposed, accepted and committed without running Python code.
 
-It encodes PROPOSE and PROPOSE_KEYED, and decodes ACCEPTED and COMMIT. `tests/differential/` compares that with
+It encodes PROPOSE and PROPOSE_KEYED, and decodes ACCEPTED and COMMIT. `tests/sweeps/differential/` compares that with
 `ipc/frames.py`. Batches, reads and all other frames are left to the subclass.
 """
 

@@ -1,0 +1,87 @@
+"""What a capture between the nodes shows, before and after an upgrade from 0.3.0, which did not encrypt."""
+
+import contextlib
+import socket
+import struct
+import threading
+
+import pytest
+
+from tests.support import released
+from tests.support.nodes.cluster import raft_chat
+from tests.support.nodes.files import Person
+from tests.support.nodes.namespaces import AVAILABLE, PEER_PORT, NetworkCluster
+from tests.support.nodes.people import account, asked
+from tests.support.waiting import wait_for
+
+pytestmark = [
+    pytest.mark.timeout(200),
+    pytest.mark.skipif(not AVAILABLE, reason="network namespaces need root and iproute2"),
+]
+
+ETH_P_ALL = 3
+
+
+@contextlib.contextmanager
+def captured(device):
+    """Yields what has passed to and from peer ports at that device. It grows until the block ends."""
+    seen, has_ended = bytearray(), threading.Event()
+
+    def read():
+        while not has_ended.is_set():
+            with contextlib.suppress(TimeoutError):
+                frame = sock.recv(1 << 17)
+                if frame[12:14] == b"\x08\x00" and PEER_PORT in struct.unpack_from("!HH", frame, 34):
+                    seen.extend(frame)
+
+    with socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(ETH_P_ALL)) as sock:
+        sock.bind((device, ETH_P_ALL))
+        sock.settimeout(0.1)
+        (thread := threading.Thread(target=read)).start()
+        try:
+            yield seen
+        finally:
+            has_ended.set()
+            thread.join()
+
+
+def run(node, program):
+    command = list(node.command)
+    node.command = [*command[:4], *program, *command[command.index("--id") :]]
+
+
+def test_an_upgrade_hides_messages_and_files_and_an_old_node_stays_out():
+    with NetworkCluster(3) as cluster, captured(cluster.link(3)) as seen:
+        for node in cluster:
+            run(node, released.THIRD.command())
+        token = account(cluster.start()[1], "ann")
+
+        def is_visible(text):
+            seen.clear()
+            asked(cluster[1], "POST", "/rooms/talk", token, {"Message": text})
+            with Person(cluster[1], token) as sending, Person(cluster[3], token) as receiving:
+                sending.share("talk", data := f"<file {text}>".encode())
+                assert receiving.sees(data)
+            assert text in cluster[3].texts("talk")
+            before = len(seen)
+            wait_for("the capture has caught up", lambda: len(seen) > before + 2000)
+            return text.encode() in seen
+
+        assert is_visible("before")
+        for node in cluster:
+            assert node.stop() == 0
+            run(node, raft_chat())
+            node.start()
+            node.wait_ready()
+            assert is_visible(f"with {node.id} upgraded") == (node.id < 3)
+        wait_for("the level", lambda: all(node.get("/raft").json()["FeatureLevel"] >= 4 for node in cluster))
+        seen.clear()
+        cluster.replace_disk(cluster[3])
+        assert len(seen) > 10_000
+        assert not [word for word in (b"upgraded", b"before") if word in seen]
+        assert cluster[3].stop() == 0
+        run(cluster[3], released.THIRD.command())
+        cluster[3].command += ["--data-dir", "empty"]
+        cluster[3].start()
+        wait_for("the refusal", lambda: "upgrade your node" in cluster[3].said(), 60)
+        assert b"upgraded" not in seen

@@ -1,0 +1,63 @@
+"""This version writes the commands of the last release byte for byte, and the same log gives the same state."""
+
+from __future__ import annotations
+
+import json
+import os
+import subprocess
+import sys
+from itertools import pairwise
+from pathlib import Path
+
+import pytest
+
+from raftchat.chat.apply import advance
+from raftchat.chat.state import COMMANDS, ChatState
+from tests.support.chat.memory_log import MemoryLog
+from tests.support.chat.random_story import stories
+from tests.support.released import LATEST, ROOT
+
+RENAMED = {"orphans": "leftovers", "tests.support.chat.full_story": "tests.chat.full_story"}
+"""What the stories import by another name than in the release."""
+
+
+def printed_by_the_release(file, seeds, directory):
+    """The output of a file below `tests/`, with the release's source and the release's other test helpers."""
+    archive = subprocess.check_output(["git", "archive", LATEST.commit, "tests/chat", "tests/support"], cwd=ROOT)
+    subprocess.run(["tar", "-x", "-C", directory], input=archive, check=True)
+    (directory / "tests/__init__.py").touch()
+    source = (ROOT / "tests" / file).read_text()
+    for name, released_name in RENAMED.items():
+        source = source.replace(name, released_name)
+    (directory / "tests/chat" / Path(file).name).write_text(source)
+    command = [sys.executable, "-m", f"tests.chat.{Path(file).stem}", *map(str, seeds)]
+    environment = os.environ | {"PYTHONPATH": str(LATEST.build())}
+    return subprocess.check_output(command, cwd=directory, env=environment, text=True).rstrip("\n").split("\n")
+
+
+def in_batches(*ends):
+    """Run a test with the seeds up to each end, so that no run nears the timeout. All but the first are deep."""
+    deep = [pytest.param(range(*bounds), marks=pytest.mark.deep) for bounds in pairwise(ends)]
+    return pytest.mark.parametrize("seeds", [range(ends[0]), *deep], ids=map(str, ends))
+
+
+@in_batches(5, 25, 50, 75, 100)
+def test_each_entry_gives_the_released_bytes_refusal_and_hash(seeds, tmp_path):
+    for line, theirs in zip(
+        stories(seeds), printed_by_the_release("support/chat/random_story.py", seeds, tmp_path), strict=True
+    ):
+        assert line == theirs
+
+
+@in_batches(15, 30, 45)
+def test_replaying_the_last_releases_log_gives_the_same_refusals_and_state_hashes(seeds, tmp_path):
+    applied = set()
+    for seed, line in zip(seeds, printed_by_the_release("nodes/releases/print_story.py", seeds, tmp_path), strict=True):
+        log, state = MemoryLog(), ChatState()
+        for kind, key, value, time_ms, refusal, state_hash in json.loads(line):
+            index = log.append(kind, bytes.fromhex(key), bytes.fromhex(value), time_ms)
+            advance(state, log, index, index)
+            assert (state.refusal(index), state.state_hash()) == (refusal, state_hash), f"seed {seed}: {log.all[-1]}"
+            if refusal is None:
+                applied.add(kind)
+    assert applied >= {kind for kind, row in COMMANDS.items() if row.since_level <= LATEST.feature_level}

@@ -1,1 +1,0 @@
-"""Soak test: three real nodes under a steady load of posts, with one fault after another (`python -m tests.soak`)."""

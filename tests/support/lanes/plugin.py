@@ -1,0 +1,122 @@
+"""A pytest plugin that keeps a lane's output short and writes the details to files.
+
+    python -m pytest -p tests.support.lanes.plugin --lane test-output/unit
+
+`unit.times.tsv` gets what each test cost, and `unit.figures.txt` what tests measured.
+"""
+
+import fcntl
+import time
+from pathlib import Path
+
+import pytest
+
+from tests.support.lanes.cpu_clock import CpuClock
+from tests.support.nodes import starts
+
+COLUMNS = ("wall_s", "cpu_s", "pytest_cpu_s", "nodes", "test")
+DOTS = 50
+
+
+def pytest_addoption(parser):
+    parser.addoption("--lane", type=Path, required=True, metavar="FOLDER/NAME", help="how the names of its files begin")
+    parser.addoption("--fork-nodes", action="store_true", help="start nodes from a fork server where that is possible")
+
+
+def pytest_configure(config):
+    # With xdist, workers run the tests and send their reports to the first process. Without it, one does both.
+    config.pluginmanager.register(Meter())
+    if not hasattr(config, "workerinput"):
+        config.pluginmanager.register(Files(config.option.lane))
+        config.pluginmanager.register(Progress(config))
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_setup(item):
+    starts.may_fork = item.config.option.fork_nodes and not item.get_closest_marker("no_fork")
+
+
+def pytest_unconfigure():
+    for server in starts.fork_servers.values():
+        server.close()
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_make_collect_report(collector):
+    """Let one process at a time import a file of tests. In a new clone, the others then find its bytecode."""
+    if not isinstance(collector, pytest.Module):
+        return (yield)
+    with collector.path.open() as file:
+        fcntl.flock(file, fcntl.LOCK_EX)
+        return (yield)
+
+
+class Meter:
+    """Measures each test from its setup to its teardown, and adds the result to its last report."""
+
+    def __init__(self):
+        self._cpu = CpuClock()
+
+    def _read(self):
+        return time.monotonic(), self._cpu.seconds(), time.process_time(), starts.count
+
+    def pytest_runtest_logstart(self):
+        self._before = self._read()
+
+    @pytest.hookimpl(wrapper=True)
+    def pytest_runtest_makereport(self, call):
+        report = yield
+        if call.when == "teardown":
+            report.cost = [now - before for now, before in zip(self._read(), self._before, strict=True)]
+        return report
+
+
+class Files:
+    """Writes each line at once, so that an interrupted lane leaves what it has done."""
+
+    def __init__(self, lane):
+        lane.parent.mkdir(parents=True, exist_ok=True)
+        self._times, self._figures = (Path(f"{lane}.{kind}").resolve() for kind in ("times.tsv", "figures.txt"))
+        self._times.write_text("\t".join(COLUMNS) + "\n")
+        self._figures.unlink(missing_ok=True)
+
+    def pytest_runtest_logreport(self, report):
+        if not hasattr(report, "cost"):
+            return
+        *seconds, nodes = report.cost
+        _append(self._times, "\t".join([*(f"{each:.4f}" for each in seconds), str(nodes), report.nodeid]))
+        for name, text in report.user_properties:
+            if name == "figure":
+                _append(self._figures, f"{report.nodeid}: {text}")
+
+
+def _append(path, line):
+    with path.open("a") as file:
+        print(line, file=file)
+
+
+class Progress:
+    """Prints one line of dots for the whole lane. A test that does not pass still gets its letter."""
+
+    def __init__(self, config):
+        self._config = config
+        self._finished = self._dots = 0
+
+    def pytest_sessionstart(self, session):
+        self._session = session
+
+    @pytest.hookimpl(wrapper=True)
+    def pytest_report_teststatus(self):
+        category, letter, word = yield
+        return category, "" if category.endswith("passed") else letter, word
+
+    def pytest_runtest_logfinish(self):
+        if self._config.get_verbosity() >= 0:
+            return
+        terminal = self._config.pluginmanager.get_plugin("terminalreporter")
+        if not self._finished:
+            terminal.write(f"{self._config.option.lane.name} ")
+        self._finished += 1
+        dots = DOTS * self._finished // self._session.testscollected
+        terminal.write("." * (dots - self._dots), flush=True)
+        self._dots = dots

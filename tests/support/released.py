@@ -1,0 +1,99 @@
+"""Builds released versions from this repository's history, for tests and benchmarks that run them beside this one.
+
+The build uses the packages installed in this environment.
+"""
+
+from __future__ import annotations
+
+import fcntl
+import os
+import shutil
+import subprocess
+import sys
+from importlib.machinery import EXTENSION_SUFFIXES
+from pathlib import Path
+from typing import NamedTuple
+
+ROOT = Path(__file__).resolve().parents[2]
+SETUP = "import gc, runpy; gc.set_threshold(200_000); runpy.run_path('setup.py', run_name='__main__')"
+"""Garbage collections would take a sixth of Cython's time."""
+
+
+class Release(NamedTuple):
+    version: str
+    """As the changelog names it."""
+    commit: str
+    feature_level: int
+
+    def build(self, *, optimized: bool = False) -> Path:
+        """The folder that has `raftchat` in it. Other processes wait for the first build.
+
+        That takes up to a minute, or several if `optimized`, which only benchmarks need.
+        """
+        home = ROOT / "build" / "released" / (self.commit if optimized else f"{self.commit}-unoptimized")
+        home.mkdir(parents=True, exist_ok=True)
+        with (home / "lock").open("w") as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            if not (home / "built").exists():
+                self._unpack(home / "source")
+                if not optimized:
+                    take_unchanged_modules(ROOT, home / "source")
+                # Not `pip install`: it would take the place of the program under test.
+                command = [sys.executable, "-c", SETUP, "-q", "build_ext", "--inplace"]
+                flags = {} if optimized else {"CFLAGS": "-O0 -g0"}
+                done = subprocess.run(command, cwd=home / "source", env=os.environ | flags, capture_output=True)
+                assert done.returncode == 0, done.stderr.decode(errors="replace")
+                (home / "built").touch()
+        return home / "source" / "src"
+
+    def command(self, *, optimized: bool = False) -> list[str]:
+        """`raft-chat` of this release."""
+        path = f"{self.build(optimized=optimized)}{os.pathsep}{os.environ.get('PYTHONPATH', '')}"
+        return ["env", f"PYTHONPATH={path}", sys.executable, "-m", "raftchat"]
+
+    def _unpack(self, directory: Path) -> None:
+        shutil.rmtree(directory, ignore_errors=True)
+        directory.mkdir()
+        names = "src", "web", "setup.py", "pyproject.toml", "README.md", "LICENSE"
+        archive = subprocess.run(["git", "archive", self.commit, *names], cwd=ROOT, stdout=subprocess.PIPE)
+        assert archive.returncode == 0, f"this checkout has no commit {self.commit}: fetch its whole history"
+        subprocess.run(["tar", "-x", "-C", directory], input=archive.stdout, check=True)
+
+
+def take_unchanged_modules(checkout: Path, release: Path) -> None:
+    """Replace each `.pyx` file of a release by the checkout's module, if that was compiled from the same sources."""
+
+    def common_sources(root: Path) -> dict[Path, bytes]:
+        return {path.relative_to(root): path.read_bytes() for path in [root / "setup.py", *root.glob("src/**/*.pxd")]}
+
+    common = common_sources(checkout)
+    if common != common_sources(release):
+        return
+    for theirs in list(release.glob("src/**/*.pyx")):
+        ours = checkout / theirs.relative_to(release)
+        module = ours.with_suffix(EXTENSION_SUFFIXES[0])
+        if ours.exists() and module.exists() and ours.read_bytes() == theirs.read_bytes():
+            changed = max((checkout / source).stat().st_mtime for source in [ours, *common])
+            if module.stat().st_mtime >= changed:
+                shutil.copy(module, theirs.parent)
+                theirs.unlink()
+
+
+RELEASES = (
+    Release("0.1.0", "2bee769", feature_level=1),
+    Release("0.2.0", "78a7450", feature_level=2),
+    Release("0.3.0", "6a5be12", feature_level=3),
+    Release("0.4.0", "75fe09e", feature_level=4),
+    Release("0.5.0", "8aab677c", feature_level=5),
+)
+FIRST = RELEASES[0]
+"""Only for tests that need a node without search, or one at feature level 1."""
+SECOND = RELEASES[1]
+"""Only for tests that need a node at feature level 2."""
+THIRD = RELEASES[2]
+"""Only for tests that need a node at feature level 3, without health reports or encryption between peers."""
+FOURTH = RELEASES[3]
+"""Only for tests that need a node at feature level 4."""
+FIFTH = RELEASES[4]
+"""The fifth release. Only for tests that need a node at feature level 5."""
+LATEST = RELEASES[-1]

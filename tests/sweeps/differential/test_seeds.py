@@ -1,0 +1,34 @@
+"""A few seeds of each fuzzer. `make fuzz` runs many more, under AddressSanitizer."""
+
+from __future__ import annotations
+
+import secrets
+from collections import Counter
+
+import pytest
+
+from tests.support.fresh import FRESH
+from tests.sweeps.differential.fuzzers import FUZZERS
+
+OUTCOMES = {
+    "bodies": ("taken", "mentions", "replies", "declined", "left to the skeleton"),
+    "requests": ("in C", "in Python", "replies in C"),
+    "streams": ("in C", "in Python"),
+    "batches": ("whole", "broken"),
+    "link": ("whole", "cut"),
+    "frames": ("decoded", "refused"),
+    "replication": ("proposal", "AppendEntries", "Persisted", "AppendReply", "declined"),
+    "keys": ("new", "repeated"),
+    "values": ("rich", "plain"),
+    "replies": ("followed", "not followed", "batches"),
+    "phrases": ("found", "ruled out"),
+    "authors": ("in C", "in Python"),
+}
+
+
+@pytest.mark.parametrize("name", FUZZERS)
+def test_c_and_python_agree(name: str) -> None:
+    first = secrets.randbelow(10**9) if FRESH else 0
+    print(f'To repeat it: make fuzz MINUTES=1 FUZZ_ARGS="--seed {first}"')
+    cases = sum((FUZZERS[name](seed) for seed in range(first, first + 4)), Counter[str]())
+    assert FRESH or all(cases[outcome] >= 20 for outcome in OUTCOMES[name]), cases

@@ -1,0 +1,2 @@
+"""Soak test: three real nodes under a steady load of posts, with one fault after another (`python -m
+tests.sweeps.soak`)."""

@@ -1,0 +1,89 @@
+"""Random logs of all commands: applying them never raises, and neither snapshots nor batches change the result."""
+
+from __future__ import annotations
+
+import secrets
+from random import Random
+
+import pytest
+
+from raftchat.chat import keyspaces, vacuum
+from raftchat.chat.apply import advance
+from raftchat.chat.rooms._posts import apply_plain_posts
+from raftchat.chat.state import ChatState
+from tests.support.chat.full_story import OPERATIONS, FullStory, operation
+from tests.support.fresh import FRESH
+from tests.support.storage.table import file_of
+from tests.sweeps.state_memory import memory_of
+
+ENTRIES = 1000
+
+
+@pytest.fixture(autouse=True)
+def removals_leave_dead_rows(monkeypatch):
+    monkeypatch.setattr(vacuum, "FIRST_STEP_ROWS", 3)
+
+
+def content(state):
+    """Without the index and the time, which every entry changes."""
+    return state.encode().partition(b'"AppliedTime":')[2].lstrip(b"0123456789")
+
+
+def restarted(state, random):
+    """As a process loads it from a snapshot, perhaps after the table was flushed and some of its files were merged."""
+    if random.random() < 0.2:
+        return ChatState.decode(state.encode())
+    if state.level >= keyspaces.LEVEL and random.random() < 0.5:
+        table, index = state.table, state.applied_index
+        kept = random.randint(0, min(4, len(table.runs)))
+        table.adopt([*table.runs[:kept], file_of(table, kept, len(table.runs) + 1, index)], index)
+    return state.copy()
+
+
+def refusals(state, indexes):
+    return {index: state.refusal(index) or state.refused_writes.get(index) for index in indexes}
+
+
+def check_seed(seed, unseen):
+    """Removes the operations from `unseen` that change the state."""
+    story, random = FullStory(seed), Random(seed)
+    log, state, batched, reloaded = story.log, story.state, ChatState(), ChatState()
+    try:
+        for entry in story.entries(ENTRIES):
+            before = content(state) if operation(entry) in unseen else None
+            # As in a worker. The other two states go without that shortcut.
+            if not apply_plain_posts(state, log.scan(entry.index, entry.index), entry.index):
+                advance(state, log, entry.index, entry.index)
+            # Many commands have no effect although they are not refused.
+            if before and state.refusal(entry.index) is None and content(state) != before:
+                unseen.remove(operation(entry))
+            if random.random() < 0.04 or entry.index == ENTRIES:
+                batch = range(batched.applied_index + 1, entry.index + 1)
+                for name, other in (("batches", batched), ("snapshots", reloaded)):
+                    advance(other, log, batch[0], batch[-1])
+                    assert refusals(other, batch) == refusals(state, batch), f"{name} change a refusal in {batch}"
+                    assert other.state_hash() == state.state_hash(), f"{name} change the hash in {batch}"
+                reloaded = restarted(reloaded, random)
+                loaded = memory_of(reloaded)
+                for path, value in memory_of(state).items():
+                    assert loaded.get(path) == value, f"a snapshot changes {path} after {batch}"
+    except Exception as error:
+        error.add_note(f"To repeat it: check_seed({seed}, set()). The last entry: {log.all[-1:]}")
+        raise
+
+
+def test_every_operation_takes_effect_and_replicas_agree():
+    unseen = set(OPERATIONS)
+    for seed in range(50):
+        # Any change of a part changes the stories, and then a rare operation may need some more seeds.
+        if seed < 12 or unseen:
+            check_seed(seed, unseen)
+    assert not unseen, "`full_story.py` makes no command of this kind and Act that changes the state"
+
+
+@pytest.mark.deep
+@pytest.mark.parametrize("first", range(100, 400, 20))
+def test_replicas_agree_on_many_seeds(first):
+    first = secrets.randbelow(10**9) if FRESH else first
+    for seed in range(first, first + 20):
+        check_seed(seed, set())

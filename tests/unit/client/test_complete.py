@@ -1,0 +1,191 @@
+"""`Client` has a call for every operation of the API, its twins have the same calls, and released names stay."""
+
+from __future__ import annotations
+
+import ast
+import contextlib
+import inspect
+import io
+import itertools
+import json
+import re
+import subprocess
+from collections.abc import Iterator
+from datetime import UTC, datetime
+from importlib import import_module
+from typing import Any
+
+import httpx2
+import pytest
+
+from raftchat.client import Client, File, Refused, Repeat, Stream, SyncClient, SyncStream
+from raftchat.config import Config
+from raftchat.server.drivers.openapi import document
+from tests.support.nodejs import NODEJS
+from tests.support.released import RELEASES, Release
+from tests.support.repository import ROOT
+from tests.unit.client.support import problem
+
+WITHOUT_A_CALL = {
+    "GET /": "the web client's page",
+    "GET /team/manifest": "for browsers that install the web client",
+    **dict.fromkeys(("GET /{room}", "GET /mcp"), "a redirect for people who type a URL"),
+    "POST /me/renew": "only a browser's cookie is renewed",
+    "POST /me/page-token": "only a browser's cookie gets one",
+    **dict.fromkeys(("POST /login/share", "POST /login/shared"), "only a browser's cookie is copied"),
+    **dict.fromkeys(
+        ("POST /me/passkeys/options", "POST /me/passkeys", "POST /login/passkey/options", "POST /login/passkey"),
+        "only browsers reach a passkey",
+    ),
+    "GET /team/nodes": "the client asks by itself",
+    "POST /hooks/{id}/{secret}": "for programs that speak Slack's format; a client posts",
+    **dict.fromkeys(
+        ("GET /login/oidc", "POST /login/oidc", "GET /login/oidc/callback", "GET /me/sign-on"), "only browsers sign on"
+    ),
+    **dict.fromkeys(("POST /me/assistants", "POST /me/assistants/check"), "only people consent, in a browser"),
+    "POST /mcp": "for assistants, which have clients of their own",
+    "GET /openapi.json": "for generators of other clients",
+    **dict.fromkeys(("GET /livez", "GET /readyz", "GET /metrics"), "about one node, but a client changes nodes"),
+    **dict.fromkeys(
+        ("POST /raft/turn", "POST /raft/turn/release", "POST /raft/turn/retry"),
+        "for `raft-chat restart` on one node's machine, but a client changes nodes",
+    ),
+    "GET /team/check": "for monitors of one node; a client finds out by posting",
+    "GET /ws": "`stream`, which does not use the HTTP transport",
+}
+NOT_IN_JAVASCRIPT = {
+    **dict.fromkeys(("stream", "close"), "`start`, `on` and `stop`"),
+    **dict.fromkeys(("history", "all_rooms"), "its calls return one page each"),
+    "node": "that is the current node's URL; `status` has all members",
+    "logo": "a page shows it by its URL",
+}
+RELEASED_NAMES = {"let_in", "take_out", "conversation", "social", "files", "hooks", "team"}
+CALLS = {name for name in dir(Client) if not name.startswith("_")} - RELEASED_NAMES
+ARGUMENTS: dict[str, list[Any]] = {
+    "Sequence[str]": [["a", "b"]],
+    "str": ["🙂"],
+    "int": [7],
+    "Literal['markdown', 'slack']": ["slack"],
+    "Iterable[int]": [[7]],
+    "Iterable[str] | None": [["x"], None],
+    "bool": [True],
+    "datetime": [datetime.now(UTC)],
+    "datetime | Repeat": [datetime.now(UTC), Repeat("day", "09:00")],
+    "File": [File("0" * 64, "a", "text/plain", 1)],
+    "IO[bytes]": [io.BytesIO()],
+    "Mapping[str, Any]": [{}],
+    "bytes | None": [b"x", None],
+    "bytes | os.PathLike[str] | str | IO[bytes]": [b"x"],
+}
+"""Values to try for a required parameter, by its type."""
+
+
+def ways_to_call(method: Any) -> Iterator[dict[str, Any]]:
+    choices = {}
+    for name, parameter in inspect.signature(method).parameters.items():
+        if parameter.default is parameter.empty and parameter.kind is not parameter.VAR_POSITIONAL:
+            choices[name] = ARGUMENTS[parameter.annotation]
+        elif name in ("user", "room"):
+            choices[name] = [None, "x"]
+    return (dict(zip(choices, values, strict=True)) for values in itertools.product(*choices.values()))
+
+
+def test_every_operation_of_the_api_has_a_call() -> None:
+    requests = set()
+
+    def refuse(request: httpx2.Request) -> httpx2.Response:
+        requests.add(f"{request.method} {request.url.path}")
+        return problem(400, "refused", retryable=False)
+
+    with SyncClient("http://a:1", transport=httpx2.MockTransport(refuse)) as chat:
+        for method in (getattr(chat, name) for name in CALLS - {"close", "stream"}):
+            for arguments in ways_to_call(method):
+                with contextlib.suppress(Refused):
+                    list(method(**arguments))
+    paths = document(Config())["paths"]
+    operations = [f"{verb.upper()} {path}" for path in paths for verb in paths[path] if verb != "parameters"]
+    # `/raft/transfer` is no request for `/raft/{id}`.
+    operations.sort(key=lambda operation: operation.count("{"))
+    patterns = {operation: re.sub(r"\{\w+\}", "[^/]+", operation) for operation in operations}
+    reached = {next((one for one in operations if re.fullmatch(patterns[one], sent)), None) for sent in requests}
+    assert set(operations) - reached == WITHOUT_A_CALL.keys()
+
+
+def test_the_synchronous_client_has_the_same_calls_and_arguments() -> None:
+    assert {name for name in dir(SyncClient) if not name.startswith("_")} == CALLS
+    for name in {*CALLS, "__init__"}:
+        twin, original = getattr(SyncClient, name), getattr(Client, name)
+        assert inspect.signature(twin).parameters == inspect.signature(original).parameters, name
+        assert name in ("close", "__init__") or twin.__wrapped__ is original, name
+        assert not inspect.iscoroutinefunction(twin), name
+
+
+def test_the_synchronous_stream_has_all_that_a_stream_has() -> None:
+    with SyncClient("http://a:1") as chat:
+        twin, original = chat.stream(), Client("http://a:1").stream()
+    assert (type(twin), type(original)) == (SyncStream, Stream)
+    assert {name for name in dir(original) if not name.startswith("_")} <= set(dir(twin))
+
+
+def test_the_javascript_client_has_the_same_calls() -> None:
+    names = {name: re.sub("_(.)", lambda found: found[1].upper(), name) for name in CALLS}
+    code = f"""import {{ RaftChat }} from "./web/raftchat.js";
+        const chat = new RaftChat({{ nodes: "http://a:1" }});
+        const missing = Object.entries({json.dumps(names)}).filter(([, name]) => typeof chat[name] !== "function");
+        console.log(missing.map(([name]) => name).join(" "));"""
+    missing = subprocess.check_output([NODEJS, "--input-type=module", "-e", code], cwd=ROOT, text=True)
+    assert set(missing.split()) == NOT_IN_JAVASCRIPT.keys()
+
+
+def test_the_manual_names_every_call_and_no_released_name() -> None:
+    page = (ROOT / "docs" / "clients.md").read_text()
+    assert set(re.findall(r"`(\w+)", page)) >= CALLS
+    shown = "".join(path.read_text() for path in [*ROOT.glob("docs/**/*.md"), *ROOT.glob("examples/*.py")])
+    assert not re.findall(r"let[-_]in\b|take[-_]out|chat\.(?:conversation|social|files|hooks|team)\b", shown)
+
+
+def released_modules(release: Release) -> Iterator[tuple[str, ast.Module]]:
+    def git(*arguments: str) -> str:
+        return subprocess.check_output(["git", *arguments], cwd=ROOT, text=True)
+
+    for path in git("ls-tree", "--name-only", release.commit, "src/raftchat/client/").split():
+        module = path.removeprefix("src/").removesuffix(".py").removesuffix("/__init__").replace("/", ".")
+        yield module, ast.parse(git("show", f"{release.commit}:{path}"))
+
+
+def require_same_use(released: ast.stmt, owner: Any) -> None:
+    """What the statement defined is in `owner`, and takes the arguments that it took."""
+    if isinstance(released, ast.Assign | ast.AnnAssign):
+        target = released.targets[0] if isinstance(released, ast.Assign) else released.target
+        for name in map(ast.unparse, target.elts if isinstance(target, ast.Tuple) else [target]):
+            if name == "__all__":
+                assert set(ast.literal_eval(released.value)) <= set(owner.__all__)
+            assert name.startswith("_") or name in dir(owner), (owner, name)
+    elif isinstance(released, ast.ClassDef) and not released.name.startswith("_"):
+        now = getattr(owner, released.name)
+        # Only the client creates its groups, such as `chat.hooks`.
+        group = getattr(Client("http://a:1"), released.name.lower(), None)
+        for statement in released.body:
+            if type(group) is not now:
+                require_same_use(statement, now)
+            elif getattr(statement, "name", "") != "__init__":
+                require_same_use(statement, group)
+    elif isinstance(released, ast.FunctionDef | ast.AsyncFunctionDef) and not re.match("_[a-z]", released.name):
+        now = getattr(owner, released.name)
+        if callable(now):
+            # `post` takes its released order of positions through a wrapper.
+            by_position = inspect.signature(now, follow_wrapped=False)
+            positions = [one.arg for one in released.args.args][inspect.ismethod(now) :]
+            keywords = dict.fromkeys(one.arg for one in released.args.kwonlyargs)
+            inspect.signature(now).bind(**dict.fromkeys(positions), **keywords)
+            bound = by_position.bind(*positions, **keywords).arguments
+            assert all(bound.get(name, name) == name for name in positions), (owner, released.name)
+
+
+@pytest.mark.parametrize("release", RELEASES, ids=lambda release: release.version)
+def test_released_import_paths_names_and_keywords_stay(release: Release) -> None:
+    modules = dict(released_modules(release))
+    assert "raftchat.client.client" in modules
+    for module, tree in modules.items():
+        for statement in tree.body:
+            require_same_use(statement, import_module(module))

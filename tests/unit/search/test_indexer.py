@@ -1,0 +1,206 @@
+"""The life of a term index: steps, damage, restarts, cut tails, compaction and a full disk."""
+
+from __future__ import annotations
+
+import errno
+import mmap
+from pathlib import Path
+from random import Random
+
+import pytest
+from xxhash import xxh3_64_hexdigest
+
+from raftchat import _log
+from raftchat._log import CorruptLog
+from raftchat.chat.messages.message import encode_post
+from raftchat.search import index_file, indexer
+from raftchat.search._runs import Damaged, build_tables
+from raftchat.search.index_file import IndexFile
+from raftchat.search.indexer import Indexer
+from tests.unit.search.history import History
+
+
+def fill(history: History, word: str = "needle") -> list[int]:
+    """Two steps and a bit. The IDs, newest first."""
+    return [history.post(f"{word} {number}" + " hay" * 100) for number in range(12)][::-1]
+
+
+def test_the_active_segment_is_indexed_in_steps_and_a_restart_builds_nothing_again(history: History) -> None:
+    fill(history)
+    assert (history.index(), history.indexer.lag_entries(history.extent())) == (2, 2)
+    history.seal()
+    history.log.close()
+    orphan = history.directory / f"00000009-{9:020}{_log.TERMS_SUFFIX}"
+    orphan.touch()
+    again = History(history.directory)
+    again.state = history.state
+    assert (again.index(), again.indexer.lag_entries(again.extent())) == (0, 0)
+    assert not orphan.exists()
+
+
+def test_no_damaged_or_missing_byte_changes_a_result(history: History, caplog: pytest.LogCaptureFixture) -> None:
+    caplog.set_level("ERROR")
+    ids = fill(history)
+    history.seal()
+    (path,) = history.files()
+    whole = path.read_bytes()
+    for at in range(len(whole)):
+        flipped = whole[:at] + bytes([whole[at] ^ 1 << at % 8]) + whole[at + 1 :]
+        with pytest.raises(Damaged):
+            IndexFile.of_bytes(flipped).verify()
+        IndexFile.of_bytes(whole[:at]).verify()  # As a copy of a running node may have it.
+        for damaged in (flipped, whole[:at]) if at % 5 == 0 else ():
+            path.unlink()
+            path.write_bytes(damaged)
+            assert history.find("*eedle") == history.find("needle") == ids
+            history.index()
+            assert path.read_bytes() == whole
+
+
+def test_an_index_of_other_entries_in_the_same_segment_is_replaced(history: History, tmp_path: Path) -> None:
+    """A copy has a newer index than its log, and then goes on by itself."""
+    fill(history, "thread")
+    history.index()
+    copy = History(tmp_path / "copy")
+    ids = fill(copy)
+    (copy.directory / history.files()[0].name).write_bytes(history.files()[0].read_bytes())
+    assert copy.find("needle") == ids
+    assert copy.index() == 2
+    assert b"thread" not in copy.files()[0].read_bytes()
+
+
+def test_another_version_of_unicode_rebuilds(history: History, monkeypatch: pytest.MonkeyPatch) -> None:
+    fill(history)
+    history.index()
+    monkeypatch.setattr(index_file, "_UNICODE", b"\x63\0\0\0")
+    history.indexer = Indexer(history.config)
+    assert history.index() == 2
+
+
+def test_an_index_of_version_2_is_not_used_and_is_rebuilt(history: History, monkeypatch: pytest.MonkeyPatch) -> None:
+    fill(history)
+    with monkeypatch.context() as released:
+        released.setattr(index_file, "VERSION", 2)
+        history.index()
+    segment = history.reader.mapped(history.state.applied_index)[0]
+    with index_file.open_index(segment) as index:
+        assert index.runs(segment) == []
+    history.indexer = Indexer(history.config)
+    assert history.index() == 2
+    assert {file.read_bytes()[0] for file in history.files()} == {4}
+
+
+def test_uncommitted_entries_are_neither_indexed_nor_found(history: History) -> None:
+    ids = fill(history)
+    history.log.append(_log.pack(_log.KIND_POST, b"hall", encode_post("zoe", "needle withdrawn")) * 100, 1, 1)
+    history.seal()
+    assert history.find("needle") == ids
+    history.log.truncate_suffix(ids[0])
+    ids = fill(history) + ids
+    history.seal()
+    assert history.find("needle") == ids
+    assert history.indexer.lag_entries(history.extent()) == 0
+    assert not [path for path in history.files() if b"withdrawn" in path.read_bytes()]
+
+
+def test_words_leave_the_disk_with_their_text(history: History) -> None:
+    def indexed() -> list[bytes]:
+        data = b"".join(path.read_bytes() for path in history.files())
+        return [word for word in (b"secret", b"typo", b"draft", b"final") if word in data]
+
+    history.delete(history.post("secret"))
+    history.edit(edited := history.post("typo"), "draft")
+    history.edit(edited, "final")
+    history.seal()
+    assert len(indexed()) == 4
+    history.compact()
+    history.index()
+    assert (indexed(), history.find("final")) == ([b"final"], [edited])
+
+
+def test_a_segment_that_goes_during_its_indexing_leaves_none(history: History, monkeypatch: pytest.MonkeyPatch) -> None:
+    fill(history)
+    monkeypatch.setattr(indexer, "free_bytes", lambda _: history.compact() or 2**40)
+    assert (history.index(), history.files()) == (0, [])
+
+
+def test_the_last_disk_space_is_left_to_the_log(history: History, monkeypatch: pytest.MonkeyPatch) -> None:
+    ids = fill(history)
+    with monkeypatch.context() as patched:
+        patched.setattr(indexer, "free_bytes", lambda _: 2 * history.config.segment_size_bytes)
+        with pytest.raises(OSError, match="disk space") as raised:
+            history.index()
+    assert raised.value.errno == errno.ENOSPC
+    assert (history.files(), history.find("needle")) == ([], ids)
+    assert history.index() == 2
+
+
+def test_a_corrupt_record_is_named_and_other_segments_are_indexed(
+    history: History, caplog: pytest.LogCaptureFixture
+) -> None:
+    older = fill(history)
+    history.log.roll()
+    newer = fill(history)
+    with Path(history.log.segments()[-1].path).open("r+b") as file:
+        file.seek(file.read().index(b"needle"))
+        file.write(b"N")
+    history.index()
+    assert len(history.files()) == 1
+    assert "A segment cannot be indexed for search" in caplog.text
+    with pytest.raises(CorruptLog) as raised:
+        history.find("needle")
+    assert raised.value.path == history.log.segments()[-1].path
+    assert history.find("needle", before=newer[-1]) == older
+
+
+@pytest.mark.parametrize("indexed", [False, True])
+def test_a_search_fails_at_any_damaged_byte_of_a_message_that_it_would_find(history: History, indexed: bool) -> None:
+    ids, ends = zip(*((history.post("needle"), history.log.active_used_bytes) for _ in range(5)), strict=True)
+    path = Path(history.log.segments()[-1].path)
+    if indexed:
+        history.seal()
+    with path.open("r+b") as file, mmap.mmap(file.fileno(), 0) as data:
+        for number in (2, 4):
+            for at in range(ends[number - 1], data.find(b"needle", ends[number - 1])):
+                data[at] ^= 0x10
+                with pytest.raises(CorruptLog):
+                    history.find("needle")
+                data[at] ^= 0x10
+    assert history.find("needle") == list(reversed(ids))
+
+
+def test_a_search_that_does_not_need_a_damaged_record_succeeds(history: History) -> None:
+    history.post("needle spoiled")
+    other = history.post("other")
+    history.seal()
+    newest = [history.post("needle") for _ in range(2)]
+    with Path(history.log.segments()[0].path).open("r+b") as file:
+        file.seek(file.read().index(b"spoiled"))
+        file.write(b"S")
+    assert history.find("other") == [other]
+    assert history.find("needle", limit=2) == newest[::-1]
+    with pytest.raises(CorruptLog):
+        history.find("needle", limit=3)
+
+
+def test_a_run_ends_early_if_every_word_is_new(tmp_path: Path) -> None:
+    history = History(tmp_path, 1 << 22, 1 << 22)
+    ids = [history.post(" ".join(map(str, range(first, first + 4000)))) for first in range(0, 300_000, 4000)]
+    history.log.roll()
+    assert history.index() == 3
+    for word in range(0, 300_000, 997):
+        assert history.find(str(word)) == [ids[word // 4000]]
+    assert history.find("29*") == [*ids[:71:-1], ids[7], ids[0]]
+
+
+def test_the_tables_of_version_4_never_change(tmp_path: Path) -> None:
+    """Stored indexes stay in use after an upgrade. Other bytes need a new `index_file.VERSION`."""
+    random, history = Random(1), History(tmp_path, 1 << 22, 1 << 22)
+    words = [f"{stem}{number}," for number in range(1000) for stem in ("A", "Слово", "averyveryverylongword")]
+    for number in range(1000):
+        text = " ".join(random.choices(words, [1 / rank for rank in range(1, len(words) + 1)], k=number % 50))
+        history.post(text, f"room {number % 3}", f"Zoë {number % 7}")
+    (segment,) = history.reader.mapped(1000)
+    tables = build_tables(segment, segment.start, history.log.active_used_bytes)
+    digest = xxh3_64_hexdigest(tables.directory + tables.steps + tables.blocks)
+    assert (index_file.VERSION, digest) == (4, "21d4aa05b4e259ca")

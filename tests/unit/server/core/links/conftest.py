@@ -1,0 +1,32 @@
+import socket
+
+import pytest
+
+from raftchat.net import dialling
+from raftchat.server.core import http_client
+from tests.support.stand_ins.website import Website
+from tests.unit.server.core.links.support import ADDRESSES
+
+
+@pytest.fixture
+def site(monkeypatch):
+    """The whole network of this process: names resolve by `ADDRESSES`, and every connection goes to this one site.
+
+    `site.dialled` has the addresses that were meant.
+    """
+    real_open = http_client._open
+
+    def resolve(host, port):
+        if host not in ADDRESSES:
+            raise socket.gaierror(socket.EAI_NONAME, "unknown")
+        return ADDRESSES[host]
+
+    async def open_site(address, target, tls=None):
+        site.dialled.append(address)
+        return await real_open("127.0.0.1", target._replace(port=site.server_port))
+
+    monkeypatch.setattr(dialling, "resolve_blocking", resolve)
+    monkeypatch.setattr(http_client, "_open", open_site)
+    with Website() as site:
+        site.dialled = []
+        yield site

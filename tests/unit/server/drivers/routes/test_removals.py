@@ -1,0 +1,22 @@
+"""A socket with `removals=true` is told when a public room is deleted."""
+
+from raftchat.chat.commands import remove_room
+from tests.support.server.team import NAME
+from tests.unit.server.social_team import team
+
+__all__ = ["team"]
+
+
+def test_only_public_rooms_are_named_and_only_to_sockets_that_ask(team):
+    team.say("other", "hello")
+    with (
+        team.socket("", "?removals=true") as guest,
+        team.socket(team.yan, "?removals=true&room=hall") as narrow,
+        team.socket(team.yan, "") as plain,
+    ):
+        team.wait_subscribed(3)
+        for name in (NAME, "hall", "other"):
+            team.commit(remove_room(name.encode()))
+        assert team.told(guest, "RoomName") == ["hall", "other"]
+        assert team.told(narrow, "Removed") == [True]
+        assert team.told(plain, "Removed") == []

@@ -1,0 +1,104 @@
+"""A lane prints little, hides no failure, and records what each test costs."""
+
+import math
+import os
+import subprocess
+import sys
+
+import pytest
+
+from tests.support.lanes.__main__ import read
+from tests.support.lanes.cpu_clock import CpuClock
+from tests.support.repository import ROOT
+
+SAMPLE = """
+import subprocess, sys, pytest
+from tests.support.nodes.starts import start_node
+
+BURN = "import time\\nwhile time.process_time() < 0.2: pass\\nprint(flush=True)\\ninput()"
+
+@pytest.fixture(scope="module")
+def shared():
+    yield (processes := [])
+    for process in processes:
+        process.communicate(b"\\n")
+
+def test_starts_a_grandchild_that_outlives_it(shared):
+    command = ["sh", "-c", 'exec 3<&0; "$0" -c "$1" <&3 &', sys.executable, BURN]
+    shared.append(start_node(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE))
+    shared[0].stdout.readline()
+
+@pytest.mark.parametrize("number", range(200))
+def test_passes(number): pass
+
+def test_measures(record_property):
+    record_property("figure", "7 posts")
+
+def test_fails():
+    assert "left" == "right"
+"""
+
+
+def python(*arguments, cwd):
+    environment = os.environ | {"PYTHONPATH": str(ROOT), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}
+    return subprocess.run([sys.executable, "-m", *arguments], cwd=cwd, env=environment, capture_output=True, text=True)
+
+
+@pytest.fixture(scope="module", params=["0", "1"], ids=["one process", "xdist"])
+def lane(request, tmp_path_factory):
+    """The folder in which a lane ran the sample, and how that ended."""
+    folder = tmp_path_factory.mktemp("lane")
+    (folder / "test_sample.py").write_text(SAMPLE)
+    plugins = "-p", "xdist.plugin", "-p", "tests.support.lanes.plugin"
+    options = "-q", "--no-header", "-o", "console_output_style=classic", *plugins
+    return folder, python("pytest", *options, "--lane=test-output/sample", "-n", request.param, cwd=folder)
+
+
+def test_progress_is_one_line_and_a_failure_is_shown_whole(lane):
+    _, done = lane
+    assert done.returncode == 1, done.stderr
+    assert done.stdout.splitlines()[0].replace("F", "") == "sample " + "." * 50
+    assert '>       assert "left" == "right"' in done.stdout
+    assert "1 failed, 202 passed" in done.stdout
+
+
+def test_lane_writes_the_measurements_of_tests_to_a_file(lane):
+    folder, _ = lane
+    assert (folder / "test-output/sample.figures.txt").read_text() == "test_sample.py::test_measures: 7 posts\n"
+
+
+def test_each_test_is_recorded_with_the_nodes_that_it_started(lane):
+    folder, _ = lane
+    assert [row["nodes"] for row in read(folder / "test-output/sample.times.tsv")] == ["1"] + ["0"] * 202
+    listed = python("tests.support.lanes", "--by=nodes", "--top=1", cwd=folder).stdout
+    assert "     1    203  sample\n" in listed
+    assert "     1      1  test_sample.py::test_starts_a_grandchild_that_outlives_it\n" in listed
+
+
+def test_cpu_time_includes_an_orphan_that_still_runs(lane):
+    if math.isnan(CpuClock().seconds()):
+        pytest.skip("this system refuses perf_event_open")
+    folder, _ = lane
+    first, *others = read(folder / "test-output/sample.times.tsv")
+    assert float(first["cpu_s"]) - float(first["pytest_cpu_s"]) > 0.15
+    assert float(others[0]["cpu_s"]) - float(others[0]["pytest_cpu_s"]) < 0.15
+
+
+def test_a_failed_lane_fails_the_run_and_later_lanes_still_run(tmp_path):
+    (tmp_path / "Makefile").write_text("bad:\n\t@false\ngood:\n\t@echo good ran\n")
+    command = ["sh", ROOT / "scripts/lanes", "bad", "-j2 -O good"]
+    done = subprocess.run(command, cwd=tmp_path, env={"PATH": os.environ["PATH"]}, capture_output=True, text=True)
+    assert done.returncode == 1
+    assert "good ran" in done.stdout
+    outcomes = [line.split() for line in done.stdout.splitlines() if "busy" in line]
+    assert [(words[0], words[-1]) for words in outcomes] == [("FAILED", "bad"), ("passed", "good")]
+
+
+def test_the_spare_lane_runs_beside_the_others_and_its_failure_fails_the_run(tmp_path):
+    (tmp_path / "Makefile").write_text("bad:\n\t@cat pipe; nice; false\ngood:\n\t@echo from good >pipe\n")
+    os.mkfifo(tmp_path / "pipe")
+    command = ["sh", ROOT / "scripts/lanes", "--spare", "bad", "good"]
+    done = subprocess.run(command, cwd=tmp_path, env={"PATH": os.environ["PATH"]}, capture_output=True, text=True)
+    assert done.returncode == 1
+    assert done.stdout.startswith("from good\n19\n")
+    assert [line.split()[0] for line in done.stdout.splitlines() if "busy" in line] == ["passed", "FAILED"]
