@@ -68,7 +68,7 @@ def proxy(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Proxy]:
         return DNS[host]
 
     monkeypatch.setattr("raftchat.net.dialling.resolve", resolve)
-    for module in ("chat.addresses", "server.outgoing.client"):
+    for module in ("chat.addresses", "server.core.http_client"):
         monkeypatch.setattr(f"raftchat.{module}.is_public", lambda address: address == PUBLIC)
     own = Authority(tmp_path).issue("receiver", *DNS, "unknown.test")
     with Receiver(server_context(own.cert, own.key)) as receiver, Proxy(receiver, own.ca) as proxy:
