@@ -11,13 +11,20 @@ export PATH := $(PATH):/usr/sbin
 VENV := .venv
 BIN := $(VENV)/bin
 SOURCES := setup.py $(shell find src -name "*.pyx" -o -name "*.pxd")
+QUICK_TOOLS := $(VENV)/.installed-quick-test node_modules/.installed
 TOOLS := $(VENV)/.installed-test node_modules/.installed
-WORKERS ?= 2
+# Each worker collects all tests of its lane, so more than 16 gain nothing.
+WORKERS ?= $(shell cores=$$(nproc); echo $$((cores < 16 ? cores : 16)))
 # More for the lanes whose tests also wait, and most for those that wait as long as they compute.
 MORE_WORKERS = $(shell expr $(WORKERS) \* 3 / 2)
 MOST_WORKERS = $(shell expr $(WORKERS) \* 2)
-SEEDS_QUICK := 100
-SEEDS_CI := 300
+# Their budgets are in tests/support/lanes/run.py.
+QUICK_LANES := checks unit smoke
+CI_LANES := $(QUICK_LANES) released sim sweeps docs packaging nodes browser
+# The seed by which CI's lanes sample: tests/support/sample.py.
+SAMPLE ?= $(shell git rev-parse --short=12 'HEAD^{tree}' 2>/dev/null || echo 0)
+unexport SAMPLE
+SEEDS_CI := 100
 SEEDS_DEEP := 2000
 # Many seeds are run with the code under test compiled: that takes some minutes once, and half as long for each seed.
 SIM := build/sim
@@ -26,31 +33,33 @@ ASAN := build/asan
 # package indexes, and are shown only with an error.
 PIP_INSTALL := sh -c 'said=$$("$$@" 2>&1) || { echo "$$said" >&2; exit 1; }' - \
 	$(BIN)/pip install -q --disable-pip-version-check -c constraints.txt
-LANES := MAKE="$(MAKE)" sh scripts/lanes
+RUN_LANES := MAKE="$(MAKE)" $(BIN)/python -m tests.support.lanes.run
 PYTEST := $(BIN)/python -m pytest -q -ra
 # Only these: each process of each lane would take seconds to load all that are installed.
 PLUGINS := --disable-plugin-autoload -p xdist -p timeout -p hypothesispytest -p tests.support.lanes.plugin
-# It has a lane of its own, because each process that collects it makes all its requests.
+# It runs by itself, because each process that collects it makes all its requests.
 SCHEMA := tests/sweeps/test_schema.py
 # One line of progress. Times and figures go to files that are named after the target.
 LANE = $(PYTEST) --no-header -o console_output_style=classic $(PLUGINS) --lane=test-output/$@ --ignore=$(SCHEMA)
+SHARED_OUT = --dist worksteal -n
+CI_LANE = SAMPLE=$(SAMPLE) $(LANE) -m "not deep and not smoke and not wheels" --fork-nodes
+DEEP_LANE = $(LANE) -m "deep or sampled"
 
 .DEFAULT_GOAL := help
-.PHONY: help install run test test-ci test-deep test-tools prerequisites lint types unit smoke process nodes browser released
-.PHONY: schema wheel-test deep deep-nodes deep-browser fresh package-test wheels wheels-test full sim mutants soak fuzz
+.PHONY: help install run test test-ci test-deep quick-tools test-tools prerequisites lint types schema $(CI_LANES)
+.PHONY: deep deep-sim deep-sweeps deep-nodes deep-browser fresh package-test wheels wheels-test full seeds mutants soak fuzz
 .PHONY: all-released bench bench-team bench-sizing bench-released bench-peers trace times reference catalogs pins deb clients clean
 
 help:
 	@echo "make install         builds raft-chat into the virtual environment $(VENV)"
 	@echo "make run             one node on http://127.0.0.1:12380, data in ./raft-chat-1"
 	@echo
-	@echo "make test            lint, types, quick tests, and a dozen with real nodes"
-	@echo "make test-ci         that, and real nodes, a browser, an upgrade and a wheel"
-	@echo "make test-deep       the long tests; run them after a change to the engine"
+	@echo "make test            lint, types, quick tests, and a few with real nodes"
+	@echo "make test-ci         that, and all other lanes of CI (LANES=\"nodes browser\")"
+	@echo "make test-deep       the long tests, and all that CI only samples"
 	@echo "make lint types      ruff and ESLint; mypy and tsc"
-	@echo "make unit            the quick tests without real nodes"
-	@echo "make process         the ordinary tests with real nodes and a browser"
-	@echo "make sim             fresh simulator seeds for a minute (or SEEDS=1000)"
+	@echo "make unit            one folder of tests/; also sweeps, sim, nodes, browser, …"
+	@echo "make seeds           fresh simulator seeds for a minute (or SEEDS=1000)"
 	@echo "make mutants         planted bugs: how many seeds it takes to find each"
 	@echo "make package-test    other ways to install; oldest and newest dependencies"
 	@echo "make soak            real nodes under faults, with a report (MINUTES=60)"
@@ -91,7 +100,9 @@ $(VENV)/.created:
 
 # Prints the requirements that a Python expression picks from pyproject.toml, which it calls `file`.
 requirements = $(BIN)/python -c 'import tomllib; file = tomllib.load(open("pyproject.toml", "rb")); print(*$(1), sep="\n")'
-extra = file["project"]["dependencies"] + file["project"]["optional-dependencies"]["$(1)"]
+optional = file["project"]["optional-dependencies"]["$(1)"]
+# `test` names `raft-chat[quick-test]`, which pip would look for in the index.
+extra = file["project"]["dependencies"] + $(if $(filter test,$(1)),$(call optional,quick-test) + $(optional)[1:],$(optional))
 
 $(VENV)/.build-tools: $(VENV)/.created pyproject.toml constraints.txt
 	@echo "installing Cython and setuptools"
@@ -145,7 +156,8 @@ pins: $(VENV)/.created
 	{ head -n 1 constraints.txt && build/pins/bin/pip freeze --all --exclude pip; } >build/pins/constraints.txt
 	mv build/pins/constraints.txt constraints.txt
 
-node_modules/.installed: package.json package-lock.json | prerequisites
+node_modules/.installed: package.json package-lock.json
+	@sh scripts/prerequisites quick-test
 	@command -v npm >/dev/null || { echo "The checks of the web client need Node.js 18.18 or later, with npm." >&2; exit 1; }
 	@echo "installing ESLint and tsc"
 	@npm ci --ignore-scripts --no-audit --no-fund --loglevel=error >/dev/null
@@ -158,56 +170,72 @@ run: install
 	@echo "starting on http://127.0.0.1:12380 (Ctrl-C ends it)"
 	@exec $(BIN)/raft-chat --id 1 --cluster http://127.0.0.1:12379 --port 12380
 
-lint: $(TOOLS)
+lint: $(QUICK_TOOLS)
 	$(BIN)/ruff check
 	$(BIN)/ruff format --check
 	node_modules/.bin/eslint
 	$(BIN)/python scripts/catalogs.py check
 
-types: $(TOOLS)
+types: $(QUICK_TOOLS)
 	$(BIN)/mypy
 	$(BIN)/python scripts/js_types.py
 
 # Without a line for each compiled module, the first `make test` fits on a screen too.
-test-tools: $(VENV)/.created
-	@$(MAKE) -s -j3 QUIET=1 $(VENV)/.compiled $(VENV)/.packages-test node_modules/.installed
+quick-tools: $(VENV)/.created
+	@$(MAKE) -s -j3 QUIET=1 $(VENV)/.compiled $(VENV)/.packages-quick-test node_modules/.installed
+	@$(MAKE) -s $(QUICK_TOOLS)
+
+test-tools: quick-tools prerequisites
 	@$(MAKE) -s $(TOOLS)
-
-# What anybody runs before a commit. The simulator has no real timers, so it takes the time that the tests leave idle.
-test: test-tools
-	@$(LANES) --spare "sim SEEDS=$(SEEDS_QUICK) PLAIN=1" "-j2 -O lint types" unit smoke $(MORE_LANES)
-
-# What a change must pass. It asks only whether the code is right: seeds and versions are fixed, and speed is left to
-# `make bench`.
-test-ci: SEEDS_QUICK := $(SEEDS_CI)
-test-ci: MORE_LANES := "-j2 -O schema wheel-test released" nodes browser
-test-ci: test
-
-# The tests that take long or need more programs. With FRESH set, tests draw new seeds and builds take the newest tools.
-test-deep: $(TOOLS) prerequisites
-	@sh scripts/prerequisites deep
-	@FRESH=1 $(LANES) "-j2 -O sim SEEDS=$(SEEDS_DEEP) deep package-test" "-j2 -O sim fresh" deep-nodes deep-browser
 
 prerequisites:
 	@sh scripts/prerequisites test
 
-unit: $(TOOLS)
-	@$(LANE) -n $(MORE_WORKERS) --dist worksteal -m "not process and not packaging and not deep"
+# What anybody runs before a commit.
+test: quick-tools
+	@$(RUN_LANES) $(QUICK_LANES)
 
-smoke: $(VENV)/.installed-test
-	@$(LANE) -n $(WORKERS) --dist worksteal -m smoke
+# What a change must pass. It asks only whether the code is right: seeds and versions are fixed, and speed is left to
+# `make bench`.
+test-ci: test-tools
+	@SAMPLE=$(SAMPLE) $(RUN_LANES) $(or $(LANES),$(CI_LANES))
 
-process: smoke schema nodes browser
+# The tests that take long or need more programs. With FRESH set, tests draw new seeds and builds take the newest tools.
+test-deep: test-tools
+	@sh scripts/prerequisites deep
+	@FRESH=1 $(RUN_LANES) deep fresh deep-sim deep-sweeps package-test deep-nodes deep-browser
 
-schema: $(VENV)/.installed-test
-	@$(LANE) -p schemathesis $(SCHEMA)
+checks: $(QUICK_TOOLS)
+	@$(MAKE) -j$(WORKERS) -O types lint
+
+unit: $(QUICK_TOOLS)
+	@$(LANE) $(SHARED_OUT) $(MORE_WORKERS) -m "not deep" tests/unit
+
+smoke: $(VENV)/.installed-quick-test
+	@$(LANE) $(SHARED_OUT) $(WORKERS) -m smoke tests/nodes tests/docs
+
+sim: $(TOOLS)
+	@$(CI_LANE) $(SHARED_OUT) $(WORKERS) tests/sim
+	@$(MAKE) seeds SEEDS=$(SEEDS_CI) PLAIN=1
+
+sweeps: $(TOOLS) schema
+	@$(CI_LANE) $(SHARED_OUT) $(MORE_WORKERS) tests/sweeps
+
+schema: $(TOOLS)
+	@$(CI_LANE) -p schemathesis $(SCHEMA)
+
+docs: $(TOOLS)
+	@$(CI_LANE) $(SHARED_OUT) $(MORE_WORKERS) tests/docs
+
+packaging: $(TOOLS)
+	@$(CI_LANE) tests/packaging
 
 nodes: released
-	@$(LANE) --fork-nodes -n $(MOST_WORKERS) --dist worksteal -m "process and not browser and not smoke and not deep"
+	@$(CI_LANE) $(SHARED_OUT) $(MOST_WORKERS) tests/nodes
 
 # Not beside tests that make networks: Chromium aborts its requests whenever the machine gains or loses an address.
 browser: $(TOOLS)
-	@$(LANE) --fork-nodes -n $(WORKERS) --dist worksteal -m "browser and not smoke and not deep"
+	@$(CI_LANE) $(SHARED_OUT) $(WORKERS) tests/browser
 
 # The releases that tests run. A test would build them too, but on a busy machine that uses up its timeout.
 released: $(VENV)/.installed-test
@@ -216,24 +244,30 @@ released: $(VENV)/.installed-test
 all-released: $(VENV)/.installed-test
 	@$(BIN)/python -c 'from tests.support.released import RELEASES; [release.build() for release in RELEASES]'
 
-wheel-test: $(VENV)/.installed-test
-	@$(LANE) -m "packaging and not deep and not wheels"
+deep: $(TOOLS)
+	@$(DEEP_LANE) $(SHARED_OUT) $(WORKERS) tests/unit
 
-deep: $(VENV)/.installed-test
-	@$(LANE) -n $(WORKERS) --dist worksteal -m "deep and not process and not packaging"
+fresh: $(TOOLS)
+	@FRESH=1 $(LANE) -m "hypothesis and not deep" tests/unit
+
+deep-sim: $(TOOLS)
+	@$(DEEP_LANE) $(SHARED_OUT) $(WORKERS) tests/sim
+	@$(MAKE) seeds SEEDS=$(SEEDS_DEEP)
+	@$(MAKE) seeds
+
+deep-sweeps: all-released
+	@$(DEEP_LANE) $(SHARED_OUT) $(MORE_WORKERS) tests/sweeps
+	@$(PYTEST) $(SCHEMA)
 
 deep-nodes: all-released
-	@$(LANE) -n $(MORE_WORKERS) --dist worksteal -m "deep and process and not browser"
+	@$(DEEP_LANE) $(SHARED_OUT) $(MORE_WORKERS) tests/nodes tests/docs
 
 deep-browser: $(TOOLS) all-released
-	@$(LANE) -n $(WORKERS) --dist worksteal -m "browser and deep"
-
-fresh: $(VENV)/.installed-test
-	@FRESH=1 $(LANE) -m "hypothesis and not process and not deep"
+	@$(DEEP_LANE) $(SHARED_OUT) $(WORKERS) tests/browser
 
 package-test: $(TOOLS)
 	@sh scripts/prerequisites package
-	@FRESH=1 $(LANE) -n $(WORKERS) --dist worksteal -m "packaging and deep"
+	@FRESH=1 $(DEEP_LANE) $(SHARED_OUT) $(WORKERS) tests/packaging
 
 wheels: $(VENV)/.installed-wheels
 	$(BIN)/python scripts/wheels.py $(PYTHONS)
@@ -247,7 +281,7 @@ deb: $(VENV)/.created
 
 wheels-test: wheels deb $(VENV)/.installed-test
 	@sh scripts/prerequisites wheels
-	@$(LANE) -m "packaging and wheels"
+	@$(LANE) -m wheels tests/packaging
 
 full: $(VENV)/.installed-test
 	@sh scripts/prerequisites test
@@ -257,12 +291,11 @@ $(SIM)/.compiled: $(VENV)/.installed-test $(shell find src -name "*.py") tests/s
 	$(BIN)/python -m tests.sim.compiled $(SIM)
 	@touch $@
 
-# Nice, because it runs beside tests that wait for timers.
-sim: $(VENV)/.installed-test $(if $(SEEDS),$(if $(PLAIN),,$(SIM)/.compiled))
-	@$(if $(SEEDS),$(if $(PLAIN),,PYTHONPATH=$(SIM))) nice $(BIN)/python -m tests.sim \
+seeds: $(VENV)/.installed-test $(if $(SEEDS),$(if $(PLAIN),,$(SIM)/.compiled))
+	@$(if $(SEEDS),$(if $(PLAIN),,PYTHONPATH=$(SIM))) $(BIN)/python -m tests.sim \
 		$(if $(SEEDS),--seeds $(SEEDS)) --counters test-output/sim-$(or $(SEEDS),fresh).counters.txt $(SIM_ARGS)
 
-times: $(VENV)/.installed-test
+times: $(VENV)/.installed-quick-test
 	@$(BIN)/python -m tests.support.lanes $(TIMES_ARGS)
 
 mutants: $(VENV)/.installed-test
@@ -306,7 +339,7 @@ bench-peers: $(VENV)/.installed-test
 	@sh scripts/prerequisites bench
 	@$(BIN)/python -m bench.peers.run $(PEERS_ARGS)
 
-catalogs: $(TOOLS)
+catalogs: $(QUICK_TOOLS)
 	$(BIN)/python scripts/catalogs.py update
 	$(BIN)/python scripts/catalogs.py missing
 

@@ -23,8 +23,6 @@ settings.register_profile(
 )
 settings.load_profile("raft-chat")
 
-LANES = ("smoke", "deep", "process", "browser", "packaging")
-
 
 @pytest.hookimpl(wrapper=True)
 def pytest_collection() -> Generator[None, object, object]:
@@ -40,11 +38,12 @@ def pytest_collection() -> Generator[None, object, object]:
 
 
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
-    """For `-m smoke` and the like only files that name that marker are imported: all of them take ten seconds."""
-    marker, *others = config.getoption("markexpr").split(" ")
-    if marker not in LANES or "or" in others or collection_path.suffix != ".py":
+    """For `-m smoke` and `-m "deep or sampled"`, import only files that name such a marker: all take many seconds."""
+    markers = config.getoption("markexpr").split(" or ")
+    if not {*markers} <= {"smoke", "deep", "sampled"} or collection_path.suffix != ".py":
         return None
-    return f"pytest.mark.{marker}" not in collection_path.read_text().replace("@also_aged", "pytest.mark.deep") or None
+    text = collection_path.read_text().replace("@also_aged", "pytest.mark.deep")
+    return not any(f"pytest.mark.{marker}" in text for marker in markers) or None
 
 
 @pytest.fixture(scope="session", autouse=True)

@@ -35,7 +35,6 @@ def texts(page: Page) -> list[str]:
     return page.locator(".message .text").all_text_contents()
 
 
-@pytest.mark.smoke
 def test_what_is_posted_is_shown_here_and_in_another_tab(page: Page, node: Node) -> None:
     other = visit(page.context.new_page(), node)
     say(page, "hello", "Ada")

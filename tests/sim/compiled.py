@@ -2,7 +2,7 @@
 
 `python -m tests.sim.compiled DIRECTORY` copies `raftchat` there and compiles the modules that a run spends its time in.
 It then compares the traces of a few seeds with those of the plain sources. To run the compiled code, put that directory
-first in PYTHONPATH, as `make sim SEEDS=…` does. Bugs cannot be planted in compiled code: `mutants` raises an error.
+first in PYTHONPATH, as `make seeds SEEDS=…` does. Bugs cannot be planted in compiled code: `mutants` raises an error.
 """
 
 from __future__ import annotations

@@ -11,6 +11,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.support import sample
 from tests.support.lanes.cpu_clock import CpuClock
 from tests.support.nodes import starts
 
@@ -29,6 +30,19 @@ def pytest_configure(config):
     if not hasattr(config, "workerinput"):
         config.pluginmanager.register(Files(config.option.lane))
         config.pluginmanager.register(Progress(config))
+
+
+@pytest.hookimpl(trylast=True)
+def pytest_collection_modifyitems(config, items):
+    """Draw the sample from the tests that `-m` and `-k` have left."""
+    if left_out := sample.left_out(items):
+        config.hook.pytest_deselected(items=list(left_out))
+        items[:] = [item for item in items if item not in left_out]
+
+
+def pytest_terminal_summary(terminalreporter, exitstatus):
+    if exitstatus and sample.SEED:
+        terminalreporter.line(f"To repeat this run's sample, set SAMPLE={sample.SEED}")
 
 
 @pytest.hookimpl(tryfirst=True)

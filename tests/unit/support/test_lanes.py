@@ -2,11 +2,14 @@
 
 import math
 import os
+import re
 import subprocess
 import sys
 
 import pytest
+import yaml
 
+from tests.support.lanes import run
 from tests.support.lanes.__main__ import read
 from tests.support.lanes.cpu_clock import CpuClock
 from tests.support.repository import ROOT
@@ -86,19 +89,22 @@ def test_cpu_time_includes_an_orphan_that_still_runs(lane):
 
 def test_a_failed_lane_fails_the_run_and_later_lanes_still_run(tmp_path):
     (tmp_path / "Makefile").write_text("bad:\n\t@false\ngood:\n\t@echo good ran\n")
-    command = ["sh", ROOT / "scripts/lanes", "bad", "-j2 -O good"]
-    done = subprocess.run(command, cwd=tmp_path, env={"PATH": os.environ["PATH"]}, capture_output=True, text=True)
+    done = python("tests.support.lanes.run", "bad", "good", cwd=tmp_path)
     assert done.returncode == 1
     assert "good ran" in done.stdout
-    outcomes = [line.split() for line in done.stdout.splitlines() if "busy" in line]
-    assert [(words[0], words[-1]) for words in outcomes] == [("FAILED", "bad"), ("passed", "good")]
+    assert re.findall(r"^(passed|FAILED) .* (\w+)$", done.stdout, re.M) == [("FAILED", "bad"), ("passed", "good")]
 
 
-def test_the_spare_lane_runs_beside_the_others_and_its_failure_fails_the_run(tmp_path):
-    (tmp_path / "Makefile").write_text("bad:\n\t@cat pipe; nice; false\ngood:\n\t@echo from good >pipe\n")
-    os.mkfifo(tmp_path / "pipe")
-    command = ["sh", ROOT / "scripts/lanes", "--spare", "bad", "good"]
-    done = subprocess.run(command, cwd=tmp_path, env={"PATH": os.environ["PATH"]}, capture_output=True, text=True)
-    assert done.returncode == 1
-    assert done.stdout.startswith("from good\n19\n")
-    assert [line.split()[0] for line in done.stdout.splitlines() if "busy" in line] == ["passed", "FAILED"]
+def test_a_lane_over_its_budget_is_flagged_and_still_passes(tmp_path, monkeypatch, capsys):
+    (tmp_path / "Makefile").write_text("dear cheap:\n\t@seq 9000000 >/dev/null\n")
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(run, "BUDGETS_S", {"dear": 0.001, "cheap": 9999})
+    assert run.main(["dear", "cheap"]) == 0
+    assert re.findall(r"(\w+)  OVER ITS BUDGET", capsys.readouterr().out) == ["dear"]
+
+
+def test_each_lane_of_ci_has_a_budget_and_a_job_in_the_workflow():
+    lanes = re.findall(r"^(?:QUICK|CI)_LANES := (?:\$\(QUICK_LANES\) )?(.*)", (ROOT / "Makefile").read_text(), re.M)
+    jobs = yaml.safe_load((ROOT / ".github/workflows/ci.yml").read_text())["jobs"]
+    in_jobs = ["released", *jobs["test"]["strategy"]["matrix"]["lanes"]]
+    assert sorted(" ".join(lanes).split()) == sorted(" ".join(in_jobs).split()) == sorted(run.BUDGETS_S)
