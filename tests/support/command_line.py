@@ -1,13 +1,17 @@
-"""Runs `raft-chat` in this process, and lists its commands."""
+"""Runs `raft-chat` in this process, follows a room with `raft-chat tail`, and lists its commands."""
 
 from __future__ import annotations
 
+import contextlib
+import subprocess
 from collections.abc import Iterator
+from typing import Any
 
 import click
 from click.testing import CliRunner, Result
 
 from raftchat.cli import COMMANDS, main
+from tests.support.nodes.cluster import raft_chat
 
 
 def invoke(*arguments: str) -> Result:
@@ -22,3 +26,14 @@ def every_command() -> Iterator[str]:
         command = main.get_command(click.Context(main), name)
         yield name
         yield from (f"{name} {sub}" for sub in getattr(command, "commands", ()))
+
+
+@contextlib.contextmanager
+def tailing(urls: str, *arguments: str) -> Iterator[Any]:
+    # Whoever runs these tests in the background has SIGINT ignored, and children inherit that.
+    command = ["env", "--default-signal=INT", *raft_chat(), "tail", "--url", urls, *arguments]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as tail:
+        try:
+            yield tail
+        finally:
+            tail.kill()

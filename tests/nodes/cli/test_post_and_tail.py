@@ -2,24 +2,11 @@
 
 from __future__ import annotations
 
-import contextlib
 import json
 import subprocess
-from collections.abc import Iterator
-from typing import Any
 
+from tests.support.command_line import tailing
 from tests.support.nodes.cluster import Cluster, raft_chat
-
-
-@contextlib.contextmanager
-def tailing(urls: str, *arguments: str) -> Iterator[Any]:
-    # Whoever runs these tests in the background has SIGINT ignored, and children inherit that.
-    command = ["env", "--default-signal=INT", *raft_chat(), "tail", "--url", urls, *arguments]
-    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as tail:
-        try:
-            yield tail
-        finally:
-            tail.kill()
 
 
 def test_both_go_on_when_their_node_is_killed() -> None:

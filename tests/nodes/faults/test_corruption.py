@@ -9,13 +9,8 @@ from pathlib import Path
 import httpx2
 
 from tests.support.nodes.cluster import Cluster
+from tests.support.nodes.rot import flip
 from tests.support.waiting import wait_for
-
-
-def flip(path: Path, offset: int, bit: int) -> None:
-    data = bytearray(path.read_bytes())
-    data[offset] ^= 1 << bit
-    path.write_bytes(data)
 
 
 def test_a_node_heals_refuses_by_name_or_serves_what_is_whole(new_cluster: Callable[..., Cluster]) -> None:

@@ -3,10 +3,7 @@
 from __future__ import annotations
 
 import contextlib
-import os
 import subprocess
-import tempfile
-from pathlib import Path
 
 import httpx2
 import pytest
@@ -14,8 +11,10 @@ import pytest
 from raftchat.datadir import segment_files
 from raftchat.log import ballast_parts
 from tests.support.nodes.cluster import command, raft_chat
-from tests.support.nodes.small_disk import NODE_USER, TEXT, fill_as_root, mounted_ext4, use_up_inodes
+from tests.support.nodes.small_disk import NODE_USER, TEXT, disk, fill_as_root, use_up_inodes
 from tests.support.waiting import wait_for
+
+__all__ = ["disk"]
 
 MIB = 1 << 20
 # The sources may lie where only root can read.
@@ -23,15 +22,6 @@ AS_USER = (
     *("setpriv", f"--reuid={NODE_USER}", f"--regid={NODE_USER}", "--clear-groups"),
     *("--inh-caps=+dac_read_search", "--ambient-caps=+dac_read_search"),
 )
-
-
-@pytest.fixture
-def disk():
-    """Yield a mounted ext4 whose reserve for root is larger than the ballast and all that the tests remove."""
-    with tempfile.TemporaryDirectory(prefix="raft-chat-test-") as scratch:
-        os.chmod(scratch, 0o755)
-        with mounted_ext4(Path(scratch), 96 * MIB, 40) as directory:
-            yield directory
 
 
 @pytest.fixture

@@ -9,10 +9,10 @@ from raftchat.datadir import segment_files, snapshot
 from tests.support.nodes.cluster import Node
 
 
-def flip(path: Path, offset: int) -> None:
-    """One bit, under the node that has the file mapped."""
+def flip(path: Path, offset: int, bit: int = 2) -> None:
+    """Flip one bit in place, so that a node which has the file mapped sees it."""
     with path.open("r+b", buffering=0) as file:
-        os.pwrite(file.fileno(), bytes([os.pread(file.fileno(), 1, offset)[0] ^ 4]), offset)
+        os.pwrite(file.fileno(), bytes([os.pread(file.fileno(), 1, offset)[0] ^ 1 << bit]), offset)
 
 
 def live_segments(node: Node) -> list[Path]:

@@ -7,6 +7,7 @@ import itertools
 import os
 import shutil
 import subprocess
+import tempfile
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -79,3 +80,12 @@ def use_up_inodes(directory: Path) -> None:
         for number in itertools.count():
             (directory / f"empty-{number}").touch()
     assert os.statvfs(directory).f_ffree == 0
+
+
+@pytest.fixture
+def disk():
+    """Yield a mounted ext4 whose reserve for root is larger than the ballast and all that the tests remove."""
+    with tempfile.TemporaryDirectory(prefix="raft-chat-test-") as scratch:
+        os.chmod(scratch, 0o755)
+        with mounted_ext4(Path(scratch), 96 << 20, 40) as directory:
+            yield directory

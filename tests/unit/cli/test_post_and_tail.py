@@ -2,13 +2,11 @@
 
 from __future__ import annotations
 
-import contextlib
 import getpass
 import json
 import os
 import re
 import signal
-import subprocess
 import tomllib
 from collections.abc import Iterator
 from pathlib import Path
@@ -17,7 +15,8 @@ from typing import Any
 import pytest
 
 from raftchat.client import SyncClient, Unknown
-from tests.support.nodes.cluster import free_port, raft_chat
+from tests.support.command_line import tailing
+from tests.support.nodes.cluster import free_port
 from tests.support.repository import ROOT
 from tests.support.server.files import running_archive
 from tests.support.server.operator import Operator
@@ -33,17 +32,6 @@ def operator(tmp_path: Path) -> Iterator[Operator]:
 def posts(operator: Operator, *arguments: str) -> list[dict[str, Any]]:
     lines = operator.done("tail", "--no-follow", "--json", *arguments).splitlines()
     return [json.loads(line)["Post"] for line in lines]
-
-
-@contextlib.contextmanager
-def tailing(urls: str, *arguments: str) -> Iterator[Any]:
-    # Whoever runs these tests in the background has SIGINT ignored, and children inherit that.
-    command = ["env", "--default-signal=INT", *raft_chat(), "tail", "--url", urls, *arguments]
-    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as tail:
-        try:
-            yield tail
-        finally:
-            tail.kill()
 
 
 def test_a_text_comes_from_arguments_or_standard_input(operator: Operator) -> None:

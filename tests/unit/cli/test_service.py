@@ -4,49 +4,24 @@ from __future__ import annotations
 
 import errno
 import os
-import pwd
 import re
 import shutil
 import subprocess
 import sys
 from pathlib import Path
-from typing import Any
 
 import pytest
-from click.testing import CliRunner, Result
 
-from raftchat.cli import main, service, systemd
+from raftchat.cli import systemd
 from raftchat.cli.serve import serve
 from raftchat.datadir import last_offsite
 from tests.support.nodes.own_machine import own_machine
+from tests.support.service_command import commands, invoke, options_of_the_node
 from tests.support.storage.data_dir import DataDir
 
+__all__ = ["commands"]
+
 PYTHON = sys.executable
-
-
-@pytest.fixture(autouse=True)
-def commands(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> list[tuple[str, ...]]:
-    """What would have been run."""
-    asked: list[tuple[str, ...]] = []
-    for name in ("UNIT_DIRECTORY", "CONFIG", "KEY", "DATA", "BACKUPS"):
-        monkeypatch.setattr(systemd, name, tmp_path / getattr(systemd, name).relative_to("/"))
-    monkeypatch.setattr(systemd, "run", lambda *command: asked.append(command))
-    monkeypatch.setattr(systemd, "account", lambda: pwd.getpwuid(os.geteuid()))
-    monkeypatch.setattr(systemd, "is_running", lambda: False)
-    monkeypatch.setattr(service, "_require_root_and_systemd", lambda: None)
-    monkeypatch.setattr("sys.executable", shutil.which("true"))
-    monkeypatch.chdir(tmp_path)
-    return asked
-
-
-def invoke(line: str, code: int = 0) -> Result:
-    result = CliRunner().invoke(main, line, catch_exceptions=False)
-    assert result.exit_code == code, result.output
-    return result
-
-
-def options_of_the_node() -> dict[str, Any]:
-    return serve.make_context("serve", ["--config", str(systemd.CONFIG)]).params
 
 
 def test_the_node_gets_the_options_and_its_own_copy_of_the_key(tmp_path: Path) -> None:

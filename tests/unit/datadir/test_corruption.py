@@ -21,6 +21,7 @@ from raftchat.console.exits import CANNOT_START, CORRUPT, NodeFailed
 from raftchat.datadir import incarnation, ownership
 from raftchat.datadir.errors import StorageError
 from raftchat.node.open_directory import open_directory
+from tests.support.nodes.rot import flip
 from tests.support.storage.data_dir import URLS, DataDir
 
 FLIPS_OF_EACH_FILE = 20
@@ -48,12 +49,6 @@ def written(tmp_path_factory: pytest.TempPathFactory) -> DataDir:
 
 def files(path: Path) -> list[str]:
     return sorted(str(file.relative_to(path)) for file in path.rglob("*") if file.is_file())
-
-
-def flip(path: Path, offset: int, bit: int) -> None:
-    data = bytearray(path.read_bytes())
-    data[offset] ^= 1 << bit
-    path.write_bytes(data)
 
 
 def read_back(path: Path) -> dict[str, dict[int, str]]:

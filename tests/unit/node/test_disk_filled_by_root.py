@@ -4,8 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import os
-import tempfile
-from pathlib import Path
 
 import pytest
 
@@ -13,19 +11,12 @@ from raftchat.datadir import ballast, incarnation
 from raftchat.datadir.files import write_durably
 from raftchat.datadir.lock import DirectoryLock
 from raftchat.log import ballast_parts
-from tests.support.nodes.small_disk import NODE_USER, fill_as_root, mounted_ext4, use_up_inodes
+from tests.support.nodes.small_disk import NODE_USER, disk, fill_as_root, use_up_inodes
+
+__all__ = ["disk"]
 
 MIB = 1 << 20
 SEGMENT_BYTES = 2 * MIB
-
-
-@pytest.fixture
-def disk():
-    """Yield a mounted ext4 whose reserve for root is larger than the ballast and all that the tests remove."""
-    with tempfile.TemporaryDirectory(prefix="raft-chat-test-") as scratch:
-        os.chmod(scratch, 0o755)
-        with mounted_ext4(Path(scratch), 96 * MIB, 40) as directory:
-            yield directory
 
 
 @contextlib.contextmanager
