@@ -177,11 +177,11 @@ def test_every_attribute_is_in_the_digest() -> None:
     assert state.dead is state.vacuum._dead
     assert (
         vars(state).keys()
-        == {"applied_index", "applied_time_ms", "gaps", "rooms", "leftovers", "table", "dead", *REST} | own
+        == {"applied_index", "applied_time_ms", "gaps", "rooms", "orphans", "table", "dead", *REST} | own
     )
     assert vars(state.rooms).keys() == {"_journal", "_keys", "empty", "message_count", "size_bytes"}
     assert vars(state.gaps).keys() == {"_journal", "removed_below", "rooms_removed_below"}
-    assert vars(state.leftovers).keys() == {"_journal"}
+    assert vars(state.orphans).keys() == {"_journal"}
 
 
 def test_an_encoded_state_is_equal() -> None:
@@ -233,7 +233,7 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
         ({"BotPasses": None}, ["bot_passes"]),
         ({"BotPlaces": None}, ["bot_places"]),
         ({"Tickets": None}, ["tickets"]),
-        ({"Makers": None}, ["makers"]),
+        ({"Makers": None}, ["grantors"]),
         ({"Topics": None}, ["topics"]),
         ({"LinkPreviews": None}, ["link_previews"]),
         ({"MemberRights": None, "Writing": None}, ["member_rights", "writing"]),

@@ -30,22 +30,22 @@ def salvage_rows(
 
     `segments`: those of the reader, in order. `spill()` may move the state's changes into a file.
     """
-    remains = _Remains(state.table.copy(), has_gaps, lost, reader, segments, spill)
+    source = _SalvageSource(state.table.copy(), has_gaps, lost, reader, segments, spill)
     losses = []
     for part in sorted(
         (each for each in state.parts() if isinstance(each, TablePart)), key=lambda each: each.spaces[0]
     ):
-        if remains.has_lost(part.spaces[0], part.spaces[-1]):
+        if source.has_lost(part.spaces[0], part.spaces[-1]):
             # The keyspaces of one part refer to each other, so all of them are filled anew.
             for space in part.spaces:
                 Keyspace(state.table, space).cut()
-            if loss := part.salvage(state, remains):
+            if loss := part.salvage(state, source):
                 losses.append(loss)
     return losses
 
 
 @dataclass
-class _Remains:
+class _SalvageSource:
     """Implements `chat/salvage.py`."""
 
     table: Table

@@ -27,7 +27,7 @@ from raftchat.chat.dead_rows import DeadRows
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import IN_STEPS, OF_EVERY_PART, Exported, MessageDeleted
 from raftchat.chat.journal import Journal
-from raftchat.chat.salvage import Remains
+from raftchat.chat.salvage import SalvageSource
 from raftchat.config import FEATURE_LEVEL_FIRST
 from raftchat.table.table import Table
 
@@ -168,7 +168,7 @@ class TablePart(Part):
     def end_limits(self) -> None:
         """The cluster has reached feature level 3, so the number of rows is no longer limited."""
 
-    def salvage(self, state: ChatState, remains: Remains) -> str:
+    def salvage(self, state: ChatState, source: SalvageSource) -> str:
         """Refill its emptied keyspaces from what a damaged table has left. Returns what is lost, for the user."""
         raise NotImplementedError
 

@@ -9,7 +9,7 @@ from raftchat.chat.keyspaces import Space
 from raftchat.table.table import Table
 
 
-class Remains(Protocol):
+class SalvageSource(Protocol):
     """`backup/lost_rows.py` implements it. Whatever reads may raise LogError or OSError."""
 
     table: Table

@@ -19,7 +19,7 @@ from raftchat.chat.accounts.alerts import Alerts
 from raftchat.chat.accounts.assistants import Assistants
 from raftchat.chat.accounts.externals import Externals
 from raftchat.chat.accounts.factors import Factors
-from raftchat.chat.accounts.grantors import Makers
+from raftchat.chat.accounts.grantors import Grantors
 from raftchat.chat.accounts.profiles import Profiles
 from raftchat.chat.accounts.purges import Purges
 from raftchat.chat.accounts.renewals import Renewals
@@ -55,7 +55,7 @@ from raftchat.chat.journal import Journal
 from raftchat.chat.links.state import LinkPreviews
 from raftchat.chat.long_json import LongObject, dumps
 from raftchat.chat.messages.message_edits import Changes
-from raftchat.chat.messages.orphans import Leftovers
+from raftchat.chat.messages.orphans import Orphans
 from raftchat.chat.messages.saved import Saved
 from raftchat.chat.offsite import OffsiteCopies
 from raftchat.chat.part import Handle, Part, TablePart
@@ -110,7 +110,7 @@ class ChatState:
     hooks: Hooks
     team: Team
     conversation: Conversation
-    leftovers: Leftovers
+    orphans: Orphans
     saved: Saved
     profiles: Profiles
     purges: Purges
@@ -129,7 +129,7 @@ class ChatState:
     bot_endpoints: BotEndpoints
     tickets: Tickets
     renewals: Renewals
-    makers: Makers
+    grantors: Grantors
     health: Health
     trash: Trash
     join_tokens: JoinTokens

@@ -31,7 +31,7 @@ from raftchat.maintenance.interfaces import (
     Segment,
     StoredSnapshot,
 )
-from raftchat.maintenance.orphans import Leftovers
+from raftchat.maintenance.orphans import Orphans
 from raftchat.maintenance.reclaim import Reclaim
 from raftchat.maintenance.repairs import Repairs
 from raftchat.maintenance.retention import Retention
@@ -89,7 +89,7 @@ class Maintenance:
         self._tables = Tables(config, files, clock, self._retries, self.counters)
         self.time = TrustedTime(config, clock, start.log_time_ms)
         self._time_correction = TimeCorrection(config, self.time, reader, files, owner, clock)
-        self._leftovers = Leftovers(config, self.time, owner, clock)
+        self._orphans = Orphans(config, self.time, owner, clock)
         self._vacuuming = Vacuuming(config, owner, clock)
         self._ballast = Ballast(config, files, owner, clock, self._retries)
         self._feature_level = FeatureLevel(config, owner, clock, setup_code)
@@ -169,8 +169,8 @@ class Maintenance:
         crowded = not scarce and self._tables.is_crowded(self.state)
         self._retention.round(view, self.state, crowded=crowded and not self.state.dead)
         self._vacuuming.round(view, self.state, crowded=crowded, full=view.full)
-        with self._retries.reading_table("leftovers"):
-            self._leftovers.round(view, self.state)
+        with self._retries.reading_table("orphans"):
+            self._orphans.round(view, self.state)
         self._tables.round(self.state.table, scarce=scarce)
         self._reclaim.applied(0, self._tables.take_freed_bytes(), self._tables.take_request())
         scarce |= self._ballast.lacks_space
@@ -201,7 +201,7 @@ class Maintenance:
             self._time_correction.due_ms,
             self._retention.due_ms,
             self._vacuuming.due_ms,
-            self._leftovers.due_ms,
+            self._orphans.due_ms,
             self._reclaim.due_ms,
             self._tables.due_ms,
             self._retries.due_ms,

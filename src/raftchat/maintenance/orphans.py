@@ -12,7 +12,7 @@ from raftchat.maintenance.interfaces import Clock, LogOwner, LogView
 from raftchat.maintenance.trusted_time import TrustedTime
 
 
-class Leftovers:
+class Orphans:
     def __init__(self, config: Config, time: TrustedTime, owner: LogOwner, clock: Clock) -> None:
         self._time = time
         self._owner = owner
@@ -39,4 +39,4 @@ class Leftovers:
         stale, self._seen = unshown & self._seen, unshown
         has_expired = state.files.uploads.has_expired(trust.now_ms)
         if stale or has_expired or state.conversation.has_unused_emoji():
-            self._owner.propose([orphans.forget_leftovers(max((upload.expires_ms for upload in stale), default=0))])
+            self._owner.propose([orphans.forget_orphans(max((upload.expires_ms for upload in stale), default=0))])

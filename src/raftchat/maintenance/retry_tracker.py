@@ -140,7 +140,7 @@ class Attempt:
 _NAMES = {
     "ballast": "allocation of the ballast",
     "index": "indexing of a segment",
-    "leftovers": "search for unused uploads and emoji",
+    "orphans": "search for unused uploads and emoji",
     "merge": "merge of the table's files",
     "prepare": "creation of the next segment",
     "reclaim": "compaction",

@@ -41,7 +41,7 @@ def answering(listening: Sequence[socket.socket], claim: bytes) -> Iterator[None
                 with suppress(OSError):
                     threading.Thread(target=answer, args=[ready.accept()[0]], daemon=True).start()
 
-    thread = threading.Thread(target=accept, name="way back", daemon=True)
+    thread = threading.Thread(target=accept, name="dial-back", daemon=True)
     thread.start()
     try:
         yield
@@ -79,4 +79,5 @@ async def why_unreachable(url: str, claim: bytes, *, answers: bool) -> str:
 
 
 def _proof(claim: bytes) -> bytes:
+    # Released nodes hash this prefix too, so it must not change.
     return sha256(b"way back " + claim).digest()

@@ -53,7 +53,7 @@ class Digest(NamedTuple):
     """Policies, accounts, changes of messages, access, removed rooms."""
 
 
-REST = tuple(name for name in PARTS if name not in ("gaps", "rooms", "leftovers"))
+REST = tuple(name for name in PARTS if name not in ("gaps", "rooms", "orphans"))
 
 
 def _handling(*events: type) -> set[str]:

@@ -242,7 +242,7 @@ class FullStory(Story):
             commands.set_retention(key, policy),
             commands.set_retention(b"", Policy(max_rooms=3, max_file_bytes=25), if_unset=pick((True, False))),
             files.note_upload(attachment(pick("123") * 64, TEXT, 10), DAY_MS),
-            orphans.forget_leftovers(self.state.applied_time_ms + DAY_MS),
+            orphans.forget_orphans(self.state.applied_time_ms + DAY_MS),
             ChangeSettings(pick((None, "", "ü")), pick((None, False)), pick(MAYBE)).command(key),
         ]
         if len(people) > 1 or level >= direct.NOTES_LEVEL:
@@ -331,7 +331,7 @@ class FullStory(Story):
             reset_links.use_link(code, "hash", person.login, "::1"),
             sign_on.LinkByCode(person, team.code_digest(code)).command(),
             sign_on.Import(self.account, URL, pick("1234")).command(),
-            *[reset_links.RevokeLink(linked, *self.by).command()] * (state.level >= accounts.MAKERS_LEVEL),
+            *[reset_links.RevokeLink(linked, *self.by).command()] * (state.level >= accounts.GRANTORS_LEVEL),
         ]
 
     def _assistants(self):

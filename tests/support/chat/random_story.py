@@ -169,7 +169,7 @@ class Story:
             sign_on.LogIn(person).command(),
             sign_on.Continue(person, True, pick((True, False)), session=(account, self.session)).command(),
             sign_on.unlink(account, by),
-            orphans.forget_leftovers(self.state.applied_time_ms),
+            orphans.forget_orphans(self.state.applied_time_ms),
         ]
 
     def _attention(self) -> list[Command]:

@@ -267,7 +267,7 @@ def test_nothing_is_forgotten_below_feature_level_3(tmp_path: Path) -> None:
 def test_the_upload_of_a_message_that_is_shown_or_was_just_deleted_is_not_forgotten(store: Store) -> None:
     remove = file_name(store)
     wait(store, 3 * GRACE_MS)
-    do(store, orphans.forget_leftovers(2**62))
+    do(store, orphans.forget_orphans(2**62))
     remove()
     wait(store, 0.99 * GRACE_MS)
     assert [upload.name for upload in store.state.files.uploads.all_posted()] == [MARKER]

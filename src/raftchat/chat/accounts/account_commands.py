@@ -25,8 +25,9 @@ LOCAL_ADMIN = -1
 DIGEST_SIZE_BYTES = 32
 READ_ONLY_LEVEL = 3
 """The feature level that a read-only session needs."""
-MAKERS_LEVEL = 4
-"""From this feature level on, makers are recorded (`makers.py`), and a reset ends what its account made for others."""
+GRANTORS_LEVEL = 4
+"""From this feature level on, grantors are recorded (`grantors.py`), and a reset ends what its account made for
+others."""
 
 
 class Role(StrEnum):

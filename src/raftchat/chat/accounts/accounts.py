@@ -19,10 +19,10 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from raftchat.chat.accounts import names
 from raftchat.chat.accounts.account_commands import (
     DIGEST_SIZE_BYTES,
+    GRANTORS_LEVEL,
     KIND_ACCOUNT,
     LOCAL_ADMIN,
     LOOPBACK,
-    MAKERS_LEVEL,
     AccountAct,
     BeginSession,
     Delete,
@@ -179,7 +179,8 @@ class AdminLost(NamedTuple):
 
 
 class AccountReset(NamedTuple):
-    """An event from MAKERS_LEVEL on: an administrator or a reset link replaced the password, perhaps after a theft."""
+    """An event from GRANTORS_LEVEL on: an administrator or a reset link replaced the password, perhaps after a
+    theft."""
 
     account: int
     entry: Entry
@@ -433,7 +434,7 @@ class Accounts(Part):
         if given.by is not None and refusal is None:
             if type(given) in _MEANS and not (isinstance(given, SetRole) and given.role is not Role.ADMIN):
                 state.tell(Granted(account, _MEANS[type(given)], given.by, entry, given.session))
-            if isinstance(given, SetPassword) and state.level >= MAKERS_LEVEL:
+            if isinstance(given, SetPassword) and state.level >= GRANTORS_LEVEL:
                 state.tell(AccountReset(account, entry))
         return refusal
 

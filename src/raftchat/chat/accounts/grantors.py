@@ -1,7 +1,7 @@
 """Which administrator gave access to which other account: by tokens, a bot's URLs, a password, a link or a role.
 
-Invites, reset links and hooks know their makers themselves. Below feature level 4 nothing is stored here, and the audit
-log tells as much as it still knows. `server/core/views/grants.py` lists all of these together.
+Invites, reset links and hooks know their grantors themselves. Below feature level 4 nothing is stored here, and the
+audit log tells as much as it still knows. `server/core/views/grants.py` lists all of these together.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from msgspec import convert
 
-from raftchat.chat.accounts.account_commands import LOOPBACK, MAKERS_LEVEL, Revoke, SessionKind, requester
+from raftchat.chat.accounts.account_commands import GRANTORS_LEVEL, LOOPBACK, Revoke, SessionKind, requester
 from raftchat.chat.accounts.accounts import (
     AccountReset,
     AdminGained,
@@ -33,7 +33,7 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 UNKNOWN = -2
-"""In place of a maker whom the audit log had forgotten before feature level 4."""
+"""In place of a grantor whom the audit log had forgotten before feature level 4."""
 DELETED = -3
 """In place of one whose account was deleted by then."""
 
@@ -62,12 +62,12 @@ class Made(NamedTuple):
     by: int
     """As `By.account`, UNKNOWN or DELETED."""
     is_bound: bool = False
-    """It is a token that ends when its maker is reset or stops administering."""
+    """It is a token that ends when its grantor is reset or stops administering."""
     is_inherited: bool = False
     """A deleted account did it, which `by` had let in."""
 
 
-class Makers(Part):
+class Grantors(Part):
     member = "Makers"
     # A row holds no secret, so it outlasts a restore. An export leaves it out, as it does the audit log.
     unaffected_by = tuple(event for event in OF_EVERY_PART if event is not AccountDeleted)
@@ -80,13 +80,13 @@ class Makers(Part):
     def __len__(self) -> int:
         return len(self._rows)
 
-    def known(self, state: ChatState) -> Makers:
+    def known(self, state: ChatState) -> Grantors:
         """For readers: the part itself, or below its feature level what the audit log tells."""
-        if state.level >= MAKERS_LEVEL:
+        if state.level >= GRANTORS_LEVEL:
             return self
-        makers = Makers(self._journal)
-        makers._read_audit(state)
-        return makers
+        grantors = Grantors(self._journal)
+        grantors._read_audit(state)
+        return grantors
 
     def rows(self) -> Iterable[Made]:
         return (made for account in sorted(self._rows) for made in self._rows[account])
@@ -98,13 +98,13 @@ class Makers(Part):
 
     @on(Granted)
     def _record(self, state: ChatState, granted: Granted) -> None:
-        if state.level < MAKERS_LEVEL:
+        if state.level < GRANTORS_LEVEL:
             return
         made = Made(granted.entry.index, granted.entry.time_ms, granted.account, granted.means, granted.by)
         self._add(state, made)
-        # What a token does in another administrator's name may be the work of the token's maker.
-        if granted.session is not None and (maker := self.of_token(*granted.session)) is not None:
-            self._add(state, made._replace(by=maker))
+        # What a token does in another administrator's name may be the work of the token's grantor.
+        if granted.session is not None and (grantor := self.of_token(*granted.session)) is not None:
+            self._add(state, made._replace(by=grantor))
 
     def _add(self, state: ChatState, made: Made) -> None:
         accounts, account = state.accounts, state.accounts.by_id[made.account]
@@ -113,8 +113,8 @@ class Makers(Part):
         if made.means is Means.TOKEN:
             if (token := token_of(state, made)) is None:
                 return
-            # If the maker left before the upgrade, the upgrade stops no member's program.
-            if state.level >= MAKERS_LEVEL and (accounts.may_administer(made.by) or account.is_admin):
+            # If the grantor left before the upgrade, the upgrade stops no member's program.
+            if state.level >= GRANTORS_LEVEL and (accounts.may_administer(made.by) or account.is_admin):
                 made = _bound(made, token)
         elif made.means not in _OF_BOTS and (account.is_bot or made.by not in accounts.by_id):
             return
@@ -122,8 +122,8 @@ class Makers(Part):
         def is_outdated(old: Made) -> bool:
             if old.means is Means.TOKEN:
                 return old.id not in account.sessions
-            is_same_maker = (old.by, old.is_inherited) == (made.by, made.is_inherited)
-            return old.means is made.means and (is_same_maker or old.means is Means.BOT_TOKENS)
+            is_same_grantor = (old.by, old.is_inherited) == (made.by, made.is_inherited)
+            return old.means is made.means and (is_same_grantor or old.means is Means.BOT_TOKENS)
 
         self._rows[account.id] = [*(old for old in self._rows.get(account.id, ()) if not is_outdated(old)), made]
 
@@ -142,19 +142,19 @@ class Makers(Part):
             # An account that is younger than the record has only taken the name.
             if means is None or (of := by_name.get(record.of)) is None or of.id > record.id:
                 continue
-            maker = by_name.get(record.by)
-            by = LOOPBACK if not record.by else DELETED if maker is None or maker.id > record.id else maker.id
+            grantor = by_name.get(record.by)
+            by = LOOPBACK if not record.by else DELETED if grantor is None or grantor.id > record.id else grantor.id
             self._add(state, Made(record.id, record.time_ms, of.id, means, by))
 
     @on(LevelRaised)
     def _begin(self, state: ChatState, raised: LevelRaised) -> None:
-        if raised.before < MAKERS_LEVEL <= state.level:
+        if raised.before < GRANTORS_LEVEL <= state.level:
             self._read_audit(state)
             self._end_of_former_admins(state, raised.entry)
 
     @on(AdminGained)
     def _bind_tokens_of_admins(self, state: ChatState, gained: AdminGained) -> None:
-        """A token that the upgrade spared would now let its maker administer."""
+        """A token that the upgrade spared would now let its grantor administer."""
         for id, rows in self._rows.items():
             if state.accounts.by_id[id].is_admin:
                 self._rows[id] = [
@@ -185,7 +185,8 @@ class Makers(Part):
 
     @on(HttpSet)
     def _forget_removed_urls(self, state: ChatState, given: HttpSet) -> None:
-        """Forget who set a bot's URLs once it has none. Until then, everybody who has changed one stays their maker."""
+        """Forget who set a bot's URLs once it has none. Until then, everybody who has changed one stays their
+        grantor."""
         if given.bot in state.bot_endpoints.by_bot:
             return
         if kept := [made for made in self._rows.get(given.bot, ()) if made.means is not Means.REQUEST_URLS]:
@@ -195,7 +196,7 @@ class Makers(Part):
 
     @on(AccountDeleted)
     def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:
-        """The makers of a deleted account inherit the accounts that it made.
+        """The grantors of a deleted account inherit the accounts that it made.
 
         Otherwise a thief could create an administrator, create a second one as the first, and delete the first.
         """
@@ -216,7 +217,7 @@ class Makers(Part):
 
 
 def _bound(made: Made, token: Session) -> Made:
-    """A token for certain rooms cannot administer. It is a program's, which should outlast its maker."""
+    """A token for certain rooms cannot administer. It is a program's, which should outlast its grantor."""
     return made._replace(is_bound=token.rooms is None and (made.by > LOOPBACK or made.by == DELETED))
 
 

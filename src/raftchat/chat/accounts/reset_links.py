@@ -13,8 +13,8 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from msgspec import convert, field
 
 from raftchat.chat.accounts.account_commands import (
+    GRANTORS_LEVEL,
     LOCAL_ADMIN,
-    MAKERS_LEVEL,
     BeginSession,
     By,
     Revoke,
@@ -106,7 +106,7 @@ class UseLink(LinkAct, tag="use"):
 
 
 class RevokeLink(LinkAct, tag="revoke"):
-    """Needs MAKERS_LEVEL."""
+    """Needs GRANTORS_LEVEL."""
 
     account: Positive
     by: int
@@ -194,7 +194,7 @@ class ResetLinks(Part):
         state.accounts.apply(entry, Revoke(link.account, None, **_NO_ADMINISTRATOR))
         state.accounts.apply(entry, SetPassword(link.account, password_hash, None, 0, **_NO_ADMINISTRATOR))
         _audit(state, entry, link.by, address, "log in by reset link", link.account)
-        if state.level >= MAKERS_LEVEL:
+        if state.level >= GRANTORS_LEVEL:
             state.tell(Granted(link.account, Means.RESET_LINK, link.by, entry))
             state.tell(AccountReset(link.account, entry))
         return state.accounts.by_id[link.account]

@@ -14,8 +14,8 @@ from typing import TYPE_CHECKING, Annotated, Any, NamedTuple
 from msgspec import Meta, convert, field
 
 from raftchat.chat.accounts.account_commands import (
+    GRANTORS_LEVEL,
     LOCAL_ADMIN,
-    MAKERS_LEVEL,
     By,
     Register,
     Revoke,
@@ -211,7 +211,7 @@ class SignOn(Part):
             if account.id in self.identities or (given.issuer, given.subject) in self._accounts:
                 return "sign_on_other_person"
             self._add(account.id, Identity(given.issuer, given.subject))
-        elif not state.accounts.may_administer(given.by) and (given.by != account.id or state.level < MAKERS_LEVEL):
+        elif not state.accounts.may_administer(given.by) and (given.by != account.id or state.level < GRANTORS_LEVEL):
             return "forbidden"
         elif account.id in self.identities:
             self._unlink(state, entry, account.id)

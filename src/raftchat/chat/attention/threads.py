@@ -34,7 +34,7 @@ from raftchat.chat.messages.message import members_of
 from raftchat.chat.part import TablePart, command, on
 from raftchat.chat.rooms.my_rooms import Left, RecordChanged
 from raftchat.chat.rooms.rooms import Replied
-from raftchat.chat.salvage import Remains
+from raftchat.chat.salvage import SalvageSource
 from raftchat.chat.values import Natural, Omittable, Positive, Requested
 from raftchat.table.table import Table
 
@@ -122,12 +122,12 @@ class Threads(TablePart, ThreadRows):
         TablePart.__init__(self, journal, table, dead)
         ThreadRows.__init__(self, table, dead)
 
-    def salvage(self, state: ChatState, remains: Remains) -> str:
-        old = ThreadRows(remains.table, self._dead)
-        for key, root, *thread in remains.rows(Space.THREAD):
+    def salvage(self, state: ChatState, source: SalvageSource) -> str:
+        old = ThreadRows(source.table, self._dead)
+        for key, root, *thread in source.rows(Space.THREAD):
             if not self._dead.has(key, max(root, thread[0])):
                 self._store(key, root, Thread(*thread), old.places(key, root))
-        has_lost = remains.has_lost(Space.THREAD, Space.THREAD_PLACE)
+        has_lost = source.has_lost(Space.THREAD, Space.THREAD_PLACE)
         return "perhaps who follows and has read some threads" if has_lost else ""
 
     @on(Replied)

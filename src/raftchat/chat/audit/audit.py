@@ -24,7 +24,7 @@ from raftchat.chat.dead_rows import DeadRows
 from raftchat.chat.events import OF_EVERY_PART, AccountDeleted, Restored
 from raftchat.chat.journal import Journal
 from raftchat.chat.part import TablePart, on
-from raftchat.chat.salvage import Remains
+from raftchat.chat.salvage import SalvageSource
 from raftchat.chat.values import Positive
 from raftchat.table.table import Table
 
@@ -133,9 +133,9 @@ class Audit(TablePart):
             if (record.of if record.what == "delete" else record.by) in temporary:
                 self._rows.remove(record.id)
 
-    def salvage(self, state: ChatState, remains: Remains) -> str:
+    def salvage(self, state: ChatState, source: SalvageSource) -> str:
         before = self._rows.count
-        self._rows.refill(remains)
+        self._rows.refill(source)
         return f"{lost} records of the audit log" if (lost := before - self._rows.count) else ""
 
     def summary(self) -> Any:

@@ -18,7 +18,7 @@ import orjson
 
 from raftchat.chat.audit.record import AuditRecord
 from raftchat.chat.keyspaces import Space
-from raftchat.chat.salvage import Remains
+from raftchat.chat.salvage import SalvageSource
 from raftchat.table.keyspace import Keyspace
 from raftchat.table.table import Table
 
@@ -67,14 +67,14 @@ class Rows:
         if self._allowances.remove(account):
             self._surplus.cut(account)
 
-    def refill(self, remains: Remains) -> None:
+    def refill(self, source: SalvageSource) -> None:
         """Fill the empty keyspaces with the whole records that a damaged table has left."""
         self.count = 0
-        for record in _records_in(remains.rows(Space.AUDIT_RECORD)):
+        for record in _records_in(source.rows(Space.AUDIT_RECORD)):
             self.add(record)
-        for row in remains.rows(Space.AUDIT_ALLOWANCE):
+        for row in source.rows(Space.AUDIT_ALLOWANCE):
             self._allowances.put(row[:1], row[1:])
-        for row in remains.rows(Space.AUDIT_SURPLUS):
+        for row in source.rows(Space.AUDIT_SURPLUS):
             self._surplus.put(row[:2], row[2:])
 
     def remove(self, id: int) -> None:

@@ -37,7 +37,7 @@ from raftchat.chat.long_json import in_order
 from raftchat.chat.messages.orphans import Forgetting
 from raftchat.chat.part import TablePart, command, on
 from raftchat.chat.rooms.rooms import Replied
-from raftchat.chat.salvage import Remains
+from raftchat.chat.salvage import SalvageSource
 from raftchat.table.table import Table
 
 if TYPE_CHECKING:
@@ -269,12 +269,12 @@ class Conversation(TablePart):
         self._tags = tags
         self._emoji = {tag: kept_json(emoji) for emoji, tag in tags.items()}
 
-    def salvage(self, state: ChatState, remains: Remains) -> str:
+    def salvage(self, state: ChatState, source: SalvageSource) -> str:
         """A pin and a reply have two rows each, and need both."""
-        old, before, floors = Rows(remains.table), len(self.rows), state.rooms.floors()
+        old, before, floors = Rows(source.table), len(self.rows), state.rooms.floors()
         rows = self.rows = Rows(state.table)
         floor_of = {room: floors.get(key, 0) for key, room in self.rooms.items()}
-        for room, message, tag, other, stamp in remains.rows(Space.CONVERSATION):
+        for room, message, tag, other, stamp in source.rows(Space.CONVERSATION):
             if self._dead.has(self._keys[room], message or other):
                 is_whole = True  # The vacuum may have taken one of the two.
             elif tag == PINNED:
@@ -288,7 +288,7 @@ class Conversation(TablePart):
         return f"{before - len(rows)} rows of reactions, pins and threads" if before > len(rows) else ""
 
     @on(Forgetting)
-    def _forget_leftovers(self, state: ChatState, forgetting: Forgetting) -> None:
+    def _forget_orphans(self, state: ChatState, forgetting: Forgetting) -> None:
         self.forget_unused_emoji()
 
     @on(Replied)

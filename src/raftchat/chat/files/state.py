@@ -37,7 +37,7 @@ from raftchat.chat.messages.orphans import Forgetting
 from raftchat.chat.part import TablePart, command, on
 from raftchat.chat.retention.policies import PolicyChanged
 from raftchat.chat.rooms.rooms import RichPost
-from raftchat.chat.salvage import Remains
+from raftchat.chat.salvage import SalvageSource
 from raftchat.table.table import Table
 
 if TYPE_CHECKING:
@@ -131,9 +131,9 @@ class Files(TablePart):
         """The account has used the file. From now on its message keeps the bytes, so that they go with it."""
         self.uploads.posted(digest, account if account and (digest, account) in self.uploads.waiting else GUESTS)
 
-    def salvage(self, state: ChatState, remains: Remains) -> str:
+    def salvage(self, state: ChatState, source: SalvageSource) -> str:
         before, self.references = len(self.references), References(state.table, self._on_change)
-        for key, message_id, position, digest, size_bytes in remains.rows(Space.FILES_IN_ROOM):
+        for key, message_id, position, digest, size_bytes in source.rows(Space.FILES_IN_ROOM):
             self.references.add(key, message_id, digest.hex(), size_bytes, is_of_link=position == LINK_POSITION)
         lost = before - len(self.references)
         return f"{lost} files and previews of messages" if lost else ""
@@ -205,7 +205,7 @@ class Files(TablePart):
         return [upload for upload in self.uploads.all_posted() if upload.digest not in self.references]
 
     @on(Forgetting)
-    def _forget_leftovers(self, state: ChatState, forgetting: Forgetting) -> None:
+    def _forget_orphans(self, state: ChatState, forgetting: Forgetting) -> None:
         self.uploads.expire(forgetting.time_ms)
         for upload in self.unshown_uploads():
             if upload.expires_ms <= forgetting.expires_by_ms:

@@ -13,24 +13,24 @@ from collections.abc import Callable, Iterator
 from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_POST, parse_change
 from raftchat.chat.keyspaces import Space
 from raftchat.chat.messages.change_rows import Change, ChangeRows
-from raftchat.chat.salvage import Remains
+from raftchat.chat.salvage import SalvageSource
 
 Totals = dict[bytes, tuple[int, int]]
 """By room key: how many messages are changed, and how many of these are deleted."""
 
 
-def remaining_changes(remains: Remains) -> Iterator[tuple[int, Change]]:
+def remaining_changes(source: SalvageSource) -> Iterator[tuple[int, Change]]:
     """Message ID and change, up to three times each."""
-    for number, key, entry, gone in remains.rows(Space.CHANGE_OF_MESSAGE):
+    for number, key, entry, gone in source.rows(Space.CHANGE_OF_MESSAGE):
         yield number, Change(key, entry, bool(gone))
-    for key, number, entry, gone in remains.rows(Space.CHANGES_IN_ROOM):
+    for key, number, entry, gone in source.rows(Space.CHANGES_IN_ROOM):
         yield number, Change(key, entry, bool(gone))
-    for entry, number, key, gone in remains.rows(Space.CHANGE_BY_ENTRY):
+    for entry, number, key, gone in source.rows(Space.CHANGE_BY_ENTRY):
         yield number, Change(key, entry, bool(gone))
 
 
 def lost_changes(
-    remains: Remains, rows: ChangeRows, counted: Totals, known: Totals, is_live: Callable[[bytes, int], bool]
+    source: SalvageSource, rows: ChangeRows, counted: Totals, known: Totals, is_live: Callable[[bytes, int], bool]
 ) -> Iterator[tuple[int, Change, bool]]:
     """Message ID, change, and whether that is a deletion only because nobody knows.
 
@@ -40,11 +40,11 @@ def lost_changes(
     short = {key for key in counted if known.get(key) != counted[key]}
     if not short:
         return
-    doubted, traced = _traces(remains, rows, lambda key, index: key in short and is_live(key, index))
+    doubted, traced = _traces(source, rows, lambda key, index: key in short and is_live(key, index))
     changed = Counter(change.key for change in traced.values())
     deleted = Counter(change.key for change in traced.values() if change.deleted)
     # With a gap in the log, the last edit that it has may not be the last one.
-    explained = set() if remains.has_gaps else set(short)
+    explained = set() if source.has_gaps else set(short)
     for key in list(explained):
         changed_before, deleted_before = known.get(key, (0, 0))
         if (changed_before + changed[key], deleted_before + deleted[key]) != counted[key]:
@@ -58,30 +58,30 @@ def lost_changes(
 
 
 def _traces(
-    remains: Remains, rows: ChangeRows, matters: Callable[[bytes, int], bool]
+    source: SalvageSource, rows: ChangeRows, matters: Callable[[bytes, int], bool]
 ) -> tuple[dict[int, bytes], dict[int, Change]]:
     """The messages whose change may be lost, and the changes of them that the log shows."""
     doubted: dict[int, bytes] = {}
     traced: dict[int, Change] = {}
-    for index, kind, key in remains.entries():
+    for index, kind, key in source.entries():
         if not matters(key, index):
             continue
-        if kind == KIND_POST and _are_rows_lost(remains, key, index) and rows.of(index) is None:
+        if kind == KIND_POST and _are_rows_lost(source, key, index) and rows.of(index) is None:
             doubted[index] = key
-            if not remains.has_text(index):
+            if not source.has_text(index):
                 traced[index] = Change(key, index, True)  # Unless an edit follows.
         elif kind in (KIND_EDIT, KIND_DELETE):
-            number = parse_change(kind, key, remains.value_of(index)).id
+            number = parse_change(kind, key, source.value_of(index)).id
             before = traced.get(number)
             if doubted.get(number) == key and not (before and before.deleted and before.entry != number):
                 traced[number] = Change(key, index, kind == KIND_DELETE)
     return doubted, traced
 
 
-def _are_rows_lost(remains: Remains, key: bytes, message_id: int) -> bool:
+def _are_rows_lost(source: SalvageSource, key: bytes, message_id: int) -> bool:
     """If one of the two keys that its ID gives is intact and has no row, the message was not changed."""
     prefixes = bytes([Space.CHANGE_OF_MESSAGE]), bytes([Space.CHANGES_IN_ROOM, 0xF0, len(key)]) + key
-    return all(remains.is_lost(prefix + _packed(message_id)) for prefix in prefixes)
+    return all(source.is_lost(prefix + _packed(message_id)) for prefix in prefixes)
 
 
 def _packed(number: int) -> bytes:

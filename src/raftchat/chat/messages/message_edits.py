@@ -36,7 +36,7 @@ from raftchat.chat.messages.edit_quotas import Quotas, Right, charged_to
 from raftchat.chat.part import TablePart, command, on
 from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.rooms.room import Room
-from raftchat.chat.salvage import Remains
+from raftchat.chat.salvage import SalvageSource
 from raftchat.table.table import Table
 
 if TYPE_CHECKING:
@@ -87,12 +87,12 @@ class Changes(TablePart, ChangeRows):
     def end_limits(self) -> None:
         self.quotas = None
 
-    def salvage(self, state: ChatState, remains: Remains) -> str:
+    def salvage(self, state: ChatState, source: SalvageSource) -> str:
         counted = self._totals()
         self._changed.clear()
         self._deleted.clear()
         self.end_limits()
-        for number, change in remaining_changes(remains):
+        for number, change in remaining_changes(source):
             if self.of(number) is None and not self._dead.has(change.key, number):
                 self.set(number, change)
 
@@ -100,10 +100,10 @@ class Changes(TablePart, ChangeRows):
             return state.rooms[key].floor <= index <= state.applied_index
 
         hidden = 0
-        for number, change, is_guess in lost_changes(remains, self, counted, self._totals(), is_live):
+        for number, change, is_guess in lost_changes(source, self, counted, self._totals(), is_live):
             self.set(number, change)
             hidden += is_guess
-            remains.spill()
+            source.spill()
         return f"{hidden} messages that may have been edited or deleted; they are shown as deleted" if hidden else ""
 
     def _totals(self) -> Totals:

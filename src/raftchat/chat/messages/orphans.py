@@ -26,20 +26,20 @@ class Forget(Value):
     expires_by: int
 
 
-def forget_leftovers(expires_by_ms: int) -> Command:
+def forget_orphans(expires_by_ms: int) -> Command:
     """Forgets unused emoji, expired uploads, and the posted uploads that no message shows if they would expire by
     `expires_by_ms`."""
     return Forget(expires_by_ms).command()
 
 
 class Forgetting(NamedTuple):
-    """An event: the parts forget their leftovers."""
+    """An event: the parts forget their orphans."""
 
     time_ms: int
     expires_by_ms: int
 
 
-class Leftovers(Part):
+class Orphans(Part):
     """It keeps nothing itself."""
 
     unaffected_by = OF_EVERY_PART

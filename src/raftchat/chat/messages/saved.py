@@ -23,7 +23,7 @@ from raftchat.chat.events import (
 from raftchat.chat.journal import Journal
 from raftchat.chat.keyspaces import Space
 from raftchat.chat.part import TablePart, command, on
-from raftchat.chat.salvage import Remains
+from raftchat.chat.salvage import SalvageSource
 from raftchat.chat.values import Positive, Requested
 from raftchat.table.keyspace import Keyspace
 from raftchat.table.table import Table
@@ -94,10 +94,10 @@ class Saved(TablePart):
     def _savers(self, key: bytes, message_id: int) -> list[int]:
         return [row[0] for row in self._by_message.scan(key, message_id) if row[0] not in self._dead.accounts]
 
-    def salvage(self, state: ChatState, remains: Remains) -> str:
-        for row in remains.rows(Space.SAVED_BY_MESSAGE):
+    def salvage(self, state: ChatState, source: SalvageSource) -> str:
+        for row in source.rows(Space.SAVED_BY_MESSAGE):
             self._add(*row)
-        has_lost = remains.has_lost(Space.SAVED_BY_MESSAGE, Space.SAVED_BY_MESSAGE)
+        has_lost = source.has_lost(Space.SAVED_BY_MESSAGE, Space.SAVED_BY_MESSAGE)
         return "perhaps some saved messages" if has_lost else ""
 
     @command(KIND_SAVE, since_level=LEVEL, may_change_rights=False, needs_space=True, dispensable_if=_looks_like_save)

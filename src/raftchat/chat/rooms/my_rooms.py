@@ -37,7 +37,7 @@ from raftchat.chat.long_json import element, in_order
 from raftchat.chat.part import TablePart, command, on
 from raftchat.chat.rooms.record_rows import STORED_NOTIFY, Record, RecordRows
 from raftchat.chat.rooms.rooms import RoomAppeared
-from raftchat.chat.salvage import Remains
+from raftchat.chat.salvage import SalvageSource
 from raftchat.chat.values import Filled, Natural, Omittable, Requested, Value, decode, encode
 from raftchat.table.table import Table
 
@@ -194,9 +194,9 @@ class MyRooms(TablePart, RecordRows):
     def end_limits(self) -> None:
         self._counts, self._count = None, 0
 
-    def salvage(self, state: ChatState, remains: Remains) -> str:
-        self._refill(remains.rows(Space.ROOM_RECORD))
-        has_lost = remains.has_lost(Space.ROOM_RECORD, Space.ROOM_RECORD)
+    def salvage(self, state: ChatState, source: SalvageSource) -> str:
+        self._refill(source.rows(Space.ROOM_RECORD))
+        has_lost = source.has_lost(Space.ROOM_RECORD, Space.ROOM_RECORD)
         return "perhaps some joined rooms, stars and read marks" if has_lost else ""
 
     @command(KIND_MARKS, since_level=LEVEL, may_change_rights=False, needs_space=True, dispensable_if=_looks_like_marks)

@@ -27,7 +27,7 @@ from raftchat.chat.journal import Journal
 from raftchat.chat.keyspaces import Space
 from raftchat.chat.long_json import in_order
 from raftchat.chat.part import TablePart, command, on
-from raftchat.chat.salvage import Remains
+from raftchat.chat.salvage import SalvageSource
 from raftchat.chat.values import Filled, Natural, Omittable, Positive, Requested
 from raftchat.table.keyspace import Keyspace
 from raftchat.table.table import Table
@@ -219,11 +219,11 @@ class Sections(TablePart):
             rooms = [key.decode() for key in keys if state.may_read(account, key)]
             exported.line.setdefault("Sections", []).append({"Name": name, "Collapsed": collapsed, "Rooms": rooms})
 
-    def salvage(self, state: ChatState, remains: Remains) -> str:
-        for account, key, id in remains.rows(Space.SECTION_OF_ROOM):
+    def salvage(self, state: ChatState, source: SalvageSource) -> str:
+        for account, key, id in source.rows(Space.SECTION_OF_ROOM):
             if id in self.of(account):
                 self._put(account, key, id)
-        has_lost = self and remains.has_lost(Space.SECTION_OF_ROOM, Space.SECTION_OF_ROOM)
+        has_lost = self and source.has_lost(Space.SECTION_OF_ROOM, Space.SECTION_OF_ROOM)
         return "perhaps the sections that some rooms were in" if has_lost else ""
 
     def summary(self) -> Any:

@@ -39,7 +39,7 @@ from raftchat.chat.links.preview import if_linked, pictures_of
 from raftchat.chat.messages.saved import SavedChanged
 from raftchat.chat.part import TablePart, command, on
 from raftchat.chat.rooms.rooms import RichPost
-from raftchat.chat.salvage import Remains
+from raftchat.chat.salvage import SalvageSource
 from raftchat.chat.schedule.clock import TimePassed
 from raftchat.chat.schedule.commands import (
     KIND_SCHEDULE,
@@ -327,11 +327,11 @@ class Schedule(TablePart):
                     if digest in file:
                         file[path] = exported.copy_file(file[digest], f"{file['Name']} of scheduled message {item.id}")
 
-    def salvage(self, state: ChatState, remains: Remains) -> str:
-        before, left, self._counts = self._counts.total(), Rows(remains.table), Counter()
+    def salvage(self, state: ChatState, source: SalvageSource) -> str:
+        before, left, self._counts = self._counts.total(), Rows(source.table), Counter()
         for id in list(self._files):
             self._release_files(state, id)
-        for row in remains.rows(Space.SCHEDULED):
+        for row in source.rows(Space.SCHEDULED):
             try:
                 content = left.content(row[0])
             except ValueError:

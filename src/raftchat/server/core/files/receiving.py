@@ -24,7 +24,7 @@ from raftchat.server.core.http.body import IS_UPLOAD, ClientGone, closing_header
 from raftchat.server.core.http.problems import Problem, refused_body
 from raftchat.server.core.http.query import whole_number
 from raftchat.server.core.http.rate_limits import address_key
-from raftchat.server.core.services.job_failures import Setbacks, Work
+from raftchat.server.core.services.job_failures import JobFailures, Work
 from raftchat.server.core.services.services import Services
 
 log = logging.getLogger(__name__)
@@ -167,7 +167,7 @@ async def receiving(services: Services, scope: Scope, receive: Receive, max_byte
         try:
             yield upload
             if upload.files:
-                Setbacks.of(services).succeeded(Work.UPLOADS)
+                JobFailures.of(services).succeeded(Work.UPLOADS)
         except Refused as refused:
             raise refused_body(refused) from None
         except OSError as error:
@@ -175,7 +175,7 @@ async def receiving(services: Services, scope: Scope, receive: Receive, max_byte
                 detail = "The disk of this node has no space for this file. Tell an administrator."
                 raise Problem("disk_full", detail, headers=closing_headers(scope)) from None
             log.error("An upload cannot be written: %s", error)
-            Setbacks.of(services).failed(Work.UPLOADS, str(error))
+            JobFailures.of(services).failed(Work.UPLOADS, str(error))
             raise Problem("file_not_stored", "This node cannot write the file. Tell an administrator.") from None
         finally:
             for file in upload.files:

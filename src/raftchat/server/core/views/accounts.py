@@ -81,10 +81,10 @@ class ListedSession(SessionShape):
 
 
 def sessions_of(state: ChatState, account: Account, own: Session | None, now_ms: float) -> list[ListedSession]:
-    makers, by_id = state.makers.known(state), state.accounts.by_id
+    grantors, by_id = state.grantors.known(state), state.accounts.by_id
     sessions = [ListedSession.of(session, own) for session in listed(account) if session.expires_ms > now_ms]
     for session in sessions:
-        if (by := makers.of_token(account.id, session.id)) not in (None, UNKNOWN):
+        if (by := grantors.of_token(account.id, session.id)) not in (None, UNKNOWN):
             session.created_by = by_id[by].name if by in by_id else ""
     return sessions
 

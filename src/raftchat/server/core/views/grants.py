@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 from enum import StrEnum
 from typing import Annotated
 
-from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, LOOPBACK, MAKERS_LEVEL, Role, SessionKind
+from raftchat.chat.accounts.account_commands import GRANTORS_LEVEL, LOCAL_ADMIN, LOOPBACK, Role, SessionKind
 from raftchat.chat.accounts.accounts import Account, Means
 from raftchat.chat.accounts.grantors import Made, token_of
 from raftchat.chat.state import ChatState
@@ -112,7 +112,7 @@ def _own(catalog: Catalog, state: ChatState, account: Account, now_ms: float) ->
 
 def _ends_of_admin_links(state: ChatState) -> Sequence[AccountChange]:
     """Return the changes of an administrator's account that end their invites and reset links."""
-    return tuple(AccountChange) if state.level >= MAKERS_LEVEL else (AccountChange.DEMOTE, *_LEAVING)
+    return tuple(AccountChange) if state.level >= GRANTORS_LEVEL else (AccountChange.DEMOTE, *_LEAVING)
 
 
 def _invites(catalog: Catalog, state: ChatState, account: Account, now_ms: float, only_own: bool) -> Iterator[Grant]:
@@ -139,7 +139,7 @@ def _for_others(catalog: Catalog, state: ChatState, account: Account, now_ms: fl
     by_id = state.accounts.by_id
     let_in: dict[int, list[Made]] = {}
     urls: dict[int, Grant] = {}
-    for made in state.makers.known(state).rows():
+    for made in state.grantors.known(state).rows():
         # Tokens that nobody answers for are listed with every administrator.
         is_orphan = made.by not in by_id and made.by not in (LOOPBACK, LOCAL_ADMIN)
         if made.account == account.id or not (account.role is Role.ADMIN if is_orphan else made.by == account.id):

@@ -15,7 +15,7 @@ from raftchat.chat.rate_limit import RateLimit
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.faults import Postponed
-from raftchat.server.core.services.job_failures import Setbacks, Work
+from raftchat.server.core.services.job_failures import JobFailures, Work
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.oidc.claims import Person
 from raftchat.server.drivers.oidc.failures import Failed, invalid, unavailable
@@ -104,7 +104,7 @@ class Refreshing:
             revision = await self._commit(Rotate(account, revision, vault.seal(secret, tokens)))
             with self._reporting_outage():
                 claims = await provider.refreshed_claims(tokens, secret.subject)
-            Setbacks.of(services).succeeded(Work.SIGN_ON)
+            JobFailures.of(services).succeeded(Work.SIGN_ON)
             person = self._admitted(claims, secret)
         except Failed as failed:
             if failed.code in _FINAL:
@@ -124,7 +124,7 @@ class Refreshing:
             yield
         except Failed as failed:
             if failed.code not in _FINAL:
-                Setbacks.of(self._services).failed(Work.SIGN_ON, failed.reason)
+                JobFailures.of(self._services).failed(Work.SIGN_ON, failed.reason)
             raise
 
     def _admitted(self, claims: Claims, secret: Secret) -> Person:

@@ -6,7 +6,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.accounts import account_commands as commands
-from raftchat.chat.accounts.account_commands import MAKERS_LEVEL, By, SessionKind
+from raftchat.chat.accounts.account_commands import GRANTORS_LEVEL, By, SessionKind
 from raftchat.chat.accounts.factor_commands import RemovePasskey
 from raftchat.chat.accounts.reset_links import RevokeLink
 from raftchat.chat.accounts.sign_on import unlink
@@ -117,12 +117,12 @@ async def _revocation(services: Services, caller: Caller, by: By | None, kind: s
             if by is None and not (account := state.accounts.by_id[id]).is_admin:
                 if not may_use_password(services, account):
                     raise Problem("passwords_off", "Sign-on is your only way in. Ask an administrator for a link.")
-                await services.require_level(MAKERS_LEVEL)
+                await services.require_level(GRANTORS_LEVEL)
             return unlink(id, by or caller.acting_as(id))
         case GrantKind.INVITE if invite := next((each for each in state.team.invites.values() if each.id == id), None):
             return team.revoke(id, by or caller.acting_as(invite.by))
         case GrantKind.RESET_LINK if by and any(link.account == id for link in state.reset_links.links.values()):
-            await services.require_level(MAKERS_LEVEL)
+            await services.require_level(GRANTORS_LEVEL)
             return RevokeLink(id, *by).command()
         case GrantKind.PASSKEY if by:
             for owner, own in state.factors.by_account.items():

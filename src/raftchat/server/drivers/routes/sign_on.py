@@ -37,7 +37,7 @@ from raftchat.server.core.http.paths import proxy_prefix
 from raftchat.server.core.http.problems import Kind, Problem, declare
 from raftchat.server.core.http.security import Headers
 from raftchat.server.core.http.shape import Rule, Shape
-from raftchat.server.core.services.job_failures import Setbacks, Work
+from raftchat.server.core.services.job_failures import JobFailures, Work
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.oidc.attempt import AGE_S, Attempt, Jar, Purpose, new_secret
 from raftchat.server.drivers.oidc.claims import Person
@@ -232,7 +232,7 @@ class SignOnRoutes:
             raise Failed("sign_on_refused", f"the provider answered {said}")
         tokens = await self._provider.redeem(attempt, code, query.text("iss"))
         claims = await self._provider.claims(tokens, attempt.nonce)
-        Setbacks.of(self._services).succeeded(Work.SIGN_ON)
+        JobFailures.of(self._services).succeeded(Work.SIGN_ON)
         refresh = await self._sealed(tokens, claims) if _keeps_token(services, attempt.purpose) else None
         person, label = Person(claims, services.config), request.headers.get("user-agent", "")
         return await enter(services, caller_of(request.scope), attempt, person, label, refresh)

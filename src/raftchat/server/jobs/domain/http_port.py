@@ -17,7 +17,7 @@ from raftchat.chat.domain_names import former_domain_of
 from raftchat.net import probe_answer
 from raftchat.net.public_ports import HTTP_PORT, listening
 from raftchat.server.core.access.former_requests import host_of
-from raftchat.server.core.services.job_failures import Setbacks, Work
+from raftchat.server.core.services.job_failures import JobFailures, Work
 from raftchat.server.core.services.services import Services
 from raftchat.server.jobs.domain.probes import Probes
 from raftchat.server.jobs.domain.schedule import is_valid
@@ -53,7 +53,7 @@ class HttpPort:
 
     async def _listen(self) -> list[socket.socket]:
         """Bind port 80, and wait while that fails. Another program may take it while this worker restarts."""
-        setbacks, failure = Setbacks.of(self._services), ""
+        job_failures, failure = JobFailures.of(self._services), ""
         while True:
             try:
                 sockets = listening(HTTP_PORT)
@@ -61,10 +61,10 @@ class HttpPort:
                 if failure != (failure := str(error)):
                     log.error("Cannot listen on port 80: %s", error)
                 if self._services.link.node_id:
-                    setbacks.failed(Work.HTTP_PORT, error.strerror or "")
+                    job_failures.failed(Work.HTTP_PORT, error.strerror or "")
                 await asyncio.sleep(_RETRY_S)
             else:
-                setbacks.succeeded(Work.HTTP_PORT)
+                job_failures.succeeded(Work.HTTP_PORT)
                 return sockets
 
     async def _serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:

@@ -17,7 +17,7 @@ from raftchat.chat.domain import Certificate
 from raftchat.chat.domain_names import former_domains
 from raftchat.net.certificates import load_pem
 from raftchat.net.public_ports import HTTPS_PORT, listening
-from raftchat.server.core.services.job_failures import Setbacks, Work
+from raftchat.server.core.services.job_failures import JobFailures, Work
 from raftchat.server.core.services.services import Services
 from raftchat.server.jobs.domain.probes import Probes
 from raftchat.server.jobs.domain.schedule import is_valid
@@ -60,7 +60,7 @@ class HttpsPort:
                 try:
                     await self._listener.open_port(listening(HTTPS_PORT), tls)
                 except OSError as error:
-                    Setbacks.of(self._services).failed(Work.HTTPS_PORT, error.strerror or "")
+                    JobFailures.of(self._services).failed(Work.HTTPS_PORT, error.strerror or "")
                     if failure != (failure := str(error)):
                         log.error("Cannot listen on port 443: %s", error)
                 else:
@@ -68,7 +68,7 @@ class HttpsPort:
                         log.info("Serving HTTPS", extra={"url": f"https://{config.domain}"})
                     else:
                         log.info("Serving HTTPS under the former domain, until %s has a certificate", config.domain)
-                    Setbacks.of(self._services).succeeded(Work.HTTPS_PORT)
+                    JobFailures.of(self._services).succeeded(Work.HTTPS_PORT)
                     is_open, failure = True, ""
             Probes.of(self._services).serves_https = is_open
 

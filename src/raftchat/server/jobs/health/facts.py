@@ -17,7 +17,7 @@ from raftchat.chat.offsite import NoteOffsite
 from raftchat.chat.state import ChatState
 from raftchat.common.units import rfc3339
 from raftchat.config import Config
-from raftchat.server.core.services.job_failures import Setback, Work
+from raftchat.server.core.services.job_failures import JobFailure, Work
 from raftchat.server.jobs.health.members import ClusterStatus, Member
 from raftchat.server.jobs.reachability.routes import Route
 
@@ -54,15 +54,15 @@ class Facts(Struct, frozen=True):
     hooks: Sequence[Hook]
     """The outgoing hooks that nobody has turned off."""
     dns: Sequence[DnsFault]
-    setbacks: Sequence[Setback] = ()
+    job_failures: Sequence[JobFailure] = ()
     failing_bots: Mapping[str, str] = {}
     """By name: why the requests to a bot fail."""
     routes: Sequence[Route] = ()
     """The result of the reachability check for each public address and URL."""
 
-    def setback(self, work: Work, node: int = 0) -> str:
+    def job_failure(self, work: Work, node: int = 0) -> str:
         """Return why `work` keeps failing on `node`, or an empty string. Node 0 stands for the leader."""
-        return next((each.reason for each in self.setbacks if (each.work, each.node) == (work, node)), "")
+        return next((each.reason for each in self.job_failures if (each.work, each.node) == (work, node)), "")
 
     def is_down(self, member: Member) -> bool:
         return member.is_down(self.config.election_timeout_ms)

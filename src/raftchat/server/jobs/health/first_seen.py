@@ -20,7 +20,7 @@ class _Seen(NamedTuple):
     last_s: float
 
 
-class Onsets(Feature):
+class FirstSeen(Feature):
     def __init__(self, services: Services) -> None:
         super().__init__(services)
         self._seen: dict[ProblemID, _Seen] = {}
@@ -31,15 +31,15 @@ class Onsets(Feature):
         services = self._services
         oldest_s = services.clock_s() - (MISSED_CHECKS_MAX + 0.5) * services.config.health_interval_ms / 1000
         self._seen = {problem: seen for problem, seen in self._seen.items() if seen.last_s > oldest_s}
-        now_ms, onsets = int(services.replica.log_time_ms), {}
+        now_ms, first_seen = int(services.replica.log_time_ms), {}
         for problem in problems:
-            onsets[problem] = min(self._seen[problem].since_ms, now_ms) if problem in self._seen else now_ms
-            self._heard(*problem, onsets[problem])
+            first_seen[problem] = min(self._seen[problem].since_ms, now_ms) if problem in self._seen else now_ms
+            self._heard(*problem, first_seen[problem])
         announced = services.replica.state.health.open
-        return onsets | {problem: announced[problem].since_ms for problem in onsets.keys() & announced.keys()}
+        return first_seen | {problem: announced[problem].since_ms for problem in first_seen.keys() & announced.keys()}
 
-    def share(self, onsets: dict[ProblemID, int]) -> None:
-        for problem, since_ms in onsets.items():
+    def share(self, first_seen: dict[ProblemID, int]) -> None:
+        for problem, since_ms in first_seen.items():
             self._services.signals.send(_SIGNAL, *problem, since_ms)
 
     def _heard(self, code: str, node: int, since_ms: int) -> None:

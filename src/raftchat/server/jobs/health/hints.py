@@ -89,10 +89,10 @@ def _options(facts: Facts) -> Iterator[HealthHint]:
 
 
 def _proxy(facts: Facts) -> Iterator[HealthHint]:
-    if setback := next((each for each in facts.setbacks if each.work == Work.PROXY), None):
+    if failure := next((each for each in facts.job_failures if each.work == Work.PROXY), None):
         yield HealthHint(
             "proxy_misconfigured",
-            f"On node {setback.node}, {setback.reason}.",
+            f"On node {failure.node}, {failure.reason}.",
             "If that is your proxy, let it set `X-Forwarded-For`, list it in `--trusted-proxies`, and run "
             "`raft-chat restart`.",
             False,

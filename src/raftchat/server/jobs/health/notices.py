@@ -27,7 +27,7 @@ def notice_text(
         frame = frames.critical if each.is_critical else frames.warning
         parts.append(f"{frame(words, as_sentence(each.detail))}\n{each.remedy}")
     for each in lasting:
-        since = format_time(assessment.onsets[each.id])
+        since = format_time(assessment.first_seen[each.id])
         parts.append(f"{frames.unresolved(words, since, as_sentence(each.detail))}\n{each.remedy}")
     parts += [frames.resolved(words, as_sentence(each.detail)) for each in ended]
     if not assessment.findings and len(ended) == len(assessment.facts.state.health.open):

@@ -12,13 +12,13 @@ from raftchat.chat.health import ProblemID
 from raftchat.common.units import rfc3339
 from raftchat.server.core.bot_endpoints.status import failing_bots
 from raftchat.server.core.http.shape import Rule, Shape
-from raftchat.server.core.services.job_failures import Setbacks
+from raftchat.server.core.services.job_failures import JobFailures
 from raftchat.server.core.services.services import Services
 from raftchat.server.jobs.domain.names import DnsFaults
 from raftchat.server.jobs.health.checks import CODES, findings
 from raftchat.server.jobs.health.checks.histories import HISTORY_ENDED
 from raftchat.server.jobs.health.facts import Facts, Finding
-from raftchat.server.jobs.health.first_seen import Onsets
+from raftchat.server.jobs.health.first_seen import FirstSeen
 from raftchat.server.jobs.health.hints import DISMISSIBLE_RULE, HealthHint, hints
 from raftchat.server.jobs.health.members import ClusterStatus, Member
 from raftchat.server.jobs.outgoing.hook_status import hook_status
@@ -56,7 +56,7 @@ class ClusterHealth(Shape):
 class Assessment(NamedTuple):
     facts: Facts
     findings: list[Finding]
-    onsets: dict[ProblemID, int]
+    first_seen: dict[ProblemID, int]
     """The log time at which each problem began."""
 
     @property
@@ -79,12 +79,12 @@ def assess(services: Services, report: dict[str, Any]) -> Assessment:
         lag_ms,
         hooks,
         DnsFaults.of(services).found,
-        setbacks=Setbacks.of(services).current(),
+        job_failures=JobFailures.of(services).current(),
         failing_bots=failing_bots(services),
         routes=Reachability.of(services).routes,
     )
     found = findings(facts, services.faults)
-    return Assessment(facts, found, Onsets.of(services).note(finding.id for finding in found))
+    return Assessment(facts, found, FirstSeen.of(services).note(finding.id for finding in found))
 
 
 def _lag_ms(services: Services, member: Member) -> int:
@@ -101,12 +101,12 @@ def _lag_ms(services: Services, member: Member) -> int:
 
 
 def health_of(services: Services, assessment: Assessment) -> ClusterHealth:
-    facts, found, onsets = assessment
+    facts, found, first_seen = assessment
     problems = [
         HealthProblem(
             each.code,
             each.node or None,
-            rfc3339(onsets[each.id]).decode(),
+            rfc3339(first_seen[each.id]).decode(),
             each.detail,
             each.remedy,
             each.code in (*DISMISSIBLE, HISTORY_ENDED),

@@ -19,14 +19,14 @@ from raftchat.chat.rooms.direct import NOTES_LEVEL
 from raftchat.config import CRASH_LOOP_MIN
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.http.problems import Problem
-from raftchat.server.core.services.job_failures import Setbacks, Work
+from raftchat.server.core.services.job_failures import JobFailures, Work
 from raftchat.server.core.services.services import Services
 from raftchat.server.jobs.health import notices
 from raftchat.server.jobs.health.causes import AFTER_RESTORE, is_consequence
 from raftchat.server.jobs.health.checks.background import cause_of_crashes
 from raftchat.server.jobs.health.checks.histories import HISTORY_ENDED
 from raftchat.server.jobs.health.facts import Facts, Finding
-from raftchat.server.jobs.health.first_seen import MISSED_CHECKS_MAX, Onsets
+from raftchat.server.jobs.health.first_seen import MISSED_CHECKS_MAX, FirstSeen
 from raftchat.server.jobs.health.members import Crashes
 from raftchat.server.jobs.health.obstacles import lacks_working_disks
 from raftchat.server.jobs.health.report import Assessment, assess
@@ -107,7 +107,7 @@ class HealthWatch:
         if state.level < LEVEL:
             await self._tell_during_upgrade(assessment)
             return
-        Onsets.of(services).share(assessment.onsets)
+        FirstSeen.of(services).share(assessment.first_seen)
         await self._deliver()  # What a former leader has left, or what failed last time.
         await self._announce(assessment)
         await self._deliver()
@@ -126,7 +126,7 @@ class HealthWatch:
         }
 
         def has_lasted(finding: Finding) -> bool:
-            lasted_ms = now_ms - max(assessment.onsets[finding.id], self._explained_ms[finding.id])
+            lasted_ms = now_ms - max(assessment.first_seen[finding.id], self._explained_ms[finding.id])
             # A cause is told in place of its consequences, so it is as urgent as they are.
             consequences = (each for each in found if is_consequence(each, [finding]))
             factor = min(_DELAY_FACTORS.get(each.code, 1) for each in (finding, *consequences))
@@ -146,7 +146,7 @@ class HealthWatch:
         self._missed = Counter(
             {
                 (code, node): self._missed[code, node] + 1
-                for code, node in announced.keys() - assessment.onsets.keys()
+                for code, node in announced.keys() - assessment.first_seen.keys()
                 if node not in silent and not (silent and code in _FROM_ALL_MEMBERS)
             }
         )
@@ -171,7 +171,8 @@ class HealthWatch:
         if not (new or reminded or ended):
             return
         told = {
-            each.id: OpenProblem(*each.id, assessment.onsets[each.id], each.detail, each.is_critical) for each in new
+            each.id: OpenProblem(*each.id, assessment.first_seen[each.id], each.detail, each.is_critical)
+            for each in new
         }
         older = [problem for id, problem in health.open.items() if problem not in ended and id not in told]
         _require_disk_space(assessment.facts)
@@ -190,10 +191,10 @@ class HealthWatch:
                 await notices.deliver(self._services, notice.text, str(notice.id))
             except Problem as problem:
                 if problem.status < HTTPStatus.INTERNAL_SERVER_ERROR:  # A lost leader or a full disk has its own code.
-                    Setbacks.of(self._services).failed(Work.NOTICES, problem.detail)
+                    JobFailures.of(self._services).failed(Work.NOTICES, problem.detail)
                 raise
             await commit_change(self._services, Delivered(notice.id).command())
-        Setbacks.of(self._services).succeeded(Work.NOTICES)
+        JobFailures.of(self._services).succeeded(Work.NOTICES)
 
     async def _tell_during_upgrade(self, assessment: Assessment) -> None:
         """The log cannot hold what was told. Idempotency keys last a day, so they limit each problem to one notice a

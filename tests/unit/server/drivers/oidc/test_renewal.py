@@ -13,7 +13,7 @@ import pytest
 from raftchat.chat.accounts import account_commands, renewals
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role
 from raftchat.chat.events import Restored
-from raftchat.server.core.services.job_failures import Setbacks
+from raftchat.server.core.services.job_failures import JobFailures
 from raftchat.server.drivers.oidc import refreshing
 from tests.support.server.sign_on import Office, code_of, who
 from tests.support.stand_ins.oidc_provider import DISCOVERY, SECRET, answer
@@ -154,18 +154,18 @@ def test_outage_is_no_refusal(office: Office, path: str, status: int, body: byte
     ann = staff(office, "ann")
     office.provider.faults[path] = lambda handler: answer(handler, status, body)
     go_by(office, 10)
-    setbacks = Setbacks.of(office.worker.server._services)
-    assert [each.work for each in setbacks.current()] == ["sign-on"]
+    job_failures = JobFailures.of(office.worker.server._services)
+    assert [each.work for each in job_failures.current()] == ["sign-on"]
     office.provider.faults.clear()
     go_by(office, 10, times=2)
-    assert (who(ann), setbacks.current()) == ("ann", [])
+    assert (who(ann), job_failures.current()) == ("ann", [])
 
 
 def test_revoked_token_is_no_health_problem(office: Office) -> None:
     staff(office, "ann")
     office.provider.refresh_tokens.clear()
     go_by(office, 13)
-    assert Setbacks.of(office.worker.server._services).current() == []
+    assert JobFailures.of(office.worker.server._services).current() == []
 
 
 @pytest.mark.parametrize("refreshed", [{}, {"id_token": None}])

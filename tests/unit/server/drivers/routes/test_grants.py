@@ -298,8 +298,8 @@ def test_deleting_a_go_between_does_not_hide_whom_it_let_in(team: Team, order: t
     assert [grant["Description"] for grant in team.grants()] == ["Administrator zoe: created by a deleted account"]
     state = ChatState.decode(team.office.worker.call(team.office.state.encode))
     state.tell(Restored(keeps_retention=True))
-    rows = list(state.makers.rows())
-    assert rows == list(team.office.state.makers.rows())
+    rows = list(state.grantors.rows())
+    assert rows == list(team.office.state.grantors.rows())
     assert all(made.by in state.accounts.by_id for made in rows), "the deleted makers' rows are gone"
 
 

@@ -12,7 +12,7 @@ import pytest
 
 from raftchat.chat.accounts.account_commands import register
 from raftchat.chat.commands import RoomTrim, trim_json, trim_rooms
-from raftchat.chat.messages.orphans import forget_leftovers
+from raftchat.chat.messages.orphans import forget_orphans
 from raftchat.chat.team.emoji import SetEmoji
 from raftchat.chat.team.groups import set_group
 from raftchat.server.drivers.slack import shapes
@@ -391,7 +391,7 @@ def test_files_are_uploaded_posted_once_and_downloaded_with_the_token(space: Wor
     bot.chat_delete(channel=space.hall, ts=first[0]["shares"]["public"][space.hall][0]["ts"])
     assert error_of(bot.files_info, file=first[0]["id"]) == "file_not_found"
     assert b"c.txt" in space.state.encode()
-    space.commit(forget_leftovers(2**50))
+    space.commit(forget_orphans(2**50))
     assert b"c.txt" not in space.state.encode()
 
 

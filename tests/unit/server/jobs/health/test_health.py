@@ -18,10 +18,10 @@ from raftchat.chat.state import ChatState
 from raftchat.chat.team.commands import set_closed
 from raftchat.ipc.frames import Refusal
 from raftchat.server.core.http.problems import Problem
-from raftchat.server.core.services.job_failures import Setbacks, Work
+from raftchat.server.core.services.job_failures import JobFailures, Work
 from raftchat.server.jobs.health import notices
 from raftchat.server.jobs.health.checks import CODES
-from raftchat.server.jobs.health.first_seen import Onsets
+from raftchat.server.jobs.health.first_seen import FirstSeen
 from raftchat.server.jobs.timer.timer import Timer
 from tests.support.repository import ROOT
 from tests.support.server.clock import time_passes
@@ -169,11 +169,11 @@ def test_a_crash_loop_is_told_at_once_and_ends_only_without_recent_crashes(team)
         (Work.UPLOADS, ("uploads_failing", 1)),
     ],
 )
-def test_a_setback_is_a_problem_until_the_work_succeeds(team, work, problem):
-    setbacks = Setbacks.of(team.worker.server._services)
-    team.worker.call(lambda: setbacks.failed(work, "refused"))
+def test_a_job_failure_is_a_problem_until_the_work_succeeds(team, work, problem):
+    job_failures = JobFailures.of(team.worker.server._services)
+    team.worker.call(lambda: job_failures.failed(work, "refused"))
     assert team.problems() == [problem]
-    team.worker.call(lambda: setbacks.succeeded(work))
+    team.worker.call(lambda: job_failures.succeeded(work))
     assert team.problems() == []
 
 
@@ -272,7 +272,7 @@ def test_only_the_leader_tells_and_its_successor_goes_on_counting(team, monkeypa
     team.check()
     team.worker.call(lambda: team.worker.raft.lead(2))
     assert team.check(5 * MINUTE_S) == []
-    Onsets.of(services)._seen.clear()  # It is another worker now, which has only heard the signal.
+    FirstSeen.of(services)._seen.clear()  # It is another worker now, which has only heard the signal.
     services.signals.received(signals[0])
     team.worker.call(team.worker.raft.lead)
     assert len(team.check()) == 1
@@ -600,7 +600,7 @@ def test_the_manual_has_every_code():
     assert [code for code in CODES if f"`{code}`" not in manual] == []
 
 
-def test_a_setback_is_forgotten_when_its_worker_stops_repeating_it(team, monkeypatch):
+def test_a_job_failure_is_forgotten_when_its_worker_stops_repeating_it(team, monkeypatch):
     team.worker.call(lambda: team.worker.server._signals.received(b'["setback","port 80",2,"it is taken"]'))
     assert team.problems() == [("port_closed", 2)]
     monkeypatch.setattr("raftchat.server.core.services.job_failures._HEARD_AGE_MAX_S", 0)

@@ -266,8 +266,8 @@ def test_a_damaged_table_loses_only_the_items_whose_rows_are_gone(desk):
     Keyspace(left, Space.SCHEDULED_CONTENT).remove(gapped, 1)
     for space in state.schedule.spaces:
         Keyspace(state.table, space).cut()
-    remains = SimpleNamespace(table=left, rows=lambda space: Keyspace(left, space).scan())
-    assert state.schedule.salvage(state, remains) == "2 scheduled messages and reminders"
+    source = SimpleNamespace(table=left, rows=lambda space: Keyspace(left, space).scan())
+    assert state.schedule.salvage(state, source) == "2 scheduled messages and reminders"
     assert [item.id for item in state.schedule.rows.due(2**47)] == [kept]
     assert (state.schedule.rows.content(kept).message, state.files.kept_until_ms(digest)) == ("kept", 0)
 

@@ -52,7 +52,7 @@ def _crashes(facts: Facts, member: Member) -> Iterator[Finding]:
 
 
 def _ports(facts: Facts, member: Member) -> Iterator[Finding]:
-    closed = {work: why for work in (Work.HTTP_PORT, Work.HTTPS_PORT) if (why := facts.setback(work, member.id))}
+    closed = {work: why for work in (Work.HTTP_PORT, Work.HTTPS_PORT) if (why := facts.job_failure(work, member.id))}
     if closed:
         yield Finding(
             "port_closed",
@@ -66,7 +66,7 @@ def _ports(facts: Facts, member: Member) -> Iterator[Finding]:
 def _uploads(facts: Facts, member: Member) -> Iterator[Finding]:
     remedy = f"Check its disk and the owner of the folder `files` in its data directory, and {READ_LOG}."
     is_told = ("uploads_failing", member.id) in facts.state.health.open
-    if why := facts.setback(Work.UPLOADS, member.id):
+    if why := facts.job_failure(Work.UPLOADS, member.id):
         detail = f"Node {member.id} cannot store uploads: {why}."
         yield Finding("uploads_failing", member.id, detail, f"{remedy} This ends with the next upload there.")
     elif (why := member.files.error) and (is_told or not any(map(facts.is_down, facts.status.members))):
@@ -75,7 +75,7 @@ def _uploads(facts: Facts, member: Member) -> Iterator[Finding]:
 
 
 def _sign_on(facts: Facts) -> Iterator[Finding]:
-    if why := facts.setback(Work.SIGN_ON):
+    if why := facts.job_failure(Work.SIGN_ON):
         yield Finding(
             "sign_on_failing",
             0,
@@ -86,7 +86,7 @@ def _sign_on(facts: Facts) -> Iterator[Finding]:
 
 
 def _notices(facts: Facts) -> Iterator[Finding]:
-    if why := facts.setback(Work.NOTICES):
+    if why := facts.job_failure(Work.NOTICES):
         detail = f"Administrators get no notices of problems, because posting them fails: {why}."
         yield Finding("notices_failing", 0, detail, "Remove that cause. The leader tries again by itself.")
 
